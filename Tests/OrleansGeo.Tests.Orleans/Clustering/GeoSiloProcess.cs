@@ -63,23 +63,24 @@ internal sealed class GeoSiloProcess : ProductProcess
     public Task ReadyAsync() => UntilAsync("it is ready", IsReadyAsync);
 
     /// <summary>Returns whether the node reports no missing leaseholders and replicas.</summary>
-    public async Task<bool> IsReadyAsync()
+    public async Task<bool> IsReadyAsync() => await ReasonNotReadyAsync() is null;
+
+    /// <summary>Returns the node's answer if it is not ready, or the reason why there is no answer; null if it is ready.</summary>
+    public async Task<string?> ReasonNotReadyAsync()
     {
         try
         {
             using var health = await _http.GetAsync(new Uri("/v1/cluster/health", UriKind.Relative), Cancellation);
-            if (health.StatusCode != HttpStatusCode.NotFound)
-            {
-                return health.StatusCode == HttpStatusCode.OK;
-            }
 
-            // The first version reports the health of the cluster here.
-            using var ready = await _http.GetAsync(new Uri("/readyz", UriKind.Relative), Cancellation);
-            return ready.StatusCode == HttpStatusCode.OK;
+            // The first version reports the health of the cluster at /readyz.
+            using var answer = health.StatusCode == HttpStatusCode.NotFound
+                ? await _http.GetAsync(new Uri("/readyz", UriKind.Relative), Cancellation)
+                : health;
+            return answer.StatusCode == HttpStatusCode.OK ? null : await answer.Content.ReadAsStringAsync(Cancellation);
         }
-        catch (HttpRequestException)
+        catch (HttpRequestException failure)
         {
-            return false;
+            return failure.Message;
         }
     }
 

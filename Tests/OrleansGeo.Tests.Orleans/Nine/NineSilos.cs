@@ -27,7 +27,7 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
     private readonly List<Action> _mends = [];
     private Task _supervision = Task.CompletedTask;
 
-    private NineSilos(SiloVersion version)
+    private NineSilos(SiloVersion version, int regions)
     {
         try
         {
@@ -44,7 +44,7 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
             throw;
         }
 
-        Silos = [.. Enumerable.Range(0, 9).Select(i => new Slot(Settings(i), i / 3, version))];
+        Silos = [.. Enumerable.Range(0, 3 * regions).Select(i => new Slot(Settings(i), i / 3, version))];
         Nodes =
         [
             .. Silos.Select(slot => slot.Settings).Select(settings => new OutageNode(
@@ -67,10 +67,15 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
 
     private string ClusterPath => Path.Combine(_folder.FullName, "cluster.json");
 
-    /// <summary>Creates a cluster and starts all its processes, all of the given version or else of the current one.</summary>
-    public static async Task<NineSilos> StartAsync(SiloVersion? version = null)
+    private string Output =>
+        string.Concat(Silos.Select(static slot => $"--- {slot.Settings.Name}\n{string.Join('\n', [.. slot.Ends, slot.Process!.Output])}"));
+
+    /// <summary>Creates a cluster and starts all its processes.</summary>
+    /// <param name="version">The version of all silos; null for the current one.</param>
+    /// <param name="regions">The number of regions that have silos.</param>
+    public static async Task<NineSilos> StartAsync(SiloVersion? version = null, int regions = 3)
     {
-        var silos = new NineSilos(version ?? SiloVersion.Current);
+        var silos = new NineSilos(version ?? SiloVersion.Current, regions);
         try
         {
             silos.Found();
@@ -92,14 +97,18 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
         foreach (var slot in Silos)
         {
             // The supervisor restarts an evicted silo as a new process.
-            while (!await slot.Process!.IsReadyAsync())
+            while (await slot.Process!.ReasonNotReadyAsync() is { } reason)
             {
-                Assert.False(
-                    _supervision.IsCompleted && slot.Process.HasEnded,
-                    $"{slot.Settings.Name} ended at its first start:\n{slot.Process.Output}");
-                Assert.True(
-                    Stopwatch.GetElapsedTime(began) < Patience,
-                    $"{slot.Settings.Name} is not ready in {Patience}:\n{slot.Process.Output}\nEarlier:\n{string.Join('\n', slot.Ends)}");
+                if (_supervision.IsCompleted && Silos.FirstOrDefault(static other => other.Process!.HasEnded) is { } ended)
+                {
+                    Assert.Fail($"{ended.Settings.Name} ended at its first start:\n{Output}");
+                }
+
+                if (Stopwatch.GetElapsedTime(began) > Patience)
+                {
+                    Assert.Fail($"{slot.Settings.Name} is not ready in {Patience}: {reason}\n{Output}");
+                }
+
                 await Task.Delay(50, TestContext.Current.CancellationToken);
             }
         }

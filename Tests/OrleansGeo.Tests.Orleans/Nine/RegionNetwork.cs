@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.NetworkInformation;
 using OrleansGeo.Tests.Membership.Postgres;
 
 namespace OrleansGeo.Tests.Orleans.Nine;
@@ -14,7 +15,7 @@ internal sealed class RegionNetwork : IDisposable
     private const ulong NetworkAndSystemAdministrator = (1UL << 12) | (1UL << 21);
     private const string UnusedLink = "02:00:00:00:00:fe";
     private readonly string _id = Random.Shared.Next(0x1000, 0xFFFF).ToString("x", CultureInfo.InvariantCulture);
-    private readonly int _net = Random.Shared.Next(64, 200);
+    private readonly int _net = FreeNet();
 
     public RegionNetwork()
     {
@@ -71,6 +72,15 @@ internal sealed class RegionNetwork : IDisposable
         }
 
         Posix.Run(["ip", "link", "del", Bridge], mayFail: true);
+    }
+
+    // The host routes an address to only one network. Others may belong to the machine, to a running test, or to a test that was killed.
+    private static int FreeNet()
+    {
+        var used = NetworkInterface.GetAllNetworkInterfaces()
+            .SelectMany(static link => link.GetIPProperties().UnicastAddresses)
+            .Select(static own => own.Address.GetAddressBytes() is [10, var net, _, _] ? net : 0);
+        return Enumerable.Range(64, 136).Except(used).First();
     }
 
     // Root in a container may lack both capabilities.

@@ -45,9 +45,9 @@ internal sealed class SteadyLoad : IAsyncDisposable
     public static async Task<SteadyLoad> StartAsync(NineSilos silos, string database)
     {
         using var rest = new DemoClient();
+        var regions = string.Join(',', silos.Nodes.Select(static node => $"\"{node.Region}\"").Distinct());
         await rest.CreateAsync(
-            silos.Url, "/v1/databases",
-            $$"""{"name":"{{database}}","primaryRegion":"us-east1","regions":["us-east1","us-west1","europe-west1"]}""", Cancellation);
+            silos.Url, "/v1/databases", $$"""{"name":"{{database}}","primaryRegion":"us-east1","regions":[{{regions}}]}""", Cancellation);
         await rest.CreateAsync(
             silos.Url, $"/v1/databases/{database}/tables",
             """{"name":"row","columns":[{"name":"name","type":"string"},{"name":"number","type":"int64"}],"primaryKey":["name"]}""",
@@ -132,7 +132,7 @@ internal sealed class SteadyLoad : IAsyncDisposable
         for (var number = 0; !_ending.IsCancellationRequested; number++)
         {
             var name = $"rest{client}-{number}";
-            var (began, attempt) = (DateTime.UtcNow, client * 3);
+            var (began, attempt) = (DateTime.UtcNow, client * _silos.Nodes.Length / 3);
             while (true)
             {
                 var reply = await _rest.SendAsync(
