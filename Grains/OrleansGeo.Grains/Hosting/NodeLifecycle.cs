@@ -25,7 +25,15 @@ public sealed partial class NodeLifecycle(
 
     void INodeEvents.NodeFailed(Node failed, Exception reason)
     {
-        LogFailed(reason, failed.Identity.Name);
+        if (reason is RecoveryMissedException)
+        {
+            LogRecoveryMissed(reason.Message);
+        }
+        else
+        {
+            LogFailed(reason, failed.Identity.Name);
+        }
+
         node.BeginDrain(); // So that clients call other nodes.
         node.End();
         failure.NodeFailed(reason);
@@ -199,6 +207,9 @@ public sealed partial class NodeLifecycle(
     [LoggerMessage(8, LogLevel.Error, "Node {Name} has data of cluster {Own}, but the node on silo {Silo} of this Orleans cluster belongs "
         + "to cluster {Other}. Each cluster has some of the grains' states. Stop the nodes of the cluster that was started by mistake.")]
     private partial void LogOtherCluster(string name, string own, SiloAddress silo, string other);
+
+    [LoggerMessage(9, LogLevel.Critical, "{Reason}")]
+    private partial void LogRecoveryMissed(string reason);
 
     [LoggerMessage(5, LogLevel.Error, "Unhandled exception, which is a bug.")]
     private partial void LogBug(Exception bug);

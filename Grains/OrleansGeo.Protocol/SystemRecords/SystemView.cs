@@ -65,6 +65,9 @@ public sealed record SystemView(
     /// <summary>Dropped tables, by id. Their ranges exist until the transactions that began there have finished.</summary>
     public ImmutableSortedDictionary<long, TableRecord> Dropped { get; init; } = ImmutableSortedDictionary<long, TableRecord>.Empty;
 
+    /// <summary>The last recovery of the system range; null if it never lost its majority.</summary>
+    internal SystemRecoveryRecord? Recovery { get; init; }
+
     /// <summary>Returns the table of a partition; null for system data, and for a table that is not known here or is gone.</summary>
     public TableRecord? TableOf(long partition) => TablesByPartition.GetValueOrDefault(partition);
 
@@ -94,7 +97,7 @@ public sealed record SystemView(
 /// 'c' cluster id · 'n' node id (8 bytes big endian) · 'd' database name · 't' database name 0x00 table name · 'r' range id (8 bytes) · 'i'
 /// the next id to assign · 'o' operation id · 'w' node id: its requested lifecycle change · 'm' node name: the node that joined under it ·
 /// 'l' the highest node id assigned by a join · 'x' id of a lost range: its recovery · 'y' id of a lost range, node id: the writes that the
-/// node still has of it · 'z' table id: a dropped table.
+/// node still has of it · 'z' table id: a dropped table · 'v' the last recovery of the system range.
 /// </summary>
 public static class SystemKeys
 {
@@ -124,6 +127,9 @@ public static class SystemKeys
 
     /// <summary>The highest node id ever assigned by a join. Ids are never reused.</summary>
     public static Key LastNode { get; } = new([0x10, (byte)'l']);
+
+    /// <summary>The last recovery of the system range.</summary>
+    public static Key Recovery { get; } = new([0x10, (byte)'v']);
 
     /// <summary>A range's directory entry.</summary>
     public static Key Range(RangeId range) => WithNumber('r', range.Value);

@@ -105,6 +105,8 @@ public sealed class SystemViewBuilder
                 };
             case 'r' when rest.Length == 8:
                 return ApplyRange(view, new(SystemKeys.NumberOf(change.Key)), change.Value);
+            case 'v' when rest.IsEmpty && change.Value is not null:
+                return view with { Recovery = SystemRecoveryRecord.Decode(change.Value) };
             case 'x' or 'y':
                 return ApplyRecovery(view, change);
             case 'z' when rest.Length == 8:

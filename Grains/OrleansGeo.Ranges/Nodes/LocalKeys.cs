@@ -37,6 +37,8 @@ internal static class LocalKeys
 
     public static ReadOnlySpan<byte> ClockLimit => [0x01, (byte)'h'];
 
+    public static ReadOnlySpan<byte> SystemRecovery => [0x01, (byte)'v'];
+
     public static ReadOnlySpan<byte> SupportStart => [0x01, (byte)'s'];
 
     public static ReadOnlySpan<byte> SupportEnd => [0x01, (byte)'s' + 1];

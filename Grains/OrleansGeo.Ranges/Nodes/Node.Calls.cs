@@ -57,7 +57,7 @@ public sealed partial class Node : IGatewayHost
     internal Task<CallResult> CallAsync(
         NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent, CancellationToken cancellation)
     {
-        if (_stopped || _calls.Count >= Options.CallsMax || (to != Id && Requests is null && !Messages.Knows(to)))
+        if (_stopped || _calls.Count >= Options.CallsMax || Excludes(to) || (to != Id && Requests is null && !Messages.Knows(to)))
         {
             return Task.FromResult(new CallResult(null, to, null, CallFailure.NotSent));
         }
@@ -99,11 +99,11 @@ public sealed partial class Node : IGatewayHost
     }
 
     /// <summary>
-    /// Accepts a request of another node, and takes note of the node's clock. False if it arrived so late that it must not be executed.
+    /// Accepts a request of another node, and takes note of the node's clock. False if it is too late, or from an excluded node.
     /// </summary>
     internal bool TryAccept(NodeId from, RangeRequest request)
     {
-        if (_requestAges.IsTooOld(from, request, Clock.Peek()))
+        if (Excludes(from) || _requestAges.IsTooOld(from, request, Clock.Peek()))
         {
             return false;
         }

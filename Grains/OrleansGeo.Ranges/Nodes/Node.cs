@@ -60,6 +60,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         _turn = new(this);
         _lastCall = incarnation.Value << 40;
         _storedLimit = limit;
+        _storedRecovery = NodeStore.ReadSystemRecovery(Storage);
         _lastSync = Clock.Mono();
         Events = parts.Events;
         Metrics = parts.Metrics;
@@ -172,6 +173,12 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
     private void Take(Envelope envelope)
     {
         Invariant.Holds(envelope.To == Id);
+        if (Excludes(envelope.From))
+        {
+            TellExcluded(envelope);
+            return;
+        }
+
         foreach (var message in envelope.Liveness)
         {
             ObserveClock(message);
@@ -181,6 +188,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
 
         foreach (var message in envelope.Consensus)
         {
+            StopIfRecoveryWasMissed(message);
             if (!Space.MustIgnore(message) && ReplicaFor(message) is { } replica)
             {
                 Enter(replica, message, static (replica, message) => replica.Receive(message));

@@ -144,6 +144,9 @@ public static class NodeStore
     internal static HlcTimestamp ReadLimit(IStorageEngine storage) =>
         storage.TryGet(LocalKeys.ClockLimit, out var bytes) ? new CodecReader(bytes).ReadTimestamp() : HlcTimestamp.Zero;
 
+    internal static SystemRecoveryRecord? ReadSystemRecovery(IStorageEngine storage) =>
+        storage.TryGet(LocalKeys.SystemRecovery, out var bytes) ? SystemRecoveryRecord.Decode(bytes) : null;
+
     internal static void PutLimit(WriteBatch batch, HlcTimestamp limit, CodecWriter buffer)
     {
         buffer.Clear();

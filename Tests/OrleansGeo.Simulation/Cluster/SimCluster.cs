@@ -235,6 +235,11 @@ public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
 
     void INodeEvents.NodeFailed(Node node, Exception reason)
     {
+        if (reason is RecoveryMissedException)
+        {
+            return; // The test that recovered the system data checks which nodes stop.
+        }
+
         if (!_faultyDisks.Contains(node.Id) || reason is not (StorageFailedException or StorageCorruptException))
         {
             World.Fail($"{node.Id} stopped itself: {reason.Message}", reason);
