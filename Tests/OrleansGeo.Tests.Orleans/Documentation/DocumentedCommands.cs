@@ -50,6 +50,8 @@ public static partial class DocumentedCommands
         new("kubectl apply -f -", NoCluster),
         new("kubectl -n geo create secret generic", NoCluster, "OrleansGeo.Tests.Deployment/CommandTests.cs", "create secret generic"),
         new("kubectl -n geo wait --for=condition=", NoCluster),
+        new("kubectl -n geo exec", NoCluster, "OrleansGeo.Tests.Orleans/Clustering/SystemRecoveryProcessTests.cs", "kubectl() {"),
+        new("kubectl -n geo patch statefulset", NoCluster),
         new("kubectl -n geo delete pod", NoCluster),
         new("kubectl -n geo get service geo-public", NoCluster, Optional, "Load_balancer_selects_the_nodes"),
         new("kubectl drain NODE", NoCluster),
