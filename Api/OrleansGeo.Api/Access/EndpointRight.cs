@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Authorization;
+using OrleansGeo.Rights;
 
 namespace OrleansGeo.Api.Access;
 
@@ -6,16 +7,16 @@ namespace OrleansGeo.Api.Access;
 public enum Right
 {
     /// <summary>See the state of the cluster and its metrics, but no rows and no keys of rows.</summary>
-    Observe = 1,
+    Observe = RightLevel.Observe,
 
     /// <summary>Read rows and schemas.</summary>
-    Read,
+    Read = RightLevel.Read,
 
     /// <summary>Write rows. The response to a write shows the row, so this right includes reading.</summary>
-    Write,
+    Write = RightLevel.Write,
 
     /// <summary>Change schemas. For all databases, also create and drop databases, and operate ranges and nodes.</summary>
-    Admin,
+    Admin = RightLevel.Admin,
 }
 
 /// <summary>
@@ -64,6 +65,15 @@ public sealed class EndpointRight : IAuthorizationRequirement, IAuthorizationReq
 
     /// <summary>True if every key has the right, whichever its grants are.</summary>
     public bool IsAnyKey { get; private init; }
+
+    /// <summary>Returns the right of an endpoint that needs the same as an operation of the store.</summary>
+    internal static EndpointRight Of(StoreRight needed) => needed.Level switch
+    {
+        RightLevel.Observe => Observe,
+        RightLevel.Read => needed.Database is null ? ReadAll : Read,
+        RightLevel.Write => Write,
+        _ => needed.Database is null ? AdminAll : Admin,
+    };
 
     public IEnumerable<IAuthorizationRequirement> GetRequirements() => [this];
 

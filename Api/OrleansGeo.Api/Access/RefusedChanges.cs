@@ -1,5 +1,6 @@
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Requests;
+using OrleansGeo.Rights;
 
 namespace OrleansGeo.Api.Access;
 
@@ -7,7 +8,7 @@ namespace OrleansGeo.Api.Access;
 internal static class RefusedChanges
 {
     /// <summary>The code of the error.</summary>
-    public const string Code = "not-allowed";
+    public const string Code = StoreRight.RefusalCode;
 
     /// <summary>Logs a request to an endpoint, unless the endpoint only reads or writes rows.</summary>
     public static void Log(HttpContext http, EndpointRight? needed)
@@ -20,7 +21,6 @@ internal static class RefusedChanges
         }
     }
 
-    /// <summary>Logs a request of the .NET client.</summary>
-    public static void Log(HttpContext http, string operation, string target) =>
+    private static void Log(HttpContext http, string operation, string target) =>
         http.RequestServices.GetService<IRequestLog>()?.Changed(new(operation, target, Code, GeoRequest.SourceOf(http)));
 }

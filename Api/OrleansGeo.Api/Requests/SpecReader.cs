@@ -80,10 +80,8 @@ public static class SpecReader
             return null;
         }
 
-        var fits = name.Length is > 0 and <= GeoLimits.NameCharsMax && IsLetter(name[0], upperCase)
-            && name.All(c => IsLetter(c, upperCase) || char.IsAsciiDigit(c) || c is '-' or '_');
         var letters = upperCase ? "letters" : "lower-case letters";
-        return fits ? null : Refusal.Wrong(
+        return ObjectNames.IsValid(name, upperCase) ? null : Refusal.Wrong(
             path, "bad-name",
             $"'{path}' must be 1 to {GeoLimits.NameCharsMax} characters: {letters}, digits, '-' and '_', beginning with a letter; "
                 + $"it is {DatumText.Quote(name)}.");
@@ -106,8 +104,6 @@ public static class SpecReader
             Storing = members.Texts("storing"),
         };
     }
-
-    private static bool IsLetter(char c, bool upperCase) => char.IsAsciiLetterLower(c) || (upperCase && char.IsAsciiLetterUpper(c));
 
     private static ColumnSpec Column(JsonElement body, string path, JsonMembers table, ImmutableArray<string> primaryKey)
     {

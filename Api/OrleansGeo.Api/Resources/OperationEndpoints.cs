@@ -4,6 +4,7 @@ using OrleansGeo.Api.OpenApi;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
+using OrleansGeo.Rights;
 
 namespace OrleansGeo.Api.Resources;
 
@@ -63,14 +64,8 @@ public static class OperationEndpoints
     /// Returns an operation as the caller may see it. Findings and failures contain keys of rows, so only callers that may read all rows
     /// get them.
     /// </summary>
-    internal static OperationInfo Visible(HttpContext http, OperationInfo info) =>
-        ApiKeyAuthentication.Refusal(http, EndpointRight.ReadAll, null) is null || (info.Failure is null && info.Findings.IsEmpty)
-            ? info
-            : info with
-            {
-                Findings = [],
-                Failure = info.Failure is null ? null : "hidden, because it names rows that this API key may not read",
-            };
+    private static OperationInfo Visible(HttpContext http, OperationInfo info) =>
+        ApiKeyAuthentication.Refusal(http, EndpointRight.ReadAll, null) is null ? info : GuardedStore.WithoutRows(info);
 
     private static OperationView Show(HttpContext http, OperationInfo info) => OperationView.Of(Visible(http, info));
 

@@ -5,6 +5,7 @@ using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Primitives;
 using OrleansGeo.Requests;
+using OrleansGeo.Rights;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Api.Resources;
@@ -68,45 +69,26 @@ internal static class StoreEndpoints
     }
 
     /// <summary>Executes only requests for which the caller's API key has the right.</summary>
-    private sealed class AllowedStore(IGeoStore store, HttpContext http) : IForwardingStore
+    private sealed class AllowedStore(IGeoStore store, HttpContext http) : GuardedStore(store)
     {
         /// <summary>The problem if a request was refused.</summary>
         public GeoProblem? Refusal { get; private set; }
 
-        public Task<GeoResult<TransactionBegun>> BeginTransactionAsync(
-            string database, TransactionBegin begin, RequestOptions options, CancellationToken cancellation) =>
-            AskAsync(new BeginTransaction(database, OpenTransactionEndpoints.WithCaller(begin, http)), options, cancellation);
+        protected override RequestSource? Source => GeoRequest.SourceOf(http);
 
-        public async Task<GeoResult<Listing<OperationInfo>>> ListOperationsAsync(RequestOptions options, CancellationToken cancellation)
+        protected override IRequestLog? Log => http.RequestServices.GetService<IRequestLog>();
+
+        protected override bool Has(StoreRight needed) => RefusalOf(needed) is null;
+
+        protected override string Refuse(StoreRight needed)
         {
-            var found = await AskAsync(new ListOperations(), options, cancellation);
-            return found.IsOk
-                ? found with { Value = new([.. found.Value.Items.Select(info => OperationEndpoints.Visible(http, info))]) }
-                : found;
+            Refusal = RefusalOf(needed);
+            return "The API key does not have the right.";
         }
 
-        public async Task<GeoResult<OperationInfo>> GetOperationAsync(
-            string operation, RequestOptions options, CancellationToken cancellation)
-        {
-            var found = await AskAsync(new GetOperation(operation), options, cancellation);
-            return found.IsOk ? found with { Value = OperationEndpoints.Visible(http, found.Value) } : found;
-        }
+        protected override TransactionBegin WithCaller(TransactionBegin begin) => OpenTransactionEndpoints.WithCaller(begin, http);
 
-        public Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
-            where T : class
-        {
-            var (right, database) = StoreRights.Of(request)
-                ?? throw new InvalidOperationException($"{nameof(StoreRights)} has no entry for {request.GetType().Name}");
-            Refusal = ApiKeyAuthentication.Refusal(http, right, database);
-            if (Refusal is not null && ChangeNames.Of(request) is (var name, { } target))
-            {
-                RefusedChanges.Log(http, name, target);
-            }
-
-            return Refusal is null
-                ? request.CallAsync(store, options with { Source = GeoRequest.SourceOf(http) }, cancellation)
-                : Task.FromResult(request.Unanswered("The API key does not have the right", isSent: false));
-        }
+        private GeoProblem? RefusalOf(StoreRight needed) => ApiKeyAuthentication.Refusal(http, EndpointRight.Of(needed), needed.Database);
     }
 
     private sealed class StoreAnswer(byte[] bytes) : IResult

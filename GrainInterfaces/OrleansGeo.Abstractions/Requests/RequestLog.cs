@@ -22,15 +22,15 @@ internal interface IRequestLog
 /// <param name="Operation">The operation, named as in the REST interface.</param>
 /// <param name="Target">The changed object: the names in the path of the REST operation, and that of a new object.</param>
 /// <param name="Outcome">The code of the error, or <see cref="Ok"/>.</param>
-/// <param name="Source">The sender; null for a client of Orleans and for the node itself.</param>
+/// <param name="Source">The sender; null for an Orleans client with all rights, and for the node itself.</param>
 internal sealed record ChangeEntry(string Operation, string Target, string Outcome, RequestSource? Source)
 {
     /// <summary>The outcome without an error.</summary>
     public const string Ok = "ok";
 }
 
-/// <summary>The sender of a request over HTTP.</summary>
-/// <param name="Key">The name of the API key; null without one.</param>
+/// <summary>The sender of a request over HTTP, or with a limited certificate.</summary>
+/// <param name="Key">The name of the API key or the certificate; null without one.</param>
 /// <param name="Address">The remote address, if it is known.</param>
 /// <param name="Span">The span of the web server; null if there is none.</param>
 /// <param name="TraceIdentifier">The web server's id of the request, for a request without a span.</param>
@@ -49,7 +49,7 @@ internal sealed record RequestSource(string? Key, IPAddress? Address, Activity? 
 /// <param name="SlowestCall">The slowest call, with its range and node; null without calls.</param>
 /// <param name="SlowestCallMs">The duration of this call.</param>
 /// <param name="PausesMs">The duration of all pauses before retries.</param>
-/// <param name="Source">The sender; null for a client of Orleans.</param>
+/// <param name="Source">The sender; null for an Orleans client with all rights.</param>
 internal sealed record SlowRequest(
     string Operation, string? Table, string Outcome, ResponseMeta Meta, int Calls, string? SlowestCall, double SlowestCallMs,
     double PausesMs, RequestSource? Source);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Client;
 using OrleansGeo.Requests;
+using OrleansGeo.Rights;
 using OrleansGeo.Tables;
 using OrleansGeo.Tests.Api.Client;
 using OrleansGeo.Tests.Api.Model;
@@ -80,7 +81,8 @@ public sealed class StoreRightTests : IDisposable
                 static endpoint => endpoint.Metadata.GetMetadata<EndpointRight>());
         foreach (var (request, name) in s_operations)
         {
-            var (right, database) = Assert.NotNull(StoreRights.Of(request));
+            var needed = Assert.NotNull(StoreRights.Of(request));
+            var (right, database) = (EndpointRight.Of(needed), needed.Database);
             Assert.True(endpoints[name] == right, $"{request.GetType().Name} needs {right.Describe("its database")}, unlike {name}");
             Assert.Equal(right.IsOfDatabase ? Database : null, database);
 
@@ -90,7 +92,7 @@ public sealed class StoreRightTests : IDisposable
         }
 
         // REST checks this when it has read the body.
-        Assert.Equal((EndpointRight.Write, Database), StoreRights.Of(new Transact(Database, s_writing)));
+        Assert.Equal(new StoreRight(RightLevel.Write, Database), StoreRights.Of(new Transact(Database, s_writing)));
     }
 
     [Fact]

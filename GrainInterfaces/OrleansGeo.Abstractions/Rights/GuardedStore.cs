@@ -1,0 +1,66 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo.Rights;
+
+/// <summary>The store for one caller. It executes only requests for which the caller has the right.</summary>
+internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
+{
+    /// <summary>The caller, for logs.</summary>
+    protected abstract RequestSource? Source { get; }
+
+    /// <summary>The audit log, if there is one.</summary>
+    protected abstract IRequestLog? Log { get; }
+
+    /// <summary>Removes the parts of an operation that can name rows.</summary>
+    public static OperationInfo WithoutRows(OperationInfo info) => info with
+    {
+        Findings = [],
+        Failure = info.Failure is null ? null : "hidden, because it names rows that this caller may not read",
+    };
+
+    public Task<GeoResult<TransactionBegun>> BeginTransactionAsync(
+        string database, TransactionBegin begin, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new BeginTransaction(database, WithCaller(begin)), options, cancellation);
+
+    public async Task<GeoResult<Listing<OperationInfo>>> ListOperationsAsync(RequestOptions options, CancellationToken cancellation)
+    {
+        var found = await AskAsync(new ListOperations(), options, cancellation);
+        return found.IsOk ? found with { Value = new([.. found.Value.Items.Select(Visible)]) } : found;
+    }
+
+    public async Task<GeoResult<OperationInfo>> GetOperationAsync(string operation, RequestOptions options, CancellationToken cancellation)
+    {
+        var found = await AskAsync(new GetOperation(operation), options, cancellation);
+        return found.IsOk ? found with { Value = Visible(found.Value) } : found;
+    }
+
+    public Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+        where T : class
+    {
+        var needed = StoreRights.Of(request)
+            ?? throw new InvalidOperationException($"{nameof(StoreRights)} has no entry for {request.GetType().Name}");
+        if (Has(needed))
+        {
+            return request.CallAsync(store, options with { Source = Source }, cancellation);
+        }
+
+        if (ChangeNames.Of(request) is (var name, { } target))
+        {
+            Log?.Changed(new(name, target, StoreRight.RefusalCode, Source));
+        }
+
+        var refusal = new GeoError(GeoErrorKind.Invalid, StoreRight.RefusalCode, Refuse(needed));
+        return Task.FromResult(new GeoResult<T>(null, refusal, ResponseMeta.Local()));
+    }
+
+    /// <summary>Returns whether the caller has a right.</summary>
+    protected abstract bool Has(StoreRight needed);
+
+    /// <summary>Called when a request is refused. Returns the message for the caller.</summary>
+    protected abstract string Refuse(StoreRight needed);
+
+    /// <summary>Names the caller whose quota a new transaction uses.</summary>
+    protected abstract TransactionBegin WithCaller(TransactionBegin begin);
+
+    private OperationInfo Visible(OperationInfo info) => Has(new(RightLevel.Read, null)) ? info : WithoutRows(info);
+}
