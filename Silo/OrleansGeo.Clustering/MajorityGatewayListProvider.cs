@@ -8,7 +8,8 @@ namespace OrleansGeo.Clustering;
 
 /// <summary>
 /// Provides the gateways of the active silos. They are read from the membership whenever the client asks, once or twice per refresh
-/// period. Without a majority of the databases a call throws, and Orleans keeps the gateways that it knows.
+/// period. Without a majority of the databases a call throws, and Orleans keeps the gateways that it knows. The provider never
+/// writes, so its role needs only the right to read.
 /// </summary>
 public sealed class MajorityGatewayListProvider(MembershipRegister register, IOptions<GatewayOptions> options) : IGatewayListProvider
 {
@@ -20,12 +21,12 @@ public sealed class MajorityGatewayListProvider(MembershipRegister register, IOp
     public bool IsUpdatable => true;
 
     /// <inheritdoc />
-    public Task InitializeGatewayListProvider() => register.ReadAsync();
+    public Task InitializeGatewayListProvider() => register.PeekAsync();
 
     /// <inheritdoc />
     public async Task<IList<Uri>> GetGateways() =>
     [
-        .. (await register.ReadAsync()).Rows.Values
+        .. (await register.PeekAsync()).Rows.Values
             .Where(row => row.Status == MembershipTable.ActiveStatus && row.ProxyPort > 0)
             .Select(UriOf),
     ];

@@ -49,11 +49,11 @@ public sealed partial class MembershipRegister : IAsyncDisposable
 
     /// <summary>Returns the table as it was at some time during the call.</summary>
     /// <exception cref="MembershipUnavailableException">No majority of the databases answered.</exception>
-    public async Task<MembershipTable> ReadAsync() => await InTime(_store.ReadAsync) switch
-    {
-        TableOutcome.Done done => done.Table,
-        var other => throw Failed(other),
-    };
+    public async Task<MembershipTable> ReadAsync() => TableOf(await InTime(_store.ReadAsync));
+
+    /// <summary>Returns the table without any write. It may include a change that is never completed.</summary>
+    /// <exception cref="MembershipUnavailableException">No majority of the databases answered.</exception>
+    internal async Task<MembershipTable> PeekAsync() => TableOf(await InTime(_store.PeekAsync));
 
     /// <summary>Changes the table. The function returns null if the change is not possible; then this returns false.</summary>
     /// <exception cref="MembershipUnavailableException">No majority of the databases answered in time.</exception>
@@ -90,6 +90,8 @@ public sealed partial class MembershipRegister : IAsyncDisposable
         RandomNumberGenerator.Fill(seed);
         return BinaryPrimitives.ReadUInt64LittleEndian(seed);
     }
+
+    private static MembershipTable TableOf(TableOutcome read) => read is TableOutcome.Done done ? done.Table : throw Failed(read);
 
     private static MembershipUnavailableException Failed(TableOutcome outcome) => outcome switch
     {

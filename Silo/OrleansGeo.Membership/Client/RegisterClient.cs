@@ -45,6 +45,18 @@ public sealed class RegisterClient : IDisposable
     }
 
     /// <summary>
+    /// Returns the newest content that any acceptor of a majority has, and never writes. It includes every change that was made before the
+    /// call. Unlike <see cref="ReadAsync"/>, it may include a change that is never completed, and does not detect a restored acceptor.
+    /// </summary>
+    public async Task<ReadOutcome> PeekAsync(CancellationToken cancellation)
+    {
+        var started = _time.GetTimestamp();
+        var outcome = await RunExclusive(PeekRounds, cancellation) ?? new ReadOutcome.Unavailable("cancelled before it started");
+        RegisterMetrics.Called("read", outcome.GetType().Name, _time.GetElapsedTime(started));
+        return outcome;
+    }
+
+    /// <summary>
     /// Sets the register to these bytes if it has this version. The change is made at most once, however often it is retried. A cancelled
     /// call also returns an outcome, which is unknown if the change may have reached an acceptor.
     /// </summary>
@@ -94,6 +106,36 @@ public sealed class RegisterClient : IDisposable
                 return new ReadOutcome.Found(decided.Value.Version, decided.Value.Bytes);
             }
 
+            if (!await MayTryAgain(end, round, cancellation))
+            {
+                return new ReadOutcome.Unavailable(TextOf(end, round));
+            }
+        }
+    }
+
+    private async Task<ReadOutcome> PeekRounds(CancellationToken cancellation)
+    {
+        // An acceptor that is below the floor of a request writes its own exclusion. No acceptor is below this one.
+        var inspect = new AcceptorRequest.Inspect(0);
+        var majority = (_acceptors.Length / 2) + 1;
+        for (var round = 1; ; round++)
+        {
+            var reports = new List<AcceptorReport>();
+            await foreach (var reply in Task.WhenEach(_acceptors.Select((_, i) => AskAcceptor(i, inspect, cancellation))))
+            {
+                if (await reply is AcceptorReply.Answer answer)
+                {
+                    reports.Add(answer.Report);
+                }
+
+                if (reports.Count == majority)
+                {
+                    var newest = reports.MaxBy(static report => report.Accepted)!.Value;
+                    return new ReadOutcome.Found(newest.Version, newest.Bytes);
+                }
+            }
+
+            var end = new RoundEnd.NoQuorum(false, reports.Count, majority);
             if (!await MayTryAgain(end, round, cancellation))
             {
                 return new ReadOutcome.Unavailable(TextOf(end, round));
@@ -206,24 +248,30 @@ public sealed class RegisterClient : IDisposable
     // Every request adds exactly one entry to _answers within a bounded time, so a round always ends, even a cancelled one.
     private async Task Ask(RegisterEffect.Send send, CancellationToken cancellation)
     {
-        var acceptor = _acceptors[send.Acceptor];
+        _answers.Writer.TryWrite(new(send.Acceptor, send.Token, await AskAcceptor(send.Acceptor, send.Request, cancellation)));
+        ProcessWhenIdle();
+    }
+
+    // Returns null if no answer came.
+    private async Task<AcceptorReply?> AskAcceptor(int index, AcceptorRequest request, CancellationToken cancellation)
+    {
+        var acceptor = _acceptors[index];
         AcceptorReply? reply = null;
         try
         {
             using var timeout = new CancellationTokenSource(_options.AcceptorTimeout, _time);
             using var both = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-            reply = await acceptor.AskAsync(send.Request, both.Token);
-            _noAnswerReasons[send.Acceptor] = (reply as AcceptorReply.Refused)?.Reason;
+            reply = await acceptor.AskAsync(request, both.Token);
+            _noAnswerReasons[index] = (reply as AcceptorReply.Refused)?.Reason;
             RegisterMetrics.Answered(acceptor.Identity.Acceptor, reply is not AcceptorReply.Refused);
         }
         catch (Exception failure)
         {
-            _noAnswerReasons[send.Acceptor] = failure is OperationCanceledException ? "no answer in time" : failure.Message;
+            _noAnswerReasons[index] = failure is OperationCanceledException ? "no answer in time" : failure.Message;
             RegisterMetrics.NoAnswer(acceptor.Identity.Acceptor);
         }
 
-        _answers.Writer.TryWrite(new(send.Acceptor, send.Token, reply));
-        ProcessWhenIdle();
+        return reply;
     }
 
     // A running call processes the answers itself. If an answer arrives between the last check of a call and its end, the next answer or

@@ -30,12 +30,10 @@ public sealed class MembershipTableStore(RegisterClient register)
     private const int TriesMax = 16;
 
     /// <summary>Returns the table as it was at some time during the call.</summary>
-    public async Task<TableOutcome> ReadAsync(CancellationToken cancellation) => await register.ReadAsync(cancellation) switch
-    {
-        ReadOutcome.Found found => new TableOutcome.Done(MembershipTable.Decode(found.Bytes.Span)),
-        ReadOutcome.Unavailable none => new TableOutcome.Unavailable(none.Reason),
-        var other => throw new InvalidOperationException($"unexpected outcome: {other}"),
-    };
+    public async Task<TableOutcome> ReadAsync(CancellationToken cancellation) => Decode(await register.ReadAsync(cancellation));
+
+    /// <summary>Returns the table without any write, as <see cref="RegisterClient.PeekAsync"/> describes.</summary>
+    public async Task<TableOutcome> PeekAsync(CancellationToken cancellation) => Decode(await register.PeekAsync(cancellation));
 
     /// <summary>Changes the table. The function returns null if the change is not possible. It may be called several times.</summary>
     public async Task<TableOutcome> ChangeAsync(Func<MembershipTable, MembershipTable?> change, CancellationToken cancellation)
@@ -75,4 +73,11 @@ public sealed class MembershipTableStore(RegisterClient register)
 
         return new TableOutcome.Unavailable($"other changes of the membership table interfered in each of {TriesMax} attempts");
     }
+
+    private static TableOutcome Decode(ReadOutcome read) => read switch
+    {
+        ReadOutcome.Found found => new TableOutcome.Done(MembershipTable.Decode(found.Bytes.Span)),
+        ReadOutcome.Unavailable none => new TableOutcome.Unavailable(none.Reason),
+        var other => throw new InvalidOperationException($"unexpected outcome: {other}"),
+    };
 }
