@@ -8,12 +8,10 @@ namespace OrleansGeo.Tests.Deployment.Kubernetes;
 
 /// <summary>
 /// The container of a pod as a process on this machine, with the arguments, variables, secrets, user and probes of its manifest. Its files
-/// are below a folder of the test, and it has a loopback address of its own.
+/// are below a folder of the test, and it has a loopback address of its own. Where the machine allows it, it can write only to its volumes.
 /// </summary>
 internal sealed class PodProcess : ProductProcess
 {
-    private const string User = "1654";
-
     private readonly YamlNode _container;
     private readonly HttpClient _kubelet;
 
@@ -39,13 +37,7 @@ internal sealed class PodProcess : ProductProcess
         var container = Assert.Single(pod.Items("spec.containers"));
         AddVolumes(pod, container, resources, root);
         var arguments = container.Items("args").Select(word => Here(((YamlScalarNode)word).Value!));
-        string[] command = [Path.ChangeExtension(typeof(SiloSettings).Assembly.Location, null), .. arguments];
-        if (Environment.UserName == "root")
-        {
-            InstalledTool.Run("chown", ["-R", $"{User}:{User}", root], "no pod was started");
-            command = ["setpriv", $"--reuid={User}", $"--regid={User}", "--clear-groups", .. command];
-        }
-
+        var command = Confine([Path.ChangeExtension(typeof(SiloSettings).Assembly.Location, null), .. arguments], pod, container, root);
         var start = new ProcessStartInfo(command[0], command[1..]);
         foreach (var map in container.Items("envFrom").Select(from => from.Text("configMapRef.name")))
         {
@@ -70,6 +62,7 @@ internal sealed class PodProcess : ProductProcess
         // The pods of one machine cannot all listen on every address.
         start.Environment["GEO_HTTP_ADDRESS"] = address.ToString();
         start.Environment["HOME"] = root;
+        start.Environment["TMPDIR"] = $"{root}/tmp";
         return new(start, container, address);
 
         string Here(string text) => text.Replace("/etc/geo/", $"{root}/etc/geo/", StringComparison.Ordinal)
@@ -93,10 +86,36 @@ internal sealed class PodProcess : ProductProcess
         }
     }
 
+    /// <summary>Checks the user and the root file system of the running process, as far as the machine allows to set them.</summary>
+    public void AssertIsConfined()
+    {
+        if (ReadOnlyRoot.IsPossible)
+        {
+            Assert.DoesNotMatch(@"Uid:\s+0\s", File.ReadAllText($"/proc/{Id}/status"));
+            Assert.Matches(@"(?m)^\S+ / \S+ ro\b", File.ReadAllText($"/proc/{Id}/mounts"));
+        }
+    }
+
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
         _kubelet.Dispose();
+    }
+
+    private static string[] Confine(string[] command, YamlNode pod, YamlNode container, string root)
+    {
+        if (Environment.UserName != "root")
+        {
+            return command;
+        }
+
+        var (user, group) = (pod.Text("spec.securityContext.runAsUser"), pod.Text("spec.securityContext.runAsGroup"));
+        InstalledTool.Run("chown", ["-R", $"{user}:{group}", root], "no pod was started");
+        string[] asUser = ["setpriv", $"--reuid={user}", $"--regid={group}", "--clear-groups", .. command];
+        var writable = container.Items("volumeMounts").Where(static mount => mount.Text("readOnly") != "true");
+        return container.Text("securityContext.readOnlyRootFilesystem") == "true" && ReadOnlyRoot.IsPossible
+            ? ReadOnlyRoot.Around(asUser, writable.Select(mount => root + mount.Text("mountPath")))
+            : asUser;
     }
 
     private static string? FieldOf(YamlNode variable) =>
