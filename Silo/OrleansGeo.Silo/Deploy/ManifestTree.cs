@@ -79,6 +79,8 @@ internal sealed class ManifestTree(ClusterDescription description, ClusterFile c
               - name: geo-cluster
                 files:
                   - GEO_CLUSTERING=databases
+                literals:
+                  - GEO_LOG_FORMAT=json
             images:
               - name: orleansgeo
                 newName: {{name}}

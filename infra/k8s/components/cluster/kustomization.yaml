@@ -8,6 +8,9 @@ configMapGenerator:
   - name: geo-cluster
     files:
       - GEO_CLUSTERING=databases
+    literals:
+      # For log collectors. The audit log is the category OrleansGeo.Audit.
+      - GEO_LOG_FORMAT=json
 images:
   - name: orleansgeo
     newName: registry.example/orleansgeo
