@@ -8,7 +8,7 @@ using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk;
 
-/// <summary>Connects a silo to an OrleansGeo cluster that is not its own Orleans cluster.</summary>
+/// <summary>Connects a program to an OrleansGeo cluster that is not its own Orleans cluster.</summary>
 public static class GeoRemoteExtensions
 {
     /// <summary>
@@ -20,12 +20,23 @@ public static class GeoRemoteExtensions
     public static ISiloBuilder AddRemoteOrleansGeo(
         this ISiloBuilder silo, Action<IClientBuilder> connect, Action<GeoClientOptions>? configure = null)
     {
-        silo.Services.AddSingleton(services => new RemoteCluster(connect, services.GetRequiredService<ILoggerFactory>()));
-        silo.Services.TryAddSingleton<IGeoStore>(static services => services.GetRequiredService<RemoteCluster>().Store);
-
-        // Starts before the silo, whose grains may need it immediately, and stops after the silo.
-        silo.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(
-            static services => services.GetRequiredService<RemoteCluster>()));
+        silo.Services.AddRemoteOrleansGeo(connect);
         return silo.AddOrleansGeo(configure);
+    }
+
+    /// <summary>
+    /// Adds a <see cref="GeoClient"/> to any host. <paramref name="connect"/> configures the connection as for an Orleans client, but the
+    /// host gets no grains of the cluster. So the certificate may have limited rights. If the client cannot connect, the host does not
+    /// start.
+    /// </summary>
+    public static IServiceCollection AddRemoteOrleansGeo(this IServiceCollection services, Action<IClientBuilder> connect)
+    {
+        services.AddSingleton(host => new RemoteCluster(connect, host.GetRequiredService<ILoggerFactory>()));
+        services.TryAddSingleton<IGeoStore>(static host => host.GetRequiredService<RemoteCluster>().Store);
+
+        // Starts before other services, such as a silo whose grains may need it immediately, and stops after them.
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(static host => host.GetRequiredService<RemoteCluster>()));
+        services.AddGeoClient(null);
+        return services;
     }
 }

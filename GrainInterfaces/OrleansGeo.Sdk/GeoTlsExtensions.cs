@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -8,6 +9,7 @@ using Orleans.Configuration;
 using Orleans.Connections.Security;
 using Orleans.Hosting;
 using Orleans.Runtime;
+using OrleansGeo.Rights;
 using OrleansGeo.Sdk.Streams;
 using OrleansGeo.Security;
 
@@ -38,20 +40,25 @@ public static class GeoTlsExtensions
             services.GetRequiredService<IMembershipTable>(), services.GetRequiredService<Reloaded<CertificateSet>>(), files));
         return silo.Configure<SiloConnectionOptions>(static connections =>
         {
-            connections.ConfigureSiloInboundConnection(static connection => connection.UseServerTls(ServerOptions(connection, Silo)));
-            connections.ConfigureGatewayInboundConnection(
-                static connection => connection.UseServerTls(ServerOptions(connection, CertificateUses.Client)));
+            connections.ConfigureSiloInboundConnection(
+                static connection => connection.UseServerTls(ServerOptions(connection, Silo, acceptsLimited: false)));
+            connections.ConfigureGatewayInboundConnection(ConfigureGateway);
             connections.ConfigureSiloOutboundConnection(static connection => connection.UseClientTls(ClientOptions(connection)));
         });
     }
 
-    /// <summary>Encrypts the connections of a client. Its certificate must be for clients.</summary>
+    /// <summary>
+    /// Encrypts the connections of a client. Its certificate must be for clients. A certificate with limited rights works only in
+    /// <c>AddRemoteOrleansGeo</c>, because it cannot call grains.
+    /// </summary>
     /// <exception cref="UnusableFileException">The files cannot be used. Thrown when the client starts.</exception>
     public static IClientBuilder UseGeoTls(this IClientBuilder client, CertificateFiles files)
     {
         AddCertificate(client.Services, files, CertificateUses.Client);
         var middleware = new StreamMiddleware(static connection => connection.UseClientTls(ClientOptions(connection)));
         client.Services.AddSingleton(middleware);
+        client.Services.AddSingleton(services => new ClientCertificate(files, services.GetRequiredService<Reloaded<CertificateSet>>()));
+        client.Services.AddSingleton<IConfigurationValidator>(static services => services.GetRequiredService<ClientCertificate>());
         return client.Configure<ClientConnectionOptions>(connections => connections.ConfigureConnection(middleware.Configure));
     }
 
@@ -69,13 +76,32 @@ public static class GeoTlsExtensions
             host.GetRequiredService<ILogger<CertificateSet>>()).WithMetrics(uses == Silo ? "silo" : "client"));
     }
 
-    private static TlsOptions ServerOptions(IConnectionBuilder connection, CertificateUses peerUses)
+    private static void ConfigureGateway(IConnectionBuilder connection)
+    {
+        var acceptsLimited = connection.ApplicationServices.GetService<LimitedClientSupport>() is not null;
+        connection.UseServerTls(ServerOptions(connection, CertificateUses.Client, acceptsLimited));
+        connection.Use(static next => context =>
+        {
+            var peer = context.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate
+                ?? throw new InvalidOperationException("the handshake ended without a certificate of the client");
+            if (CertificateGrants.Of(peer) is { } grants)
+            {
+                context.Features.Set(LimitedClient.Parse(peer.GetNameInfo(X509NameType.SimpleName, forIssuer: false), grants));
+            }
+
+            return next(context);
+        });
+    }
+
+    private static TlsOptions ServerOptions(IConnectionBuilder connection, CertificateUses peerUses, bool acceptsLimited)
     {
         var certificate = connection.ApplicationServices.GetRequiredService<Reloaded<CertificateSet>>();
         return new()
         {
             LocalServerCertificateSelector = (_, _) => certificate.Current.Own,
-            RemoteCertificateValidation = static (_, _, errors) => CertificateSet.IsTrusted(errors),
+            RemoteCertificateValidation = (peer, chain, errors) => CertificateGrants.Of(peer) is null
+                ? CertificateSet.IsTrusted(errors)
+                : acceptsLimited && (CertificateSet.IsTrusted(errors) || CertificateGrants.AreOnlyErrorOf(chain)),
             OnAuthenticateAsServer = (_, options) =>
                 certificate.Current.Answer((SslServerAuthenticationOptions)options.SslServerAuthenticationOptions, peerUses),
         };

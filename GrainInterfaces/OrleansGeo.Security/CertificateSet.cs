@@ -189,7 +189,12 @@ public sealed class CertificateSet : IFileContent
             chain.ChainPolicy.CustomTrustStore.Add(Own);
         }
 
-        if (chain.Build(Own))
+        if (uses != CertificateUses.Client && CertificateGrants.Of(Own) is not null)
+        {
+            throw new UnusableFileException($"The certificate {files.Certificate} has limited rights, so only a client can use it.");
+        }
+
+        if (chain.Build(Own) || CertificateGrants.AreOnlyErrorOf(chain))
         {
             var first = chain.ChainElements.Select(static element => element.Certificate).MinBy(static one => one.NotAfter)!;
             Validity = (first.NotBefore.ToUniversalTime(), first.NotAfter.ToUniversalTime());

@@ -179,6 +179,14 @@ public sealed class NodeHost : IDisposable
     public void AnswerClient(ReadOnlySpan<byte> request, Action<byte[]?> answered, CancellationToken cancellation) =>
         _dispatcher.Answer(StoreWire.ReadRequest(null, request, cancellation), answered);
 
+    /// <summary>Like <see cref="AnswerClient"/>, with a store in front of the node's own that checks the rights of the client.</summary>
+    internal void AnswerLimitedClient(
+        ReadOnlySpan<byte> request, Func<IGeoStore, IGeoStore> guard, Action<byte[]?> answered, CancellationToken cancellation)
+    {
+        var execute = StoreWire.ReadRequest(null, request, cancellation);
+        _dispatcher.Answer(store => execute(guard(store)), answered);
+    }
+
     /// <summary>
     /// Executes a peer's request on this node's replica of a range. <see cref="PeerRequests"/> describes the encoding. Fails if it is not
     /// known whether the request was executed.

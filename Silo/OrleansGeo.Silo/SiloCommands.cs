@@ -11,6 +11,7 @@ internal static class SiloCommands
     /// <summary>Creates all commands with their options.</summary>
     public static Command Make() => new("geo-silo", "a node of an OrleansGeo cluster")
     {
+        CertificateCommand.Make(),
         DeployCommand.Make(), InitCommand.Make(), KeyCommand.Make(), ReadmitCommand.Make(), RecoveryCommands.MakeRecover(),
         RecoveryCommands.MakeReport(), RunCommand.Make(), new HelpOption(), new VersionOption(),
     };

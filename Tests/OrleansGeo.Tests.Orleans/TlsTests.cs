@@ -54,6 +54,20 @@ public sealed class TlsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Silo_without_a_node_refuses_limited_certificates_on_both_ports()
+    {
+        var first = await StartAsync(new Node(_authority.Issue("n1")));
+        var grants = CertificateGrants.CreateExtension("admin:*");
+        foreach (var isCritical in new[] { true, false })
+        {
+            grants.Critical = isCritical;
+            var app = _authority.Issue("app", extensions: grants);
+            Assert.True(await IsRefusedAsync(first, first.GatewayPort, app));
+            Assert.True(await IsRefusedAsync(first, first.SiloPort, app));
+        }
+    }
+
+    [Fact]
     public async Task Missing_or_foreign_certificates_and_unencrypted_connections_are_refused()
     {
         var first = await StartAsync(new Node(_authority.Issue("n1")));

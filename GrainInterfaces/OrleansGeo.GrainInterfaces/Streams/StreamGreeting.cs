@@ -13,6 +13,9 @@ public sealed record StreamGreeting(string ClusterId, string Silo, byte Channel)
     /// <summary>The channel of clients, for requests to the store.</summary>
     public const byte StoreChannel = 16;
 
+    /// <summary>Like <see cref="StoreChannel"/>, but the silo accepts the stream with its region instead of its name.</summary>
+    public const byte RegionChannel = 17;
+
     private const byte FormatVersion = 1;
     private const int BytesMax = 1 << 10;
 

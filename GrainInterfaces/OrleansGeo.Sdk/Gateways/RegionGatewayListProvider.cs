@@ -16,7 +16,7 @@ namespace OrleansGeo.Sdk.Gateways;
 /// tables have the region of each node. So the client first connects to only one gateway, the first that responds, and asks it for the
 /// regions before the client's start completes. It asks again when the gateway list changes, and once a minute while the region of a
 /// gateway is unknown. Regions in the membership would save this request. But Orleans' own provider cannot store them, and a second copy
-/// could become wrong.
+/// could become wrong. A client with limited rights cannot ask the cluster, and uses <see cref="GatewayRegions"/>.
 /// </para>
 /// <para>
 /// <b>When Orleans uses the list.</b> Orleans requests the list at each check, and immediately when none of its gateways is left, which it
@@ -40,6 +40,7 @@ internal sealed partial class RegionGatewayListProvider(
     private static readonly TimeSpan s_learnTimeout = TimeSpan.FromSeconds(5);
 
     private readonly RegionGateways _regions = new(options, probe, time);
+    private readonly GatewayRegions? _direct = ClientCertificate.IsLimited(services) ? new(services, time) : null;
     private readonly SemaphoreSlim _lock = new(1);
     private readonly CancellationTokenSource _stopped = new();
     private IReadOnlyList<Uri> _gateways = [];
@@ -72,6 +73,13 @@ internal sealed partial class RegionGatewayListProvider(
         try
         {
             await ListAsync();
+            if (_direct is not null && !_isConnected)
+            {
+                // Such a client has no lifecycle of Orleans.
+                _isConnected = true;
+                await LearnAsync();
+            }
+
             var choice = await _regions.ChooseAsync(_gateways);
             if (choice.Region != _choice.Region)
             {
@@ -138,7 +146,10 @@ internal sealed partial class RegionGatewayListProvider(
     {
         var gateways = _gateways;
         var isNew = !gateways.ToHashSet().SetEquals(_learnedFor);
-        if (!isNew && (!_regions.Unknown(gateways).Any() || time.GetElapsedTime(_learnedAt) < s_listPeriod))
+
+        // A gateway that returns may be in the client's region, and only the gateway itself tells that to a limited client.
+        var isDue = _direct is not null || time.GetElapsedTime(_learnedAt) >= s_listPeriod;
+        if (!isNew && !(isDue && _regions.Unknown(gateways).Any()))
         {
             return;
         }
@@ -147,7 +158,7 @@ internal sealed partial class RegionGatewayListProvider(
         {
             // Orleans waits for the list, but not for this.
             await Task.Yield();
-            _regions.Learn(await AskRegionsAsync());
+            _regions.Learn(await (_direct?.AskAsync(gateways) ?? AskRegionsAsync()));
             (_learnedFor, _learnedAt) = (gateways, time.GetTimestamp());
             if (isNew && _regions.Unknown(gateways).ToList() is { Count: > 0 } unknown)
             {

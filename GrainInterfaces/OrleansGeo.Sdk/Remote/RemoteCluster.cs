@@ -7,12 +7,13 @@ using OrleansGeo.Sdk.Streams;
 namespace OrleansGeo.Sdk.Remote;
 
 /// <summary>
-/// A client of another Orleans cluster in the process of a silo. A service container can hold only one Orleans runtime, which is the
-/// silo's. So the client has its own host, which starts and stops with the silo and uses the same logs.
+/// A client of another Orleans cluster. A service container can hold only one Orleans runtime, which may be the program's own. So the
+/// client has its own host, which starts and stops with the program and uses the same logs.
 /// </summary>
 internal sealed class RemoteCluster : IHostedService, IAsyncDisposable
 {
     private readonly IHost _host;
+    private readonly LimitedConnection? _limited;
 
     public RemoteCluster(Action<IClientBuilder> connect, ILoggerFactory loggers)
     {
@@ -20,18 +21,22 @@ internal sealed class RemoteCluster : IHostedService, IAsyncDisposable
         builder.Services.AddSingleton<ILoggerFactory>(new SharedLoggerFactory(loggers));
         builder.UseOrleansClient(connect);
         builder.Services.AddSingleton(StreamGeoStore.Of);
+        builder.Services.AddSingleton<LimitedConnection>();
         _host = builder.Build();
-        Store = _host.Services.GetRequiredService<IGeoStore>();
+        _limited = ClientCertificate.IsLimited(_host.Services) ? _host.Services.GetRequiredService<LimitedConnection>() : null;
+        Store = _limited?.Store ?? _host.Services.GetRequiredService<IGeoStore>();
     }
 
     /// <summary>The store of the other cluster.</summary>
     public IGeoStore Store { get; }
 
     /// <inheritdoc />
-    public Task StartAsync(CancellationToken cancellationToken) => _host.StartAsync(cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        _limited?.StartAsync(cancellationToken) ?? _host.StartAsync(cancellationToken);
 
     /// <inheritdoc />
-    public Task StopAsync(CancellationToken cancellationToken) => _host.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        _limited is null ? _host.StopAsync(cancellationToken) : Task.CompletedTask;
 
     public ValueTask DisposeAsync() => ((IAsyncDisposable)_host).DisposeAsync();
 

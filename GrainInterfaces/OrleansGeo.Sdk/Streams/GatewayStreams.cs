@@ -1,4 +1,7 @@
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Messaging;
 using Orleans.Runtime;
 using OrleansGeo.GrainInterfaces.Streams;
@@ -22,6 +25,7 @@ internal sealed class GatewayStreams : IDisposable
     private readonly Dictionary<IPEndPoint, Gateway> _gateways = [];
     private readonly List<OutgoingStream> _replaced = [];
     private readonly CancellationTokenSource _ended = new();
+    private readonly TaskCompletionSource _firstOpened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly IGatewayListProvider _list;
     private readonly StreamDialer _dialer;
     private readonly StreamGreeting _greeting;
@@ -31,8 +35,10 @@ internal sealed class GatewayStreams : IDisposable
     private int _checksUntilList;
     private int _failedLists;
     private uint _next;
+    private bool _isOnlyWay;
+    private Task _listing = Task.CompletedTask;
 
-    /// <summary>Opens streams to the gateways of a list.</summary>
+    /// <summary>Prepares streams to the gateways of a list.</summary>
     /// <param name="list">The gateways.</param>
     /// <param name="refreshPeriod">How often to read the list.</param>
     /// <param name="dialer">Creates the dialer of streams that end with the token.</param>
@@ -46,7 +52,42 @@ internal sealed class GatewayStreams : IDisposable
         _checksBetweenLists = (int)Math.Clamp(refreshPeriod / s_checkInterval, 1, 10_000);
         _dialer = dialer(_ended.Token);
         _greeting = new(clusterId, "", StreamGreeting.StoreChannel);
-        _checks = time.CreateTimer(static streams => ((GatewayStreams)streams!).Check(), this, TimeSpan.Zero, s_checkInterval);
+        _checks = time.CreateTimer(static streams => ((GatewayStreams)streams!).Check(), this, Timeout.InfiniteTimeSpan, s_checkInterval);
+    }
+
+    /// <summary>Completes when a gateway accepts a stream for the first time.</summary>
+    public Task FirstOpened => _firstOpened.Task;
+
+    /// <summary>The latest failure to read the list or to open a stream.</summary>
+    public Exception? LastFailure { get; private set; }
+
+    /// <summary>Prepares the streams of an Orleans client; null if it cannot have any.</summary>
+    public static GatewayStreams? Of(IServiceProvider client)
+    {
+        // Streams have only the middleware that this library knows. With other middleware, such as the TLS of Orleans' own package, no
+        // gateway would accept them.
+        if (client.GetService<IGatewayListProvider>() is not { } list
+            || client.GetServices<IConfigureOptions<ClientConnectionOptions>>().Count() > client.GetServices<StreamMiddleware>().Count())
+        {
+            return null;
+        }
+
+        return new(
+            list,
+            client.GetRequiredService<IOptions<GatewayOptions>>().Value.GatewayListRefreshPeriod,
+            lifetime => StreamMiddleware.DialerOf(client, lifetime),
+            client.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId,
+            TimeProvider.System);
+    }
+
+    /// <summary>Begins to open streams.</summary>
+    /// <param name="isOnlyWay">
+    /// True if the client cannot call grains. While it has no stream, each check then reads the list and tries all gateways.
+    /// </param>
+    public void Start(bool isOnlyWay)
+    {
+        _isOnlyWay = isOnlyWay;
+        _checks.Change(TimeSpan.Zero, s_checkInterval);
     }
 
     /// <summary>Returns the stream to a silo; null if none is open.</summary>
@@ -89,20 +130,20 @@ internal sealed class GatewayStreams : IDisposable
             // Requests in progress still get their responses.
             _replaced.FindAll(static stream => stream.IsIdle).ForEach(static stream => stream.Close());
             _replaced.RemoveAll(static stream => stream.IsClosed);
-            OpenMissing();
-            if (--_checksUntilList < 0)
+            var isCutOff = _isOnlyWay && !Array.Exists(_open, IsUsable);
+            OpenMissing(isCutOff);
+            if (_listing.IsCompleted && (--_checksUntilList < 0 || isCutOff))
             {
-                _checksUntilList = int.MaxValue;
-                _ = ReadListAsync();
+                _listing = ReadListAsync();
             }
         }
     }
 
-    private void OpenMissing()
+    private void OpenMissing(bool skipsPauses)
     {
         foreach (var (endpoint, gateway) in _gateways)
         {
-            if (gateway.MustOpen())
+            if (gateway.MustOpen(skipsPauses))
             {
                 _ = OpenAsync(endpoint, gateway);
             }
@@ -120,9 +161,12 @@ internal sealed class GatewayStreams : IDisposable
                 Replace(gateway.Opened(stream));
                 Publish();
             }
+
+            _firstOpened.TrySetResult();
         }
-        catch (IOException)
+        catch (IOException failure)
         {
+            LastFailure = failure;
             lock (_lock)
             {
                 gateway.Failed();
@@ -138,13 +182,14 @@ internal sealed class GatewayStreams : IDisposable
             lock (_lock)
             {
                 Select([.. listed.Distinct()]);
-                OpenMissing();
+                OpenMissing(skipsPauses: false);
                 (_checksUntilList, _failedLists) = (_checksBetweenLists, 0);
             }
         }
-        catch (Exception)
+        catch (Exception failure)
         {
             // The client has not started, or cannot read the list now.
+            LastFailure = failure;
             lock (_lock)
             {
                 _checksUntilList = Math.Min(_failedLists++, _checksBetweenLists);
@@ -194,7 +239,8 @@ internal sealed class GatewayStreams : IDisposable
         public bool IsUnreachable => _pause > 3;
 
         /// <summary>Returns whether an attempt to open a stream must begin now.</summary>
-        public bool MustOpen() => !_isOpening && (Stream is null || !IsUsable(Stream)) && --_left < 0 && (_isOpening = true);
+        public bool MustOpen(bool skipsPause) =>
+            !_isOpening && (Stream is null || !IsUsable(Stream)) && (--_left < 0 || skipsPause) && (_isOpening = true);
 
         /// <summary>Sets the stream and returns the earlier one.</summary>
         public OutgoingStream? Opened(OutgoingStream stream)

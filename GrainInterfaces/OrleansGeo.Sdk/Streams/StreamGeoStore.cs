@@ -1,9 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 using Orleans;
-using Orleans.Configuration;
-using Orleans.Messaging;
 using OrleansGeo.GrainInterfaces;
 using OrleansGeo.GrainInterfaces.Streams;
 using OrleansGeo.Primitives;
@@ -14,9 +11,9 @@ namespace OrleansGeo.Sdk.Streams;
 
 /// <summary>
 /// The store for Orleans clients. It sends requests over streams, each to the leaseholder of its row if that is known and among the
-/// client's gateways. While no stream is open, it calls the grains.
+/// client's gateways. While no stream is open, it uses the fallback, which calls the grains if the client may do so.
 /// </summary>
-internal sealed class StreamGeoStore(GatewayStreams gateways, IGeoStore grains) : IForwardingStore, IDisposable
+internal sealed class StreamGeoStore(GatewayStreams gateways, IGeoStore fallback) : IForwardingStore, IDisposable
 {
     private static readonly GeoError s_busy = new(
         GeoErrorKind.Overloaded, "overloaded", "the node executes too many requests of this client; nothing was done", RetryAfterMs: 100);
@@ -27,24 +24,13 @@ internal sealed class StreamGeoStore(GatewayStreams gateways, IGeoStore grains) 
     public static IGeoStore Of(IServiceProvider client)
     {
         var grains = new GrainGeoStore(client.GetRequiredService<IGrainFactory>());
-
-        // Streams have only the middleware that this library knows. With other middleware, such as the TLS of Orleans' own package, no
-        // gateway would accept them.
-        var known = client.GetServices<StreamMiddleware>().ToList();
-        if (client.GetService<IGatewayListProvider>() is not { } list
-            || client.GetServices<IConfigureOptions<ClientConnectionOptions>>().Count() > known.Count)
+        if (GatewayStreams.Of(client) is not { } streams)
         {
             return grains;
         }
 
-        return new StreamGeoStore(
-            new(
-                list,
-                client.GetRequiredService<IOptions<GatewayOptions>>().Value.GatewayListRefreshPeriod,
-                lifetime => new(client, connection => known.ForEach(middleware => middleware.Configure(connection)), lifetime),
-                client.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId,
-                TimeProvider.System),
-            grains);
+        streams.Start(isOnlyWay: false);
+        return new StreamGeoStore(streams, grains);
     }
 
     /// <inheritdoc />
@@ -87,7 +73,7 @@ internal sealed class StreamGeoStore(GatewayStreams gateways, IGeoStore grains) 
             }
         }
 
-        return await request.CallAsync(grains, options, cancellation).ConfigureAwait(false);
+        return await request.CallAsync(fallback, options, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Closes the streams.</summary>
@@ -119,4 +105,9 @@ internal sealed class StreamGeoStore(GatewayStreams gateways, IGeoStore grains) 
 }
 
 /// <summary>Middleware that this library adds to the connections of a client, and therefore also to its streams.</summary>
-internal sealed record StreamMiddleware(Action<Microsoft.AspNetCore.Connections.IConnectionBuilder> Configure);
+internal sealed record StreamMiddleware(Action<Microsoft.AspNetCore.Connections.IConnectionBuilder> Configure)
+{
+    /// <summary>Creates the dialer of a client. Its streams end with the lifetime.</summary>
+    public static StreamDialer DialerOf(IServiceProvider client, CancellationToken lifetime) => new(
+        client, connection => client.GetServices<StreamMiddleware>().ToList().ForEach(one => one.Configure(connection)), lifetime);
+}

@@ -12,6 +12,7 @@ using Orleans.Runtime.MembershipService.SiloMetadata;
 using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Requests;
+using OrleansGeo.Rights;
 
 namespace OrleansGeo.Grains;
 
@@ -138,6 +139,7 @@ public static class GeoSiloBuilderExtensions
         silo.Services.AddSingleton<PeerCarrier>();
         silo.Services.AddSingleton<PeerStreams>();
         silo.Services.AddSingleton<StreamListener>();
+        silo.Services.AddSingleton<LimitedClientSupport>();
 
         // After all other configuration, so that the streams are behind TLS.
         silo.Services.PostConfigure<SiloConnectionOptions>(static connections =>

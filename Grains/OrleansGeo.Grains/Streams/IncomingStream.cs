@@ -171,7 +171,7 @@ internal sealed class IncomingPeerStream(NodeHost node, StreamChannel channel, I
 }
 
 /// <summary>A stream from a client, with requests to the store.</summary>
-internal sealed class IncomingClientStream(NodeHost node, IDuplexPipe transport) : IncomingStream(node, transport)
+internal class IncomingClientStream(NodeHost node, IDuplexPipe transport) : IncomingStream(node, transport)
 {
     protected override int RequestsMax => ClientRequestsMax;
 

@@ -1,18 +1,24 @@
+using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Runtime;
 using OrleansGeo.GrainInterfaces.Streams;
 using OrleansGeo.Hosting;
 using OrleansGeo.Primitives;
+using OrleansGeo.Requests;
+using OrleansGeo.Rights;
 
 namespace OrleansGeo.Grains;
 
 /// <summary>
 /// Accepts streams on the ports of the silo, after the other middleware of the port, such as TLS: those of other nodes on the port for
-/// silos, and those of clients on the port for clients. It leaves all other connections to Orleans.
+/// silos, and those of clients on the port for clients. It leaves all other connections to Orleans, except those of limited clients.
 /// </summary>
-internal sealed class StreamListener(LocalNode node, ILocalSiloDetails silo, IOptions<ClusterOptions> cluster)
+internal sealed partial class StreamListener(
+    LocalNode node, GeoNodeOptions options, ILocalSiloDetails silo, IOptions<ClusterOptions> cluster, IRequestLog requests,
+    ILogger<StreamListener> log)
 {
     private static readonly TimeSpan s_lastResponsesTimeout = TimeSpan.FromSeconds(3);
 
@@ -26,13 +32,25 @@ internal sealed class StreamListener(LocalNode node, ILocalSiloDetails silo, IOp
         static stream => stream.RunAsync(CancellationToken.None));
 
     /// <summary>The middleware of the port for clients.</summary>
-    public Task AcceptClientAsync(ConnectionContext connection, ConnectionDelegate next) => AcceptAsync(
-        connection,
-        next,
-        (greeting, host) => greeting.Channel == StreamGreeting.StoreChannel && !node.Draining.IsCancellationRequested
-            ? new IncomingClientStream(host, connection.Transport)
-            : null,
-        RunClientAsync);
+    public Task AcceptClientAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        var limited = connection.Features.Get<LimitedClient>();
+        return AcceptAsync(connection, limited is null ? next : RefuseAsync, Open, RunClientAsync);
+
+        IncomingStream? Open(StreamGreeting greeting, NodeHost host) =>
+            greeting.Channel is not (StreamGreeting.StoreChannel or StreamGreeting.RegionChannel) ? null
+            : node.Draining.IsCancellationRequested ? null
+            : limited is null ? new IncomingClientStream(host, connection.Transport)
+            : new LimitedClientStream(host, connection, limited, requests);
+
+        // A filter of grain calls cannot enforce rights: it does not know the connection, and a client chooses the sender of its messages.
+        // So Orleans never gets the connection.
+        Task RefuseAsync(ConnectionContext refused)
+        {
+            GrainCallsRefused(log, limited.Name, refused.RemoteEndPoint);
+            return Task.CompletedTask;
+        }
+    }
 
     // A connection ends when its middleware returns.
     private async Task AcceptAsync(
@@ -55,7 +73,8 @@ internal sealed class StreamListener(LocalNode node, ILocalSiloDetails silo, IOp
         }
         else if (greeting.ClusterId == cluster.Value.ClusterId && node.Running is { } host && open(greeting, host) is { } stream)
         {
-            await StreamGreeting.AcceptAsync(connection.Transport.Output, silo.Name);
+            var name = greeting.Channel == StreamGreeting.RegionChannel ? options.Node.Region : silo.Name;
+            await StreamGreeting.AcceptAsync(connection.Transport.Output, name);
             await run(stream);
             _ = AbortAsync(connection);
         }
@@ -81,4 +100,8 @@ internal sealed class StreamListener(LocalNode node, ILocalSiloDetails silo, IOp
             node.Clients.TryRemove(stream, out _);
         }
     }
+
+    [LoggerMessage(
+        1, LogLevel.Warning, "The certificate {Name} has limited rights and may not call grains; the connection from {Address} is closed")]
+    private static partial void GrainCallsRefused(ILogger logger, string name, EndPoint? address);
 }

@@ -13,6 +13,9 @@ internal sealed class CertificateAuthority(X509Certificate2 root) : IDisposable
     /// <summary>The certificate of the authority, in PEM.</summary>
     public string Certificate => root.ExportCertificatePem();
 
+    /// <summary>The end of the validity of the authority.</summary>
+    public DateTimeOffset End => new(root.NotAfter);
+
     /// <summary>Creates an authority with a new key.</summary>
     public static CertificateAuthority New(string name, DateTimeOffset from, DateTimeOffset to)
     {
@@ -41,7 +44,10 @@ internal sealed class CertificateAuthority(X509Certificate2 root) : IDisposable
     /// <param name="hosts">The host names and addresses of the server.</param>
     /// <param name="from">The start of the certificate's validity.</param>
     /// <param name="to">The end of the certificate's validity.</param>
-    public string Issue(string name, ECDsa key, CertificateUses uses, IEnumerable<string> hosts, DateTimeOffset from, DateTimeOffset to)
+    /// <param name="extensions">Further extensions.</param>
+    public string Issue(
+        string name, ECDsa key, CertificateUses uses, IReadOnlyList<string> hosts, DateTimeOffset from, DateTimeOffset to,
+        params X509Extension[] extensions)
     {
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
@@ -60,7 +66,13 @@ internal sealed class CertificateAuthority(X509Certificate2 root) : IDisposable
             }
         }
 
-        request.CertificateExtensions.Add(names.Build());
+        // RFC 5280 §4.2.1.6: the list of names must not be empty.
+        if (hosts.Count > 0)
+        {
+            request.CertificateExtensions.Add(names.Build());
+        }
+
+        Array.ForEach(extensions, request.CertificateExtensions.Add);
 
         // Two authorities can have the same name, for example when one replaces the other. This extension identifies the issuer.
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(root, true, false));

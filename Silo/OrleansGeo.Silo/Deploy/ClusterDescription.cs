@@ -66,4 +66,7 @@ internal sealed record PostgresDescription(string Host, int Port, string Databas
 
     /// <summary>The beginning of the line for this database in a file of passwords.</summary>
     public string PassfileKey => $"{Host}:{Port}:{Database}:{User}:";
+
+    /// <summary>The same database with the role that may only list gateways. PostgreSQL cuts names after 63 characters.</summary>
+    public PostgresDescription ForClients() => this with { User = $"{User[..Math.Min(User.Length, 55)]}_clients" };
 }

@@ -16,6 +16,7 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
 {
     private const string ClusterPath = "kubernetes/geo-cluster-file/cluster.json";
     private const string PasswordsPath = "kubernetes/geo-databases/pgpass";
+    private const string ClientPasswordsPath = "gateways/pgpass";
     private const string KeysPath = "kubernetes/geo-api-keys/keys";
     private const int PasswordBytes = 32;
 
@@ -60,7 +61,8 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
         AddCertificates(description);
         AddKey("keys/admin", "admin", Right.Admin);
         AddKey("kubernetes/geo-metrics/key", "metrics", Right.Observe);
-        AddPasswords(description);
+        AddPasswords(PasswordsPath, description.Databases.Select(static one => one.Database));
+        AddPasswords(ClientPasswordsPath, description.Databases.Select(static one => one.Database.ForClients()));
         if (Existing is { } existing)
         {
             return existing;
@@ -82,7 +84,9 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
         var databases = description.Databases.ToList();
         foreach (var (region, database) in databases)
         {
-            files.Add($"{path}/sql/{region.Name}.sql", DatabaseScript.Of(database, PasswordOf(database)), isSecret: true);
+            files.Add($"{path}/sql/{region.Name}.sql", DatabaseScript.Of(database, PasswordOf(PasswordsPath, database)), isSecret: true);
+            var clients = DatabaseScript.OfClients(database, PasswordOf(ClientPasswordsPath, database.ForClients()), databases.Count == 1);
+            files.Add($"{path}/gateways/{region.Name}.sql", clients, isSecret: true);
         }
 
         var authorities = databases.Select(static one => one.Database.Authority).OfType<string>().Distinct(StringComparer.Ordinal);
@@ -92,7 +96,39 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
         files.Add($"{path}/kubernetes/kustomization.yaml", Kustomization, isSecret: true);
     }
 
-    private string PasswordOf(PostgresDescription database) => File.ReadLines(folder[PasswordsPath])
+    /// <summary>Issues a client's certificate with limited rights. Returns its folder and the end of its validity.</summary>
+    /// <exception cref="SiloRefusedException">The certificate exists, or the authority cannot issue it.</exception>
+    public (string Folder, DateTimeOffset End) IssueLimited(string name, string grants, int days)
+    {
+        var (path, authority) = ($"clients/{name}", folder["authorities/silos.crt"]);
+        var certificate = $"{path}/tls.crt";
+        if (!File.Exists(authority))
+        {
+            throw new SiloRefusedException($"{authority} does not exist: --secrets must be the folder 'secrets' of 'geo-silo deploy'.");
+        }
+
+        if (File.Exists(folder[certificate]))
+        {
+            throw new SiloRefusedException($"{folder[certificate]} exists: delete this file to issue a new one, or choose another name.");
+        }
+
+        using var issuer = Authority("silos");
+        var now = time.GetUtcNow();
+        var daysMax = (issuer.End - now).Days;
+        if (days < 1 || days > daysMax)
+        {
+            throw new SiloRefusedException($"--days {days} is invalid; it must be 1 to {daysMax}, because the authority expires then.");
+        }
+
+        using var key = Key($"{path}/tls.key");
+        var end = now.AddDays(days);
+        folder.Create($"{path}/ca.crt", () => File.ReadAllText(authority));
+        folder.Create(certificate, () =>
+            issuer.Issue(name, key, CertificateUses.Client, [], now.AddHours(-1), end, CertificateGrants.CreateExtension(grants)));
+        return (folder[path], end);
+    }
+
+    private string PasswordOf(string path, PostgresDescription database) => File.ReadLines(folder[path])
         .First(line => line.StartsWith(database.PassfileKey, StringComparison.Ordinal))[database.PassfileKey.Length..];
 
     private void AddCertificates(ClusterDescription description)
@@ -115,14 +151,8 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
         var (certificate, key) = ($"{path}/tls.crt", $"{path}/tls.key");
         if (!File.Exists(folder[certificate]))
         {
-            folder.Create(key, () =>
-            {
-                using var made = CertificateAuthority.NewKey();
-                return made.ExportPkcs8PrivateKeyPem();
-            });
             using var issuer = Authority(authority);
-            using var own = ECDsa.Create();
-            own.ImportFromPem(File.ReadAllText(folder[key]));
+            using var own = Key(key);
             var now = time.GetUtcNow();
             folder.Create(certificate, () => issuer.Issue(name, own, uses, hosts, now.AddHours(-1), now + s_certificateLife));
         }
@@ -138,6 +168,18 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
         {
             Warn(certificate, $"is not for the host name {hosts[0]}");
         }
+    }
+
+    private ECDsa Key(string path)
+    {
+        folder.Create(path, static () =>
+        {
+            using var made = CertificateAuthority.NewKey();
+            return made.ExportPkcs8PrivateKeyPem();
+        });
+        var key = ECDsa.Create();
+        key.ImportFromPem(File.ReadAllText(folder[path]));
+        return key;
     }
 
     private void Warn(string certificate, string wrong) =>
@@ -177,14 +219,14 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
     }
 
     // A password that an administrator has chosen stays: only missing lines are added.
-    private void AddPasswords(ClusterDescription description)
+    private void AddPasswords(string path, IEnumerable<PostgresDescription> databases)
     {
-        folder.Create(PasswordsPath, static () => "");
-        var before = File.ReadAllText(folder[PasswordsPath]);
+        folder.Create(path, static () => "");
+        var before = File.ReadAllText(folder[path]);
         var lines = before.Split('\n');
-        var missing = description.Databases.Select(static one => one.Database.PassfileKey)
+        var missing = databases.Select(static database => database.PassfileKey)
             .Where(key => !lines.Any(line => line.StartsWith(key, StringComparison.Ordinal)))
             .Select(static key => $"{key}{Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(PasswordBytes))}\n");
-        File.AppendAllText(folder[PasswordsPath], (lines[^1].Length > 0 ? "\n" : "") + string.Concat(missing));
+        File.AppendAllText(folder[path], (lines[^1].Length > 0 ? "\n" : "") + string.Concat(missing));
     }
 }

@@ -4,7 +4,7 @@ using System.Text;
 namespace OrleansGeo.Silo.Deploy;
 
 /// <summary>
-/// The SQL that creates the role and the database of the silos on a PostgreSQL server. It has the hash of the password that PostgreSQL
+/// The SQL that creates the roles and the database of a cluster on a PostgreSQL server. It has the hash of the password that PostgreSQL
 /// stores (SCRAM-SHA-256, RFC 5802), and not the password.
 /// </summary>
 internal static class DatabaseScript
@@ -31,6 +31,32 @@ internal static class DatabaseScript
         GRANT USAGE, CREATE ON SCHEMA public TO "{database.User}";
 
         """;
+
+    /// <summary>Returns the script for the role of clients. The role cannot read the cluster file, which has a secret.</summary>
+    /// <param name="database">The database with the role of the silos.</param>
+    /// <param name="password">The password of the clients.</param>
+    /// <param name="isOnly">True if the cluster has no other database.</param>
+    public static string OfClients(PostgresDescription database, string password, bool isOnly)
+    {
+        var role = database.ForClients().User;
+        return $"""
+            -- Creates a role that can only list the gateways of an OrleansGeo cluster. Run it after 'geo-silo init'. It can be run again.
+            \set ON_ERROR_STOP on
+            SELECT 'CREATE ROLE "{role}"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '{role}') \gexec
+            ALTER ROLE "{role}" WITH LOGIN PASSWORD '{HashOf(password)}';
+
+            -- Clients must not take the connections that silos need.
+            SELECT 'ALTER ROLE "{role}" CONNECTION LIMIT ' || current_setting('max_connections')::integer / 2 \gexec
+            GRANT CONNECT ON DATABASE "{database.Database}" TO "{role}";
+
+            -- The tables belong to the role of the silos. An administrator that is no superuser needs this role to grant rights on them.
+            SELECT 'GRANT "{database.User}" TO CURRENT_USER' WHERE NOT pg_has_role('{database.User}', 'USAGE') \gexec
+            \connect "{database.Database}"
+            GRANT USAGE ON SCHEMA public TO "{role}";
+            GRANT SELECT ON {(isOnly ? "orleansquery, geo_silos" : "geo_membership_register")} TO "{role}";
+
+            """;
+    }
 
     // The salt depends on the password, which is random, so that the script changes only with the password.
     private static string HashOf(string password)

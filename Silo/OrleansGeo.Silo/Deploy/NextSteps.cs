@@ -11,8 +11,6 @@ internal static class NextSteps
     /// <summary>Returns the text of the page.</summary>
     public static string Of(ClusterDescription description, ClusterFile cluster, ManifestTree tree)
     {
-        var databases = description.Databases.Select(static one =>
-            $"psql -h {one.Database.Host} -p {one.Database.Port} -U postgres -d postgres -f secrets/sql/{one.Region.Name}.sql");
         var first = description.Regions[0].Context;
         var seeds = description.Regions.Where(region => tree.SeedZones(region).Any()).ToList();
         var joining = description.Regions.Where(region => tree.JoiningNodes(region).Any()).ToList();
@@ -23,7 +21,7 @@ internal static class NextSteps
 
             1. Create the role and the database for the membership on each PostgreSQL, as an administrator:
 
-            {Commands(databases)}
+            {Commands(Scripts(description, "sql"))}
             2. Create the namespace and the secrets in each region:
 
             {Commands(Each(description.Regions, "apply -k secrets/kubernetes"))}
@@ -59,6 +57,11 @@ internal static class NextSteps
             `{description.Host}` that returns the address of the nearest region, with a health check of `/readyz`. If the Prometheus
             Operator is installed, also apply `k8s/monitoring`.
 
+            `secrets/client` has a certificate with all rights for clients of Orleans. `geo-silo certificate` issues one with limited
+            rights. These commands create a role with which clients can only list the gateways. Its passwords are in
+            `secrets/gateways/pgpass`:
+
+            {Commands(Scripts(description, "gateways"))}
             After a change of the description, run `geo-silo deploy` again and repeat the steps whose files it names.
 
             """;
@@ -70,6 +73,9 @@ internal static class NextSteps
 
         {Commands(regions.Select(static region => $"kubectl --context {region.Context} apply -k k8s/join/{region.Name}"))}
         """;
+
+    private static IEnumerable<string> Scripts(ClusterDescription description, string folder) => description.Databases.Select(one =>
+        $"psql -h {one.Database.Host} -p {one.Database.Port} -U postgres -d postgres -f secrets/{folder}/{one.Region.Name}.sql");
 
     private static IEnumerable<string> Each(IEnumerable<RegionDescription> regions, string command) =>
         regions.Select(region => $"kubectl --context {region.Context} {command}");

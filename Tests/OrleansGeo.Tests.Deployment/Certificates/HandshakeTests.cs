@@ -29,6 +29,13 @@ public sealed class HandshakeTests : IDisposable
     public async Task Client_of_another_authority_is_refused() =>
         await RefusedAsync(Read(_authority.Issue("n1")), Read(_foreign.Issue("n2")), Both);
 
+    // Silos of earlier versions check certificates in this way, and would give all rights to one that passes.
+    [Fact]
+    public async Task Limited_certificate_is_refused_by_a_server_that_ignores_grants() => await RefusedAsync(
+        Read(_authority.Issue("n1")),
+        CertificateSet.Read(_authority.IssueLimited("app", "observe"), CertificateUses.Client, DateTimeOffset.UtcNow),
+        CertificateUses.Client);
+
     [Fact]
     public async Task Client_refuses_a_server_of_another_authority()
     {

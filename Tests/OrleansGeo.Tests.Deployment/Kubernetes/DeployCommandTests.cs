@@ -60,6 +60,35 @@ public sealed class DeployCommandTests : IDisposable
     }
 
     [Fact]
+    public void Limited_certificate_has_its_grants_and_is_never_replaced()
+    {
+        Deploy(DeployedTrees.Three);
+        CertificateCommand.Run("orders", ["write:shop,observe", "read:prices"], Secrets, 30);
+        Assert.Throws<SiloRefusedException>(() => CertificateCommand.Run("orders", ["admin:*"], Secrets, 30));
+        Deploy(DeployedTrees.Three);
+        var (folder, now) = ($"{Secrets}/clients/orders", DateTimeOffset.UtcNow);
+        var files = new CertificateFiles($"{folder}/tls.crt", $"{folder}/tls.key", $"{folder}/ca.crt");
+        Assert.Equal("write:shop,observe,read:prices", CertificateGrants.Of(CertificateSet.Read(files, CertificateUses.Client, now).Own));
+        Assert.Throws<UnusableFileException>(() => CertificateSet.Read(files, CertificateUses.Client, now.AddDays(31)));
+        var silo = Assert.Throws<UnusableFileException>(() => CertificateSet.Read(files, CertificateUses.Server, now));
+        Assert.Contains("only a client can use it", silo.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("../a", "observe", "secrets", 1, "--name ../a is invalid")]
+    [InlineData("a", "observe,read", "secrets", 1, "--grant read is invalid")]
+    [InlineData("a", "observe", "k8s", 1, "--secrets must be")]
+    [InlineData("a", "observe", "secrets", 0, "--days 0 is invalid")]
+    [InlineData("a", "observe", "secrets", int.MaxValue, "the authority expires")]
+    public void Certificate_with_an_invalid_argument_is_not_written(string name, string grant, string folder, int days, string message)
+    {
+        Deploy(DeployedTrees.Three);
+        var refused = Assert.Throws<SiloRefusedException>(() => CertificateCommand.Run(name, [grant], $"{Out}/{folder}", days));
+        Assert.Contains(message, refused.Message, StringComparison.Ordinal);
+        Assert.False(Path.Exists($"{Out}/{folder}/clients"));
+    }
+
+    [Fact]
     public void Second_run_reports_changes_and_keeps_all_secrets()
     {
         Deploy(DeployedTrees.Three);

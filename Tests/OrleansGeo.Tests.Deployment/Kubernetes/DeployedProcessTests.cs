@@ -1,7 +1,16 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using Orleans.Hosting;
+using OrleansGeo.Clustering;
+using OrleansGeo.Grains;
+using OrleansGeo.Sdk;
 using OrleansGeo.Security;
 using OrleansGeo.Silo.Deploy;
+using OrleansGeo.Tables;
 using OrleansGeo.Tests.Deployment.Certificates;
 using OrleansGeo.Tests.Membership.Postgres;
 using YamlDotNet.RepresentationModel;
@@ -43,12 +52,7 @@ public sealed class DeployedProcessTests : IDisposable
         var init = Render("k8s/init");
         using var job = PodProcess.Start(init.Of("Job").Single(), [.. init, .. secrets], Root("init"), AddressOf(9));
         await job.UntilAsync("it waits for the databases", () => Task.FromResult(job.Output.Contains("Trying again.")));
-        foreach (var region in s_regions)
-        {
-            var database = _databases[Array.IndexOf(s_regions, region)];
-            Run("psql", ["-h", "127.0.0.1", "-p", $"{database.Port}", "-U", "postgres", "-f", $"{Out}/secrets/sql/{region}.sql"]);
-        }
-
+        RunScripts("sql");
         Assert.True(await job.EndAsync() == 0, job.Output);
         Start("first-start", secrets);
         await ReadyAsync();
@@ -57,6 +61,7 @@ public sealed class DeployedProcessTests : IDisposable
         client.DefaultRequestHeaders.Authorization = new("Bearer", await File.ReadAllTextAsync($"{Out}/secrets/keys/admin", Cancellation));
         await _pods[0].UntilAsync(
             "the cluster is healthy", async () => await StatusAsync(client, "/v1/cluster/health") == HttpStatusCode.OK);
+        await LimitedClientIsRefusedAndAuditedAsync();
 
         // The last step removes the option for the first start.
         foreach (var pod in _pods)
@@ -68,6 +73,41 @@ public sealed class DeployedProcessTests : IDisposable
         _pods.Clear();
         Start("overlays", secrets);
         await ReadyAsync();
+    }
+
+    private async Task LimitedClientIsRefusedAndAuditedAsync()
+    {
+        RunScripts("gateways");
+        CertificateCommand.Run("orders", ["write:shop"], $"{Out}/secrets", 1);
+        var files = $"{Out}/secrets/clients/orders";
+        var id = ClusterFile.Read($"{Out}/secrets/kubernetes/geo-cluster-file/cluster.json").ClusterId;
+        var databases = s_regions.Zip(_databases, (region, database) => new MembershipDatabase(
+            region, $"Host=localhost;Port={database.Port};Database=geo;Username=geo_clients;Passfile={Out}/secrets/gateways/pgpass"));
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.Configure<GeoClientOptions>(static options => options.Timeout = TimeSpan.FromMinutes(1));
+        builder.Services.AddRemoteOrleansGeo(client => client
+            .UseMajorityClustering(clustering => databases.ToList().ForEach(clustering.Databases.Add))
+            .Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (id, "orleansgeo"))
+            .UseGeoTls(new($"{files}/tls.crt", $"{files}/tls.key", $"{files}/ca.crt")));
+        using var host = builder.Build();
+        await host.StartAsync(Cancellation);
+        await Assert.ThrowsAsync<GeoRequestException>(() =>
+            host.Services.GetRequiredService<GeoClient>().EnsureDatabaseAsync(new("shop", "us-east1", ["us-east1"]), Cancellation));
+
+        var audit = _pods.SelectMany(static pod => pod.Output.Split('\n')).Where(static line => line.Contains("createDatabase"));
+        await _pods[0].UntilAsync("the refusal is logged", () => Task.FromResult(audit.Any()));
+        var entry = JsonNode.Parse(audit.First())!;
+        Assert.Equal(
+            "OrleansGeo.Audit shop not-allowed certificate:orders",
+            $"{entry["Category"]} {entry["State"]!["Target"]} {entry["State"]!["Outcome"]} {entry["State"]!["Key"]}");
+    }
+
+    private void RunScripts(string folder)
+    {
+        foreach (var (region, database) in s_regions.Zip(_databases))
+        {
+            Run("psql", ["-h", "127.0.0.1", "-p", $"{database.Port}", "-U", "postgres", "-f", $"{Out}/secrets/{folder}/{region}.sql"]);
+        }
     }
 
     private void StartDatabases()
@@ -119,6 +159,7 @@ public sealed class DeployedProcessTests : IDisposable
         {
             await pod.UntilAsync("it is ready", () => pod.SucceedsAsync("readinessProbe"));
             Assert.True(await pod.SucceedsAsync("livenessProbe") && await pod.SucceedsAsync("startupProbe"));
+            pod.AssertIsConfined();
         }
     }
 

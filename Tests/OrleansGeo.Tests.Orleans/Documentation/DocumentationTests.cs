@@ -71,6 +71,10 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
     // Commands that prepare the situation of a section, such as a lost region, before its own commands run.
     private static readonly Dictionary<string, string> s_before = new(StringComparer.Ordinal)
     {
+        ["Clients with limited rights"] = """
+            echo '{image: "geo:1", host: geo, regions: [{name: r, zones: [r-a, r-b, r-c], pods: 10.1.0.0/16, postgres: {host: pg}}]}' >c.yml
+            geo-silo deploy c.yml --out geo-cluster
+            """,
         ["Start nodes by hand"] = "mkdir by-hand && cd by-hand",
         ["A region that will not come back"] = """
             cd ..

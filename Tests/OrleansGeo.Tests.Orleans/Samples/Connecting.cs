@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Hosting;
 using Orleans;
 using Orleans.Configuration;
 using Orleans.Hosting;
@@ -24,5 +25,13 @@ internal static class Connecting
         silo.AddRemoteOrleansGeo(client => client
             .UseStaticClustering(gateways) // Or the same clustering as the nodes.
             .Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (clusterId, "orleansgeo")));
+    }
+
+    public static void WithLimitedRights(HostApplicationBuilder builder, IPEndPoint[] gateways, string clusterId, string folder)
+    {
+        builder.Services.AddRemoteOrleansGeo(client => client
+            .UseStaticClustering(gateways) // Or the clustering of the nodes, with a role that only reads.
+            .Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (clusterId, "orleansgeo"))
+            .UseGeoTls(new($"{folder}/tls.crt", $"{folder}/tls.key", $"{folder}/ca.crt")));
     }
 }
