@@ -172,6 +172,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     private const int LocalTimeoutMs = 500;
     private const int LocalRetryTimeoutMs = 50;
     private readonly Dictionary<NodeId, long> _silentSince = [];
+    private readonly long _startedAt = core.Host.Time.GetTimestamp();
 
     // A replica in this region that has just failed still counts as live. While there is another one to ask, it gets only a short timeout,
     // and from then on it is asked last. So a read from local replicas never waits until the failure is detected.
@@ -260,7 +261,17 @@ internal sealed class FixedTimestampReads(GatewayServices core)
         core.View.Nodes.TryGetValue(node, out var record) && string.Equals(record.Region, core.Host.Self.Region, StringComparison.Ordinal);
 
     private bool IsFresh(HlcTimestamp at, long ageMicros, long maxStalenessMs) =>
-        at >= core.Host.ClockAgo(maxStalenessMs) && ageMicros / 1000 <= maxStalenessMs;
+        at >= core.Host.ClockAgo(WithMarginBeforeStart(maxStalenessMs)) && ageMicros / 1000 <= maxStalenessMs;
+
+    // After an election, timestamps are ahead of the wall clock by about the duration of a lease. The node's clock remembers such periods
+    // only since its start. So a bound that reaches further back is shortened.
+    private long WithMarginBeforeStart(long maxStalenessMs)
+    {
+        var uptimeMs = (long)core.Host.Time.GetElapsedTime(_startedAt).TotalMilliseconds;
+        return maxStalenessMs <= uptimeMs || PlantedBug.Is("gateway.no-margin-before-start")
+            ? maxStalenessMs
+            : Math.Max(uptimeMs, maxStalenessMs - (long)core.Host.SupportDuration.TotalMilliseconds);
+    }
 
     // This node's own replica needs no call. Others in this region are asked only when it is missing or too stale.
     private async Task<(HlcTimestamp Resolved, long AgeMicros)> LocalFreshnessAsync(

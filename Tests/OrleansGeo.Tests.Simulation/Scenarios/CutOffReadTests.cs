@@ -1,6 +1,7 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
 using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -50,6 +51,25 @@ public sealed class CutOffReadTests
         AssertReadable(40_000);
         var replica = _host.NodeOf(_replicas[0]).LocalReplica(_range.Id)!;
         Assert.InRange(replica.PromiseAgeMicros, 3_000_000, 40_000_000);
+    }
+
+    // The node does not know whether its closed timestamp was ahead of the wall clock, as it is after an election.
+    [Fact]
+    [ShowsPlantedBug("gateway.no-margin-before-start")]
+    public void A_restarted_node_keeps_a_margin_to_the_bound_of_a_read()
+    {
+        _host.RunFor(40_000);
+        CutOff();
+        _host.Crash(_replicas);
+        _host.RunFor(5_000);
+        _host.Restart(_replicas[..1]);
+        _host.RunFor(1_000);
+        var ageMs = _host.NodeOf(_replicas[0]).LocalReplica(_range.Id)!.PromiseAgeMicros / 1_000;
+        Assert.Equal("too-fresh", ErrorWithin(ageMs + 1_000));
+        Assert.Null(ErrorWithin(ageMs + 2_000));
+
+        string? ErrorWithin(long ms) =>
+            _host.Read(_replicas[0].Value, ScenarioHost.Regional, "z", new ReadBound.Bounded(ms, LocalOnly: true)).Error?.Code;
     }
 
     // A restart must not apply earlier entries again: an older intent would hide a newer one, and a stale read would miss its value.
