@@ -74,6 +74,16 @@ public sealed partial class Replica
         }
     }
 
+    /// <summary>Handles that the engine removed the applied state. Tells the leader, which then offers a snapshot.</summary>
+    public void DropState()
+    {
+        IsLogOnly = true;
+        if (Leader.IsSome && !IsLeader)
+        {
+            Effects.SendAfterPersist.Add(AppendAnswer(Leader, _commit, null));
+        }
+    }
+
     private bool KeepsOnlyLog(NodeId node, Configuration configuration) =>
         configuration.IsWitness(node) || (node == Self ? IsLogOnly : FindPeer(node) is { IsLogOnly: true });
 

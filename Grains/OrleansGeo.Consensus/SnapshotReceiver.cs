@@ -114,6 +114,20 @@ public sealed class SnapshotReceiver
     public IReadOnlyList<SnapshotReceiverEffect> Gone(NodeId from, long snapshot, MonoTime now, long rttMicros) =>
         IsReceiving && from == _source && snapshot == _snapshot && snapshot != 0 ? Begin(now, rttMicros) : [];
 
+    /// <summary>
+    /// Handles a part of a snapshot that can never be installed. Requests a later snapshot: the source would repeat this one forever.
+    /// </summary>
+    public IReadOnlyList<SnapshotReceiverEffect> Outdated(NodeId from, LogIndex index, MonoTime now, long rttMicros)
+    {
+        if (!IsReceiving || from != _source || (_snapshot == 0 ? index < _atLeast : index != _point!.Index))
+        {
+            return [];
+        }
+
+        _atLeast = LogIndex.Max(_atLeast, index.Next);
+        return Begin(now, rttMicros);
+    }
+
     /// <summary>Repeats the request, or gives up after too many attempts.</summary>
     public IReadOnlyList<SnapshotReceiverEffect> Wake(MonoTime now, long rttMicros)
     {

@@ -34,7 +34,7 @@ internal static class RunCommand
         var (keep, dead, space, dashboard) = (KeepVersions(defaults), TimeUntilDead(defaults), FreeDisk(defaults), Dashboard());
         var logFormat = Text("--log-format", $"{SiloLogging.Text} for people, {SiloLogging.Json} for collectors", defaults.LogFormat);
         var logLevel = Text("--log-level", $"lowest level that is logged: {string.Join(", ", SiloLogging.Levels.Keys)}", defaults.LogLevel);
-        var (audit, slow, memory) = (AuditLog(), SlowRequests(defaults), Memory());
+        var (audit, slow, memory, merge) = (AuditLog(), SlowRequests(defaults), Memory(), MergeAfter(defaults));
         var (clustering, storage, service) = (Databases(), Storages(), ServiceId(defaults));
         var primary = Number(
             "--primary-silo-port", "on one machine without PostgreSQL: the silo port of the silo that stores the membership", null);
@@ -42,7 +42,7 @@ internal static class RunCommand
         var command = new Command("run", "runs a node in the foreground")
         {
             name, region, zone, data, first, join, advertised, file, address, siloPort, gatewayPort, httpAddress, httpPort, drain,
-            keep, dead, space, memory, logFormat, logLevel, audit, slow, dashboard, clustering, storage, service, primary,
+            keep, dead, merge, space, memory, logFormat, logLevel, audit, slow, dashboard, clustering, storage, service, primary,
         };
         security.AddTo(command);
         command.SetAction((parsed, _) => (run ?? SiloProcess.RunAsync)(new()
@@ -63,6 +63,7 @@ internal static class RunCommand
             DrainSeconds = parsed.GetValue(drain)!.Value,
             KeepVersionsHours = parsed.GetValue(keep)!.Value,
             TimeUntilDeadSeconds = parsed.GetValue(dead)!.Value,
+            MergeAfterSeconds = parsed.GetValue(merge)!.Value,
             MinFreeDiskMb = parsed.GetValue(space)!.Value,
             MemoryMb = parsed.GetValue(memory),
             LogFormat = parsed.GetValue(logFormat)!,
@@ -88,6 +89,11 @@ internal static class RunCommand
         "--time-until-dead-seconds",
         "seconds without contact before a node's replicas are rebuilt elsewhere; must be the same on all nodes",
         defaults.TimeUntilDeadSeconds);
+
+    private static Option<int?> MergeAfter(SiloSettings defaults) => Number(
+        "--merge-after-seconds",
+        "seconds with few requests after which a small range is merged with its neighbour; 0 for never. All nodes must know this option",
+        defaults.MergeAfterSeconds);
 
     private static Option<int?> FreeDisk(SiloSettings defaults) => Number(
         "--min-free-disk-mb",

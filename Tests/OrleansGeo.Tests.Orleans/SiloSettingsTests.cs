@@ -197,6 +197,7 @@ public sealed class SiloSettingsTests : IDisposable
         await RefusedAsync(Good with { KeepVersionsHours = 0 }, "--keep-versions-hours is 0; it must be between 1 and 8760");
         await RefusedAsync(
             Good with { TimeUntilDeadSeconds = 5 }, "--time-until-dead-seconds is 5; it must be between 10 and 604800");
+        await RefusedAsync(Good with { MergeAfterSeconds = -1 }, "--merge-after-seconds is -1; it must be between 0 and 604800");
         await RefusedAsync(Good with { MinFreeDiskMb = -1 }, "--min-free-disk-mb is -1; it must be 0 or more");
         await RefusedAsync(Good with { SlowRequestMs = 60_001 }, "--slow-request-ms is 60001; it must be between 0 and 60000");
         await RefusedAsync(Good with { AuditLog = "/nowhere/audit.log" }, "--audit-log /nowhere/audit.log cannot be written: ");

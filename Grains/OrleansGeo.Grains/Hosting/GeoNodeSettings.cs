@@ -13,6 +13,8 @@ public record GeoNodeSettings
     private const int TimeUntilDeadSecondsMin = 10;
     private const int TimeUntilDeadSecondsMax = 604_800;
 
+    private const int MergeAfterSecondsMax = 604_800;
+
     // No request takes longer.
     private const int SlowRequestMsMax = 60_000;
 
@@ -57,6 +59,12 @@ public record GeoNodeSettings
 
     /// <summary>Seconds without contact before a node's replicas are rebuilt elsewhere. Must be the same on all nodes.</summary>
     public int TimeUntilDeadSeconds { get; set; } = 300;
+
+    /// <summary>
+    /// Seconds for which a small range must have few requests before it is merged with its neighbour; 0 for no merges. Set it only when all
+    /// nodes run a version that has this setting.
+    /// </summary>
+    public int MergeAfterSeconds { get; set; }
 
     /// <summary>Free disk space in MiB below which the node accepts no new data; at most 1/8 of the disk, 0 for no limit.</summary>
     public int MinFreeDiskMb { get; set; } = 1_024;
@@ -106,6 +114,7 @@ public record GeoNodeSettings
         {
             (nameof(KeepVersionsHours), KeepVersionsHours, KeepVersionsHoursMin, KeepVersionsHoursMax),
             (nameof(TimeUntilDeadSeconds), TimeUntilDeadSeconds, TimeUntilDeadSecondsMin, TimeUntilDeadSecondsMax),
+            (nameof(MergeAfterSeconds), MergeAfterSeconds, 0, MergeAfterSecondsMax),
             (nameof(DrainSeconds), DrainSeconds, 0, DrainSecondsMax),
             (nameof(SlowRequestMs), SlowRequestMs, 0, SlowRequestMsMax),
         })

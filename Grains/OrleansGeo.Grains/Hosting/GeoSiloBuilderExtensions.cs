@@ -74,6 +74,7 @@ public static class GeoSiloBuilderExtensions
             SnapshotChunkBytes = GeoNodeOptions.SnapshotChunkBytes,
             VersionRetentionMs = settings.KeepVersionsHours * 3_600_000L,
             TimeUntilDeadMicros = settings.TimeUntilDeadSeconds * 1_000_000L,
+            MergeAfterMicros = settings.MergeAfterSeconds * 1_000_000L,
             FreeDiskBytesMin = (long)settings.MinFreeDiskMb << 20,
         };
         silo.Configure<SiloOptions>(options => options.SiloName = node.Name);

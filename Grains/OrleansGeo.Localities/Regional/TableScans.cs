@@ -139,7 +139,10 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             }
 
             var first = (RangeOutcome.Scanned)ends[0].Outcome!;
-            var at = ranges.Count == 1 && !isParted ? first.ReadAt : Latest(ends);
+
+            // The rows may be from one half of a range that was split, and merged again before it answered about the time.
+            var isOneRange = ranges is [var only] && !(core.Router.Find(core.View, only.Span.Start)?.MergeGeneration > only.Generation);
+            var at = isOneRange && !isParted ? first.ReadAt : Latest(ends);
             core.Host.TryObserve(at);
             var pin = new FixedReadTimestamp(at, false, "strong", 0, at.WallMillis, AtLeaseholder: true);
             return first.ReadAt == at

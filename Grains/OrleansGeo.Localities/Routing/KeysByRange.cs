@@ -21,6 +21,12 @@ internal sealed record KeyPart(RangeDescriptor Range, List<int> Positions)
 /// <summary>Groups keys by range, and asks all ranges at once. Keys whose range has changed meanwhile are grouped again.</summary>
 internal static class KeysByRange
 {
+    /// <summary>Test builds only: keys of several groups are sent together after their ranges were merged.</summary>
+    public const string BugJoinsGroups = "merges.joins-groups";
+
+    /// <summary>Test builds only: after a split, an attempt without an answer counts as not executed.</summary>
+    public const string BugForgetsOpenAttempt = "gateway.forgets-open-attempt";
+
     // Up to this number of groups, a linear search replaces the dictionary.
     private const int FewParts = 8;
 
@@ -61,17 +67,26 @@ internal static class KeysByRange
         GatewayServices core, RequestState scope, IReadOnlyList<Key> keys, Func<KeyPart, RangeOperation> ask,
         Action<KeyPart, CallEnd> answered)
     {
-        int[] open = [.. Enumerable.Range(0, keys.Count)];
+        List<IEnumerable<int>> open = keys.Count == 0 ? [] : [Enumerable.Range(0, keys.Count)];
         GeoError? failed = null;
-        while (open.Length > 0 && failed is null)
+        HashSet<int>? mayBeWritten = null;
+        while (open.Count > 0 && failed is null)
         {
-            var (parts, missing) = await ByRangeAsync(core, scope, keys, open);
-            if (parts is null)
+            // Groups are only divided, never joined, even if their ranges were merged. A range recognises a repeated write of intents by
+            // its first key, so an earlier copy must have had all its keys.
+            var parts = new List<KeyPart>();
+            foreach (var group in PlantedBug.Is(BugJoinsGroups) ? [open.SelectMany(static group => group)] : open)
             {
-                return missing;
+                var (divided, missing) = await ByRangeAsync(core, scope, keys, group);
+                if (divided is null)
+                {
+                    return missing;
+                }
+
+                parts.AddRange(divided);
             }
 
-            List<int>? moved = null;
+            open.Clear();
             var scopes = new RequestState[parts.Count];
             var calls = new Task<CallEnd>[parts.Count];
             for (var i = 0; i < calls.Length; i++)
@@ -82,10 +97,17 @@ internal static class KeysByRange
 
             for (var i = 0; i < calls.Length; i++)
             {
+                // An open attempt stays open when its keys are sent again in other groups.
                 var end = await calls[i];
+                end = end with { IsOpen = end.IsOpen || mayBeWritten?.Contains(parts[i].Positions[0]) == true };
                 if (end.Outcome is RangeOutcome.Moved && !scope.IsOver)
                 {
-                    (moved ??= []).AddRange(parts[i].Positions);
+                    if (end.IsOpen && !PlantedBug.Is(BugForgetsOpenAttempt))
+                    {
+                        (mayBeWritten ??= []).UnionWith(parts[i].Positions);
+                    }
+
+                    open.Add(parts[i].Positions);
                     continue;
                 }
 
@@ -94,7 +116,6 @@ internal static class KeysByRange
             }
 
             scope.Join(scopes);
-            open = moved?.ToArray() ?? [];
         }
 
         return failed;

@@ -44,6 +44,7 @@ internal sealed class RangeRequestSender
     private readonly bool _isWrite;
     private readonly bool _isOnce;
     private RangeOperation _operation;
+    private RangeDescriptor? _firstRange;
     private List<NodeId>? _tried;
     private NodeId _hint;
     private NodeId _lastHint;
@@ -110,6 +111,7 @@ internal sealed class RangeRequestSender
                 continue;
             }
 
+            _firstRange ??= range;
             var result = await SendAsync(range, target);
             if (result.Outcome is null)
             {
@@ -138,7 +140,7 @@ internal sealed class RangeRequestSender
         using var timer = _scope.TimeCall(_operation, range.Id, target);
         try
         {
-            return await _scope.CallAsync(target, range, _operation, AttemptTimeout(range, target), isStale: false);
+            return await _scope.CallAsync(target, range, _operation.RoutedTo(range), AttemptTimeout(range, target), isStale: false);
         }
         catch (OperationCanceledException)
         {
@@ -294,7 +296,7 @@ internal sealed class RangeRequestSender
         _triedRegionalReplica &= !news;
 
         // Only the caller can group keys again that are no longer in one range. Return once the router has the new ranges, from any source.
-        news |= MayNeedGrouping && _core.Router.Find(_core.View, _route) != range;
+        news |= MayNeedGrouping && _core.Router.Find(_core.View, _route) != _firstRange;
         return news && MayNeedGrouping ? new(moved, null, _hasOpenAttempt) : null;
     }
 

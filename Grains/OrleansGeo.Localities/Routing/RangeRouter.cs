@@ -115,7 +115,8 @@ public sealed class RangeRouter
                 return false;
             }
 
-            ranges.Add(range);
+            // A merged range may begin inside an outdated one.
+            ranges.Add(ranges.Count > 0 && range.Span.Start < at ? range with { Span = new(at, range.Span.End) } : range);
             at = range.Span.End;
         }
 
@@ -142,7 +143,12 @@ public sealed class RangeRouter
         for (var i = 0; i + 1 < ranges.Count; i++)
         {
             var (range, next) = (ranges[i], ranges[i + 1]);
-            if (range.Span.Contains(next.Span.Start) && next.Generation > range.Generation)
+            if (MergeRules.Supersedes(range, next))
+            {
+                ranges.RemoveAt(i + 1);
+                i--;
+            }
+            else if (range.Span.Contains(next.Span.Start) && next.Generation > range.Generation)
             {
                 ranges[i] = range with { Span = new(range.Span.Start, next.Span.Start) };
             }
@@ -156,7 +162,7 @@ public sealed class RangeRouter
     {
         UpdateBase(view);
         if (descriptor.Span.IsEmpty || (ById(view, descriptor.Id) is { } known && known.Generation >= descriptor.Generation)
-            || At(_starts.LastAtOrBefore(descriptor.Span.Start.Span), descriptor.Span.Start)?.Era > descriptor.Era)
+            || At(_starts.LastAtOrBefore(descriptor.Span.Start.Span), descriptor.Span.Start)?.Generation > descriptor.Generation)
         {
             return false;
         }

@@ -30,6 +30,12 @@ internal enum CommandKind : byte
     /// Sets whether a witness may truncate log entries that too few other voters have. While it may, the range survives fewer failures.
     /// </summary>
     SetWitnessLogTruncated = 8,
+
+    /// <summary>Offers, freezes, cancels or confirms a merge, if the range still has a certain generation.</summary>
+    SetMergeState = 9,
+
+    /// <summary>Takes over the keys and the data of the frozen right neighbour.</summary>
+    Merge = 10,
 }
 
 /// <summary>
@@ -108,9 +114,7 @@ internal static class RangeCommand
 
     public static byte[] Split(RangeDescriptor left, RangeDescriptor right)
     {
-        var writer = new CodecWriter();
-        writer.WriteByte(Version);
-        writer.WriteByte((byte)CommandKind.Split);
+        var writer = Begin(CommandKind.Split);
         left.Write(writer);
         right.Write(writer);
         return writer.ToArray();
@@ -126,9 +130,7 @@ internal static class RangeCommand
 
     public static byte[] Collect(IReadOnlyList<byte[]> storageKeys)
     {
-        var writer = new CodecWriter();
-        writer.WriteByte(Version);
-        writer.WriteByte((byte)CommandKind.Collect);
+        var writer = Begin(CommandKind.Collect);
         writer.WriteUInt64((ulong)storageKeys.Count);
         foreach (var key in storageKeys)
         {
@@ -153,9 +155,7 @@ internal static class RangeCommand
 
     public static byte[] Advance(HlcTimestamp threshold)
     {
-        var writer = new CodecWriter();
-        writer.WriteByte(Version);
-        writer.WriteByte((byte)CommandKind.Advance);
+        var writer = Begin(CommandKind.Advance);
         writer.WriteTimestamp(threshold);
         return writer.ToArray();
     }
@@ -170,9 +170,7 @@ internal static class RangeCommand
 
     public static byte[] Fence(int schemaVersion)
     {
-        var writer = new CodecWriter();
-        writer.WriteByte(Version);
-        writer.WriteByte((byte)CommandKind.Fence);
+        var writer = Begin(CommandKind.Fence);
         writer.WriteInt32(schemaVersion);
         return writer.ToArray();
     }
@@ -187,9 +185,7 @@ internal static class RangeCommand
 
     public static byte[] SetWitnessLogTruncated(bool isTruncated)
     {
-        var writer = new CodecWriter();
-        writer.WriteByte(Version);
-        writer.WriteByte((byte)CommandKind.SetWitnessLogTruncated);
+        var writer = Begin(CommandKind.SetWitnessLogTruncated);
         writer.WriteBool(isTruncated);
         return writer.ToArray();
     }
@@ -200,6 +196,45 @@ internal static class RangeCommand
         var isTruncated = reader.ReadBool();
         reader.ExpectEnd("a witness log command");
         return isTruncated;
+    }
+
+    public static byte[] SetMergeState(long generation, MergeState state)
+    {
+        var writer = Begin(CommandKind.SetMergeState);
+        writer.WriteInt64(generation);
+        state.Write(writer);
+        return writer.ToArray();
+    }
+
+    public static (long Generation, MergeState State) ReadMergeState(ReadOnlySpan<byte> payload)
+    {
+        var reader = Begin(payload);
+        var change = (reader.ReadInt64(), MergeState.Read(ref reader));
+        reader.ExpectEnd("a merge state command");
+        return change;
+    }
+
+    public static byte[] Merge(RangeOutcome.Frozen right)
+    {
+        var writer = Begin(CommandKind.Merge);
+        right.Write(writer);
+        return writer.ToArray();
+    }
+
+    public static RangeOutcome.Frozen ReadMerge(ReadOnlySpan<byte> payload)
+    {
+        var reader = Begin(payload);
+        var right = RangeOutcome.Frozen.Read(ref reader);
+        reader.ExpectEnd("a merge command");
+        return right;
+    }
+
+    private static CodecWriter Begin(CommandKind kind)
+    {
+        var writer = new CodecWriter();
+        writer.WriteByte(Version);
+        writer.WriteByte((byte)kind);
+        return writer;
     }
 
     private static CodecReader Begin(ReadOnlySpan<byte> payload)

@@ -10,7 +10,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Id">The range.</param>
 /// <param name="Span">Its keys.</param>
 /// <param name="Generation">
-/// Increased by every split and reconfiguration. A quorum recovery increases it to the next <see cref="Era"/>.
+/// Increased by every split, merge and reconfiguration. A quorum recovery increases it to the next <see cref="Era"/>.
 /// </param>
 /// <param name="Configuration">Its replicas.</param>
 /// <param name="PartitionId">The partition of a table that it belongs to; 0 for system data.</param>
@@ -35,6 +35,7 @@ public sealed record RangeDescriptor(
     private const byte WithFlags = 2;
     private const byte WithWitness = 3;
     private const byte WithSchema = 4;
+    private const byte WithMerge = 5;
 
     // No range is split and reconfigured this often.
     private const long GenerationsInEra = 1_000_000_000;
@@ -60,6 +61,12 @@ public sealed record RangeDescriptor(
     /// </summary>
     public bool IsWitnessLogTruncated { get; init; }
 
+    /// <summary>The state of merges; null if the range never took part in one.</summary>
+    public MergeState? Merge { get; init; }
+
+    /// <summary>The generation that the last merge of these keys created; zero if there was none.</summary>
+    public long MergeGeneration => Merge?.Generation ?? 0;
+
     /// <summary>Returns the range as input for the planner, with no replica known to be ready.</summary>
     internal RangeSituation ToSituation(NodeId leader) => new(
         new(Configuration.Voters, Configuration.NonVoters, Configuration.Witnesses), Configuration.IsJoint, Goal, LeasePreferences, leader)
@@ -73,7 +80,11 @@ public sealed record RangeDescriptor(
     /// <summary>Writes the descriptor after a version byte, in the oldest format that can represent it.</summary>
     public void Write(CodecWriter writer)
     {
-        writer.WriteByte(MinSchemaVersion != 0 ? WithSchema : IsWitnessLogTruncated ? WithWitness : IsGlobal ? WithFlags : Plain);
+        var format = Merge is not null ? WithMerge
+            : MinSchemaVersion != 0 ? WithSchema
+            : IsWitnessLogTruncated ? WithWitness
+            : IsGlobal ? WithFlags : Plain;
+        writer.WriteByte(format);
         writer.WriteInt64(Id.Value);
         writer.WriteKey(Span.Start);
         writer.WriteKey(Span.End);
@@ -82,26 +93,28 @@ public sealed record RangeDescriptor(
         writer.WriteInt64(PartitionId);
         writer.WriteByte((byte)Goal);
         writer.WriteStrings(LeasePreferences);
-        if (IsGlobal || IsWitnessLogTruncated || MinSchemaVersion != 0)
+        if (format >= WithFlags)
         {
             writer.WriteBool(IsGlobal);
         }
 
-        if (IsWitnessLogTruncated || MinSchemaVersion != 0)
+        if (format >= WithWitness)
         {
             writer.WriteBool(IsWitnessLogTruncated);
         }
 
-        if (MinSchemaVersion != 0)
+        if (format >= WithSchema)
         {
             writer.WriteInt32(MinSchemaVersion);
         }
+
+        Merge?.Write(writer);
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     public static RangeDescriptor Read(ref CodecReader reader)
     {
-        var format = reader.ReadVersion("a range descriptor", WithSchema);
+        var format = reader.ReadVersion("a range descriptor", WithMerge);
         var id = new RangeId(reader.ReadInt64());
         var span = new KeySpan(reader.ReadKey(), reader.ReadKey());
         var generation = reader.ReadInt64();
@@ -113,6 +126,7 @@ public sealed record RangeDescriptor(
             IsGlobal = format >= WithFlags && reader.ReadBool(),
             IsWitnessLogTruncated = format >= WithWitness && reader.ReadBool(),
             MinSchemaVersion = format >= WithSchema ? reader.ReadInt32() : 0,
+            Merge = format >= WithMerge ? MergeState.Read(ref reader) : null,
         };
     }
 

@@ -68,6 +68,20 @@ internal static class QuorumRecoveryRules
         }
     }
 
+    /// <summary>
+    /// Returns the parts in which a range is recovered. If no survivor has the data after its last merge, these are the two ranges from
+    /// before the merge. Otherwise it is the range itself.
+    /// </summary>
+    public static RangeDescriptor[] PartsOf(RangeDescriptor lost, IReadOnlyList<(NodeId Node, SurvivingReplica Replica)> survivors) =>
+        lost.Merge?.Absorbed is { } absorbed && lost.Span.Start < absorbed.Start && absorbed.Start < lost.Span.End
+        && Choose(lost, survivors) is var whole && (whole is QuorumRecoveryChoice.Nothing
+            || (whole is QuorumRecoveryChoice.From from && from.Replica.Descriptor.Generation < lost.MergeGeneration))
+            ? [
+                lost with { Span = new(lost.Span.Start, absorbed.Start) },
+                lost with { Id = absorbed.Id, Span = new(absorbed.Start, lost.Span.End) },
+            ]
+            : [lost];
+
     /// <summary>Decides about a range that has lost its quorum, from what all reachable nodes have of its keys.</summary>
     public static QuorumRecoveryChoice Choose(RangeDescriptor lost, IReadOnlyList<(NodeId Node, SurvivingReplica Replica)> survivors)
     {
@@ -79,7 +93,7 @@ internal static class QuorumRecoveryRules
         }
 
         RangeDescriptor[] newer = [.. same.Select(static one => one.Replica.Descriptor)
-            .Where(descriptor => descriptor.Generation > lost.Generation)
+            .Where(descriptor => descriptor.Generation > lost.Generation && descriptor.Span.Start >= lost.Span.Start)
             .GroupBy(static descriptor => descriptor.Id).Select(static of => of.MaxBy(static descriptor => descriptor.Generation)!)
             .OrderBy(static descriptor => descriptor.Id)];
         if (newer.Length > 0)

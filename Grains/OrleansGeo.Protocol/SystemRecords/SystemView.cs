@@ -62,6 +62,9 @@ public sealed record SystemView(
     public ImmutableSortedDictionary<(RangeId Range, NodeId Node), UnrecoveredWrites> LeftBehind { get; init; } =
         ImmutableSortedDictionary<(RangeId, NodeId), UnrecoveredWrites>.Empty;
 
+    /// <summary>Ranges that were merged into their left neighbours.</summary>
+    public ImmutableHashSet<RangeId> MergedRanges { get; init; } = [];
+
     /// <summary>Dropped tables, by id. Their ranges exist until the transactions that began there have finished.</summary>
     public ImmutableSortedDictionary<long, TableRecord> Dropped { get; init; } = ImmutableSortedDictionary<long, TableRecord>.Empty;
 

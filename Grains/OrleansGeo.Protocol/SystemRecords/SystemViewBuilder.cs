@@ -162,14 +162,16 @@ public sealed class SystemViewBuilder
     {
         if (value is null)
         {
-            _recovered.Remove(range);
-            return _startOf.Remove(range, out var start) && view.RangesByStart.TryGetValue(start, out var gone) && gone.Id == range
-                ? view with { RangesByStart = view.RangesByStart.Remove(start) }
-                : view;
+            return RemoveRange(view, range) with { MergedRanges = view.MergedRanges.Remove(range) };
         }
 
         var descriptor = RangeDescriptor.Decode(value);
         _changedRanges.Add(range);
+        if (descriptor.Span.IsEmpty)
+        {
+            return RemoveRange(view, range) with { MergedRanges = view.MergedRanges.Add(range) };
+        }
+
         if ((view.RangesByStart.TryGetValue(descriptor.Span.Start, out var known) && known.Generation > descriptor.Generation)
             || _recovered.Values.Any(other => other.Era > descriptor.Era && other.Span.Overlaps(descriptor.Span)))
         {
@@ -185,6 +187,14 @@ public sealed class SystemViewBuilder
         }
 
         return view with { RangesByStart = ranges.SetItem(descriptor.Span.Start, descriptor) };
+    }
+
+    private SystemView RemoveRange(SystemView view, RangeId range)
+    {
+        _recovered.Remove(range);
+        return _startOf.Remove(range, out var start) && view.RangesByStart.TryGetValue(start, out var gone) && gone.Id == range
+            ? view with { RangesByStart = view.RangesByStart.Remove(start) }
+            : view;
     }
 
     // A range that starts older is the left half of a split of which the directory has only the right half. It keeps its own keys.

@@ -39,6 +39,9 @@ internal sealed class NodeCounters
     /// <summary>Snapshots installed.</summary>
     public long SnapshotsApplied;
 
+    /// <summary>Merges of ranges that replicas here applied.</summary>
+    public long MergesApplied;
+
     /// <summary>Versions of rows that were removed because no read can see them any more.</summary>
     public long VersionsCollected;
 

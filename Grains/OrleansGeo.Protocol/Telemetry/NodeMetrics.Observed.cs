@@ -41,6 +41,7 @@ public sealed partial class NodeMetrics
             static c => Volatile.Read(ref c.ResponderWaits));
         Count("snapshot.sent", "{snapshot}", "Snapshots sent completely.", static c => Volatile.Read(ref c.SnapshotsSent));
         Count("snapshot.applied", "{snapshot}", "Snapshots installed.", static c => Volatile.Read(ref c.SnapshotsApplied));
+        Count("merge.applied", "{merge}", "Merges of ranges that replicas here applied.", static c => Volatile.Read(ref c.MergesApplied));
         Count("garbage.versions", "{version}", "Old versions of rows removed by this node.",
             static c => Volatile.Read(ref c.VersionsCollected));
         Count("garbage.request_records", "{record}", "Request records whose removal this node proposed as a leader.",

@@ -72,7 +72,7 @@ public static class NodeTraces
     }
 
     /// <summary>Returns the name of an operation in spans.</summary>
-    internal static string NameOf(RangeOperation operation) => operation switch
+    internal static string NameOf(RangeOperation operation) => operation.Unwrapped switch
     {
         RangeOperation.Get => "get",
         RangeOperation.Scan => "scan",
@@ -91,7 +91,7 @@ public static class NodeTraces
         RangeOperation.Finish => "finish",
         RangeOperation.RefuseRequest => "refuse-request",
         RangeOperation.Fence => "fence",
-        RangeOperation.Versioned versioned => NameOf(versioned.Operation),
+        RangeOperation.Freeze => "freeze",
         RangeOperation.FindSurvivors => "find-survivors",
         RangeOperation.ReadLeftBehind => "read-left-behind",
         _ => "measured-rtts",
@@ -103,7 +103,7 @@ public static class NodeTraces
         null => ("no_answer", true),
         RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.Written or RangeOutcome.Fresh or RangeOutcome.Described
             or RangeOutcome.Rtts or RangeOutcome.TransactionalRows or RangeOutcome.GatewayAnswered or RangeOutcome.IntentsWritten
-            or RangeOutcome.CurrentRecord
+            or RangeOutcome.CurrentRecord or RangeOutcome.Frozen
             or RangeOutcome.ConditionChecked or RangeOutcome.Finished or RangeOutcome.Survivors => ("ok", false),
         RangeOutcome.Claimed => ("claimed", false),
         RangeOutcome.Refused => ("refused", false),

@@ -16,11 +16,11 @@ public static class EnvelopeCodecFields
     /// <summary>Estimates the size of an engine message on the network.</summary>
     public static int EstimateBytes(this NodeMessage message) => message switch
     {
-        RangeRequest { Operation: RangeOperation.Write write } => EstimateBytes(write),
-        RangeRequest { Operation: RangeOperation.Versioned { Operation: RangeOperation.Write write } } => EstimateBytes(write),
+        RangeRequest { Operation.Unwrapped: RangeOperation.Write write } => EstimateBytes(write),
         RangeReply { Outcome: RangeOutcome.Found found } => EstimateBytes(found.Values),
         RangeReply { Outcome: RangeOutcome.Scanned scanned } => EstimateBytes(scanned.Rows),
         RangeReply { Outcome: RangeOutcome.TransactionalRows read } => EstimateBytes(read.Rows),
+        RangeReply { Outcome: RangeOutcome.Frozen frozen } => 64 + frozen.Bytes,
         _ => 64,
     };
 

@@ -65,8 +65,8 @@ public static partial class EnvelopeCodecOperations
                 writer.WriteByte(31);
                 writer.WriteSpan(latest.Span);
                 break;
-            case RangeOperation.Versioned or RangeOperation.Fence:
-                WriteSchema(writer, operation);
+            case RangeOperation.Versioned or RangeOperation.Fence or RangeOperation.Routed or RangeOperation.Freeze:
+                WriteWithVersion(writer, operation);
                 break;
             default:
                 WriteTransactional(writer, operation);
@@ -97,31 +97,44 @@ public static partial class EnvelopeCodecOperations
         9 => new RangeOperation.Reconfigure(Configuration.Read(ref reader), reader.ReadInt64()),
         10 => new RangeOperation.MeasuredRtts(),
         31 => new RangeOperation.LatestTimestamp(reader.ReadSpan()),
-        32 => ReadVersioned(ref reader),
+        32 => new RangeOperation.Versioned(reader.ReadInt32(), ReadNested(ref reader)),
         33 => new RangeOperation.Fence(reader.ReadSpan(), reader.ReadInt32()),
+        50 => new RangeOperation.Routed(reader.ReadInt64(), ReadNested(ref reader)),
+        51 => new RangeOperation.Freeze(reader.ReadInt64()),
         var other => ReadTransactional(ref reader, other),
     };
 
-    private static void WriteSchema(CodecWriter writer, RangeOperation operation)
+    // Operations that name a schema version or a generation.
+    private static void WriteWithVersion(CodecWriter writer, RangeOperation operation)
     {
-        if (operation is RangeOperation.Versioned versioned)
+        switch (operation)
         {
-            writer.WriteByte(32);
-            writer.WriteInt32(versioned.SchemaVersion);
-            Write(writer, versioned.Operation);
-            return;
+            case RangeOperation.Versioned versioned:
+                writer.WriteByte(32);
+                writer.WriteInt32(versioned.SchemaVersion);
+                Write(writer, versioned.Operation);
+                break;
+            case RangeOperation.Fence fence:
+                writer.WriteByte(33);
+                writer.WriteSpan(fence.Span);
+                writer.WriteInt32(fence.SchemaVersion);
+                break;
+            case RangeOperation.Routed routed:
+                writer.WriteByte(50);
+                writer.WriteInt64(routed.Generation);
+                Write(writer, routed.Operation);
+                break;
+            case RangeOperation.Freeze freeze:
+                writer.WriteByte(51);
+                writer.WriteInt64(freeze.Generation);
+                break;
         }
-
-        var fence = (RangeOperation.Fence)operation;
-        writer.WriteByte(33);
-        writer.WriteSpan(fence.Span);
-        writer.WriteInt32(fence.SchemaVersion);
     }
 
     // Bytes from outside may nest any number of these.
-    private static RangeOperation.Versioned ReadVersioned(ref CodecReader reader) => RuntimeHelpers.TryEnsureSufficientExecutionStack()
-        ? new(reader.ReadInt32(), Read(ref reader))
-        : throw new CodecException("a request has too many nested schema versions");
+    private static RangeOperation ReadNested(ref CodecReader reader) => RuntimeHelpers.TryEnsureSufficientExecutionStack()
+        ? Read(ref reader)
+        : throw new CodecException("a request has too many nested operations");
 
     private static void WriteScan(CodecWriter writer, RangeOperation.Scan scan)
     {

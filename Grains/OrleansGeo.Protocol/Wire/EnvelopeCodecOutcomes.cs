@@ -39,6 +39,10 @@ public static partial class EnvelopeCodecOutcomes
             case RangeOutcome.NotLeaseholder or RangeOutcome.Moved or RangeOutcome.Described:
                 WriteDirections(writer, outcome);
                 break;
+            case RangeOutcome.Frozen frozen:
+                writer.WriteByte(50);
+                frozen.Write(writer);
+                break;
             default:
                 WriteShort(writer, outcome);
                 break;
@@ -77,6 +81,7 @@ public static partial class EnvelopeCodecOutcomes
             static (ref r) => KeyValuePair.Create(new NodeId(r.ReadInt32()), r.ReadInt64()))),
         24 => new RangeOutcome.TooOld(reader.ReadTimestamp()),
         27 => new RangeOutcome.Outdated(reader.ReadInt32()),
+        50 => RangeOutcome.Frozen.Read(ref reader),
         var other => ReadTransactional(ref reader, other),
     };
 

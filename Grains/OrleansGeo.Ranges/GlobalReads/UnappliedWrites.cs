@@ -153,7 +153,7 @@ internal readonly record struct TouchedKeys((Key Key, HlcTimestamp Timestamp)[] 
                     null);
             case CommandKind.Split:
                 return new([], RangeCommand.ReadSplit(command).Right.Span);
-            case CommandKind.Declare or CommandKind.Fence:
+            case CommandKind.Declare or CommandKind.Fence or CommandKind.SetMergeState:
                 return new([], new KeySpan(Key.Min, Key.Max));
             default:
                 return new([], null);

@@ -160,7 +160,7 @@ public sealed partial class Node : IGatewayHost
         $"{Id} {replica.Id} {replica.Core.Role} in {replica.Core.Term}, leader {replica.Core.Leader}, applied {replica.Applied} of "
         + $"{replica.Core.CommitIndex}/{replica.Core.LastIndex}, promise {replica.Core.HardState}, "
         + $"generation {replica.Descriptor?.Generation}, {Describe(replica.Core.Configuration)}"
-        + (replica.Core.IsLogOnly ? " log only" : string.Empty)
+        + (replica.Core.IsLogOnly ? " log only" : string.Empty) + (replica.Descriptor?.Merge is { } merge ? $" {merge}" : string.Empty)
         + $"{(replica.Stopped ? " stopped" : string.Empty)}{(replica.Core.IsTransferring ? " transferring" : string.Empty)}"
         + (replica.Core.IsLeader ? $", {replica.DescribeLeadership()}" : string.Empty));
 
@@ -278,6 +278,11 @@ public sealed partial class Node : IGatewayHost
             (caller, operation) = (caller with { SchemaVersion = versioned.SchemaVersion }, versioned.Operation);
         }
 
+        if (operation is RangeOperation.Routed routed)
+        {
+            (caller, operation) = (caller with { Generation = routed.Generation }, routed.Operation);
+        }
+
         if (operation is RangeOperation.MeasuredRtts)
         {
             Reply(caller, new RangeOutcome.Rtts([.. Peers.Where(peer => RttMicros(peer) is not null)
@@ -301,7 +306,7 @@ public sealed partial class Node : IGatewayHost
         }
         else
         {
-            Reply(caller, new RangeOutcome.NoReplica());
+            Reply(caller, AnswerWithoutReplica(range));
         }
     }
 

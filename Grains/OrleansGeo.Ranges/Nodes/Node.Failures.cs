@@ -39,6 +39,7 @@ public sealed partial class Node
     internal void Enter<T>(RangeReplica replica, T input, Action<RangeReplica, T> work)
     {
         var (mark, created, stored, hadFailed) = (_turn.Batch.Mark, _created.Count, replica.Stored, replica.HasFailed);
+        var absorbed = _absorbed.Count;
         try
         {
             work(replica, input);
@@ -66,6 +67,9 @@ public sealed partial class Node
         {
             replica.Stored = stored;
             RollBackWork(replica, mark, created);
+
+            // The merge is committed, so these replicas stay removed. Storage must not keep them either.
+            _absorbed[absorbed..].ForEach(RemoveNow);
         }
     }
 

@@ -66,6 +66,12 @@ public sealed partial class Node
 
     private void RunHousekeeping(RangeReplica replica)
     {
+        if (IsMerged(replica.Id) && replica.Descriptor is not null)
+        {
+            replica.MarkAbsorbed();
+            return;
+        }
+
         Rebalancer.Check(replica);
         replica.RunHousekeeping();
         replica.StoreResolved(_turn.Batch, _turn.Buffer);

@@ -46,13 +46,16 @@ public sealed partial class Node
         && QuorumRecoveryRules.IsUnneeded(replica.Descriptor!, System.RangesByStart.Values, range => range.Configuration.Voters.Length > 1
             || range.Id == arriving || _replicas.GetValueOrDefault(range.Id)?.Descriptor is not null);
 
+    private bool MayOverwrite(RangeReplica old, RangeDescriptor arriving) =>
+        old.IsRetired && AreWritesReported(old) && old.Descriptor!.Era < arriving.Era;
+
     private bool AreWritesReported(RangeReplica retired) =>
         !_unrecoveredWrites.Keys.Any(
             left => System.QuorumRecoveries.GetValueOrDefault(left.Lost)?.Span.Overlaps(retired.Descriptor!.Span) == true);
 
     private void RemoveIfUnneeded(RangeReplica replica)
     {
-        if (IsUnneeded(replica))
+        if (IsUnneeded(replica) || IsUnneededAfterMerge(replica))
         {
             RemoveReplicaSoon(replica);
         }
@@ -73,7 +76,7 @@ public sealed partial class Node
             {
                 RemoveReplicaSoon(replica);
             }
-            else if (!replica.Stopped && !listed.Contains(replica.Id) && replica.Descriptor is { } old && IsSuperseded(old))
+            else if (replica.IsRecoverable && !listed.Contains(replica.Id) && replica.Descriptor is { } old && IsSuperseded(old))
             {
                 Enter(replica, 0, static (replica, _) => replica.MarkReplaced());
             }
@@ -112,8 +115,11 @@ public sealed partial class Node
     // This includes one half of a split that the directory never listed, if its keys were recovered with the rest.
     private bool IsSuperseded(RangeDescriptor range) => IsReplaced(range.Id)
         || (!PlantedBug.Is(BugOldLivesOn) && System.QuorumRecoveries.Values.Any(recovery =>
-            recovery.Span.Overlaps(range.Span) && System.RangesByStart.TryGetValue(recovery.Span.Start, out var now)
-            && now.Era > range.Era));
+            recovery.Span.Overlaps(range.Span) && EraAt(recovery.Span.Start) > range.Era));
+
+    // A recovered range begins at the key, unless it was merged since.
+    private long? EraAt(Key key) =>
+        (System.RangesByStart.GetValueOrDefault(key) ?? System.RangesByStart.Values.FirstOrDefault(range => range.Span.Contains(key)))?.Era;
 
     // A node reports its writes if it voted for the range and had its rows, or if it has writes that the new range lacks. It sets them
     // aside before it reports them. This may happen again after a restart, until the new range has arrived here and owns the keys.
@@ -159,7 +165,7 @@ public sealed partial class Node
     }
 
     private IEnumerable<SurvivingReplica> SurvivorsOf(ImmutableArray<KeySpan> spans) => _replicas.Values
-        .Where(replica => replica.Descriptor is { } held && (replica.IsReplaced || !replica.Stopped)
+        .Where(replica => replica.Descriptor is { } held && replica.IsRecoverable
             && spans.Any(span => span.Overlaps(held.Span) && !IsHeldInLaterEra(held, span)))
         .Select(replica => Ask(replica, 0, static (replica, _) => replica.AsSurvivor())).OfType<SurvivingReplica>();
 

@@ -75,11 +75,11 @@ public sealed partial class Node
 
     /// <summary>
     /// True if this node must not install a snapshot. Either another replica here holds some of its keys, and one of the two has not
-    /// applied a split that the other has; or the range was replaced by quorum recovery after the snapshot was requested.
+    /// applied a split that the other has; or a merge or quorum recovery has replaced the range after the snapshot was requested.
     /// </summary>
     internal bool OverlapsOther(RangeReplica replica, RangeDescriptor arriving)
     {
-        if (IsSuperseded(arriving))
+        if (IsSuperseded(arriving) || IsMerged(arriving.Id))
         {
             return true;
         }
@@ -87,7 +87,7 @@ public sealed partial class Node
         foreach (var other in _replicas.Values)
         {
             if (other != replica && other.Descriptor is { } descriptor && descriptor.Span.Overlaps(arriving.Span)
-                && !(other.IsRetired && AreWritesReported(other) && descriptor.Era < arriving.Era))
+                && !MayOverwrite(other, arriving) && !IsMergedBefore(other, arriving))
             {
                 return true;
             }
@@ -95,6 +95,10 @@ public sealed partial class Node
 
         return false;
     }
+
+    /// <summary>True if a replica of another range on this node has some keys of a descriptor in a later generation.</summary>
+    internal bool HoldsNewerRange(RangeDescriptor range) => _replicas.Values.Any(other =>
+        other.Descriptor is { } held && held.Id != range.Id && held.Generation > range.Generation && held.Span.Overlaps(range.Span));
 
     /// <summary>The descriptors that this node knows for a key, after that of the range that was asked.</summary>
     internal RangeOutcome.Moved MovedFrom(RangeReplica asked, Key key)
@@ -121,7 +125,8 @@ public sealed partial class Node
         {
             if (await AllocateRangeIdAsync() is { } id)
             {
-                await CallAsync(Id, replica.Id, new RangeOperation.Split(at, id), TimeSpan.FromSeconds(10), CancellationToken.None);
+                var split = new RangeOperation.Split(at, id).RoutedTo(replica.Descriptor!);
+                await CallAsync(Id, replica.Id, split, TimeSpan.FromSeconds(10), CancellationToken.None);
             }
         }
         finally
@@ -260,15 +265,15 @@ public sealed partial class Node
 
     // The directory may be older than the range. Only an existing entry that does not list this node is a reason to ignore a message.
     private bool IsNoMember(RangeId range) =>
-        _removed.ContainsKey(range) && _systemBuilder.Find(range)?.Configuration.IsMember(Id) == false;
+        IsMerged(range) || (_removed.ContainsKey(range) && _systemBuilder.Find(range)?.Configuration.IsMember(Id) == false);
 
     // A replica that was offline while it was removed never learns of it from its log. Only leaseholders write the directory, and only
     // newer entries. So an entry that is newer than all that the replica knows, and does not list this node, is correct.
     //
     // The replica's log may continue beyond what it has applied, up to an entry that made it a member again. Then it may have acknowledged
     // entries that a removal would delete. That is ruled out if its log has no later configuration, or ends before the generation of the
-    // directory, which every entry raises by one at most. It is also ruled out if the replica knows no leader and its latest configuration
-    // does not make it a voter, because each new leader starts to count acknowledgements again.
+    // directory. It is also ruled out if the replica knows no leader and its latest configuration does not make it a voter, because each
+    // new leader starts to count acknowledgements again.
     private bool WasRemoved(RangeReplica replica)
     {
         if (replica.Descriptor is not { } descriptor)
@@ -285,18 +290,18 @@ public sealed partial class Node
 
         var core = replica.Core;
         var endsBefore = known.Generation > descriptor.Generation && (core.ConfigurationIndex <= replica.Applied
-            || descriptor.Generation + core.LastIndex.Value - replica.Applied.Value <= known.Generation);
+            || replica.LastGeneration() <= known.Generation);
         return endsBefore || (!core.Leader.IsSome && !core.Configuration!.Voters.Contains(Id));
     }
 
     // A replica without state that was removed before its first snapshot arrived. No leader will ever tell it. Removing it by mistake does
     // no harm: its promises and votes stay in storage, and the next message of a leader creates it again.
     private bool IsAbandoned(RangeReplica replica) =>
-        !replica.AwaitsSnapshot && _systemBuilder.Find(replica.Id)?.Configuration.IsMember(Id) != true;
+        IsMerged(replica.Id) || (!replica.AwaitsSnapshot && _systemBuilder.Find(replica.Id)?.Configuration.IsMember(Id) != true);
 
     // Check again before the removal: since the decision, the replica may have become a member again and acknowledged entries.
     private bool MustRemove(RangeReplica replica) =>
-        replica.Core.Configuration?.IsMember(Id) != true || replica.IsRetired || WasRemoved(replica)
+        replica.Core.Configuration?.IsMember(Id) != true || replica.IsRetired || WasRemoved(replica) || IsUnneededAfterMerge(replica)
         || (replica.Descriptor is { PartitionId: not 0 and var partition } && System.TableOf(partition) is null);
 
     // The range's log is the authority; the directory follows. Only the leaseholder writes the entry of its range, and only newer ones.
@@ -350,10 +355,13 @@ public sealed partial class Node
         var condition = found.Value is null
             ? Precondition.None with { IfAbsent = true }
             : Precondition.None with { IfMatch = [found.Version] };
+        var listed = found.Value is null ? null : RangeDescriptor.Decode(found.Value);
+        var others = listed is null ? [] : SplitOff(descriptor, listed);
         ImmutableArray<KeyWrite> writes =
         [
             new(WriteKind.Put, key, descriptor.Encode(), condition),
-            .. found.Value is null ? [] : SplitOff(descriptor, RangeDescriptor.Decode(found.Value)).Select(static other => new KeyWrite(
+            .. MergeRules.Tombstones(listed, descriptor, System),
+            .. others.Select(static other => new KeyWrite(
                 WriteKind.Put, SystemKeys.Range(other.Id), other.Encode(), Precondition.None with { IfAbsent = true })),
         ];
         var named = writes.SelectMany(static write => write.Key.Span.ToArray());
@@ -374,7 +382,8 @@ public sealed partial class Node
         var others = System.RangesByStart.Values.Where(range => range.Id != now.Id).Select(static range => range.Span);
         var missing = QuorumRecoveryRules.Gaps(new(now.Span.End, before.Span.End), others);
         return [.. missing.SelectMany(gap => _replicas.Values
-            .Where(replica => !replica.IsReplaced && !IsReplaced(replica.Id)).Select(static replica => replica.Descriptor)
+            .Where(replica => !replica.IsReplaced && !IsReplaced(replica.Id) && !IsMerged(replica.Id))
+            .Select(static replica => replica.Descriptor)
             .OfType<RangeDescriptor>().Where(other => other.Era == now.Era && gap.Contains(other.Span)))];
     }
 }

@@ -108,6 +108,11 @@ public sealed partial class Node
                 {
                     QueueHousekeeping(replica);
                 }
+
+                if (DirectoryEntry(range)?.Merge?.Offer is { } offer && _replicas.TryGetValue(offer.Left, out var left))
+                {
+                    QueueHousekeeping(left);
+                }
             }
         }
 

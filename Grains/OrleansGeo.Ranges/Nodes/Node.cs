@@ -310,6 +310,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         }
 
         _created.Clear();
+        _absorbed.Clear();
         if (!_stopped)
         {
             _turn.Complete();

@@ -45,6 +45,15 @@ public sealed record NodeOptions
     /// </summary>
     public long SplitReadsPerSecond { get; init; } = 100_000;
 
+    /// <summary>How long a small range must be cold before it is merged into its left neighbour; zero for no merges.</summary>
+    public long MergeAfterMicros { get; init; }
+
+    /// <summary>The average number of requests a second up to which a range is cold.</summary>
+    public long MergeRequestsPerSecond { get; init; } = 10;
+
+    /// <summary>The size up to which a cold range is merged. Its data becomes one log entry of its neighbour.</summary>
+    public long MergeBytes { get; init; } = 1L << 20;
+
     /// <summary>How often a node checks range sizes, lease preferences and the directory.</summary>
     public long HousekeepingMicros { get; init; } = 500_000;
 

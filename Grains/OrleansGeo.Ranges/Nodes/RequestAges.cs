@@ -80,8 +80,7 @@ internal sealed class RequestAges
     /// <summary>True if a request must not be executed any more. Reads change nothing and are always served.</summary>
     public bool IsTooOld(NodeId from, RangeRequest request, HlcTimestamp now)
     {
-        var operation = request.Operation is RangeOperation.Versioned versioned ? versioned.Operation : request.Operation;
-        var isChange = operation is RangeOperation.Write or RangeOperation.WriteIntents
+        var isChange = request.Operation.Unwrapped is RangeOperation.Write or RangeOperation.WriteIntents
             or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
             or RangeOperation.RefuseRequest or RangeOperation.AskGateway;
         var lag = _peers.GetValueOrDefault(from);

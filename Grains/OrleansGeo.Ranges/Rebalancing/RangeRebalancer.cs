@@ -196,7 +196,8 @@ internal sealed class RangeRebalancer
         return true;
     }
 
-    private static bool Leads(RangeReplica replica) => !replica.Stopped && replica.Descriptor is not null && replica.MayServe();
+    private static bool Leads(RangeReplica replica) =>
+        replica is { Stopped: false, Descriptor: not null, IsFrozen: false } && replica.MayServe();
 
     private bool IsUnchanged(RangeReplica replica) => replica is { LastPlacementCheck: { IsSettled: true } last, Descriptor: { } range }
         && last.IsCurrent(_clusterVersion, range.Generation, NeedsOf(range));

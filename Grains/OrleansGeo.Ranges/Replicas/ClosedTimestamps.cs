@@ -32,6 +32,9 @@ internal sealed class ClosedTimestamps(Node node)
     /// <summary>Test builds only: a replica forgets its closed timestamp when its leader drops the range.</summary>
     public const string BugForgetsPromise = "closed.forgets-promise";
 
+    /// <summary>Test builds only: a frozen range closes timestamps, although its neighbour may write its keys.</summary>
+    public const string BugClosesFrozen = "merges.closes-frozen";
+
     // A peer that missed the last range's end learns it from the next update, so a few follow it.
     private const int EmptyUpdatesMax = 10;
 
@@ -216,7 +219,8 @@ internal sealed class ClosedTimestamps(Node node)
     private void Review(RangeReplica replica, HlcTimestamp closed, MonoTime now)
     {
         var id = replica.Id;
-        if (replica.Stopped || replica.Descriptor is null || !replica.Core.MayServe(now) || replica.Core.Bound < closed)
+        if (replica.Stopped || replica.Descriptor is null || !replica.Core.MayServe(now) || replica.Core.Bound < closed
+            || (replica.IsFrozen && !PlantedBug.Is(BugClosesFrozen)))
         {
             if (_led.Remove(id))
             {

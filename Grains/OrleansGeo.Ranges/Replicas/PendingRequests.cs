@@ -11,8 +11,9 @@ namespace OrleansGeo.Ranges;
 /// <param name="Deadline">When the caller stops waiting, on this node's clock.</param>
 /// <param name="Span">The trace span of the request; null if it is not traced.</param>
 /// <param name="SchemaVersion">The schema version of the range's table that the caller uses; zero if it names none.</param>
+/// <param name="Generation">The generation of the range that the caller knows; zero if it names none.</param>
 internal readonly record struct Caller(
-    NodeId From, long CallId, WanPath? Path, MonoTime Deadline, Activity? Span = null, int SchemaVersion = 0);
+    NodeId From, long CallId, WanPath? Path, MonoTime Deadline, Activity? Span = null, int SchemaVersion = 0, long Generation = 0);
 
 /// <summary>A request that holds or waits for latches.</summary>
 internal abstract class LatchedRequest(Caller caller)
@@ -147,6 +148,17 @@ internal sealed record ReadStart(HlcTimestamp At, ImmutableArray<KeySpan> Spans,
     /// commit of an intent that was there then.
     /// </summary>
     public HlcTimestamp Latest { get; set; } = At;
+
+    /// <summary>The generation of the range at that time.</summary>
+    public long Generation { get; init; }
+}
+
+/// <summary>A merge that waits until it has latched the whole range. No call waits for its answer.</summary>
+internal sealed class PendingMerge(Caller caller, RangeOutcome.Frozen right) : LatchedRequest(caller)
+{
+    public RangeOutcome.Frozen Right { get; } = right;
+
+    public override void Run(RangeReplica replica) => replica.Evaluate(this);
 }
 
 /// <summary>A split that waits until it has latched the whole range.</summary>

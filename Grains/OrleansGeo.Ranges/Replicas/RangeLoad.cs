@@ -25,6 +25,8 @@ internal sealed class RangeLoad(RangeId range, MonoTime createdAt)
     private (long Requests, long Entries) _measured;
     private MonoTime _measuredAt = createdAt;
     private MonoTime _busySince = MonoTime.Forever;
+    private (MonoTime Start, long Requests)? _period;
+    private bool _wasLow;
 
     /// <summary>The number of requests so far.</summary>
     public long Requests { get; private set; }
@@ -81,6 +83,23 @@ internal sealed class RangeLoad(RangeId range, MonoTime createdAt)
 
         return now.MicrosSince(_busySince) >= PatienceMicros;
     }
+
+    /// <summary>True if the average load was at most a limit in the last whole period, and can still be in the current one.</summary>
+    public bool IsLow(long requestsPerSecondMax, long periodMicros, MonoTime now)
+    {
+        var (start, before) = _period ??= (now, Requests);
+        var micros = now.MicrosSince(start);
+        var isLow = (Requests - before) * 1e6 / Math.Max(micros, periodMicros) <= requestsPerSecondMax;
+        if (micros >= periodMicros)
+        {
+            (_period, _wasLow) = ((now, Requests), isLow);
+        }
+
+        return _wasLow && isLow;
+    }
+
+    /// <summary>Makes <see cref="IsLow"/> false for another whole period.</summary>
+    public void ForgetLow() => (_period, _wasLow) = (null, false);
 
     /// <summary>Forgets the load until now, because the range has changed or cannot be split usefully.</summary>
     public void Restart(long entries, MonoTime now)

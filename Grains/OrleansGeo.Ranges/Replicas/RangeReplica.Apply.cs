@@ -137,6 +137,13 @@ internal sealed partial class RangeReplica
                 var changed = _state.Descriptor! with { IsWitnessLogTruncated = RangeCommand.ReadWitnessLogTruncated(payload) };
                 SetDescriptor(changed with { Generation = changed.Generation + 1 }, turn);
                 break;
+            case CommandKind.SetMergeState:
+                var (generation, state) = RangeCommand.ReadMergeState(payload);
+                ApplyMergeState(generation, state, turn);
+                break;
+            case CommandKind.Merge:
+                ApplyMerge(RangeCommand.ReadMerge(payload), turn);
+                break;
             default:
                 throw new CodecException($"a range command of kind {payload[1]}");
         }

@@ -82,7 +82,7 @@ internal sealed partial class RangeReplica
         {
             RemoveVersions(descriptor, batch, buffer);
         }
-        else if (!_core.MayServe(_node.Clock.Mono()))
+        else if (!_core.MayServe(_node.Clock.Mono()) || IsFrozen)
         {
             _versions.Abandon();
             _requests.Abandon();

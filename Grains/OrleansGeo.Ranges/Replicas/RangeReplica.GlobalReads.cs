@@ -110,7 +110,6 @@ internal sealed partial class RangeReplica
             return false;
         }
 
-        _newestVersion ??= _node.Clock.Peek();
         if (OutOfRange(operation) is { } moved)
         {
             _node.Reply(caller, moved);
@@ -141,7 +140,7 @@ internal sealed partial class RangeReplica
             return;
         }
 
-        var lease = _core.IsLeader ? null : _node.GlobalReadLeases.LeaseOf(this);
+        var lease = _core.IsLeader || _core.IsLogOnly || IsFrozen ? null : _node.GlobalReadLeases.LeaseOf(this);
         var waiting = _awaitingLog.ToArray();
         _awaitingLog.Clear();
         foreach (var (index, caller, operation) in waiting)
@@ -163,6 +162,7 @@ internal sealed partial class RangeReplica
 
     private void ServeGlobalRead(Caller caller, RangeOperation operation, GlobalReadLease lease)
     {
+        _newestVersion ??= _node.Clock.Peek();
         var outcome = OutOfRange(operation) as RangeOutcome ?? OutdatedReader(caller, operation);
         outcome ??= operation is RangeOperation.Get { At: null, Keys: [var key] } ? NewestOf(key, lease) : ReadBelow(operation, lease);
 

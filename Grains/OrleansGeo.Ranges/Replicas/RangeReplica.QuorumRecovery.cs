@@ -13,6 +13,9 @@ internal sealed partial class RangeReplica
     /// <summary>True once it is known that quorum recovery has replaced the range.</summary>
     public bool IsReplaced => _end is not null;
 
+    /// <summary>True if a new range can begin with the data of this replica.</summary>
+    public bool IsRecoverable => IsReplaced || !_stopped;
+
     /// <summary>True once the rest of the log is applied, too.</summary>
     public bool HasAppliedLog => _end <= _applied;
 
@@ -54,7 +57,7 @@ internal sealed partial class RangeReplica
     public SurvivingReplica AsSurvivor()
     {
         var end = EndOfLog();
-        var leads = !IsReplaced && (_core.IsLeader ? MayServe() : _core.Leader.IsSome && _node.IsLive(_core.Leader));
+        var leads = !Stopped && !IsFrozen && (_core.IsLeader ? MayServe() : _core.Leader.IsSome && _node.IsLive(_core.Leader));
         return new(
             Descriptor!, _core.TermAt(end), end, Resolved().Resolved, _intents.Earliest,
             leads ? _core.Leader : NodeId.None, _core.IsLogOnly);
@@ -95,12 +98,12 @@ internal sealed partial class RangeReplica
         return new(count, count == 0 ? HlcTimestamp.Zero : first, last, isExact);
     }
 
-    // End before a split: it would give away a part of the lost range. A replica that has applied the split is ahead of this one.
+    // End before a split or merge: it would change the keys of the lost range. A replica that has applied it is ahead of this one.
     private LogIndex EndOfLog()
     {
         foreach (var entry in _core.EntriesBehind(_applied))
         {
-            if (entry.Kind == EntryKind.Command && RangeCommand.KindOf(entry.Payload.Span) == CommandKind.Split)
+            if (entry.Kind == EntryKind.Command && RangeCommand.KindOf(entry.Payload.Span) is CommandKind.Split or CommandKind.Merge)
             {
                 return entry.Index.Previous;
             }

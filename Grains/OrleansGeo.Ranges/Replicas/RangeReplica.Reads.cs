@@ -112,6 +112,14 @@ internal sealed partial class RangeReplica
         }
 
         var operation = pending.Operation;
+        if (pending.Start?.Generation < Descriptor!.MergeGeneration && !PlantedBug.Is(BugReadKeepsStart))
+        {
+            // The absorbed range may have acknowledged writes above the timestamp that the read has fixed. So it begins again.
+            Release(pending);
+            Handle(pending.Caller, operation);
+            return;
+        }
+
         var latest = PlantedBug.Is(BugReadsAwaitAll) ? _node.Clock.Now() : pending.Start?.Latest ?? _node.Clock.Now();
         var highest = HighestOf(operation, latest);
         if (_intents.Count > 0 && FirstLock(operation, highest) is { } intent)

@@ -18,15 +18,7 @@ internal sealed partial class RangeReplica
     public void Handle(Caller caller, RangeOperation operation)
     {
         _node.QueueHousekeeping(this);
-        if (_core.IsLeader)
-        {
-            _node.Counters.LeaderRequests++;
-            if (_load.Count())
-            {
-                SampleLoad(operation);
-            }
-        }
-
+        CountRequest(operation);
         switch (operation)
         {
             case RangeOperation.Get get:
@@ -65,6 +57,9 @@ internal sealed partial class RangeReplica
             case RangeOperation.Split split:
                 HandleSplit(caller, split);
                 break;
+            case RangeOperation.Freeze freeze:
+                HandleFreeze(caller, freeze);
+                break;
             case RangeOperation.TransferLeader transfer:
                 HandleTransfer(caller, transfer);
                 break;
@@ -80,6 +75,18 @@ internal sealed partial class RangeReplica
             default:
                 _node.Reply(caller, new RangeOutcome.Unsuitable($"this node does not know the operation {operation.GetType().Name}"));
                 break;
+        }
+    }
+
+    private void CountRequest(RangeOperation operation)
+    {
+        if (_core.IsLeader)
+        {
+            _node.Counters.LeaderRequests++;
+            if (_load.Count())
+            {
+                SampleLoad(operation);
+            }
         }
     }
 
@@ -125,6 +132,12 @@ internal sealed partial class RangeReplica
         if (Descriptor is null)
         {
             _node.Reply(caller, new RangeOutcome.NoReplica());
+            return true;
+        }
+
+        if (RefusesAsFrozen(operation))
+        {
+            _node.Reply(caller, new RangeOutcome.NotLeaseholder(NodeId.None, false, false, Descriptor));
             return true;
         }
 
@@ -243,7 +256,11 @@ internal sealed partial class RangeReplica
 
     private void Run(LatchedRequest request)
     {
-        if (JoinsWaitingCopy(request))
+        if (WasRoutedBeforeMerge(request))
+        {
+            Finish(request, new RangeOutcome.Moved([Descriptor!]));
+        }
+        else if (JoinsWaitingCopy(request))
         {
             ReleaseLatches(request);
         }

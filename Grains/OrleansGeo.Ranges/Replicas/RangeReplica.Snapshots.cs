@@ -6,6 +6,9 @@ namespace OrleansGeo.Ranges;
 // batch that replaces log and data.
 internal sealed partial class RangeReplica
 {
+    /// <summary>Test builds only: a replica waits forever for a snapshot from before a split.</summary>
+    public const string BugKeepsOutdatedSnapshot = "snapshots.keeps-outdated";
+
     private readonly SnapshotReceiver _receiver = new();
     private readonly List<SnapshotPart> _staged = [];
     private bool _hasArrived;
@@ -29,15 +32,26 @@ internal sealed partial class RangeReplica
 
     public void Receive(NodeId from, SnapshotPart part)
     {
-        // A snapshot that this node cannot install is not fetched to its end. The sender repeats the first parts, less often each time.
-        if (Stopped || (part.Descriptor is { } arriving && _node.OverlapsOther(this, arriving)))
+        if (Stopped)
         {
             return;
         }
 
+        // A snapshot that this node cannot install is not fetched to its end. The sender repeats the first parts, less often each time.
         var (now, rttMicros) = (_node.Clock.Mono(), _node.Liveness.RttMicros(from));
-        Perform(
-            part.Gone ? _receiver.Gone(from, part.Snapshot, now, rttMicros) : _receiver.Received(from, part.Info, now, rttMicros), part);
+        if (part.Gone)
+        {
+            Perform(_receiver.Gone(from, part.Snapshot, now, rttMicros), part);
+        }
+        else if (!_node.OverlapsOther(this, part.Descriptor!))
+        {
+            Perform(_receiver.Received(from, part.Info, now, rttMicros), part);
+        }
+        else if (_node.HoldsNewerRange(part.Descriptor!) && !PlantedBug.Is(BugKeepsOutdatedSnapshot))
+        {
+            // The range was split after the snapshot was taken, and its right half is here already.
+            Perform(_receiver.Outdated(from, part.Index, now, rttMicros), null);
+        }
     }
 
     private void Perform(IReadOnlyList<SnapshotReceiverEffect> effects, SnapshotPart? part)
@@ -119,8 +133,10 @@ internal sealed partial class RangeReplica
         }
 
         _node.RemoveRetiredReplicas(this, descriptor);
+        _node.RemoveMergedReplicas(descriptor);
 
-        if (Descriptor is { } before)
+        // The keys of a replica without data may belong to another replica; see ApplyMerge.
+        if (Descriptor is { } before && !_core.IsLogOnly)
         {
             DeleteData(turn.Batch, before.Span);
         }

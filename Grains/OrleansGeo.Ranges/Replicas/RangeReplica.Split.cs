@@ -18,6 +18,9 @@ internal sealed partial class RangeReplica
     /// </summary>
     public static readonly LogIndex InitialIndex = new(10);
 
+    /// <summary>Test builds only: a split that is applied late creates a replica that the node has removed before.</summary>
+    public const string BugRevivesRemoved = "merges.revives-removed";
+
     private long _bytesWritten;
     private long _sizeBytes;
     private bool _splitAsked;
@@ -72,7 +75,7 @@ internal sealed partial class RangeReplica
             return;
         }
 
-        if (descriptor.Configuration.IsJoint)
+        if (descriptor.Configuration.IsJoint || IsMergeUnpublished)
         {
             Finish(pending, new RangeOutcome.Unsuitable("the range is being reconfigured; try again"));
             return;
@@ -85,6 +88,8 @@ internal sealed partial class RangeReplica
             return;
         }
 
+        // A split withdraws an offer to be merged.
+        descriptor = descriptor with { Merge = descriptor.Merge is { } merge ? merge with { Offer = null } : null };
         var left = descriptor with { Span = new(descriptor.Span.Start, key), Generation = descriptor.Generation + 1 };
         var right = descriptor with
         {
@@ -130,8 +135,18 @@ internal sealed partial class RangeReplica
         _sizeBytes /= 2;
         _bytesWritten = 0;
         _load.Restart(_applied.Value, _node.Clock.Mono());
+        _load.ForgetLow();
         var state = new ReplicaState(right, InitialIndex, entry.Term, right.Configuration) { IsLogOnly = _core.IsLogOnly };
-        if (_node.CreateReplica(right.Id, state, entry.Term, _core.Leader) is { } replica)
+        if (right.MergeGeneration > 0 && _node.HasRemoved(right.Id) && !PlantedBug.Is(BugRevivesRemoved))
+        {
+            // The right half came to this node and left it while this replica was still before a merge. A new replica with the first
+            // members would vote without the entries that the removed one has acknowledged.
+            if (!_core.IsLogOnly)
+            {
+                DeleteData(turn.Batch, right.Span);
+            }
+        }
+        else if (_node.CreateReplica(right.Id, state, entry.Term, _core.Leader) is { } replica)
         {
             replica.Inherit(this, turn);
 
@@ -184,7 +199,7 @@ internal sealed partial class RangeReplica
     public bool IsHousekeepingQueued { get; set; }
 
     /// <summary>True if the next housekeeping pass must visit this replica again, whatever happens until then.</summary>
-    public bool NeedsHousekeeping => (Leads && (!IsPublished || _node.IsDraining(_node.Id)))
+    public bool NeedsHousekeeping => (Leads && (!IsPublished || IsMerging || _node.IsDraining(_node.Id)))
         || _intents.Count > 0 || _records.HasWork(_node.Clock.Peek()) || _recordsToRemove.Count > 0 || _locks.Waiting > 0
         || (Leads && (_core.IsWitnessLogFull || Descriptor is { IsWitnessLogTruncated: true }))
         || _parked.Count > 0 || _awaitingLog.Count > 0 || _appliedWaiters.Count > 0 || _sizeBytes > _node.Options.SplitBytes;
@@ -195,6 +210,13 @@ internal sealed partial class RangeReplica
         RetryWaitingRequests();
         if (Descriptor is not { } descriptor || !_core.MayServe(_node.Clock.Mono()))
         {
+            return;
+        }
+
+        ContinueMerge(descriptor);
+        if (IsFrozen)
+        {
+            HandOver();
             return;
         }
 

@@ -369,7 +369,7 @@ internal sealed partial class RangeReplica
     {
         _intents.Clear();
         _records.Clear();
-        if (Descriptor is { } descriptor)
+        if (Descriptor is { } descriptor && !_core.IsLogOnly)
         {
             _intents.Load(_node.Storage, descriptor.Span, _node.Clock.Mono());
             _records.Load(_node.Storage, descriptor.Span);

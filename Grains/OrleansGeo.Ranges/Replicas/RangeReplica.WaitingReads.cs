@@ -37,7 +37,10 @@ internal sealed partial class RangeReplica
                 RangeOperation.TransactionalGet get => SettledAround(get.Keys[0]),
                 RangeOperation.TransactionalScan scan => SettledAround(scan.Span.Intersect(Descriptor!.Span).Start),
                 _ => default,
-            });
+            })
+        {
+            Generation = Descriptor!.Generation,
+        };
         var highest = HighestOf(read.Operation, read.Start.Latest);
         if (highest > _core.Bound)
         {

@@ -312,13 +312,13 @@ internal sealed partial class RangeReplica
     }
 
     // Followers need a commit only when they may serve it, and closed timestamps tell them then. They follow the system range at once, and
-    // a global range, too: reads at its regional read replicas wait for commits.
+    // a global range, too: reads at its regional read replicas wait for commits. They also apply a merge at once, to redirect requests.
     private bool MayLag => Id != SystemKeys.RangeId && !Descriptor!.IsGlobal;
 
     // False if the proposal was refused. The caller then has its answer.
     private bool Propose(LatchedRequest pending, byte[] command)
     {
-        var proposed = _core.Propose(command, _node.Clock.Mono(), out var index, MayLag);
+        var proposed = _core.Propose(command, _node.Clock.Mono(), out var index, MayLag && pending is not PendingMerge);
         if (proposed != ProposeOutcome.Accepted)
         {
             Finish(pending, proposed == ProposeOutcome.TooMuchInFlight

@@ -92,7 +92,7 @@ internal sealed partial class RangeReplica
 
     public bool Leads => _core.IsLeader;
 
-    public bool Stopped => _stopped || IsReplaced;
+    public bool Stopped => _stopped || IsReplaced || IsAbsorbed;
 
     public bool MayServe() => _core.MayServe(_node.Clock.Mono());
 
@@ -334,6 +334,8 @@ internal sealed partial class RangeReplica
         {
             _leadingTerm = default;
             _node.Counters.LeadershipsLost++;
+            (_mergeProposed, _offerSeen) = (default, default);
+            _load.ForgetLow();
             AbandonRequests();
         }
     }
@@ -359,7 +361,7 @@ internal sealed partial class RangeReplica
 
     private void At(MonoTime due, Action work) => _node.Timers.At(due, () =>
     {
-        if (!_stopped)
+        if (!_stopped && !IsAbsorbed)
         {
             _node.Enter(this, work, static (_, work) => work());
         }

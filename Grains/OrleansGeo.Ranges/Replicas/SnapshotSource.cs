@@ -148,8 +148,8 @@ internal sealed class SnapshotSource(Node node)
         };
     }
 
-    // True if everything after the given key was read.
-    private static bool Read(
+    /// <summary>Reads pairs until a budget of bytes is used. True if everything after the given key was read.</summary>
+    public static bool Read(
         IOrderedReader view, StorageBounds bounds, ReadOnlySpan<byte> after, List<(byte[] Key, byte[] Value)> pairs, ref long budget)
     {
         using var cursor = view.OpenCursor(bounds.Start, bounds.End);

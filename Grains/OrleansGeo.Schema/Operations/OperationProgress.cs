@@ -154,7 +154,8 @@ internal sealed class OperationProgress(GatewayServices core)
     // The placement check ignores the region of the leaseholder when the same nodes vote, so it is checked here. After a quorum recovery, a
     // range may have fewer replicas than its goal requires, if there are not enough nodes.
     private string? Difference(RangeDescriptor range, PlacementCheck placement, OperationRecord operation) =>
-        operation.Change is DatabaseChange.StartAnew
+        MergeRules.IsOfferedToLost(range, core.View) ? "it was being merged into a lost range"
+        : operation.Change is DatabaseChange.StartAnew
             ? core.Availability.LossOf(range.Configuration) == RangeLoss.None ? null : "it has no quorum"
         : placement.Difference(range)
         ?? (PlacementCheck.NeedsOf(core.View, range)?.HomeRegion is { } home && range.LeasePreferences.FirstOrDefault() != home

@@ -11,6 +11,9 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader catalog, CatalogCommit commit)
 {
+    /// <summary>Test builds only: a range is recovered although its left neighbour may still merge it.</summary>
+    public const string BugRecoversOffered = "merges.recovers-offered";
+
     private const int RangesMax = 100;
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_nodeTimeout = TimeSpan.FromSeconds(2);
@@ -104,29 +107,30 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
 
         var next = CatalogChanges.NextId(found.Values[0]);
         var first = next;
+        var replaced = new HashSet<RangeId>();
         var writes = ImmutableArray.CreateBuilder<KeyWrite>();
         for (var i = 0; i < lost.Length; i++)
         {
             var entry = found.Values[i + 1];
-            if (entry.Value is null || RangeDescriptor.Decode(entry.Value).Generation != lost[i].Generation)
+            if (entry.Value is null || RangeDescriptor.Decode(entry.Value).Generation != lost[i].Generation
+                || MayStillBeMerged(lost[i], replaced) || writes.Any(write => write.Key == entry.Key))
             {
                 continue;
             }
 
             switch (QuorumRecoveryRules.Choose(lost[i], survivors))
             {
+                case QuorumRecoveryChoice.IsServed:
+                    break;
                 case QuorumRecoveryChoice.HasMoved { Newer: var newer }:
-                    writes.AddRange(newer.Where(range => range.Id == lost[i].Id || !core.View.RangesByStart.ContainsKey(range.Span.Start))
-                        .Select(range => new KeyWrite(WriteKind.Put, SystemKeys.Range(range.Id), range.Encode(),
-                            range.Id == lost[i].Id ? Precondition.VersionIs(entry.Version) : Precondition.Absent)));
+                    writes.AddRange(newer.SelectMany(range => Publish(lost[i], entry.Version, range)));
                     break;
-                case QuorumRecoveryChoice.From from:
-                    writes.AddRange(Recover(operation, lost[i], entry.Version, new(next++), from.Node, from));
+                case var _ when SourcesOf(operation, lost[i], survivors) is { } sources:
+                    replaced.Add(lost[i].Id);
+                    writes.Add(new(WriteKind.Delete, SystemKeys.Range(lost[i].Id), default, Precondition.VersionIs(entry.Version)));
+                    sources.ForEach(source => writes.AddRange(Recover(operation, source.Part, new(next++), source.Node, source.From)));
                     break;
-                case QuorumRecoveryChoice.Nothing when MayBeEmpty(operation) && NodeForEmptyRange(lost[i]) is { IsSome: true } empty:
-                    writes.AddRange(Recover(operation, lost[i], entry.Version, new(next++), empty, null));
-                    break;
-                case QuorumRecoveryChoice.Nothing:
+                default:
                     _withoutSurvivor[lost[i].Id] = core.Host.Time.GetTimestamp();
                     break;
             }
@@ -139,12 +143,44 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
 
         if (writes.Count > 0)
         {
-            await commit.WriteOnceAsync(scope, writes.ToImmutable());
+            // Both halves of a split may write the same tombstone.
+            await commit.WriteOnceAsync(scope, [.. writes.DistinctBy(static write => write.Key)]);
         }
     }
 
-    private KeyWrite[] Recover(
-        OperationRecord operation, RangeDescriptor lost, HlcTimestamp version, RangeId id, NodeId node, QuorumRecoveryChoice.From? from)
+    // The left neighbour may have the data of this range, and take over its keys. So wait until it has merged, cancelled, or is replaced.
+    private bool MayStillBeMerged(RangeDescriptor lost, HashSet<RangeId> replaced) =>
+        lost.Merge?.Offer is { } offer && !replaced.Contains(offer.Left) && !PlantedBug.Is(BugRecoversOffered)
+        && core.View.RangesByStart.Values.Any(left => MergeRules.IsOffered(left, lost));
+
+    private KeyWrite[] Publish(RangeDescriptor lost, HlcTimestamp version, RangeDescriptor newer)
+    {
+        var put = new KeyWrite(WriteKind.Put, SystemKeys.Range(newer.Id), newer.Encode(), Precondition.Absent);
+        return newer.Id == lost.Id
+            ? [put with { Precondition = Precondition.VersionIs(version) }, .. MergeRules.Tombstones(lost, newer, core.View)]
+            : core.View.RangesByStart.ContainsKey(newer.Span.Start) ? [] : [put, .. MergeRules.Tombstones(null, newer, core.View)];
+    }
+
+    // The node on which each part of a range begins, and its replica; null if a part has no survivor and must not begin empty.
+    private List<(RangeDescriptor Part, NodeId Node, QuorumRecoveryChoice.From? From)>? SourcesOf(
+        OperationRecord operation, RangeDescriptor lost, List<(NodeId Node, SurvivingReplica Replica)> survivors)
+    {
+        var sources = new List<(RangeDescriptor, NodeId, QuorumRecoveryChoice.From?)>();
+        foreach (var part in QuorumRecoveryRules.PartsOf(lost, survivors))
+        {
+            var from = QuorumRecoveryRules.Choose(part, survivors) as QuorumRecoveryChoice.From;
+            if ((from?.Node ?? (MayBeEmpty(operation) ? NodeForEmptyRange(part) : NodeId.None)) is not { IsSome: true } node)
+            {
+                return null;
+            }
+
+            sources.Add((part, node, from));
+        }
+
+        return sources;
+    }
+
+    private KeyWrite[] Recover(OperationRecord operation, RangeDescriptor lost, RangeId id, NodeId node, QuorumRecoveryChoice.From? from)
     {
         var table = core.View.TableOf(lost.PartitionId)?.Info;
         var recovery = new QuorumRecoveryRecord(
@@ -163,13 +199,13 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
             Id = id,
             Generation = lost.NextEra,
             Configuration = Configuration.Of([node], followers),
+            Merge = lost.Merge is null ? null : new(lost.MergeGeneration),
 
             // The directory may not contain yet which schema versions the old range rejects.
             MinSchemaVersion = Math.Max(lost.MinSchemaVersion, table?.MinSchemaVersion ?? 0),
         };
         return
         [
-            new(WriteKind.Delete, SystemKeys.Range(lost.Id), ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(version)),
             new(WriteKind.Put, SystemKeys.Range(id), begun.Encode(), Precondition.Absent),
             new(WriteKind.Put, SystemKeys.QuorumRecovery(lost.Id), recovery.Encode(), Precondition.Absent),
         ];

@@ -20,9 +20,12 @@ internal sealed class UnrecoverableRanges(GatewayServices core, string database)
         $"no range of {database} has permanently lost a majority of its voters. If nodes do not answer and will not come back, declare "
         + "them lost first: decommission them (POST /v1/nodes/{node}/decommission), or drop their region by force", "database");
 
-    /// <summary>Returns these ranges, in key order.</summary>
+    /// <summary>
+    /// Returns these ranges, in key order. A range that has offered a merge to a lost range may have been frozen, and is lost with it.
+    /// </summary>
     public IEnumerable<RangeDescriptor> All() => QuorumRecoveryRules.WithoutOverlaps(core.View.RangesByStart.Values).Where(range =>
-        core.View.TableOf(range.PartitionId)?.Info.Database == database && QuorumRecoveryRules.HasLostQuorum(range.Configuration, IsGone));
+        core.View.TableOf(range.PartitionId)?.Info.Database == database
+        && (QuorumRecoveryRules.HasLostQuorum(range.Configuration, IsGone) || MergeRules.IsOfferedToLost(range, core.View)));
 
     /// <summary>
     /// Returns a member that is silent and may come back. It may have more data than the live members, so the recovery waits until it

@@ -19,6 +19,11 @@ internal sealed class RecoveryCheck(SimRun run)
                 waiting = SimWatch.FirstMisplaced(run.Cluster) ?? SimWatch.FirstWitnessWithData(run.Cluster) ?? string.Empty;
             }
 
+            if (waiting.Length == 0 && run.Options.Merges)
+            {
+                waiting = MergeChurn.FirstUnfinished(run.Cluster) ?? string.Empty;
+            }
+
             if (waiting.Length == 0)
             {
                 return null;

@@ -115,6 +115,15 @@ public sealed class Scenario
         "carried-requests", "as rows or transactions, with requests between nodes carried one by one, as between silos",
         SimRunOptions.DrawCarried, SimCarrier.Carried, LongSleep.Passed);
 
+    /// <summary>Ranges that are split and merged all the time.</summary>
+    public static Scenario Merges { get; } = OfTables(
+        "merges", "as rows or transactions, while ranges are split and merged all the time", SimRunOptions.DrawMerges, MergeChurn.Proposed);
+
+    /// <summary>A home region that is lost while its ranges merge.</summary>
+    public static Scenario LostMerges { get; } = new(
+        "lost-merges", "as lost-regions, while ranges are split and merged all the time", world => new RegionLoss(world, merges: true),
+        RegionLoss.Rebuilt, RegionLoss.Unrecovered, MergeChurn.Proposed);
+
     /// <summary>Replicas that receive snapshots over a slow link.</summary>
     public static Scenario CatchUp { get; } = new(
         "catch-up", "a region returns over a slow link and its replicas of many tables catch up", world => new ReplicaCatchUp(world),
@@ -134,7 +143,7 @@ public sealed class Scenario
     [
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
         ChangingIndexes, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
-        FailingReplicas, CarriedRequests, ManyRanges,
+        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges,
     ];
 
     /// <summary>Its name on the command line.</summary>

@@ -125,6 +125,7 @@ public sealed class SimRun : ISimulation, ITransactionSite
             SnapshotChunkBytes = 2 << 10,
             CollectMicros = Options.SleepMicros > 0 ? 500_000 : options.CollectMicros,
         };
+        tuned = Options.Merges ? MergeChurn.Tune(tuned) : tuned;
         return !Options.Fleet ? tuned : tuned with
         {
             SupportMicros = 6_000_000,
@@ -175,6 +176,7 @@ public sealed class SimRun : ISimulation, ITransactionSite
 
         Begin(Options.Churn, () => new RangeChurn(this).RunAsync());
         Begin(!Options.SuperRegions.IsEmpty, WatchDomicilesAsync);
+        Begin(Options.Merges, () => MergeChurn.SplitAsync(Cluster, Time, Keys, () => IsOver));
         Begin(Options.Fleet, () => new FleetChurn(this).RunAsync());
         Begin(Options.LeadersSleep, () => new LeaderSleeps(this).RunAsync());
         Begin(Options.ReplicasFail, () => new ReplicaFailures(this).RunAsync());

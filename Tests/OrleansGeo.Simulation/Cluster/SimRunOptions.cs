@@ -48,6 +48,9 @@ public sealed record SimRunOptions
     /// <summary>Whether ranges split and leaders move during the run.</summary>
     public bool Churn { get; init; } = true;
 
+    /// <summary>Whether ranges are merged after a moment, even while clients use them, and are split again and again.</summary>
+    public bool Merges { get; init; }
+
     /// <summary>Whether single messages are delayed so that they arrive after later ones (see <see cref="MessageDelays"/>).</summary>
     public bool DelaysMessages { get; init; }
 
@@ -159,6 +162,27 @@ public sealed record SimRunOptions
     {
         var drawn = seed % 2 == 0 ? Draw(seed) : DrawTransactions(seed);
         return (seed / 2 % 3 == 0 ? drawn.OnGlobalTables() : drawn) with { ReplicasFail = true };
+    }
+
+    /// <summary>The options of a seed for merges: with rows or transactions, on each kind of table, with each kind of fault.</summary>
+    public static SimRunOptions DrawMerges(ulong seed)
+    {
+        var prng = new Prng(seed ^ 0x3E26E);
+        var other = (ulong)prng.Between(1, 600);
+        var drawn = seed % 2 == 0 ? Draw(other) with { KeysPerTable = 6 } : DrawTransactions(other);
+        return (seed / 2 % 8) switch
+        {
+            0 => drawn.OnGlobalTables(),
+            1 => drawn.OnTablesByRow(),
+            2 => drawn.WithWitness(),
+            3 => drawn.WithOvertakenMessages(),
+            4 => drawn with { ReplicasFail = true },
+            5 => drawn with { LogKeepBytes = 4 << 20 },
+            _ => drawn,
+        } with
+        {
+            Merges = true,
+        };
     }
 
     private SimRunOptions InThreeRegions() => this with { ThreeRegions = true, Faults = Faults is { Relays: true } ? new() : Faults };

@@ -74,7 +74,7 @@ public sealed class SimWatch
 
     private List<KeyVersion> VersionsOf(Key row)
     {
-        var best = Replicas(row).OrderByDescending(replica => replica.Status.Applied).First();
+        var best = Replicas(row).OrderByDescending(replica => (replica.Status.Descriptor.Generation, replica.Status.Applied)).First();
         var reader = _cluster.Cluster.Nodes[best.Node].Storage!;
         var versions = new SortedDictionary<HlcTimestamp, KeyVersion>();
         foreach (var v in MvccVersions.List(reader, KeySpan.Of(row), HlcTimestamp.Zero, HlcTimestamp.Max, int.MaxValue, null).Versions)
@@ -90,7 +90,8 @@ public sealed class SimWatch
     // sent is the committed one. It is not always the entry of the latest term.
     private void AddCollected(Key row, SortedDictionary<HlcTimestamp, KeyVersion> versions)
     {
-        var applied = new Dictionary<RangeId, LogIndex>();
+        // A range that was merged away has no replicas any more.
+        var applied = new Dictionary<RangeId, LogIndex>(_committed);
         foreach (var node in _cluster.Cluster.Nodes.Values)
         {
             foreach (var range in node.Node?.ReplicasHere() ?? [])
@@ -265,6 +266,7 @@ public sealed class SimWatch
                 if (_entries.TryAdd((message.Range, entry.Index, entry.Term), digest))
                 {
                     CheckNewVoters(message.Range, entry);
+                    _cluster.World.Count(MergeChurn.Proposed, IsOfKind(entry, CommandKind.Merge) ? 1 : 0);
                     _cluster.World.Count(WitnessLogsTruncated, IsOfKind(entry, CommandKind.SetWitnessLogTruncated) ? 1 : 0);
                 }
                 else if (_entries[(message.Range, entry.Index, entry.Term)] != digest)

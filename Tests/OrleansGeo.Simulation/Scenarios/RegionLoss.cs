@@ -21,16 +21,23 @@ public sealed class RegionLoss : ISimulation
     private readonly ScenarioHost _host;
     private readonly SimWatch _watch;
     private readonly Prng _chance;
+    private bool _isDropped;
     private bool _stop;
 
     /// <summary>Starts the cluster and creates its table.</summary>
-    public RegionLoss(SimWorld world)
+    public RegionLoss(SimWorld world, bool merges = false)
     {
         _chance = world.Prng.Fork(7);
         var keepBytes = 2048L << _chance.Below(6);
-        _host = new(world, options => options with { SplitBytes = 24 << 10, LogKeepBytes = keepBytes });
+        _host = new(world, options =>
+            (merges ? MergeChurn.Tune(options) : options with { SplitBytes = 24 << 10 }) with { LogKeepBytes = keepBytes });
         _watch = new(_host.Cluster);
         Ask(store => store.DropTableAsync(ScenarioHost.Regional, s_patient, CancellationToken.None));
+        if (merges)
+        {
+            _host.Begin(() => MergeChurn.SplitAsync(
+                _host.Cluster, _host.Time, [.. "bcdefg".Select(static key => (ScenarioHost.Zonal, $"{key}"))], () => _isDropped));
+        }
     }
 
     /// <inheritdoc />
@@ -48,6 +55,7 @@ public sealed class RegionLoss : ISimulation
         }
 
         var dropped = LoseHome();
+        _isDropped = true;
         for (var i = 0; i < 90 && !IsOver(Get(dropped)); i++)
         {
             _host.RunFor(1_000);

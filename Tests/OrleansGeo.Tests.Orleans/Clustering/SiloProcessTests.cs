@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Npgsql;
 using Orleans.Runtime;
 using OrleansGeo.Clustering;
@@ -37,15 +38,7 @@ public sealed class SiloProcessTests(PostgresFixture fixture) : IDisposable
         {
             var silos = settings.Select(Start).ToList();
             await Task.WhenAll(silos.Select(silo => silo.ReadyAsync()));
-            await silos[0].SendAsync(
-                HttpMethod.Post, "/v1/databases", """{"name":"geo","primaryRegion":"r1","regions":["r1"]}""", HttpStatusCode.Created);
-            await silos[1].SendAsync(
-                HttpMethod.Post,
-                "/v1/databases/geo/tables",
-                """
-                {"name":"city","primaryKey":["name"],"columns":[{"name":"name","type":"string"},{"name":"pop","type":"int64"}]}
-                """,
-                HttpStatusCode.Created);
+            await CreateTableAsync(silos[0], silos[1]);
             await PutAsync(silos[2], "before");
 
             await silos[2].KillAsync();
@@ -62,6 +55,25 @@ public sealed class SiloProcessTests(PostgresFixture fixture) : IDisposable
         {
             lost.Launch();
         }
+    }
+
+    [Fact]
+    public async Task Silo_merges_cold_ranges_and_has_their_rows_after_a_kill()
+    {
+        var settings = (await PrepareAsync(1, PostgresDatabases.Clustering(fixture.Servers)))[0];
+        using var silo = GeoSiloProcess.Start(settings, [], new Dictionary<string, string> { ["GEO_MERGE_AFTER_SECONDS"] = "1" });
+        await silo.ReadyAsync();
+        await CreateTableAsync(silo, silo);
+        await PutAsync(silo, "zurich");
+        var range = JsonNode.Parse(await silo.GetAsync("/v1/ranges?table=geo.city"))!["ranges"]![0]!["id"];
+        await silo.SendAsync(HttpMethod.Post, $"/v1/ranges/{range}/split", """{"at":["m"]}""", HttpStatusCode.OK);
+        await silo.UntilAsync("the ranges are merged", async () => (await silo.GetAsync("/metrics")).Split('\n').Any(static line =>
+            line.StartsWith("orleansgeo_merge_applied_total", StringComparison.Ordinal) && line.EndsWith(" 1", StringComparison.Ordinal)));
+        await silo.KillAsync();
+
+        var again = Start(settings with { FirstStart = false });
+        await again.ReadyAsync();
+        Assert.Contains("\"pop\":7", await again.GetAsync("/v1/databases/geo/tables/city/rows/zurich"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -126,6 +138,19 @@ public sealed class SiloProcessTests(PostgresFixture fixture) : IDisposable
                 + wrong.Authority, line, StringComparison.Ordinal);
 
         await Start(settings[1], authority.Issue("n2")).ReadyAsync();
+    }
+
+    private static async Task CreateTableAsync(GeoSiloProcess one, GeoSiloProcess other)
+    {
+        await one.SendAsync(
+            HttpMethod.Post, "/v1/databases", """{"name":"geo","primaryRegion":"r1","regions":["r1"]}""", HttpStatusCode.Created);
+        await other.SendAsync(
+            HttpMethod.Post,
+            "/v1/databases/geo/tables",
+            """
+            {"name":"city","primaryKey":["name"],"columns":[{"name":"name","type":"string"},{"name":"pop","type":"int64"}]}
+            """,
+            HttpStatusCode.Created);
     }
 
     private static bool IsActive(MemberRow row) => row.Status == (int)SiloStatus.Active;

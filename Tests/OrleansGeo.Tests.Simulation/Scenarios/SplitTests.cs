@@ -1,6 +1,7 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
 using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -31,6 +32,31 @@ public sealed class SplitTests
                 known += told.Length;
             }
         }
+    }
+
+    [Fact]
+    [ShowsPlantedBug(RangeReplica.BugKeepsOutdatedSnapshot)]
+    public void A_new_replica_gets_its_data_when_a_split_overtakes_its_snapshot()
+    {
+        var range = _host.RangeOf(ScenarioHost.Zonal);
+        var leaving = range.Configuration.NonVoters[0];
+        var added = NodeId.None;
+        _host.Cluster.Net.Loses = (envelope, message) =>
+        {
+            var isLost = message is SnapshotPart part && part.Range == range.Id;
+            added = isLost ? envelope.To : added;
+            return isLost;
+        };
+        Answers.Ok(_host.Ask(1, store => store.ChangeNodeAsync(
+            $"{leaving}", NodeLifecycleAction.Leave, true, RequestOptions.Default, CancellationToken.None)));
+        _host.RunUntil(() => added.IsSome, 10_000, "no snapshot is sent");
+        Answers.Ok(_host.Ask(1, store => store.SplitRangeAsync(
+            range.Id.Value, ScenarioHost.Key("m"), RequestOptions.Default, CancellationToken.None)));
+        var right = _host.NodeOf(_host.LeaseholderOf(ScenarioHost.Zonal)).ReplicasHere().Max();
+        _host.RunUntil(() => _host.NodeOf(added).LocalReplica(right) is not null, 10_000, "the right half does not arrive");
+
+        _host.Cluster.Net.Loses = null;
+        _host.RunUntil(() => _host.NodeOf(added).LocalReplica(range.Id) is not null, 30_000, "the left half does not arrive");
     }
 
     [Fact]

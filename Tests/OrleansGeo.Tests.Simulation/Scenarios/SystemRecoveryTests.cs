@@ -7,6 +7,7 @@ using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Storage;
 using OrleansGeo.Tests.Simulation.Seeds;
 using Xunit;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -19,7 +20,8 @@ public sealed class SystemRecoveryTests
     private static readonly int[] s_survivors = [7, 8, 9];
     private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(30));
     private static readonly TableRef s_late = new("geo", "late");
-    private readonly ScenarioHost _host = new(71, options => options with { TimeUntilDeadMicros = 20_000_000 }, syncMicros: 200);
+    private readonly ScenarioHost _host = new(
+        71, options => options with { TimeUntilDeadMicros = 20_000_000, MergeAfterMicros = 10_000_000 }, syncMicros: 200);
 
     [Fact]
     public void Tables_are_recovered_by_the_usual_commands_afterwards()
@@ -40,6 +42,27 @@ public sealed class SystemRecoveryTests
         Change(new DatabaseChange.DropRegion("us-west1", Force: true));
         _host.RunUntil(() => NodeOf(7).System.Nodes.Count == 3, 60_000, "the lost nodes were not removed");
         Assert.All(NodeOf(7).System.RangesByStart.Values, range => Assert.Equal(Ids(s_survivors), range.Configuration.Voters));
+    }
+
+    [Fact]
+    public void A_table_is_recovered_with_merges_that_the_surviving_directory_missed()
+    {
+        var (table, range) = (ScenarioHost.Zonal, _host.RangeOf(ScenarioHost.Zonal));
+        foreach (var key in new[] { "t", "m" })
+        {
+            Ok(_host.Ask(1, store => store.SplitRangeAsync(range.Id.Value, ScenarioHost.Key(key), s_patient, CancellationToken.None)));
+        }
+
+        HideFromEurope();
+        _host.RunUntil(() => _host.RangeOf(table).Span == range.Span, 120_000, "the ranges are not merged");
+        string[] keys = ["a", "n", "z"];
+        Assert.All(keys, key => Ok(_host.Write(1, table, key, key)));
+        _host.RunFor(2_000);
+        RecoverEurope();
+        Change(new DatabaseChange.StartAnew());
+        _host.RunFor(5_000);
+        Assert.Equal(keys, keys.Select(key => Ok(_host.Read(8, table, key)).Row["v"].AsString()));
+        Assert.Equal(range.Span, _host.RangeOf(table).Span);
     }
 
     [Fact]
@@ -270,13 +293,6 @@ public sealed class SystemRecoveryTests
     }
 
     private static IEnumerable<NodeId> Ids(int[] nodes) => nodes.Select(static node => new NodeId(node));
-
-    private static T Ok<T>(GeoResult<T> result)
-        where T : class
-    {
-        Assert.True(result.IsOk, $"{result.Error}");
-        return result.Value;
-    }
 
     private Node NodeOf(int node) => _host.NodeOf(new(node));
 

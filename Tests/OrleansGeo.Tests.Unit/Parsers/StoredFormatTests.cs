@@ -161,7 +161,7 @@ public sealed class StoredFormatTests
         });
     }
 
-    private static byte[] Command(Prng prng) => prng.Below(8) switch
+    private static byte[] Command(Prng prng) => prng.Below(10) switch
     {
         0 => RangeCommand.Declare(new((SurvivalGoal)prng.Between(1, 2), ["a", "b"], prng.Chance(0.5))),
         1 => RangeCommand.Split(Any<RangeDescriptor>(prng), Any<RangeDescriptor>(prng)),
@@ -176,6 +176,8 @@ public sealed class StoredFormatTests
             Records = [Any<RecordChange>(prng), Any<RecordChange>(prng)],
             Requests = [Any<RequestStamp>(prng)],
         }.Encode(new()),
+        7 => RangeCommand.SetMergeState(prng.Below(1000), Any<MergeState>(prng)),
+        8 => RangeCommand.Merge(Any<RangeOutcome.Frozen>(prng)),
         _ => Write(new(new(prng.NextUInt64()), Any<RequestStamp>(prng), [(Any<Key>(prng), [1, 2]), (Any<Key>(prng), null)])),
     };
 
@@ -212,6 +214,11 @@ public sealed class StoredFormatTests
                 return RangeCommand.Fence(RangeCommand.ReadFence(bytes));
             case CommandKind.SetWitnessLogTruncated:
                 return RangeCommand.SetWitnessLogTruncated(RangeCommand.ReadWitnessLogTruncated(bytes));
+            case CommandKind.SetMergeState:
+                var (generation, state) = RangeCommand.ReadMergeState(bytes);
+                return RangeCommand.SetMergeState(generation, state);
+            case CommandKind.Merge:
+                return RangeCommand.Merge(Known(RangeCommand.ReadMerge(bytes)));
             case var other:
                 throw new RefusedException($"no command of kind {other}");
         }

@@ -106,6 +106,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     private async Task<(ImmutableArray<FoundValue> Rows, KeySpan? Resume, GeoError? Error)> ScanRangeAsync(
         RequestState scope, OpenTransaction transaction, ScanPageBuilder page, KeySpan todo)
     {
+        var hasGrown = false;
         while (true)
         {
             if (transaction.Spans.Count >= GeoLimits.TransactionReadsMax)
@@ -116,7 +117,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
 
             var at = transaction.ReadAt ?? HlcTimestamp.Later(core.Host.Clock, scope.Session);
             var range = page.Descending ? core.Router.FindBefore(core.View, todo.End) : core.Router.Find(core.View, todo.Start);
-            var upTo = range is null ? HlcTimestamp.Max : transaction.IgnoredAbove(range.Span.Intersect(todo));
+            var upTo = range is null || hasGrown ? HlcTimestamp.Max : transaction.IgnoredAbove(range.Span.Intersect(todo));
             var scan = new RangeOperation.TransactionalScan(todo, at, upTo, page.Descending, page.RowsWanted, page.BytesWanted);
             var end = page.Descending ? await core.AskBeforeAsync(scope, todo.End, scan) : await core.AskAsync(scope, todo.Start, scan);
             if (end.Outcome is RangeOutcome.Moved && !scope.IsOver)
@@ -129,14 +130,21 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
                 return ([], todo, end.Error ?? CatalogReader.Unexpected(end.Outcome));
             }
 
+            var covered = read.Resume is not { } left ? todo
+                : page.Descending ? new(left.End, todo.End)
+                : new KeySpan(todo.Start, left.Start);
+            if (upTo != HlcTimestamp.Max && !range!.Span.Contains(covered) && !PlantedBug.Is("merges.scan-ignores-new-keys"))
+            {
+                // The range was merged. Later versions may be ignored only for the keys that it had before.
+                hasGrown = true;
+                continue;
+            }
+
             if (await MoveTimestampAsync(scope, transaction, read.ReadAt) is { } error)
             {
                 return ([], todo, error);
             }
 
-            var covered = read.Resume is not { } left ? todo
-                : page.Descending ? new(left.End, todo.End)
-                : new KeySpan(todo.Start, left.Start);
             transaction.NoteRead(read.Held, read.Clock);
             transaction.AddSpan(covered);
             return (transaction.Overlay(read.Rows, covered, page.Descending), read.Resume, null);

@@ -1,0 +1,56 @@
+namespace OrleansGeo.Protocol;
+
+// The operations and outcomes of merges.
+public abstract partial record RangeOperation
+{
+    /// <summary>The operation without the schema version and the generation that its caller has added.</summary>
+    internal RangeOperation Unwrapped => this switch
+    {
+        Versioned versioned => versioned.Operation.Unwrapped,
+        Routed routed => routed.Operation.Unwrapped,
+        _ => this,
+    };
+
+    /// <summary>Returns the operation with the generation of its range, if the range requires it.</summary>
+    internal RangeOperation RoutedTo(RangeDescriptor range) =>
+        range.MergeGeneration > 0 && this is Write or WriteIntents or Split or LatestTimestamp ? new Routed(range.Generation, this) : this;
+
+    /// <summary>
+    /// An operation of a caller that knows a certain generation of the range. The range rejects it if it has merged since. Callers rely on
+    /// this: after a <see cref="RangeOutcome.Moved"/>, no late copy of the request is executed, even if its keys are in one range again.
+    /// </summary>
+    public sealed record Routed(long Generation, RangeOperation Operation) : RangeOperation;
+
+    /// <summary>Freezes a range that has offered a merge in this generation. Answered with <see cref="RangeOutcome.Frozen"/>.</summary>
+    public sealed record Freeze(long Generation) : RangeOperation;
+}
+
+public abstract partial record RangeOutcome
+{
+    /// <summary>Everything that the left neighbour of a frozen range needs to take it over.</summary>
+    /// <param name="Range">The frozen range.</param>
+    /// <param name="Served">No read or write of the range had a later timestamp.</param>
+    /// <param name="Threshold">The oldest timestamp at which it can be read.</param>
+    /// <param name="Pairs">Its other data, as storage keys and values.</param>
+    public sealed record Frozen(
+        RangeDescriptor Range, HlcTimestamp Served, HlcTimestamp Threshold, ImmutableArray<(byte[] Key, byte[] Value)> Pairs) : RangeOutcome
+    {
+        internal int Bytes => Pairs.Sum(static pair => pair.Key.Length + pair.Value.Length);
+
+        internal void Write(CodecWriter writer)
+        {
+            Range.Write(writer);
+            writer.WriteTimestamp(Served);
+            writer.WriteTimestamp(Threshold);
+            writer.WriteList(Pairs, static (w, pair) =>
+            {
+                w.WriteBytes(pair.Key);
+                w.WriteBytes(pair.Value);
+            });
+        }
+
+        internal static Frozen Read(ref CodecReader reader) => new(
+            RangeDescriptor.Read(ref reader), reader.ReadTimestamp(), reader.ReadTimestamp(),
+            reader.ReadList(static (ref r) => (r.ReadBytes().ToArray(), r.ReadBytes().ToArray())));
+    }
+}
