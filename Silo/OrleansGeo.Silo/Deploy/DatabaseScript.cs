@@ -49,7 +49,7 @@ internal static class DatabaseScript
             SELECT 'ALTER ROLE "{role}" CONNECTION LIMIT ' || current_setting('max_connections')::integer / 2 \gexec
             GRANT CONNECT ON DATABASE "{database.Database}" TO "{role}";
 
-            -- The tables belong to the role of the silos. An administrator that is no superuser needs this role to grant rights on them.
+            -- The tables belong to the role of the silos. To grant rights on them, a user must have this role or be a superuser.
             SELECT 'GRANT "{database.User}" TO CURRENT_USER' WHERE NOT pg_has_role('{database.User}', 'USAGE') \gexec
             \connect "{database.Database}"
             GRANT USAGE ON SCHEMA public TO "{role}";
