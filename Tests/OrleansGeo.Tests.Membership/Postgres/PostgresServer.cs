@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Npgsql;
 using OrleansGeo.Tests.Api.Processes;
 
 namespace OrleansGeo.Tests.Membership.Postgres;
@@ -76,6 +77,8 @@ internal sealed class PostgresServer : IDisposable
     /// <summary>Starts the server again.</summary>
     public void Launch()
     {
+        // The pools of this process may have connections to the earlier server. The next test that takes one would fail.
+        NpgsqlConnection.ClearAllPools();
         var log = Path.Combine(_root, "log");
         try
         {

@@ -59,6 +59,15 @@ public sealed class SingleDatabaseTests(PostgresFixture fixture) : IAsyncLifetim
     }
 
     [Fact]
+    public async Task Entries_survive_a_crash_of_the_database()
+    {
+        await InsertAsync(await TableAsync(), Entry(1));
+        fixture.Servers[0].Kill();
+        fixture.Servers[0].Launch();
+        Assert.Single((await (await TableAsync()).ReadAll()).Members);
+    }
+
+    [Fact]
     public async Task Insert_requires_the_current_version_and_raises_it()
     {
         var table = await TableAsync();
