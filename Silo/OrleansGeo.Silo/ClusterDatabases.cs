@@ -145,7 +145,7 @@ internal static class ClusterDatabases
         }
         catch (Exception failure) when (PostgresScripts.IsOfDatabase(failure))
         {
-            throw new SiloRefusedException($"The membership databases cannot be prepared: {failure.GetBaseException().Message}");
+            throw new SiloRefusedException($"The membership databases cannot be prepared: {PostgresScripts.ReasonOf(failure)}");
         }
         finally
         {
@@ -165,7 +165,7 @@ internal static class ClusterDatabases
         catch (Exception failure) when (PostgresScripts.IsOfDatabase(failure))
         {
             throw new SiloRefusedException(
-                $"The membership database {acceptor.Identity.Acceptor} cannot be prepared: {failure.GetBaseException().Message}");
+                $"The membership database {acceptor.Identity.Acceptor} cannot be prepared: {PostgresScripts.ReasonOf(failure)}");
         }
     }
 

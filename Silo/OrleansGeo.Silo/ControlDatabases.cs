@@ -106,7 +106,7 @@ internal static class ControlDatabases
         }
         catch (Exception failure) when (PostgresScripts.IsOfDatabase(failure))
         {
-            return new(database, [], failure.GetBaseException().Message);
+            return new(database, [], PostgresScripts.ReasonOf(failure));
         }
     }
 

@@ -45,7 +45,7 @@ internal static class PostgresScripts
         }
         catch (Exception failure) when (IsOfDatabase(failure))
         {
-            throw new SiloRefusedException($"{cannot}: {failure.GetBaseException().Message}");
+            throw new SiloRefusedException($"{cannot}: {ReasonOf(failure)}");
         }
     }
 
@@ -104,7 +104,7 @@ internal static class PostgresScripts
         }
         catch (Exception failure) when (IsOfDatabase(failure))
         {
-            throw new SiloRefusedException($"{cannot}: {failure.GetBaseException().Message}");
+            throw new SiloRefusedException($"{cannot}: {ReasonOf(failure)}");
         }
     }
 
@@ -114,6 +114,13 @@ internal static class PostgresScripts
         using var text = new StreamReader(script);
         await using var command = source.CreateCommand(await text.ReadToEndAsync(cancellation));
         await command.ExecuteNonQueryAsync(cancellation);
+    }
+
+    /// <summary>Returns the cause of a failure. If a connection failed, only the outer exception has the address.</summary>
+    public static string ReasonOf(Exception failure)
+    {
+        var cause = failure.GetBaseException().Message;
+        return failure is NpgsqlException && failure.Message != cause ? $"{failure.Message}: {cause}" : cause;
     }
 
     /// <summary>Returns whether the exception can be caused by a database, the connection to it, or its connection string.</summary>

@@ -92,5 +92,6 @@ public sealed class GrainStoragesTests(PostgresFixture fixture) : GrainStorageCo
         refused = await Assert.ThrowsAsync<SiloRefusedException>(
             () => GrainStorages.CheckAsync([$"carts=Host=127.0.0.1;Port={FreePorts.Next()};Username=geo"]));
         Assert.StartsWith("The grain storage carts cannot be used: ", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:", refused.Message, StringComparison.Ordinal);
     }
 }
