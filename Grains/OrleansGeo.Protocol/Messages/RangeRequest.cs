@@ -248,7 +248,17 @@ public abstract partial record RangeOutcome
     public sealed record RequestMismatch : RangeOutcome;
 
     /// <summary>The operation is not possible here; the text says why.</summary>
-    public sealed record Unsuitable(string Why) : RangeOutcome;
+    public sealed record Unsuitable(string Why) : RangeOutcome
+    {
+        // Nodes of all versions end the text like this.
+        private const string TemporarySuffix = "; try again";
+
+        /// <summary>The operation was not executed, and may be possible in a moment.</summary>
+        public static Unsuitable ForNow(string why) => new(why + TemporarySuffix);
+
+        /// <summary>True for an outcome of <see cref="ForNow"/>.</summary>
+        public bool IsTemporary() => Why.EndsWith(TemporarySuffix, StringComparison.Ordinal);
+    }
 }
 
 /// <summary>Why a write was refused.</summary>

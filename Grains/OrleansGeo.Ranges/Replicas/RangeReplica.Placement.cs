@@ -94,7 +94,7 @@ internal sealed partial class RangeReplica
         }
         else
         {
-            _node.Reply(caller, new RangeOutcome.Unsuitable("the leader or the members of the range are changing; try again"));
+            _node.Reply(caller, RangeOutcome.Unsuitable.ForNow("the leader or the members of the range are changing"));
         }
     }
 

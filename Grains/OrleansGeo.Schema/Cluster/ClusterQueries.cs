@@ -225,6 +225,24 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
     private async Task<GeoResult<RangeInfo>> AdministerAsync(RequestState scope, RangeDescriptor range, Key route, RangeOperation operation)
     {
         var end = await core.AskAsync(scope, route, operation);
+
+        // Replicas and leases also move by themselves, mostly right after a split. The caller cannot know when, so wait for it here.
+        for (var round = 0; end.Outcome is RangeOutcome.Unsuitable refusal && refusal.IsTemporary(); round++)
+        {
+            if (operation is RangeOperation.TransferLeader { To: var target } && !core.Host.IsLive(target))
+            {
+                return scope.Fail<RangeInfo>(NotNow($"{NameOf(target)} is down, so it cannot lead range {range.Id} now"));
+            }
+
+            await core.BackOffAsync(scope, round);
+            if (scope.IsOver)
+            {
+                return scope.Fail<RangeInfo>(NotNow(refusal.Why));
+            }
+
+            end = await core.AskAsync(scope, route, operation);
+        }
+
         if (end.Outcome is not RangeOutcome.Described described)
         {
             return scope.Fail<RangeInfo>(end.Error ?? CatalogReader.Unexpected(end.Outcome));
@@ -239,6 +257,8 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
 
         return scope.Ok(Describe(left));
     }
+
+    private static GeoError NotNow(string why) => new(GeoErrorKind.Conflict, "unsuitable", why, RetryAfterMs: 500);
 
     private async Task<(RangeDescriptor? Range, GeoError? Error)> FindAsync(RequestState scope, long id)
     {
