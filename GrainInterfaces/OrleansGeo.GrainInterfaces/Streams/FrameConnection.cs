@@ -135,17 +135,19 @@ public sealed class FrameConnection(IDuplexPipe transport, IFrameReceiver receiv
     /// <summary>Sends the written frames, unless a send is in progress, which then sends them too.</summary>
     public void Flush()
     {
-        lock (_gate)
+        if (TryBeginSend())
         {
-            if (_isSending || _count == 0 || _isClosed)
-            {
-                return;
-            }
-
-            _isSending = true;
+            _ = SendAsync();
         }
+    }
 
-        _ = SendAsync();
+    /// <summary>Like <see cref="Flush"/>, but after the work that waits in the thread pool, which may write more frames.</summary>
+    public void FlushSoon()
+    {
+        if (TryBeginSend())
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(static connection => _ = connection.SendAsync(), this, preferLocal: false);
+        }
     }
 
     /// <summary>Receives frames until the connection ends. Never throws: a broken connection is an end like any other.</summary>
@@ -190,6 +192,20 @@ public sealed class FrameConnection(IDuplexPipe transport, IFrameReceiver receiv
         catch (ObjectDisposedException)
         {
             // The connection has already ended.
+        }
+    }
+
+    private bool TryBeginSend()
+    {
+        lock (_gate)
+        {
+            if (_isSending || _count == 0 || _isClosed)
+            {
+                return false;
+            }
+
+            _isSending = true;
+            return true;
         }
     }
 

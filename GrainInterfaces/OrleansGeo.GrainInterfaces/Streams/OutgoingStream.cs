@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 
 namespace OrleansGeo.GrainInterfaces.Streams;
@@ -17,6 +18,7 @@ public sealed class OutgoingStream : IFrameReceiver
     private volatile bool _hasEnded;
     private volatile bool _isLeaving;
     private long _lastId;
+    private int _waitingCount; // The count of the dictionary takes all its locks.
     private bool _hasSent;
     private bool _hasReceived;
     private int _silentChecks;
@@ -81,6 +83,22 @@ public sealed class OutgoingStream : IFrameReceiver
     public void Flush() => _connection.Flush();
 
     /// <summary>
+    /// Like <see cref="Flush"/>, for callers that do not know of each other. A request that is alone leaves immediately. While other
+    /// requests are in progress, more are likely to follow, and they share one send.
+    /// </summary>
+    public void FlushShared()
+    {
+        if (Volatile.Read(ref _waitingCount) > 1)
+        {
+            _connection.FlushSoon();
+        }
+        else
+        {
+            _connection.Flush();
+        }
+    }
+
+    /// <summary>
     /// Closes the stream if the peer has not responded for some time, so that a new connection can replace it. Call this regularly.
     /// </summary>
     public void Check()
@@ -119,7 +137,7 @@ public sealed class OutgoingStream : IFrameReceiver
             _connection.Write(FrameKind.Left, 0, []);
             _connection.Flush();
         }
-        else if (!_waiting.TryRemove(id, out var waiting))
+        else if (!TryRemove(id, out var waiting))
         {
             // The caller no longer waits.
         }
@@ -145,6 +163,7 @@ public sealed class OutgoingStream : IFrameReceiver
     {
         FrameConnection.ThrowIfTooLong(payload);
         var waiting = new Waiting(this, Interlocked.Increment(ref _lastId));
+        Interlocked.Increment(ref _waitingCount);
         _waiting[waiting.Id] = waiting;
         Write(kind, waiting.Id, payload);
 
@@ -166,11 +185,22 @@ public sealed class OutgoingStream : IFrameReceiver
         }
     }
 
+    private bool TryRemove(long id, [NotNullWhen(true)] out Waiting? waiting)
+    {
+        if (!_waiting.TryRemove(id, out waiting))
+        {
+            return false;
+        }
+
+        Interlocked.Decrement(ref _waitingCount);
+        return true;
+    }
+
     private void FailAll()
     {
         foreach (var id in _waiting.Keys)
         {
-            if (_waiting.TryRemove(id, out var waiting))
+            if (TryRemove(id, out var waiting))
             {
                 waiting.Fail(new IOException("the stream to the peer ended"));
             }
@@ -222,7 +252,7 @@ public sealed class OutgoingStream : IFrameReceiver
 
         private void Cancel()
         {
-            if (stream._waiting.TryRemove(id, out _))
+            if (stream.TryRemove(id, out _))
             {
                 stream._connection.Write(FrameKind.Cancel, id, []);
                 stream._connection.Flush();

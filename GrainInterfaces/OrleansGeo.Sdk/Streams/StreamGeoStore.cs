@@ -84,7 +84,7 @@ internal sealed class StreamGeoStore(GatewayStreams gateways, IGeoStore fallback
         where T : class
     {
         var response = stream.AskAsync(bytes, cancellation);
-        stream.Flush();
+        stream.FlushShared();
         var result = StoreWire.ReadAnswer(await response.ConfigureAwait(false), request.Operation.ReadResult);
         if (result.Meta.Route is { } route)
         {

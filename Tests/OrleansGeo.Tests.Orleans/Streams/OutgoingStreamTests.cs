@@ -47,6 +47,38 @@ public sealed class OutgoingStreamTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Only_a_request_that_is_alone_is_sent_by_its_caller()
+    {
+        var writer = new WatchedWriter();
+        var (stream, peer) = await OpenAsync(connection => connection.Use(next => context =>
+        {
+            writer.Inner = context.Transport.Output;
+            context.Transport = new Transport(context.Transport.Input, writer);
+            return next(context);
+        }));
+
+        var (first, isSent) = Ask();
+        Assert.True(isSent);
+        (var second, isSent) = Ask();
+        Assert.False(isSent);
+        foreach (var asked in new[] { await peer.NextAsync(), await peer.NextAsync() })
+        {
+            peer.Send(FrameKind.Response, asked.Id, 1);
+        }
+
+        await Task.WhenAll(first, second);
+        Assert.True(stream.IsIdle);
+
+        (Task Response, bool IsSent) Ask()
+        {
+            var before = WatchedWriter.FlushesOfThread;
+            var response = stream.AskAsync([1], Cancellation);
+            stream.FlushShared();
+            return (response, WatchedWriter.FlushesOfThread > before);
+        }
+    }
+
+    [Fact]
     public async Task Cancelled_request_is_cancelled_at_the_peer()
     {
         var (stream, peer) = await OpenAsync();
@@ -178,6 +210,30 @@ public sealed class OutgoingStreamTests : IAsyncDisposable
     }
 
     private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    private sealed class WatchedWriter : PipeWriter
+    {
+        [field: ThreadStatic]
+        public static int FlushesOfThread { get; private set; }
+
+        public PipeWriter Inner { get; set; } = null!;
+
+        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+        {
+            FlushesOfThread++;
+            return Inner.FlushAsync(cancellationToken);
+        }
+
+        public override void Advance(int bytes) => Inner.Advance(bytes);
+
+        public override void CancelPendingFlush() => Inner.CancelPendingFlush();
+
+        public override void Complete(Exception? exception = null) => Inner.Complete(exception);
+
+        public override Memory<byte> GetMemory(int sizeHint = 0) => Inner.GetMemory(sizeHint);
+
+        public override Span<byte> GetSpan(int sizeHint = 0) => Inner.GetSpan(sizeHint);
+    }
 
     private sealed class Peer : IFrameReceiver
     {
