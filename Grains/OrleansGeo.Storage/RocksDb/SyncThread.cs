@@ -30,17 +30,16 @@ internal sealed class SyncThread : IDisposable
     /// <summary>Completes after a sync that begins after this call.</summary>
     internal Task SyncAsync()
     {
+        Task synced;
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isStopping, this);
-            if (_requested is null)
-            {
-                _requested = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                _woken.Set();
-            }
-
-            return _requested.Task;
+            synced = (_requested ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
+
+        // Outside the lock, because the thread needs it first.
+        _woken.Set();
+        return synced;
     }
 
     /// <summary>Completes the requested syncs and ends the thread.</summary>
