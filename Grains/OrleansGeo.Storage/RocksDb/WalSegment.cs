@@ -20,6 +20,10 @@ internal sealed partial class WalSegment : IDisposable
     internal const int HeaderBytes = 48;
     private const int CheckedBytes = 32;
     internal const int RecordHeaderBytes = 16;
+
+    /// <summary>The usual size of a block of the file system.</summary>
+    internal const int BlockBytes = 4096;
+
     private const ulong Magic = 0x3130_4C41_574F_4547;
     private const int Interrupted = 4;
     private const int InvalidArgument = 22;
@@ -95,14 +99,23 @@ internal sealed partial class WalSegment : IDisposable
     /// <summary>True if a batch of this size fits.</summary>
     internal bool Fits(int batchBytes) => Written + RecordHeaderBytes + batchBytes <= _size;
 
-    /// <summary>Appends a record. The buffer has space for the record header before the batch.</summary>
-    internal void Append(Span<byte> record, long sequence)
+    /// <summary>
+    /// Appends a record of the given length. The buffer has space for the record header before the batch, and for a block after it.
+    /// </summary>
+    internal void Append(Span<byte> buffer, int length, long sequence)
     {
+        var record = buffer[..length];
         BinaryPrimitives.WriteInt32LittleEndian(record, record.Length - RecordHeaderBytes);
         BinaryPrimitives.WriteInt64LittleEndian(record[8..], sequence);
         BinaryPrimitives.WriteUInt32LittleEndian(record[4..], RecordChecksum(record));
-        RandomAccess.Write(_file, record, Written);
-        Written += record.Length;
+
+        // A block that the record begins is filled up with zeros. To write only a part of it, the kernel would first read its old content
+        // from the disk, unless that is still cached from the last use of the file.
+        var end = Written + length;
+        var padding = end / BlockBytes * BlockBytes < Written ? 0 : (int)Math.Min(-end & (BlockBytes - 1), _size - end);
+        buffer.Slice(length, padding).Clear();
+        RandomAccess.Write(_file, buffer[..(length + padding)], Written);
+        Written = end;
     }
 
     /// <summary>

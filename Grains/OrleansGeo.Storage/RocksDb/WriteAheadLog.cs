@@ -140,13 +140,13 @@ internal sealed class WriteAheadLog : IDisposable
     internal void Append(WriteBatch batch)
     {
         var bytes = WalSegment.RecordHeaderBytes + batch.Bytes;
-        if (_buffer.Length < bytes)
+        if (_buffer.Length < bytes + WalSegment.BlockBytes)
         {
-            _buffer = new byte[Math.Max(_buffer.Length * 2, bytes)];
+            _buffer = new byte[Math.Max(_buffer.Length * 2, bytes + WalSegment.BlockBytes)];
         }
 
         batch.Encoded.CopyTo(_buffer.AsSpan(WalSegment.RecordHeaderBytes));
-        _active!.Append(_buffer.AsSpan(0, bytes), Sequence + 1);
+        _active!.Append(_buffer, bytes, Sequence + 1);
         lock (_gate)
         {
             Sequence++;

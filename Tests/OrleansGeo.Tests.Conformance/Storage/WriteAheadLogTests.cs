@@ -45,6 +45,32 @@ public sealed class WriteAheadLogTests : IDisposable
         }
     }
 
+    // The kernel would have to read a block that is written only in part.
+    [Fact]
+    public void A_record_replaces_all_old_bytes_of_its_last_block()
+    {
+        const int Block = 4096;
+        RocksDbEngine.Open(Folder, s_small).Dispose();
+        var segment = Assert.Single(Segments);
+        using (var file = File.OpenHandle(segment, access: FileAccess.Write))
+        {
+            RandomAccess.Write(file, Enumerable.Repeat((byte)0xEE, 3 * Block).ToArray(), Block);
+        }
+
+        using (var engine = RocksDbEngine.Open(Folder, s_small))
+        {
+            engine.Put("long", new string('a', 5000));
+            engine.Put("short", "b");
+        }
+
+        var bytes = File.ReadAllBytes(segment);
+        Assert.Equal(s_small.SegmentBytes, bytes.Length);
+        Assert.All(bytes[6000..(2 * Block)], static value => Assert.Equal(0, value));
+        Assert.All(bytes[(2 * Block)..], static value => Assert.Equal(0xEE, value));
+        using var again = RocksDbEngine.Open(Folder, s_small);
+        Assert.Equal((new string('a', 5000), "b"), (again.Get("long"), again.Get("short")));
+    }
+
     [Fact]
     public void Log_entries_that_are_removed_soon_never_reach_a_table()
     {
