@@ -81,7 +81,7 @@ internal sealed partial class RangeReplica
             return;
         }
 
-        var at = pending.Split.At ?? MiddleKey();
+        var at = pending.Split.At ?? MiddleKey.Find(_node.Storage, descriptor.Span);
         if (at is not { } key || !descriptor.Span.Contains(key) || key == descriptor.Span.Start)
         {
             Finish(pending, new RangeOutcome.Unsuitable("the range has no key to split at"));
@@ -160,36 +160,6 @@ internal sealed partial class RangeReplica
         _records.DropFrom(right.Span.Start);
         _wakesAllWaiters = true;
         turn.ServeAfterTurn(this);
-    }
-
-    // Walks the versions until half of the bytes are passed, and splits before the next row. Every node knows where ranges begin, including
-    // nodes that may hold nothing of that row. So the split key tells as little of the row as possible.
-    private Key? MiddleKey()
-    {
-        var bounds = MvccKey.SpanBounds(Descriptor!.Span);
-        long total = 0;
-        using var cursor = _node.Storage.OpenCursor(bounds.Start, bounds.End);
-        for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid; cursor.MoveNext())
-        {
-            total += cursor.Key.Length + cursor.Value.Length;
-        }
-
-        long passed = 0;
-        for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid; cursor.MoveNext())
-        {
-            passed += cursor.Key.Length + cursor.Value.Length;
-            if (passed >= total / 2)
-            {
-                var (key, _) = MvccKey.Decode(cursor.Key);
-                if (key > Descriptor.Span.Start)
-                {
-                    cursor.SeekBefore(MvccKey.SpanBounds(KeySpan.Of(key)).Start);
-                    return TableKeys.Between(cursor.IsValid ? MvccKey.Decode(cursor.Key).Key : Descriptor.Span.Start, key);
-                }
-            }
-        }
-
-        return null;
     }
 
     /// <summary>False after the directory was found to be older than the range. A leaseholder then checks it again soon.</summary>

@@ -1,0 +1,103 @@
+using System.Numerics;
+using OrleansGeo.Storage;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Finds the key that divides the bytes of a range into halves. The node does nothing else meanwhile, and a range can have millions of
+/// versions. So only a small range is read; in a large one, a binary search uses the size estimates of storage.
+/// </summary>
+internal static class MiddleKey
+{
+    private const int SmallVersionsMax = 4_096;
+    private const int SmallBytesMax = 4 << 20;
+
+    // Each step halves the distance between two stored keys. If that does not suffice, the halves only have different sizes.
+    private const int StepsMax = 64;
+
+    /// <summary>Returns a key inside the span at which to split it; null if there is none.</summary>
+    public static Key? Find(IStorageEngine storage, KeySpan span)
+    {
+        var bounds = MvccKey.SpanBounds(span);
+        using var cursor = storage.OpenCursor(bounds.Start, bounds.End);
+        var row = SizeIfSmall(cursor, bounds) is { } bytes ? Walk(cursor, span, bounds, bytes / 2) : Search(storage, cursor, bounds);
+        if (row is not { } key)
+        {
+            return null;
+        }
+
+        // Every node knows where ranges begin, including nodes that may hold nothing of this row. So reveal as little of it as possible.
+        return TableKeys.Between(cursor.SeekBefore(MvccKey.VersionsOf(key).Start) ? RowOf(cursor.Key) : span.Start, key);
+    }
+
+    private static long? SizeIfSmall(IOrderedCursor cursor, StorageBounds bounds)
+    {
+        var (bytes, versions) = (0L, 0);
+        for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid; cursor.MoveNext())
+        {
+            bytes += cursor.Key.Length + cursor.Value.Length;
+            if (++versions > SmallVersionsMax || bytes > SmallBytesMax)
+            {
+                return null;
+            }
+        }
+
+        return bytes;
+    }
+
+    private static Key? Walk(IOrderedCursor cursor, KeySpan span, StorageBounds bounds, long half)
+    {
+        var passed = 0L;
+        for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid; cursor.MoveNext())
+        {
+            passed += cursor.Key.Length + cursor.Value.Length;
+            if (passed >= half && RowOf(cursor.Key) is var row && row > span.Start)
+            {
+                return row;
+            }
+        }
+
+        return null;
+    }
+
+    // The middle stays between two stored keys, low and high.
+    private static Key? Search(IStorageEngine storage, IOrderedCursor cursor, StorageBounds bounds)
+    {
+        var half = storage.EstimateBytes(bounds.Start, bounds.End) / 2;
+        var (low, high) = (AtOrAfter(bounds.Start), Before(bounds.End));
+        var first = RowOf(low);
+        for (var step = 0; step < StepsMax && !MvccKey.PrefixOf(low).SequenceEqual(MvccKey.PrefixOf(high)); step++)
+        {
+            var probe = Average(low, high);
+            (low, high) = storage.EstimateBytes(bounds.Start, probe) < half ? (AtOrAfter(probe), high) : (low, Before(probe));
+        }
+
+        // The versions of one row cannot be divided. If the first row has the middle, the second half begins with the next row.
+        return RowOf(high) != first ? RowOf(high) : cursor.SeekAtOrAfter(MvccKey.VersionsOf(first).End) ? RowOf(cursor.Key) : null;
+
+        byte[] AtOrAfter(ReadOnlySpan<byte> key)
+        {
+            Invariant.Holds(cursor.SeekAtOrAfter(key));
+            return cursor.Key.ToArray();
+        }
+
+        byte[] Before(ReadOnlySpan<byte> key)
+        {
+            Invariant.Holds(cursor.SeekBefore(key));
+            return cursor.Key.ToArray();
+        }
+    }
+
+    // Reads the keys as fractions. With one more byte the average is exact, so it lies strictly between the keys of different rows.
+    private static byte[] Average(byte[] low, byte[] high)
+    {
+        var length = Math.Max(low.Length, high.Length) + 1;
+        var average = ((NumberOf(low) + NumberOf(high)) / 2).ToByteArray(isUnsigned: true, isBigEndian: true);
+        return [.. new byte[length - average.Length], .. average];
+
+        BigInteger NumberOf(byte[] key) => new BigInteger(key, isUnsigned: true, isBigEndian: true) << (8 * (length - key.Length));
+    }
+
+    private static Key RowOf(ReadOnlySpan<byte> storageKey) => MvccKey.Decode(storageKey).Key;
+}
