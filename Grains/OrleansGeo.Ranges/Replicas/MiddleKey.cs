@@ -13,7 +13,7 @@ internal static class MiddleKey
     private const int SmallVersionsMax = 4_096;
     private const int SmallBytesMax = 4 << 20;
 
-    // Each step halves the distance between two stored keys. If that does not suffice, the halves only have different sizes.
+    // Each step halves the distance between two stored keys. After this limit, the split is valid but uneven.
     private const int StepsMax = 64;
 
     /// <summary>Returns a key inside the span at which to split it; null if there is none.</summary>
@@ -64,13 +64,15 @@ internal static class MiddleKey
     // The middle stays between two stored keys, low and high.
     private static Key? Search(IStorageEngine storage, IOrderedCursor cursor, StorageBounds bounds)
     {
-        var half = storage.EstimateBytes(bounds.Start, bounds.End) / 2;
         var (low, high) = (AtOrAfter(bounds.Start), Before(bounds.End));
-        var first = RowOf(low);
+
+        // Estimates include deleted data that is not compacted yet. A queue has much of it before its first row.
+        var (start, first) = (low, RowOf(low));
+        var half = storage.EstimateBytes(start, high) / 2;
         for (var step = 0; step < StepsMax && !MvccKey.PrefixOf(low).SequenceEqual(MvccKey.PrefixOf(high)); step++)
         {
             var probe = Average(low, high);
-            (low, high) = storage.EstimateBytes(bounds.Start, probe) < half ? (AtOrAfter(probe), high) : (low, Before(probe));
+            (low, high) = storage.EstimateBytes(start, probe) < half ? (AtOrAfter(probe), high) : (low, Before(probe));
         }
 
         // The versions of one row cannot be divided. If the first row has the middle, the second half begins with the next row.

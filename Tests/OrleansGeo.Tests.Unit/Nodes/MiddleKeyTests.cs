@@ -12,6 +12,8 @@ public sealed class MiddleKeyTests : IDisposable
     private const long Table = 7;
     private const int Rows = 50_000;
 
+    private static readonly RocksDbOptions s_mostlyInFiles = new() { WriteBufferBytes = 1 << 20, SegmentBytes = 1 << 20, SegmentsMax = 2 };
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-middle");
 
     public static TheoryData<string> Shapes => [.. KeyShapes.Keys];
@@ -41,12 +43,22 @@ public sealed class MiddleKeyTests : IDisposable
     [MemberData(nameof(Shapes))]
     public void The_estimates_of_RocksDB_find_about_the_middle(string shape)
     {
-        // Most rows are in files, and the last ones in memory.
-        var options = new RocksDbOptions { WriteBufferBytes = 1 << 20, SegmentBytes = 1 << 20, SegmentsMax = 2 };
-        using var storage = RocksDbEngine.Open(_folder.FullName, options);
+        using var storage = RocksDbEngine.Open(_folder.FullName, s_mostlyInFiles);
         var keys = Fill(storage, KeyShapes[shape]);
         var middle = MiddleKey.Find(storage, TableKeys.Span(Table))!.Value;
         Assert.InRange(keys.Count(key => key < middle), Rows / 5, Rows * 4 / 5);
+    }
+
+    [Fact]
+    public void Deleted_rows_before_the_first_one_do_not_count()
+    {
+        using var storage = RocksDbEngine.Open(_folder.FullName, s_mostlyInFiles);
+        var keys = Fill(storage, static i => Datum.FromInt64(i));
+        var (deleted, batch) = (Rows * 3 / 5, new WriteBatch());
+        batch.DeleteRange(MvccKey.VersionsOf(keys[0]).Start, MvccKey.VersionsOf(keys[deleted]).Start);
+        storage.Write(batch);
+        var middle = MiddleKey.Find(storage, TableKeys.Span(Table))!.Value;
+        Assert.InRange(keys.Count(key => key < middle), deleted + (Rows / 20), Rows - (Rows / 20));
     }
 
     [Theory]
