@@ -254,9 +254,9 @@ public abstract partial record RangeOutcome
         private const string TemporarySuffix = "; try again";
 
         /// <summary>The operation was not executed, and may be possible in a moment.</summary>
-        public static Unsuitable ForNow(string why) => new(why + TemporarySuffix);
+        public static Unsuitable CreateTemporary(string why) => new(why + TemporarySuffix);
 
-        /// <summary>True for an outcome of <see cref="ForNow"/>.</summary>
+        /// <summary>True for an outcome of <see cref="CreateTemporary"/>.</summary>
         public bool IsTemporary() => Why.EndsWith(TemporarySuffix, StringComparison.Ordinal);
     }
 }

@@ -94,7 +94,7 @@ internal sealed partial class RangeReplica
         }
         else
         {
-            _node.Reply(caller, RangeOutcome.Unsuitable.ForNow("the leader or the members of the range are changing"));
+            _node.Reply(caller, RangeOutcome.Unsuitable.CreateTemporary("the leader or the members of the range are changing"));
         }
     }
 

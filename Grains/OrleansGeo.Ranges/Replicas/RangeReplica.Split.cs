@@ -77,7 +77,7 @@ internal sealed partial class RangeReplica
 
         if (descriptor.Configuration.IsJoint || IsMergeUnpublished)
         {
-            Finish(pending, RangeOutcome.Unsuitable.ForNow("the range is being reconfigured"));
+            Finish(pending, RangeOutcome.Unsuitable.CreateTemporary("the range is being reconfigured"));
             return;
         }
 
@@ -120,7 +120,7 @@ internal sealed partial class RangeReplica
             return Describe([Descriptor, right]);
         }
 
-        return RangeOutcome.Unsuitable.ForNow("the range was reconfigured meanwhile");
+        return RangeOutcome.Unsuitable.CreateTemporary("the range was reconfigured meanwhile");
     }
 
     private void ApplySplit(in LogEntry entry, RangeDescriptor left, RangeDescriptor right, GroupCommitBatch turn)

@@ -8,6 +8,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
     // Ask at most this many leaseholders for one answer. For the other ranges, trust the hints of this node.
     private const int LeasesAskedMax = 256;
     private static readonly TimeSpan s_leaseProofValidity = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_attemptMargin = TimeSpan.FromMilliseconds(50);
     private static readonly string s_version =
         typeof(ClusterQueries).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]
             ?? "0";
@@ -224,25 +225,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
 
     private async Task<GeoResult<RangeInfo>> AdministerAsync(RequestState scope, RangeDescriptor range, Key route, RangeOperation operation)
     {
-        var end = await core.AskAsync(scope, route, operation);
-
-        // Replicas and leases also move by themselves, mostly right after a split. The caller cannot know when, so wait for it here.
-        for (var round = 0; end.Outcome is RangeOutcome.Unsuitable refusal && refusal.IsTemporary(); round++)
-        {
-            if (operation is RangeOperation.TransferLeader { To: var target } && !core.Host.IsLive(target))
-            {
-                return scope.Fail<RangeInfo>(NotNow($"{NameOf(target)} is down, so it cannot lead range {range.Id} now"));
-            }
-
-            await core.BackOffAsync(scope, round);
-            if (scope.IsOver)
-            {
-                return scope.Fail<RangeInfo>(NotNow(refusal.Why));
-            }
-
-            end = await core.AskAsync(scope, route, operation);
-        }
-
+        var end = await AskWhileChangingAsync(scope, range, route, operation);
         if (end.Outcome is not RangeOutcome.Described described)
         {
             return scope.Fail<RangeInfo>(end.Error ?? CatalogReader.Unexpected(end.Outcome));
@@ -258,7 +241,40 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
         return scope.Ok(Describe(left));
     }
 
-    private static GeoError NotNow(string why) => new(GeoErrorKind.Conflict, "unsuitable", why, RetryAfterMs: 500);
+    // The rebalancer also moves replicas and leases, often right after a split. Retry until such a move has ended.
+    private async Task<CallEnd> AskWhileChangingAsync(RequestState scope, RangeDescriptor range, Key route, RangeOperation operation)
+    {
+        for (var round = 0; ; round++)
+        {
+            var before = scope.Remaining;
+            var end = await core.AskAsync(scope, route, operation);
+            if (end.Outcome is not RangeOutcome.Unsuitable refusal || !refusal.IsTemporary())
+            {
+                return end;
+            }
+
+            if (operation is RangeOperation.TransferLeader { To: var target } && !core.Host.IsLive(target))
+            {
+                return Conflict($"{NameOf(target)} sends no heartbeats, so it cannot lead; choose another node or try again later");
+            }
+
+            // A split that the deadline interrupts has an unknown outcome. So begin only an attempt that has time for its answer.
+            var needed = (2 * (before - scope.Remaining)) + s_attemptMargin;
+            await core.BackOffAsync(scope, round);
+            if (scope.IsOver || scope.Remaining < needed)
+            {
+                return Conflict(refusal.Why);
+            }
+
+            // The operation is routed by key, so it might now reach another range.
+            if (core.Router.ById(core.View, range.Id)?.Span != range.Span)
+            {
+                return Conflict($"range {range.Id} was split or merged meanwhile; list the ranges and try again");
+            }
+        }
+
+        static CallEnd Conflict(string why) => new(null, new(GeoErrorKind.Conflict, "unsuitable", why, RetryAfterMs: 500));
+    }
 
     private async Task<(RangeDescriptor? Range, GeoError? Error)> FindAsync(RequestState scope, long id)
     {

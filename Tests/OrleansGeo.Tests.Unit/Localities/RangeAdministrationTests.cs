@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Unit.Localities;
 /// <summary>Splits and leader transfers that a range refuses, because it is changing or because they are impossible.</summary>
 public sealed class RangeAdministrationTests
 {
-    private static readonly RangeOutcome s_changing = RangeOutcome.Unsuitable.ForNow("the range is changing");
+    private static readonly RangeOutcome s_changing = RangeOutcome.Unsuitable.CreateTemporary("the range is changing");
 
     private readonly FakeCluster _cluster = WithTable();
 
@@ -45,6 +45,33 @@ public sealed class RangeAdministrationTests
         Assert.NotNull(error.RetryAfterMs);
     }
 
+    [Theory]
+    [InlineData(70)]
+    [InlineData(200)]
+    [InlineData(900)]
+    public void A_split_of_a_distant_range_ends_with_a_known_outcome(int delayMs)
+    {
+        _cluster.Script = call => call.Operation is RangeOperation.Split ? new(s_changing, DelayMs: delayMs) : null;
+        Assert.Equal(GeoErrorKind.Conflict, _cluster.Split(_cluster.TableRange().Id.Value, "m").Error!.Kind);
+    }
+
+    [Fact]
+    public void A_waiting_split_does_not_follow_its_key_into_another_range()
+    {
+        _cluster.Script = call =>
+        {
+            if (call.Operation is not RangeOperation.Split || Splits > 1)
+            {
+                return null;
+            }
+
+            _cluster.SplitAt("h", leader: 1);
+            return s_changing;
+        };
+        var error = _cluster.Split(_cluster.TableRange().Id.Value, "m").Error;
+        Assert.Equal((GeoErrorKind.Conflict, 1), (error?.Kind, Splits));
+    }
+
     [Fact]
     public void A_transfer_to_a_node_that_is_down_fails_immediately()
     {
@@ -52,7 +79,7 @@ public sealed class RangeAdministrationTests
         _cluster.Script = static call => call.Operation is RangeOperation.TransferLeader ? new(s_changing) : null;
         var error = TransferTo("n2").Error!;
         Assert.Equal((GeoErrorKind.Conflict, 1), (error.Kind, Transfers));
-        Assert.Contains("n2 is down", error.Detail, StringComparison.Ordinal);
+        Assert.Contains("n2 sends no heartbeats", error.Detail, StringComparison.Ordinal);
     }
 
     [Fact]
