@@ -83,8 +83,8 @@ public sealed class OutgoingStream : IFrameReceiver
     public void Flush() => _connection.Flush();
 
     /// <summary>
-    /// Like <see cref="Flush"/>, for callers that do not know of each other. A request that is alone leaves immediately. While other
-    /// requests are in progress, more are likely to follow, and they share one send.
+    /// Like <see cref="Flush"/>, for independent callers. A single request is sent immediately. While other requests are in progress,
+    /// more are likely to follow, and they share one send.
     /// </summary>
     public void FlushShared()
     {
@@ -121,7 +121,7 @@ public sealed class OutgoingStream : IFrameReceiver
     }
 
     /// <summary>Whether no response is missing.</summary>
-    public bool IsIdle => _waiting.IsEmpty;
+    public bool IsIdle => Volatile.Read(ref _waitingCount) == 0;
 
     /// <summary>Ends the stream.</summary>
     public void Close() => _connection.Close();

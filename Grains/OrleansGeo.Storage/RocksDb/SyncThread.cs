@@ -37,7 +37,7 @@ internal sealed class SyncThread : IDisposable
             synced = (_requested ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
 
-        // Outside the lock, because the thread needs it first.
+        // Set the event outside the lock, because the woken thread takes the lock immediately.
         _woken.Set();
         return synced;
     }

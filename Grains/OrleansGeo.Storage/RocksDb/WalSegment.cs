@@ -109,8 +109,8 @@ internal sealed partial class WalSegment : IDisposable
         BinaryPrimitives.WriteInt64LittleEndian(record[8..], sequence);
         BinaryPrimitives.WriteUInt32LittleEndian(record[4..], RecordChecksum(record));
 
-        // A block that the record begins is filled up with zeros. To write only a part of it, the kernel would first read its old content
-        // from the disk, unless that is still cached from the last use of the file.
+        // If the record reaches a new block, fill the rest of that block with zeros. To write only a part of a block, the kernel first
+        // reads its old content from the disk, unless that is still cached from the last use of the file.
         var end = Written + length;
         var padding = end / BlockBytes * BlockBytes < Written ? 0 : (int)Math.Min(-end & (BlockBytes - 1), _size - end);
         buffer.Slice(length, padding).Clear();
