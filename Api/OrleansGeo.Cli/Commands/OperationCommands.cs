@@ -24,7 +24,7 @@ internal static class OperationCommands
             Steer(cli, "cancel", "revert the change of an operation"),
             cli.New(
                 "wait", "wait until an operation has ended; fails if the operation does",
-                session => FollowAsync(session, session.Get(id)), id),
+                async session => await FollowAsync(session, await session.SendAsync(RestRequest.Get(PathOf(session.Get(id))))), id),
             cli.New(
                 "left-behind", "list the writes that returned nodes have and the ranges rebuilt by an operation lack",
                 session => ListLeftBehindAsync(session, session.Get(id)), id));
@@ -51,7 +51,7 @@ internal static class OperationCommands
         }
         else if (await session.AnswerAsync(change, static _ => { }, isQuiet: true) is { } reply)
         {
-            await FollowAsync(session, reply.Root.Text("id"));
+            await FollowAsync(session, await PollAsync(session, reply));
         }
     }
 
@@ -64,12 +64,15 @@ internal static class OperationCommands
             RestRequest.Post(PathOf(session.Get(id), verb)), root => Print(session.Output, root)), id);
     }
 
-    private static async Task FollowAsync(CliSession session, string id)
+    // The operation continues during an outage, and so does the wait.
+    private static Task<RestReply> PollAsync(CliSession session, RestReply operation) =>
+        Patience.SendAsync(session, RestRequest.Get(PathOf(operation.Root.Text("id"))));
+
+    private static async Task FollowAsync(CliSession session, RestReply reply)
     {
         using var progress = new ProgressLine(session.Host);
         while (true)
         {
-            var reply = await session.SendAsync(RestRequest.Get(PathOf(id)));
             var operation = reply.Root;
             if (operation.Text("state") is "done" or "cancelled" or "failed")
             {
@@ -86,6 +89,7 @@ internal static class OperationCommands
 
             progress.Show($"{operation.Text("state")}: {Progress(operation)}. {operation.Text("waits")}");
             await Task.Delay(s_interval, session.Host.Time, session.Cancellation);
+            reply = await PollAsync(session, reply);
         }
     }
 

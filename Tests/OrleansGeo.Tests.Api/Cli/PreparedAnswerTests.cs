@@ -25,6 +25,29 @@ public sealed class PreparedAnswerTests
         Assert.DoesNotContain("--lines", outcome.Errors, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("ops wait 7")]
+    [InlineData("db drop-region shop us-west1 --wait")]
+    public async Task Wait_for_an_operation_continues_after_an_outage(string command)
+    {
+        var requests = 0;
+        await using var node = await PreparedNode.StartAsync(async http =>
+        {
+            var (status, type, body) = Interlocked.Increment(ref requests) switch
+            {
+                1 => (200, "json", """{"id":"7","state":"running"}"""),
+                2 or 3 => (503, "problem+json", """{"code":"no-quorum","detail":"no quorum","retryable":true}"""),
+                _ => (200, "json", """{"id":"7","state":"done"}"""),
+            };
+            (http.Response.StatusCode, http.Response.ContentType) = (status, $"application/{type}");
+            await http.Response.WriteAsync(body, http.RequestAborted);
+        });
+        using var geo = new Geo(node.Url);
+        var outcome = await geo.RunAsync(command.Split(' '));
+        Assert.True(outcome.Code == ExitCodes.Done, outcome.ToString());
+        Assert.Matches("state +done", outcome.Output);
+    }
+
     [Fact]
     public async Task Advice_after_many_refused_rows_keeps_to_the_chosen_lines()
     {
