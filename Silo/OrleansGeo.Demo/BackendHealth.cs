@@ -47,6 +47,9 @@ public sealed class BackendHealth : IAsyncDisposable
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
+    // A node waits for missing leaseholders until this deadline. Its answer "not ready" must arrive before it counts as silent.
+    private static readonly RequestOptions s_readiness = new(s_timeout / 2);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
@@ -145,8 +148,7 @@ public sealed class BackendHealth : IAsyncDisposable
 
         try
         {
-            var result = await backend.Node.Store.GetReadinessAsync(new(s_timeout), CancellationToken.None)
-                .WaitAsync(s_timeout, _stop.Token);
+            var result = await backend.Node.Store.GetReadinessAsync(s_readiness, CancellationToken.None).WaitAsync(s_timeout, _stop.Token);
             backend.Record(answers: true, result.IsOk && result.Value.Ready);
         }
         catch (TimeoutException)
