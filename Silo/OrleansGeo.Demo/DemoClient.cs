@@ -97,13 +97,23 @@ public sealed class DemoClient : IDisposable
 
     /// <summary>Sends the same request every 20 ms until it is executed.</summary>
     /// <exception cref="DemoFailedException">The request was not executed within a minute, or was rejected permanently.</exception>
-    public async Task<DemoReply> InsistAsync(
-        HttpMethod method, Uri node, string path, string? json, CancellationToken stop, params (string Name, string Value)[] headers)
+    public Task<DemoReply> InsistAsync(
+        HttpMethod method, Uri node, string path, string? json, CancellationToken stop, params (string Name, string Value)[] headers) =>
+        InsistAsync(method, node, path, json, acceptsNotFound: false, headers, stop);
+
+    /// <summary>Reads a row every 20 ms until the node answers; null if the row does not exist.</summary>
+    /// <exception cref="DemoFailedException">The request is invalid, or no attempt succeeded.</exception>
+    public async Task<DemoReply?> FindAsync(Uri node, string row, CancellationToken stop) =>
+        await InsistAsync(HttpMethod.Get, node, row, null, acceptsNotFound: true, [], stop) is { Status: not 404 } found ? found : null;
+
+    private async Task<DemoReply> InsistAsync(
+        HttpMethod method, Uri node, string path, string? json, bool acceptsNotFound, (string Name, string Value)[] headers,
+        CancellationToken stop)
     {
         for (var attempt = 0; ; attempt++)
         {
             var reply = await SendAsync(method, node, path, json, TimeSpan.FromSeconds(10), stop, headers);
-            if (reply.Kind == ReplyKind.Acknowledged)
+            if (reply.Kind == ReplyKind.Acknowledged || (acceptsNotFound && reply.Status == 404))
             {
                 return reply;
             }

@@ -58,8 +58,8 @@ public sealed class TourLoop(DemoClient client, OutageNode node, TourStep step, 
         var lost = 0;
         await Parallel.ForEachAsync(_written, stop, async (row, cancellation) =>
         {
-            var reply = await client.SendAsync(HttpMethod.Get, node.Address, row.Key, null, TimeSpan.FromSeconds(10), cancellation);
-            Interlocked.Add(ref lost, reply.Kind == ReplyKind.Acknowledged && row.Value.IsIn(reply.Json) ? 0 : 1);
+            var reply = await client.FindAsync(node.Address, row.Key, cancellation);
+            Interlocked.Add(ref lost, reply is not null && row.Value.IsIn(reply.Json) ? 0 : 1);
         });
         return lost;
     }
