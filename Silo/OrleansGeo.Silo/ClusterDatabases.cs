@@ -134,7 +134,10 @@ internal static class ClusterDatabases
         IReadOnlyList<string> clustering,
         Func<IReadOnlyList<PostgresAcceptor>, CancellationToken, Task<SeatingOutcome>> act)
     {
-        var acceptors = MembershipRegister.AcceptorsOf(clusterId, Options(clustering));
+        // A running silo repeats a call that a database answers too late. This command does not, so it waits longer.
+        var options = Options(clustering);
+        options.Register = options.Register with { AcceptorTimeout = s_timeout / 3 };
+        var acceptors = MembershipRegister.AcceptorsOf(clusterId, options);
         try
         {
             using var timeout = new CancellationTokenSource(s_timeout);
