@@ -78,7 +78,7 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
             await _geo.OkAsync("row", "put", "scans.t", $"{id}", "text=\e[31m\n");
         }
 
-        var part = await _geo.RunAsync(["scan", "scans.t", "--limit", "2", "--desc"]);
+        var part = await _geo.RunPatientlyAsync("scan", "scans.t", "--limit", "2", "--desc");
         Assert.Matches(@"^id +text\s+3 +\\u001b\[31m\\n\s+2 ", part.Output);
         Assert.Contains("--all", part.Errors, StringComparison.Ordinal);
         Assert.Equal(4, (await _geo.OkAsync("scan", "scans.t", "--all")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
@@ -107,9 +107,9 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
     [Fact]
     public async Task Nodes_ranges_survival_and_operations_are_listed()
     {
-        Assert.Matches("n9 +europe-west1 +[a-z0-9-]+ +live", await _geo.OkAsync("nodes"));
-        Assert.Matches("n9 .* draining", await _geo.OkAsync("nodes", "drain", "n9"));
-        Assert.DoesNotContain("draining", await _geo.OkAsync("nodes", "undrain", "n9"), StringComparison.Ordinal);
+        await _geo.UntilAsync("n9 +europe-west1 +[a-z0-9-]+ +live", "nodes");
+        await _geo.UntilAsync("n9 .* draining", "nodes", "drain", "n9");
+        Assert.DoesNotContain("draining", await _geo.UntilAsync("n9 .* live", "nodes", "undrain", "n9"), StringComparison.Ordinal);
         Assert.Contains("system", await _geo.OkAsync("ranges"), StringComparison.Ordinal);
         Assert.Matches("cluster +(yes|no)", await _geo.OkAsync("survival"));
         await CreateAsync("operations");
@@ -139,7 +139,7 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
         await CreateAsync("far");
         await _geo.OkAsync("table", "create", "far.t", "id:string", "--home", "europe-west1");
         await _geo.OkAsync("row", "put", "far.t", "a");
-        var read = await _geo.RunAsync(["row", "get", "far.t", "a", "-v"]);
+        var read = await _geo.RunPatientlyAsync("row", "get", "far.t", "a", "-v");
         Assert.Matches("(no|[0-9]+) round trips? between regions", read.Errors);
         Assert.Matches("^id +a\\s+$", read.Output);
     }
@@ -181,8 +181,10 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
     {
         await CreateAsync("complete-me");
         await _geo.OkAsync("table", "create", "complete-me.users", "id:string");
-        Assert.Equal("complete-me\n", await _geo.OkAsync("complete", "geo db show comp"));
-        Assert.Equal("complete-me.users\n", await _geo.OkAsync("complete", "./geo row get complete-me."));
+
+        // A completion that takes longer than a second is empty.
+        Assert.Equal("complete-me\n", await _geo.UntilAsync(".", "complete", "geo db show comp"));
+        Assert.Equal("complete-me.users\n", await _geo.UntilAsync(".", "complete", "./geo row get complete-me."));
     }
 
     private Task<string> CreateAsync(string database) =>

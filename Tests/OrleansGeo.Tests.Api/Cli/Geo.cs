@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using OrleansGeo.Cli;
 using OrleansGeo.Tests.Api.Demo;
 
@@ -63,29 +64,51 @@ public sealed class Geo(string? url) : IDisposable
         return new(code, output.ToString(), errors.ToString());
     }
 
-    /// <summary>Runs a command that must succeed, and returns its output. Repeats it when a busy machine delayed the cluster.</summary>
+    /// <summary>Runs a command that must succeed, and returns its output.</summary>
     public async Task<string> OkAsync(params string[] args)
+    {
+        var outcome = await RunPatientlyAsync(args);
+        Assert.True(outcome.Code == ExitCodes.Done, $"geo {string.Join(' ', args)}: {outcome}");
+        return outcome.Output;
+    }
+
+    /// <summary>Repeats a command until its output matches a pattern, and returns that output.</summary>
+    public async Task<string> UntilAsync(string pattern, params string[] args)
     {
         using var deadline = new CancellationTokenSource(s_timeout);
         while (true)
         {
-            var outcome = await RunAsync(args);
-            if (outcome.Code == ExitCodes.Done)
+            var output = await OkAsync(args);
+            if (Regex.IsMatch(output, pattern, RegexOptions.None, s_timeout) || deadline.IsCancellationRequested)
             {
-                return outcome.Output;
+                Assert.Matches(pattern, output);
+                return output;
             }
 
-            var mayPass = outcome.Errors.Contains("Try again.", StringComparison.Ordinal) && !deadline.IsCancellationRequested;
-            Assert.True(mayPass, $"geo {string.Join(' ', args)}: {outcome}");
+            await Task.Delay(20, TestContext.Current.CancellationToken);
         }
     }
 
     /// <summary>Runs a command that must fail with this exit code, and returns its messages. It must print no data.</summary>
     public async Task<string> FailAsync(int code, params string[] args)
     {
-        var outcome = await RunAsync(args);
+        var outcome = await RunPatientlyAsync(args);
         Assert.True(outcome.Code == code && outcome.Output.Length == 0, outcome.ToString());
         return outcome.Errors;
+    }
+
+    /// <summary>Runs a command, and repeats it when a busy machine delayed the cluster.</summary>
+    public async Task<Outcome> RunPatientlyAsync(params string[] args)
+    {
+        using var deadline = new CancellationTokenSource(s_timeout);
+        while (true)
+        {
+            var outcome = await RunAsync(args);
+            if (!outcome.Errors.Contains("Try again.", StringComparison.Ordinal) || deadline.IsCancellationRequested)
+            {
+                return outcome;
+            }
+        }
     }
 
     private sealed class Heard(Action<string>? onText) : StringWriter

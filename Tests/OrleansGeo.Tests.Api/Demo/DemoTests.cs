@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using OrleansGeo.Demo;
@@ -177,20 +178,19 @@ public sealed class DemoTests(DemoFixture demo) : IClassFixture<DemoFixture>
     [Fact]
     public async Task Load_balancer_uses_the_nearest_running_node()
     {
-        Assert.Equal("n1", await ForwardedToAsync());
+        await UntilForwardedToAsync("n1");
         using (await demo.FaultAsync("""{"crash":{"node":"n1"}}"""))
         {
-            Assert.Equal("n2", await ForwardedToAsync());
+            await UntilForwardedToAsync("n2");
         }
 
         using (await demo.FaultAsync("""{"crash":{"region":"us-east1"}}"""))
         {
-            Assert.Equal("n7", await ForwardedToAsync());
+            await UntilForwardedToAsync("n7");
         }
 
         await demo.HealAsync();
-        await demo.UntilAsync(demo.At("/v1/cluster"), static reply => reply.Headers.GetValues(DemoLoadBalancer.ForwardedHeader)
-            .Single() == "n1");
+        await UntilForwardedToAsync("n1");
     }
 
     [Fact]
@@ -198,15 +198,22 @@ public sealed class DemoTests(DemoFixture demo) : IClassFixture<DemoFixture>
     {
         await CreateTableAsync("paths");
         var row = demo.At("/v1/databases/paths/tables/kv/rows/a%2Fb%25%20c");
-        using var put = await demo.Http.PutAsync(row, JsonContent.Create(new { v = "x/y" }), TestContext.Current.CancellationToken);
-        Assert.Equal(HttpStatusCode.Created, put.StatusCode);
-        using var direct = await demo.Http.GetAsync(demo.At("n6", row.PathAndQuery), TestContext.Current.CancellationToken);
-        Assert.Equal("""{"k":"a/b% c","v":"x/y"}""", await direct.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
-        using var refused = new HttpRequestMessage(HttpMethod.Put, row) { Content = JsonContent.Create(new { v = "z" }) };
-        refused.Headers.TryAddWithoutValidation("If-None-Match", "*");
-        using var answer = await demo.Http.SendAsync(refused, TestContext.Current.CancellationToken);
-        Assert.Equal(HttpStatusCode.PreconditionFailed, answer.StatusCode);
-        Assert.Equal("application/problem+json", answer.Content.Headers.ContentType?.MediaType);
+        await demo.UntilAsync(() => Put(row, "x/y"), static reply => reply.StatusCode == HttpStatusCode.Created || Fail(reply, "the put"));
+        var direct = await demo.UntilAsync(
+            demo.At("n6", row.PathAndQuery), static reply => reply.IsSuccessStatusCode || Fail(reply, "the read"));
+        Assert.Equal("""{"k":"a/b% c","v":"x/y"}""", direct);
+        await demo.UntilAsync(
+            () =>
+            {
+                var refused = Put(row, "z");
+                refused.Headers.TryAddWithoutValidation("If-None-Match", "*");
+                return refused;
+            },
+            static reply =>
+            {
+                Assert.Equal("application/problem+json", reply.Content.Headers.ContentType?.MediaType);
+                return reply.StatusCode == HttpStatusCode.PreconditionFailed || Fail(reply, "the conditional put");
+            });
     }
 
     [Fact]
@@ -214,10 +221,8 @@ public sealed class DemoTests(DemoFixture demo) : IClassFixture<DemoFixture>
     {
         await CreateTableAsync("cut");
         const string Row = "/v1/databases/cut/tables/kv/rows/k";
-        using (await demo.Http.PutAsync(demo.At(Row), JsonContent.Create(new { v = "here" }), TestContext.Current.CancellationToken))
-        {
-            await demo.UntilAsync(() => Stale(Row), static reply => reply.IsSuccessStatusCode);
-        }
+        await demo.UntilAsync(() => Put(demo.At(Row), "here"), static reply => reply.IsSuccessStatusCode || Fail(reply, Row));
+        await demo.UntilAsync(() => Stale(Row), static reply => reply.IsSuccessStatusCode);
 
         using (await demo.FaultAsync("""{"pause":{"node":"n4","ms":600000}}"""))
         using (await demo.FaultAsync("""{"partition":{"regions":["europe-west1"],"direction":"both"}}"""))
@@ -230,8 +235,8 @@ public sealed class DemoTests(DemoFixture demo) : IClassFixture<DemoFixture>
         }
 
         await demo.UntilAsync(demo.At("n7", "/v1/cluster/health"), static reply => reply.StatusCode == HttpStatusCode.ServiceUnavailable);
-        using var stale = await demo.Http.SendAsync(Stale(Row), TestContext.Current.CancellationToken);
-        Assert.Equal(HttpStatusCode.OK, stale.StatusCode);
+        var stale = await demo.UntilAsync(() => Stale(Row), static reply => reply.IsSuccessStatusCode || Fail(reply, Row));
+        Assert.Equal("""{"k":"k","v":"here"}""", stale);
         await demo.HealAsync();
         Assert.Equal("""{"crashed":[],"paused":[],"partitions":[],"clocks":{}}""", (await demo.FaultsAsync()).GetRawText());
     }
@@ -268,23 +273,33 @@ public sealed class DemoTests(DemoFixture demo) : IClassFixture<DemoFixture>
     [Fact]
     public async Task Demo_stops_without_waiting_for_messages_between_its_silos()
     {
-        var host = await DemoFixture.StartAsync(null);
-        var began = Stopwatch.GetTimestamp();
-        await host.DisposeAsync();
+        // An Orleans silo has three seconds to tell the others that it stops. That wait would delay every stop; a busy machine only some.
+        var (limit, took) = (TimeSpan.FromSeconds(2.9), TimeSpan.MaxValue);
+        for (var attempt = 0; attempt < 5 && took > limit; attempt++)
+        {
+            var host = await DemoFixture.StartAsync(null);
+            var began = Stopwatch.GetTimestamp();
+            await host.DisposeAsync();
+            took = Stopwatch.GetElapsedTime(began);
+        }
 
-        // An Orleans silo has three seconds to tell the others that it stops.
-        Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, TimeSpan.FromSeconds(2.9));
+        Assert.InRange(took, TimeSpan.Zero, limit);
     }
 
     [Fact]
     public async Task Used_port_is_rejected_and_nothing_keeps_running()
     {
-        var taken = demo.Host.Url.Port;
+        var first = DemoFixture.FreePorts();
+        using var taken = new TcpListener(IPAddress.Loopback, first + 5);
+        taken.Start();
         var refused = await Assert.ThrowsAsync<DemoRefusedException>(() =>
-            DemoHost.StartAsync(new() { HttpPort = taken - 5 }, static _ => { }));
-        Assert.Contains($"{taken}", refused.Message, StringComparison.Ordinal);
-        Assert.True(await DemoFixture.RefusesAsync(new($"http://127.0.0.1:{taken - 5}")));
+            DemoHost.StartAsync(new() { HttpPort = first }, static _ => { }));
+        Assert.Contains($"{first + 5}", refused.Message, StringComparison.Ordinal);
+        Assert.True(await DemoFixture.RefusesAsync(new($"http://127.0.0.1:{first}")));
     }
+
+    private static HttpRequestMessage Put(Uri row, string value) =>
+        new(HttpMethod.Put, row) { Content = JsonContent.Create(new { v = value }) };
 
     private HttpRequestMessage Stale(string row)
     {
@@ -293,13 +308,13 @@ public sealed class DemoTests(DemoFixture demo) : IClassFixture<DemoFixture>
         return request;
     }
 
-    private async Task<string> ForwardedToAsync()
+    // The load balancer learns from its health checks which nodes are ready.
+    private async Task UntilForwardedToAsync(string node)
     {
-        using var answer = await demo.Http.GetAsync(demo.At("/v1/cluster"));
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        var cluster = await answer.Content.ReadFromJsonAsync<JsonElement>();
-        Assert.Equal(cluster.GetProperty("node").GetString(), answer.Headers.GetValues(DemoLoadBalancer.ForwardedHeader).Single());
-        return cluster.GetProperty("node").GetString()!;
+        var cluster = await demo.UntilAsync(
+            demo.At("/v1/cluster"),
+            reply => reply.IsSuccessStatusCode && reply.Headers.GetValues(DemoLoadBalancer.ForwardedHeader).Single() == node);
+        Assert.Equal(node, JsonElement.Parse(cluster).GetProperty("node").GetString());
     }
 
     private async Task CreateTableAsync(string name)
