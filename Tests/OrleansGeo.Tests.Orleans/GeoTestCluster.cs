@@ -145,9 +145,14 @@ internal sealed class GeoTestCluster : IAsyncDisposable, INodeFailure
     /// <summary>Creates the table <see cref="City"/> in a cluster that has just started.</summary>
     public static async Task CreateCityAsync(IGeoStore store)
     {
-        await UntilAsync(async () => (await store.CreateDatabaseAsync(new("geo", Region, [Region]), Options, Cancellation)).IsOk);
+        await CreateDatabaseAsync(store, Region);
         Ok(await store.CreateTableAsync("geo", CityTable, Options, Cancellation));
     }
+
+    /// <summary>Creates the database <c>geo</c> in a cluster that has just started. An attempt without an answer may create it.</summary>
+    public static Task CreateDatabaseAsync(IGeoStore store, string region) => UntilAsync(async () =>
+        (await store.CreateDatabaseAsync(new("geo", region, [region]), Options, Cancellation)).Error?.Kind
+            is null or GeoErrorKind.AlreadyExists);
 
     public static async Task UntilAsync(Func<Task<bool>> holds)
     {

@@ -15,7 +15,7 @@ public abstract class SiloStoreConformance : GeoStoreConformance
             Cancellation.ThrowIfCancellationRequested();
         }
 
-        return PatientStore.Of(store);
+        return new PatientStore(store, GeoTestCluster.Seed.TokenSecret);
     }
 
     protected abstract Task<IGeoStore> StartAsync();

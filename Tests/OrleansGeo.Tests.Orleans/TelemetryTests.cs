@@ -41,11 +41,12 @@ public sealed class TelemetryTests
         Ok(await PutAsync(store, "followed", 2));
         var spans = ended.Where(span => span.TraceId == root.TraceId).ToArray();
         var write = Assert.Single(spans, static span => span.OperationName == "write-row");
-        var ask = spans.Last(static span => span.OperationName == "ask write");
-        var serve = Assert.Single(spans, span => span.OperationName == "serve write" && span.ParentSpanId == ask.SpanId);
+
+        // A slow write has several attempts, of which one is replicated.
         var replicate = Assert.Single(spans, static span => span.OperationName == "replicate");
-        Assert.Equal(
-            (root.SpanId, write.SpanId, serve.SpanId), (write.ParentSpanId, ask.ParentSpanId, replicate.ParentSpanId));
+        var serve = Assert.Single(spans, span => span.OperationName == "serve write" && span.SpanId == replicate.ParentSpanId);
+        var ask = Assert.Single(spans, span => span.OperationName == "ask write" && span.SpanId == serve.ParentSpanId);
+        Assert.Equal((root.SpanId, write.SpanId), (write.ParentSpanId, ask.ParentSpanId));
         Assert.Equal((other.Name, leader), (Node(write), Node(serve)));
     }
 

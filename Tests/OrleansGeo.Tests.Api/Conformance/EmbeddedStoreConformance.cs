@@ -16,6 +16,7 @@ public sealed class EmbeddedRegionsConformance() : EngineConformance(WanTopology
 public abstract class EngineConformance(WanTopology topology, string asked) : GeoStoreConformance
 {
     private static readonly TimeSpan s_aheadMost = TimeSpan.FromSeconds(2.5);
+    private static readonly byte[] s_secret = new byte[32];
 
     private readonly List<Exception> _bugs = [];
     private InProcessEnvironment _world = null!;
@@ -29,7 +30,7 @@ public abstract class EngineConformance(WanTopology topology, string asked) : Ge
             {
                 Nodes = [.. topology.Nodes.Select(node => new NodeRecord(node.Id, node.Id.ToString(), node.Region, node.Zone, null))],
                 ClusterId = "conformance",
-                TokenSecret = new byte[32],
+                TokenSecret = s_secret,
             },
             _world);
         await _cluster.StartAsync();
@@ -40,7 +41,7 @@ public abstract class EngineConformance(WanTopology topology, string asked) : Ge
             Cancellation.ThrowIfCancellationRequested();
         }
 
-        return store;
+        return new PatientStore(store, s_secret);
     }
 
     // Sets the wall clocks of all nodes forward. Reads see the new time only after the leaders have closed the skipped time, so wait for

@@ -84,16 +84,26 @@ internal sealed class GeoSiloProcess : ProductProcess
         }
     }
 
-    /// <summary>Sends JSON and checks the status.</summary>
-    public async Task SendAsync(HttpMethod method, string path, string json, HttpStatusCode expected)
+    /// <summary>Sends JSON, checks the status and returns the body. Repeats the request after a 503, which means no effect.</summary>
+    public async Task<string> SendAsync(HttpMethod method, string path, string? json, HttpStatusCode expected)
     {
-        using var request = new HttpRequestMessage(method, path) { Content = new StringContent(json, Encoding.UTF8, "application/json") };
-        using var answer = await _http.SendAsync(request, Cancellation);
-        var text = await answer.Content.ReadAsStringAsync(Cancellation);
-        Assert.True(answer.StatusCode == expected, $"{method} {path}: {answer.StatusCode} {text}\n{Output}");
+        for (var attempt = 1; ; attempt++)
+        {
+            using var request = new HttpRequestMessage(method, path) { Headers = { { "Geo-Timeout-Ms", "20000" } } };
+            request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
+            using var answer = await _http.SendAsync(request, Cancellation);
+            var text = await answer.Content.ReadAsStringAsync(Cancellation);
+            if (answer.StatusCode != HttpStatusCode.ServiceUnavailable || attempt == 100)
+            {
+                Assert.True(answer.StatusCode == expected, $"{method} {path}: {answer.StatusCode} {text}\n{Output}");
+                return text;
+            }
+
+            await Task.Delay(100, Cancellation);
+        }
     }
 
-    public Task<string> GetAsync(string path) => _http.GetStringAsync(new Uri(path, UriKind.Relative), Cancellation);
+    public Task<string> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null, HttpStatusCode.OK);
 
     protected override void Dispose(bool disposing)
     {

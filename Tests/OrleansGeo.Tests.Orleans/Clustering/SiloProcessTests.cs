@@ -157,7 +157,7 @@ public sealed class SiloProcessTests(PostgresFixture fixture) : IDisposable
 
     private static bool IsDead(MemberRow row) => row.Status == (int)SiloStatus.Dead;
 
-    private static Task PutAsync(GeoSiloProcess silo, string city) => silo.SendAsync(
+    private static Task<string> PutAsync(GeoSiloProcess silo, string city) => silo.SendAsync(
         HttpMethod.Put, $"/v1/databases/geo/tables/city/rows/{city}", """{"pop":7}""", HttpStatusCode.Created);
 
     // Returns the rows of this cluster in the single database.

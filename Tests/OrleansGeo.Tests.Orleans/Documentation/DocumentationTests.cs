@@ -16,16 +16,18 @@ namespace OrleansGeo.Tests.Orleans.Documentation;
 public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture databases)
     : IClassFixture<DemoFixture>, IClassFixture<PostgresFixture>
 {
-    // Repeats what a slow machine may answer: a 503, a 504, and a 404 of a stale read. A repeated creation finds what the first one made.
+    // Repeats what a slow machine may answer: a 503, a 504, and a 404 of a stale read. After a 504, a change may find that it is done.
     private const string Curl = """
         curl() {
-          local status expected=$refused repeated= until=$((SECONDS + 60))
+          local status expected=$refused unknown= until=$((SECONDS + 60))
           refused=
           while true; do
             status=$(command curl --noproxy '*' -sS --max-time 60 --output "$answer" --write-out '%{http_code}' "$@") || true
-            if [[ $status == ${expected:-2??} || $repeated$status == 504409 ]]; then cat "$answer"; return; fi
+            if [[ $status == ${expected:-2??} || ( $unknown && ( $status == 409 || $status$* == 404*DELETE* ) ) ]]; then
+              cat "$answer"; return
+            fi
             [[ $status == 50[34] || ( $status == 404 && $* == *Geo-Consistency* ) ]] && ((SECONDS < until)) || break
-            repeated=$status
+            [[ $status != 504 ]] || unknown=1
             sleep
           done
           printf '\ncurl %s\nanswered %s, not %s: %s\n' "$*" "$status" "${expected:-2xx}" "$(cat "$answer")" >&2

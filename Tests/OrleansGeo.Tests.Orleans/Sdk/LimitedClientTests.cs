@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -14,6 +15,7 @@ using OrleansGeo.GrainInterfaces.Streams;
 using OrleansGeo.Sdk;
 using OrleansGeo.Security;
 using OrleansGeo.Tables;
+using OrleansGeo.Tests.Api.Conformance;
 using OrleansGeo.Tests.Deployment.Certificates;
 using OrleansGeo.Tests.Orleans.Clustering;
 using OrleansGeo.Tests.Orleans.Samples;
@@ -187,7 +189,9 @@ public sealed class LimitedClientTests(LimitedClientTests.Node node) : IClassFix
         }
     }
 
-    private static IGeoStore StoreOf(IHost host) => PatientStore.Of(host.Services.GetRequiredService<IGeoStore>());
+    [SuppressMessage("Performance", "CA1859", Justification = "The operations are default methods of the interface.")]
+    private static IGeoStore StoreOf(IHost host) =>
+        new PatientStore(host.Services.GetRequiredService<IGeoStore>(), GeoTestCluster.Seed.TokenSecret);
 
     // Presents a certificate that UseGeoTls would refuse, so that the gateway has to decide.
     private static Action<IConnectionBuilder> WithoutOwnChecks(CertificateFiles files) => connection => connection.UseClientTls(new()

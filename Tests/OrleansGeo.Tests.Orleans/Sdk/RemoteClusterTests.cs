@@ -25,11 +25,7 @@ public sealed class RemoteClusterTests
         {
             await silo.StartAsync(Cancellation);
             var geo = silo.Services.GetRequiredService<GeoClient>();
-            while (!(await geo.Store.CreateDatabaseAsync(new("geo", "us", ["us"]), new(TimeSpan.FromSeconds(10)), Cancellation)).IsOk)
-            {
-                Cancellation.ThrowIfCancellationRequested();
-            }
-
+            await GeoTestCluster.CreateDatabaseAsync(geo.Store, "us");
             var items = await geo.Database("geo").EnsureTableAsync<Item>("item", cancellation: Cancellation);
             await items.InsertAsync(new("tea", 2), cancellation: Cancellation);
             Assert.Equal(3, await silo.Services.GetRequiredService<IGrainFactory>().GetGrain<ICounterGrain>("a").AddAsync(3));

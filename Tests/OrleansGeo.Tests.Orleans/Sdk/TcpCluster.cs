@@ -118,7 +118,8 @@ internal sealed class TcpCluster : IAsyncDisposable
         var disk = _disks.GetOrAdd(name, static _ => new());
         silo.AddOrleansGeo(new()
         {
-            Node = new() { Name = name, Region = RegionOf(name), Zone = name },
+            // On a busy machine, silos in one process may miss heartbeats for longer than the 1.5 seconds of the product.
+            Node = new() { Name = name, Region = RegionOf(name), Zone = name, SupportMicros = 5_000_000 },
             Seed = _seed,
             OpenStorage = () => disk.Open(TimeProvider.System),
         });

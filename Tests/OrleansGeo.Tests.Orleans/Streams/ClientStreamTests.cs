@@ -83,7 +83,11 @@ public sealed class ClientStreamTests : IDisposable
         {
             await cluster.StopAsync(name);
             await cluster.StartAsync(name);
-            await UntilAsync(async () => (await store.GetReadinessAsync(Options, Cancellation)).Value?.Ready == true);
+            foreach (var node in cluster.Services.Select(static silo => silo.GetRequiredService<IGeoStore>()))
+            {
+                await UntilAsync(async () => (await node.GetReadinessAsync(Options, Cancellation)).Value?.Ready == true
+                    && (await node.ListNodesAsync(Options, Cancellation)).Value?.Items.All(static other => other.Live) == true);
+            }
         }
 
         await ending.CancelAsync();
