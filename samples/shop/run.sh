@@ -22,7 +22,9 @@ start() {
 
 stop() {
   trap '' INT TERM
-  ((${#pids[@]} == 0)) || kill -TERM "${pids[@]}" 2>/dev/null || true
+  # The shell knows a job as soon as it starts; a signal can arrive before this script has noted it.
+  local job
+  for job in $(jobs -p); do kill -TERM "$job" 2>/dev/null || true; done
   wait
 }
 
@@ -45,9 +47,7 @@ trap 'exit 0' INT TERM
 if [[ ! $program ]]; then
   say "building the shop"
   dotnet build "$here" -c Release -v q -nologo -nodeReuse:false -p:UseSharedCompilation=false >&2 &
-  pids=($!)
   wait $! || die $EXIT_FAILED "the build failed; its errors are above." # Unlike a build in the foreground, this ends at once on Ctrl-C.
-  pids=()
   program="$here/bin/Release/net10.0/OrleansGeo.Samples.Shop.dll"
 fi
 if ! answers "$demo/livez"; then
