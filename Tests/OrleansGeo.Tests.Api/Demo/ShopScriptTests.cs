@@ -34,7 +34,9 @@ public sealed class ShopScriptTests : IDisposable
     {
         private static ProcessStartInfo Start(string programs, [CallerFilePath] string here = "")
         {
-            var start = new ProcessStartInfo(Path.GetFullPath(Path.Combine(here, "../../../../samples/shop/run.sh")));
+            // Tests that run in the background of a shell ignore SIGINT, and a script cannot trap a signal that it inherits as ignored.
+            var script = Path.GetFullPath(Path.Combine(here, "../../../../samples/shop/run.sh"));
+            var start = new ProcessStartInfo("env", ["--default-signal=INT", script]);
             start.Environment["PATH"] = $"{programs}:{Environment.GetEnvironmentVariable("PATH")}";
             return start;
         }

@@ -93,7 +93,9 @@ internal abstract class ProductProcess : IDisposable
         if (!_process.HasExited)
         {
             _process.Kill();
-            _process.WaitForExit();
+
+            // Without a timeout, this would also wait for the end of the output, which a child of the process can keep open.
+            _process.WaitForExit(_timeout);
         }
 
         _process.Dispose();
