@@ -147,7 +147,7 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
     [Fact]
     public async Task Next_node_is_called_when_the_first_does_not_answer()
     {
-        using var bound = OrleansGeo.Demo.HttpPort.Bind(IPAddress.Loopback, DemoFixture.FreePorts()); // Refuses connections.
+        using var bound = OrleansGeo.Demo.HttpPort.Bind(IPAddress.Loopback, DemoFixture.FreePorts()); // Never answers.
         var silent = $"http://{bound.LocalEndPoint}";
         var found = await _geo.OkAsync("nodes", "--url", silent, "--url", demo.Host.Url.AbsoluteUri);
         Assert.Contains("n1", found, StringComparison.Ordinal);
