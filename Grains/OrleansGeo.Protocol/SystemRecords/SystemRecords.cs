@@ -32,6 +32,9 @@ public static class SystemRecords
     // Tables with added columns that are nullable and have a default.
     private const byte WithAddedDefaults = 7;
 
+    // Tables with optional fields; see TableTags.
+    private const byte WithTags = 8;
+
     /// <summary>Encodes a node.</summary>
     public static byte[] Encode(NodeRecord node)
     {
@@ -170,14 +173,15 @@ public static class SystemRecords
         var isPlain = isSettled && table.Spec.Failover.IsEmpty
             && table.Partitions is [var one] && one == new TablePartition(table.Id, table.HomeRegion);
         var hasIndexes = !table.Spec.Indexes.IsEmpty;
-        var hasDefaults = !table.AddedDefaults.IsEmpty;
+        var hasTags = TableTags.HasAny(table);
+        var hasDefaults = hasTags || !table.AddedDefaults.IsEmpty;
         var hasEarlier = hasDefaults || !table.Earlier.IsEmpty;
         var hasHistory = hasEarlier || table.MinSchemaVersion > 0
             || table.IndexStates.Any(static state => state.ReadableFrom > HlcTimestamp.Zero);
         var isFull = hasIndexes || hasHistory;
         var writer = Begin(
-            hasDefaults ? WithAddedDefaults : hasEarlier ? WithEarlier : hasHistory ? WithHistory : hasIndexes ? WithIndexes
-            : isPlain ? Version : isSettled ? WithLocalities : BetweenLocalities);
+            hasTags ? WithTags : hasDefaults ? WithAddedDefaults : hasEarlier ? WithEarlier : hasHistory ? WithHistory
+            : hasIndexes ? WithIndexes : isPlain ? Version : isSettled ? WithLocalities : BetweenLocalities);
         writer.WriteInt64(table.Id);
         writer.WriteString(table.Database);
         writer.WriteString(table.Spec.Name);
@@ -227,6 +231,11 @@ public static class SystemRecords
             writer.WriteBytes(RowCodec.Encode(table.AddedDefaults.AsSpan()));
         }
 
+        if (hasTags)
+        {
+            TableTags.Write(writer, table);
+        }
+
         return writer.ToArray();
     }
 
@@ -234,7 +243,7 @@ public static class SystemRecords
     public static TableRecord DecodeTable(ReadOnlySpan<byte> bytes, HlcTimestamp version)
     {
         var reader = new CodecReader(bytes);
-        var format = reader.ReadVersion("a table record", WithAddedDefaults);
+        var format = reader.ReadVersion("a table record", WithTags);
         var id = reader.ReadInt64();
         var (database, name) = (reader.ReadString(), reader.ReadString());
         var columns = new ColumnSpec[reader.ReadCount()];
@@ -277,6 +286,7 @@ public static class SystemRecords
         info = format >= WithHistory ? IndexCodec.ReadHistory(ref reader, info) : info;
         info = format >= WithEarlier ? info with { Earlier = reader.ReadList(ReadEarlier) } : info;
         info = format >= WithAddedDefaults ? info with { AddedDefaults = [.. RowCodec.Decode(reader.ReadBytes())] } : info;
+        info = format >= WithTags ? TableTags.Read(ref reader, info) : info;
         reader.ExpectEnd("a table record");
         return new(info, version);
     }
