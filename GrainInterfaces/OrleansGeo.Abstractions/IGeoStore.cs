@@ -6,7 +6,7 @@ namespace OrleansGeo;
 /// All operations on a cluster, through one of its nodes. The store of a node, the Orleans client and the REST interface pass the same
 /// conformance tests. Errors of callers and failures of the cluster are returned, not thrown. The outcome of a cancelled write is unknown.
 /// </summary>
-public interface IGeoStore
+public partial interface IGeoStore
 {
     /// <summary>Returns the cluster as the called node sees it.</summary>
     Task<GeoResult<ClusterInfo>> GetClusterAsync(RequestOptions options, CancellationToken cancellation) =>

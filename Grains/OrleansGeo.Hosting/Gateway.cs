@@ -11,7 +11,7 @@ namespace OrleansGeo.Hosting;
 /// <see cref="RowReads"/>, <see cref="FixedTimestampReads"/>, <see cref="TableScans"/>, <see cref="CatalogCommit"/> and
 /// <see cref="RangeAvailability"/>.
 /// </summary>
-public sealed class Gateway : INodeGateway
+public sealed partial class Gateway : INodeGateway
 {
     private static readonly TimeSpan s_timeoutMax = TimeSpan.FromSeconds(60);
     private readonly IGatewayHost _host;
@@ -32,6 +32,7 @@ public sealed class Gateway : INodeGateway
     private readonly PartitionJob _partitionJob;
     private readonly IndexRequests _indexes;
     private readonly IndexJob _indexJob;
+    private readonly JobRunner _jobs;
     private readonly QuorumRecoveryJob _quorumRecovery;
     private readonly DroppedTableCleanup _droppedTables;
     private readonly LeftBehindQuery _leftBehind;
@@ -69,6 +70,7 @@ public sealed class Gateway : INodeGateway
         _partitionJob = new(_core, _catalog, commit, fences, this);
         _indexes = new(_core, _catalog, commit);
         _indexJob = new(_core, commit, fences, new(_core, transactionReads, intentResolver), new(_core, _reads, fixedReads));
+        _jobs = new(_core, commit);
         _quorumRecovery = new(_core, _catalog, commit);
         _droppedTables = new(_core, _catalog, commit, fences);
         _leftBehind = new(_core, _operations);
@@ -222,6 +224,7 @@ public sealed class Gateway : INodeGateway
     {
         _partitionJob.Run();
         _indexJob.Run();
+        _jobs.Run();
         _quorumRecovery.Run();
         _droppedTables.Run();
         _operationCleanup.Run();

@@ -41,6 +41,14 @@ public sealed record OperationView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IndexProgressView? Index { get; init; }
 
+    /// <summary>The number of rows that were processed; null if there are none yet, and for operations that have no such number.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Examined { get; init; }
+
+    /// <summary>Why the operation failed or will fail; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Failure { get; init; }
+
     /// <summary>Creates the view.</summary>
     public static OperationView Of(OperationInfo info) => new(
         info.Id, info.Kind, info.Database, info.Table, info.What, info.State.ToString().ToLowerInvariant(), TimeOf(info.Begun),
@@ -48,6 +56,8 @@ public sealed record OperationView(
         [.. info.StartedAnew.Select(RenewedRangeView.Of)])
     {
         Index = IndexProgressView.Of(info),
+        Examined = info.Examined > 0 ? info.Examined : null,
+        Failure = info.Failure,
     };
 
     internal static DateTime TimeOf(HlcTimestamp timestamp) => DateTimeOffset.FromUnixTimeMilliseconds(timestamp.WallMillis).UtcDateTime;

@@ -7,7 +7,7 @@ namespace OrleansGeo.Wire;
 /// the outcome is unknown: the change may have been made, and a retry with the same idempotency key returns the outcome. Other requests
 /// changed nothing.
 /// </summary>
-public abstract class RemoteGeoStore : IGeoStore
+public abstract partial class RemoteGeoStore : IGeoStore
 {
     /// <inheritdoc />
     public Task<GeoResult<ClusterInfo>> GetClusterAsync(RequestOptions options, CancellationToken cancellation) =>

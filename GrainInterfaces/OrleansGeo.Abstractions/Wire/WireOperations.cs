@@ -6,18 +6,19 @@ internal static class WireOperations
     // A flag in the state's byte: a loss report follows.
     private const byte WithLosses = 0x80;
 
-    // A flag in the state's byte: the progress on an index follows.
+    // A flag in the state's byte: the progress of a job follows. The name of its index is empty if it concerns none.
     private const byte WithIndex = 0x40;
 
     public static void WriteOperation(CodecWriter writer, OperationInfo operation)
     {
+        var hasProgress = operation.Index is not null || operation.Examined > 0 || operation.Failure is not null;
         writer.WriteString(operation.Id);
         writer.WriteString(operation.Kind);
         writer.WriteString(operation.Database);
         writer.WriteOptional(operation.Table);
         writer.WriteString(operation.What);
         writer.WriteByte((byte)(
-            (byte)operation.State | (operation.StartedAnew.IsEmpty ? 0 : WithLosses) | (operation.Index is null ? 0 : WithIndex)));
+            (byte)operation.State | (operation.StartedAnew.IsEmpty ? 0 : WithLosses) | (hasProgress ? WithIndex : 0)));
         writer.WriteTimestamp(operation.Begun);
         writer.WriteOptional(operation.Ended);
         writer.WriteInt32(operation.Ranges);
@@ -35,9 +36,9 @@ internal static class WireOperations
             writer.WriteList(operation.StartedAnew, WriteRenewed);
         }
 
-        if (operation.Index is not null)
+        if (hasProgress)
         {
-            writer.WriteString(operation.Index);
+            writer.WriteString(operation.Index ?? string.Empty);
             writer.WriteInt64(operation.Examined);
             writer.WriteOptional(operation.Failure);
             writer.WriteInt64(operation.Faults);
@@ -61,7 +62,7 @@ internal static class WireOperations
         };
         return (state & WithIndex) == 0 ? operation : operation with
         {
-            Index = reader.ReadString(),
+            Index = reader.ReadString() is { Length: > 0 } index ? index : null,
             Examined = reader.ReadInt64(),
             Failure = reader.ReadOptionalString(),
             Faults = reader.ReadInt64(),

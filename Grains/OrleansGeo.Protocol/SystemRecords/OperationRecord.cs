@@ -17,6 +17,7 @@ public sealed record OperationRecord(
 {
     private const byte Plain = 1;
     private const byte WithIndex = 2;
+    private const byte WithJob = 3;
 
     /// <summary>The change of the database; null when a table was changed.</summary>
     public DatabaseChange? Change { get; init; }
@@ -33,6 +34,12 @@ public sealed record OperationRecord(
     /// <summary>The progress of the job on an index; null for other operations.</summary>
     public IndexJobState? Index { get; init; }
 
+    /// <summary>The state of the job that executes the operation; null for changes of placement and work on indexes.</summary>
+    public JobState? Job { get; init; }
+
+    /// <summary>True when the operation changes the placement of data, which the leaders of the ranges then move.</summary>
+    public bool MovesData => Index is null && Job is null;
+
     /// <summary>The number of ranges that it affected, once it has ended.</summary>
     public int Ranges { get; init; }
 
@@ -46,7 +53,7 @@ public sealed record OperationRecord(
     public byte[] Encode()
     {
         var writer = new CodecWriter();
-        writer.WriteByte(Index is null ? Plain : WithIndex);
+        writer.WriteByte(Job is not null ? WithJob : Index is not null ? WithIndex : Plain);
         writer.WriteString(Id);
         writer.WriteString(Database);
         writer.WriteOptional(Table);
@@ -58,7 +65,11 @@ public sealed record OperationRecord(
         Write(writer, Move, PlacementChangeCodec.Write);
         Write(writer, UndoMove, PlacementChangeCodec.Write);
         writer.WriteInt32(Ranges);
-        if (Index is not null)
+        if (Job is not null)
+        {
+            JobState.Write(writer, Job);
+        }
+        else if (Index is not null)
         {
             IndexJobState.Write(writer, Index);
         }
@@ -70,7 +81,7 @@ public sealed record OperationRecord(
     public static OperationRecord Decode(ReadOnlySpan<byte> bytes, HlcTimestamp version)
     {
         var reader = new CodecReader(bytes);
-        var format = reader.ReadVersion("an operation record", WithIndex);
+        var format = reader.ReadVersion("an operation record", WithJob);
         var (id, database, table) = (reader.ReadString(), reader.ReadString(), reader.ReadOptionalString());
         var state = reader.ReadEnum<OperationState>("operation state");
         var operation = new OperationRecord(id, database, table, state, reader.ReadTimestamp(), reader.ReadOptionalTimestamp())
@@ -80,7 +91,8 @@ public sealed record OperationRecord(
             Move = reader.ReadBool() ? PlacementChangeCodec.ReadTableMove(ref reader) : null,
             UndoMove = reader.ReadBool() ? PlacementChangeCodec.ReadTableMove(ref reader) : null,
             Ranges = reader.ReadInt32(),
-            Index = format >= WithIndex ? IndexJobState.Read(ref reader) : null,
+            Index = format == WithIndex ? IndexJobState.Read(ref reader) : null,
+            Job = format == WithJob ? JobState.Read(ref reader) : null,
             Version = version,
         };
         reader.ExpectEnd("an operation record");

@@ -233,7 +233,7 @@ internal sealed class RangeRebalancer
         if (!ReferenceEquals(before.Operations, view.Operations))
         {
             _paused.Clear();
-            _paused.UnionWith(view.Operations.Values.Where(static operation => operation is { State: OperationState.Paused, Index: null })
+            _paused.UnionWith(view.Operations.Values.Where(static one => one is { State: OperationState.Paused, MovesData: true })
                 .Select(static operation => (operation.Database, operation.Table)));
         }
 

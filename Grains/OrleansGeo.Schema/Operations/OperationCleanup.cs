@@ -40,7 +40,7 @@ internal sealed class OperationCleanup(GatewayServices core, CatalogCommit commi
                 ended++;
                 oldest = oldest is null || operation.Ended < oldest.Ended ? operation : oldest;
             }
-            else if (operation is { State: not OperationState.Paused, Index: null }
+            else if (operation is { State: not OperationState.Paused, MovesData: true }
                 && (progress.InPlace(operation) ?? (PlantedBug.Is(BugEndsEarly) ? 0 : null)) is { } ranges)
             {
                 return OperationQueries.Write(operation with

@@ -15,6 +15,17 @@ internal sealed class OperationProgress(GatewayServices core)
             return Describe(operation, job);
         }
 
+        if (operation.Job is { } state)
+        {
+            return new(
+                operation.Id, state.Kind, operation.Database, operation.Table, state.What, operation.State, operation.Begun,
+                operation.Ended, state.Ranges, state.RangesDone, state.Waits)
+            {
+                Examined = state.Examined,
+                Failure = state.Failure,
+            };
+        }
+
         var (kind, what) = operation.Change is { } change
             ? DatabaseChanges.Describe(change) : ("change-table", TableLocalityChanges.Describe(operation.Move ?? new()));
         var (ranges, done, waits) = (0, 0, (string?)null);

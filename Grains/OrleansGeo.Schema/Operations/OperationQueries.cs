@@ -49,6 +49,7 @@ internal sealed class OperationQueries(
 
             var operation = OperationRecord.Decode(bytes, found.Values[0].Version);
             return Refuse(operation, command) is { } refused ? (null, refused)
+                : command == OperationCommand.Cancel && operation.Job is not null ? (JobRunner.PlanCancel(operation), null)
                 : command == OperationCommand.Cancel ? operation.Index is null
                     ? await changes.PlanUndoAsync(scope, operation) : (IndexRequests.PlanUndo(operation, core.Host.Clock), null)
                 : (new([Write(operation with

@@ -78,7 +78,7 @@ internal sealed class PartitionJob(
     private static string NameOf(TableInfo table) => $"{table.Database}\0{table.Spec.Name}";
 
     private bool IsPaused(TableInfo table) => core.View.Operations.Values.Any(
-        operation => operation is { State: OperationState.Paused, Index: null }
+        operation => operation is { State: OperationState.Paused, MovesData: true }
             && operation.Database == table.Database && (operation.Table ?? table.Spec.Name) == table.Spec.Name);
 
     private async Task StepAsync(TableRecord table)

@@ -1,0 +1,106 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Runs the jobs of open operations. The leader of the system range runs it. The record of an operation determines the next step, so a new
+/// leader continues where the old one stopped, and a former leader fails at its next write of the record.
+/// </summary>
+internal sealed class JobRunner(GatewayServices core, CatalogCommit commit)
+{
+    private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(10);
+
+    // Wait this long for all nodes to learn of a change of the catalog. A node that learns of it later delays only its own requests.
+    private static readonly TimeSpan s_announceTimeout = TimeSpan.FromSeconds(2);
+
+    // After this time, another operation of the same kind gets its turn.
+    private static readonly TimeSpan s_turnTime = TimeSpan.FromSeconds(3);
+    private readonly List<Turns> _kinds = [];
+
+    /// <summary>Adds the job for a kind of operation.</summary>
+    public void Add(IOperationJob job) => _kinds.Add(new(job));
+
+    /// <summary>Starts the next turn of each kind that has an open operation. Called regularly by the node.</summary>
+    public void Run()
+    {
+        foreach (var kind in _kinds)
+        {
+            if (!kind.IsBusy && core.View.Operations.Count > 0 && Next(kind) is { } operation)
+            {
+                (kind.Last, kind.IsBusy) = (operation.Id, true);
+                _ = RunAsync(kind, operation.Id);
+            }
+        }
+    }
+
+    /// <summary>Returns the write that cancels an operation. Its job then removes what it has made, and ends it.</summary>
+    public static CatalogPlan PlanCancel(OperationRecord operation) =>
+        new([OperationQueries.Write(operation with { State = OperationState.Cancelling })]);
+
+    private static bool IsOpen(OperationRecord operation) => operation is { HasEnded: false, State: not OperationState.Paused };
+
+    private OperationRecord? Next(Turns kind)
+    {
+        var open = core.View.Operations.Values.Where(operation => IsOpen(operation) && operation.Job?.Kind == kind.Job.Kind);
+        return open.FirstOrDefault(operation => string.CompareOrdinal(operation.Id, kind.Last) > 0) ?? open.FirstOrDefault();
+    }
+
+    private async Task RunAsync(Turns kind, string id)
+    {
+        var began = core.Host.Time.GetTimestamp();
+        try
+        {
+            while (core.Host.Time.GetElapsedTime(began) < s_turnTime
+                && core.View.Operations.TryGetValue(id, out var operation) && IsOpen(operation)
+                && await kind.Job.StepAsync(NewScope(), operation) is { } step
+                && await RecordAsync(operation, step) && !step.IsWaiting)
+            {
+                // The record determines the next step.
+            }
+        }
+        finally
+        {
+            kind.IsBusy = false;
+        }
+    }
+
+    private async Task<bool> RecordAsync(OperationRecord operation, JobStep step)
+    {
+        var next = !step.IsLast ? operation with { Job = step.Job } : operation with
+        {
+            Job = step.Job with { Waits = null },
+            Ended = core.Host.Clock,
+            State = step.Job.Failure is not null ? OperationState.Failed
+                : operation.State == OperationState.Cancelling ? OperationState.Cancelled
+                : OperationState.Done,
+        };
+        if (step.Writes.IsEmpty && next.Encode().AsSpan().SequenceEqual(operation.Encode()))
+        {
+            return false;
+        }
+
+        // A new timeout, because the step may have used up its own.
+        var scope = NewScope();
+        var end = await commit.WriteOnceAsync(scope, [OperationQueries.Write(next), .. step.Writes]);
+        if (end.Outcome is not RangeOutcome.Written written)
+        {
+            return false;
+        }
+
+        if (!step.Writes.IsEmpty)
+        {
+            await commit.AwaitEverywhereAsync(scope.Fork(s_announceTimeout), written.Index);
+        }
+
+        return await core.AwaitViewAsync(scope, written.Index) is null;
+    }
+
+    private RequestState NewScope() => new(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
+
+    private sealed class Turns(IOperationJob job)
+    {
+        public IOperationJob Job => job;
+
+        public string Last { get; set; } = string.Empty;
+
+        public bool IsBusy { get; set; }
+    }
+}
