@@ -30,6 +30,9 @@ public readonly struct RowKey : IEquatable<RowKey>
     public static RowKey OfEnum<TEnum>(TEnum value)
         where TEnum : struct, Enum => new([Mapping.EnumNames<TEnum>.ToDatum(value)]);
 
+    /// <summary>Converts a value for a column of the type datetime. Its kind is ignored.</summary>
+    public static RowKey OfDateTime(DateTime value) => new([Mapping.LocalTimes.ToDatum(value)]);
+
     /// <summary>Creates a key from values of the store.</summary>
     public static RowKey OfValues(ImmutableArray<Datum> values) => new(values);
 
@@ -53,6 +56,9 @@ public readonly struct RowKey : IEquatable<RowKey>
 
     /// <summary>A timestamp.</summary>
     public static implicit operator RowKey(DateTimeOffset value) => new([Mapping.Instants.ToDatum(value)]);
+
+    /// <summary>A date.</summary>
+    public static implicit operator RowKey(DateOnly value) => new([Datum.FromDate(value)]);
 
     /// <summary>Bytes.</summary>
     public static implicit operator RowKey(byte[] value) => new([Datum.FromBytes(value)]);

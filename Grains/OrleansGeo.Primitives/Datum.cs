@@ -32,6 +32,12 @@ public enum DatumType : byte
 
     /// <summary>A JSON value in its canonical text (see <see cref="DatumJson"/>).</summary>
     Json = 9,
+
+    /// <summary>A day of the calendar in the years 1 to 9999.</summary>
+    Date = 10,
+
+    /// <summary>A date with a time of day, in nanoseconds. It has no time zone, so it is not an instant.</summary>
+    DateTime = 11,
 }
 
 /// <summary>
@@ -52,7 +58,7 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     // A string, bytes, JSON text, or a boxed Guid. All other types are stored in the numbers below, so most columns need no allocation.
     private readonly object? _object;
 
-    // Int64, double bits, low 64 bits of a decimal, seconds, 0 or 1.
+    // Int64, double bits, low 64 bits of a decimal, seconds, days since year 1, 0 or 1.
     private readonly long _number;
 
     // Nanoseconds; the high 32 bits of a decimal.
@@ -113,13 +119,25 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// Creates a time from the seconds since 1970 UTC and the nanoseconds after that second. Values outside the years 1 to 9999, or outside
     /// a second, cause an <see cref="ArgumentOutOfRangeException"/>.
     /// </summary>
-    public static Datum FromTimestamp(long unixSeconds, int nanos)
+    public static Datum FromTimestamp(long unixSeconds, int nanos) => FromTime(DatumType.Timestamp, unixSeconds, nanos);
+
+    /// <summary>
+    /// Creates a date with a time of day from the seconds since 1970-01-01T00:00:00 and the nanoseconds after that second. The limits are
+    /// those of <see cref="FromTimestamp"/>.
+    /// </summary>
+    public static Datum FromDateTime(long seconds, int nanos) => FromTime(DatumType.DateTime, seconds, nanos);
+
+    /// <summary>Creates a date.</summary>
+    public static Datum FromDate(DateOnly value) => new(DatumType.Date, null, value.DayNumber);
+
+    /// <summary>Creates a timestamp or a datetime.</summary>
+    internal static Datum FromTime(DatumType type, long unixSeconds, int nanos)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(unixSeconds, UnixSecondsMin);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(unixSeconds, UnixSecondsMax);
         ArgumentOutOfRangeException.ThrowIfNegative(nanos);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(nanos, 999_999_999);
-        return new(DatumType.Timestamp, null, unixSeconds, nanos);
+        return new(type, null, unixSeconds, nanos);
     }
 
     /// <summary>Creates a value of bytes. It keeps the array, which must not be changed.</summary>
@@ -180,6 +198,12 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>The time: seconds since 1970 UTC, and nanoseconds after that second.</summary>
     public (long UnixSeconds, int Nanos) AsTimestamp() => (Of(DatumType.Timestamp)._number, _more);
 
+    /// <summary>The date with its time of day: seconds since 1970-01-01T00:00:00, and nanoseconds after that second.</summary>
+    public (long Seconds, int Nanos) AsDateTime() => (Of(DatumType.DateTime)._number, _more);
+
+    /// <summary>The date.</summary>
+    public DateOnly AsDate() => DateOnly.FromDayNumber((int)Of(DatumType.Date)._number);
+
     /// <summary>The bytes, which must not be changed.</summary>
     public byte[] AsBytes() => (byte[])Of(DatumType.Bytes)._object!;
 
@@ -205,7 +229,8 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
             DatumType.Float64 => AsFloat64().CompareTo(other.AsFloat64()),
             DatumType.Decimal => AsDecimal().CompareTo(other.AsDecimal()),
             DatumType.Uuid => CompareUuids(AsUuid(), other.AsUuid()),
-            DatumType.Timestamp => _number != other._number ? _number.CompareTo(other._number) : _more.CompareTo(other._more),
+            DatumType.Timestamp or DatumType.DateTime =>
+                _number != other._number ? _number.CompareTo(other._number) : _more.CompareTo(other._more),
             DatumType.Bytes => AsBytes().AsSpan().SequenceCompareTo(other.AsBytes()),
             DatumType.Json => DatumJson.Compare(AsJson(), other.AsJson()),
             _ => _number.CompareTo(other._number),

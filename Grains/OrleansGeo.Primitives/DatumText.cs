@@ -4,9 +4,9 @@ using System.Text.Json;
 namespace OrleansGeo.Primitives;
 
 /// <summary>
-/// Converts values to and from text, as used in path segments and query literals. Numbers are culture-invariant, UUIDs have hyphens, times
-/// are RFC 3339 in UTC, bytes are base64, strings are unchanged, and JSON is canonical. Parsing returns a reason instead of throwing, for
-/// any text.
+/// Converts values to and from text, as used in path segments and query literals. Numbers are culture-invariant, UUIDs have hyphens,
+/// timestamps are RFC 3339 in UTC, dates and datetimes are the first parts of that form, bytes are base64, strings are unchanged, and JSON
+/// is canonical. Parsing returns a reason instead of throwing, for any text.
 /// </summary>
 public static class DatumText
 {
@@ -24,6 +24,8 @@ public static class DatumText
         DatumType.Timestamp => DatumTime.Format(value.AsTimestamp().UnixSeconds, value.AsTimestamp().Nanos),
         DatumType.Bytes => Convert.ToBase64String(value.AsBytes()),
         DatumType.Json => value.AsJson(),
+        DatumType.Date => value.AsDate().ToString("O", CultureInfo.InvariantCulture),
+        DatumType.DateTime => DatumTime.FormatDateTime(value.AsDateTime().Seconds, value.AsDateTime().Nanos),
         _ => throw new ArgumentException("null has no text form", nameof(value)),
     };
 
@@ -45,6 +47,8 @@ public static class DatumText
             DatumType.Uuid => TryUuid(text, out value),
             DatumType.Timestamp => DatumTime.TryParse(text, out value),
             DatumType.Bytes => TryBytes(text, out value),
+            DatumType.Date => DatumTime.TryParseDate(text, out value),
+            DatumType.DateTime => DatumTime.TryParseDateTime(text, out value),
             _ => throw new ArgumentOutOfRangeException(nameof(type), type, "not a column type"),
         };
         why = read ? "" : $"expected {Expected(type)}, got {Quote(text)}";
@@ -63,6 +67,8 @@ public static class DatumText
         DatumType.Timestamp => DatumTime.Expected,
         DatumType.Bytes => "bytes in base64",
         DatumType.Json => "a JSON value",
+        DatumType.Date => "a date of the years 1 to 9999, like 2025-03-01",
+        DatumType.DateTime => "a datetime without a time zone, with at most 9 fraction digits, like 2025-03-01T12:30:00.5",
         _ => throw new ArgumentOutOfRangeException(nameof(type), type, "not a column type"),
     };
 

@@ -41,7 +41,12 @@ public static class DatumTime
     }
 
     /// <summary>Returns the time in UTC, without trailing zeros in the fraction.</summary>
-    public static string Format(long unixSeconds, int nanos)
+    public static string Format(long unixSeconds, int nanos) => DateAndTime(unixSeconds, nanos).Append('Z').ToString();
+
+    /// <summary>Returns a date with its time of day, without trailing zeros in the fraction.</summary>
+    public static string FormatDateTime(long seconds, int nanos) => DateAndTime(seconds, nanos).ToString();
+
+    private static StringBuilder DateAndTime(long unixSeconds, int nanos)
     {
         var days = Math.DivRem(unixSeconds, SecondsPerDay, out var second);
         if (second < 0)
@@ -64,32 +69,19 @@ public static class DatumTime
             }
         }
 
-        return text.Append('Z').ToString();
+        return text;
     }
 
     /// <summary>Reads RFC 3339 text with any offset; false for all other text, including leap seconds.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out Datum instant)
     {
         instant = default;
-        if (text.Length < 20
-            || text[4] != '-' || text[7] != '-' || text[10] is not ('T' or 't' or ' ') || text[13] != ':' || text[16] != ':'
-            || !TryDigits(text[..4], 1, 9999, out var year)
-            || !TryDigits(text[5..7], 1, 12, out var month)
-            || !TryDigits(text[8..10], 1, DaysOfMonth(year, month), out var day)
-            || !TryDigits(text[11..13], 0, 23, out var hour)
-            || !TryDigits(text[14..16], 0, 59, out var minute)
-            || !TryDigits(text[17..19], 0, 59, out var second))
+        if (!TryTakeDateTime(ref text, out var seconds, out var nanos) || !TryOffset(text, out var offsetMinutes))
         {
             return false;
         }
 
-        var rest = text[19..];
-        if (!TryTakeNanos(ref rest, out var nanos) || !TryOffset(rest, out var offsetMinutes))
-        {
-            return false;
-        }
-
-        var seconds = (DaysFromCivil(year, month, day) * SecondsPerDay) + (hour * 3600) + ((minute - offsetMinutes) * 60) + second;
+        seconds -= offsetMinutes * 60;
         if (seconds is < Datum.UnixSecondsMin or > Datum.UnixSecondsMax)
         {
             return false;
@@ -97,6 +89,55 @@ public static class DatumTime
 
         instant = Datum.FromTimestamp(seconds, nanos);
         return true;
+    }
+
+    /// <summary>Reads a date with a time of day. Text with an offset is refused: dropping the offset would change its meaning.</summary>
+    public static bool TryParseDateTime(ReadOnlySpan<char> text, out Datum value)
+    {
+        var read = TryTakeDateTime(ref text, out var seconds, out var nanos) && text.IsEmpty;
+        value = read ? Datum.FromDateTime(seconds, nanos) : default;
+        return read;
+    }
+
+    /// <summary>Reads a date as year, month and day with hyphens; false for all other text.</summary>
+    public static bool TryParseDate(ReadOnlySpan<char> text, out Datum value)
+    {
+        var read = TryTakeDate(ref text, out var days) && text.IsEmpty;
+        value = read ? Datum.FromDate(DateOnly.FromDayNumber((int)(days - (Datum.UnixSecondsMin / SecondsPerDay)))) : default;
+        return read;
+    }
+
+    private static bool TryTakeDate(ref ReadOnlySpan<char> text, out long days)
+    {
+        days = 0;
+        if (text.Length < 10 || text[4] != '-' || text[7] != '-'
+            || !TryDigits(text[..4], 1, 9999, out var year)
+            || !TryDigits(text[5..7], 1, 12, out var month)
+            || !TryDigits(text[8..10], 1, DaysOfMonth(year, month), out var day))
+        {
+            return false;
+        }
+
+        days = DaysFromCivil(year, month, day);
+        text = text[10..];
+        return true;
+    }
+
+    private static bool TryTakeDateTime(ref ReadOnlySpan<char> text, out long seconds, out int nanos)
+    {
+        (seconds, nanos) = (0, 0);
+        if (!TryTakeDate(ref text, out var days)
+            || text is not ['T' or 't' or ' ', _, _, ':', _, _, ':', _, _, ..]
+            || !TryDigits(text[1..3], 0, 23, out var hour)
+            || !TryDigits(text[4..6], 0, 59, out var minute)
+            || !TryDigits(text[7..9], 0, 59, out var second))
+        {
+            return false;
+        }
+
+        seconds = (days * SecondsPerDay) + (hour * 3600) + (minute * 60) + second;
+        text = text[9..];
+        return TryTakeNanos(ref text, out nanos);
     }
 
     private static int DaysOfMonth(int year, int month) => month switch
@@ -109,13 +150,13 @@ public static class DatumTime
     private static bool TryTakeNanos(ref ReadOnlySpan<char> rest, out int nanos)
     {
         nanos = 0;
-        if (rest[0] != '.')
+        if (rest is not ['.', ..])
         {
             return true;
         }
 
         rest = rest[1..];
-        var end = rest.IndexOfAnyExceptInRange('0', '9');
+        var end = rest.IndexOfAnyExceptInRange('0', '9') is >= 0 and var other ? other : rest.Length;
         if (end is < 1 or > 9)
         {
             return false;

@@ -16,8 +16,8 @@ namespace OrleansGeo.Primitives;
 /// int64: the tag contains the length; then follow the fewest big-endian bytes. Zero needs none. The bytes of a negative number are its
 /// two's complement, and a longer one is smaller. float64: eight bytes with the sign bit flipped, or all bits flipped if negative. Decimals
 /// and JSON numbers: see <see cref="EncodeNumber"/>. Strings are UTF-8. Strings and bytes write 0x00 as 0x00 0xFF and end with 0x00 0x01.
-/// Times: five bytes of seconds since year 1, four bytes of nanoseconds. JSON: elements and members after their tags, then 0x00, which is
-/// below every tag.
+/// Timestamps and datetimes: five bytes of seconds since year 1, four bytes of nanoseconds. Dates: three bytes of days since year 1. JSON:
+/// elements and members after their tags, then 0x00, which is below every tag.
 /// </para>
 /// </summary>
 public static partial class KeyEncoding
@@ -32,6 +32,8 @@ public static partial class KeyEncoding
     private const byte TagUuid = 0x40;
     private const byte TagTimestamp = 0x44;
     private const byte TagBytes = 0x48;
+    private const byte TagDate = 0x5A;
+    private const byte TagDateTime = 0x5B;
 
     private const byte Escape = 0x00;
     private const byte EscapedZero = 0xFF;
@@ -82,7 +84,7 @@ public static partial class KeyEncoding
                 EncodeUuid(output, value.AsUuid());
                 break;
             case DatumType.Timestamp:
-                EncodeTimestamp(output, value);
+                EncodeTime(output, TagTimestamp, value.AsTimestamp());
                 break;
             case DatumType.Bytes:
                 output.WriteByte(TagBytes);
@@ -90,6 +92,13 @@ public static partial class KeyEncoding
                 break;
             case DatumType.Json:
                 EncodeJson(output, value.AsJson());
+                break;
+            case DatumType.Date:
+                output.WriteByte(TagDate);
+                WriteBigEndian(output, (ulong)value.AsDate().DayNumber, 3);
+                break;
+            case DatumType.DateTime:
+                EncodeTime(output, TagDateTime, value.AsDateTime());
                 break;
             default:
                 Invariant.Fail($"no encoding of type {value.Type}");
@@ -110,9 +119,11 @@ public static partial class KeyEncoding
             >= TagDecimal - 1 and <= TagDecimal + 1 => DecodeDecimal(ref source, tag),
             TagFalse or TagTrue => Datum.FromBool(tag == TagTrue),
             TagUuid => Datum.FromUuid(new Guid(Take(ref source, 16), bigEndian: true)),
-            TagTimestamp => DecodeTimestamp(ref source),
+            TagTimestamp => DecodeTime(ref source, DatumType.Timestamp),
             TagBytes => Datum.FromBytes(DecodeBytes(ref source)),
             >= TagJsonNull and <= TagJsonObject => Datum.FromJson(DecodeJson(ref source, tag)),
+            TagDate => DecodeDate(ref source),
+            TagDateTime => DecodeTime(ref source, DatumType.DateTime),
             _ => throw new CodecException($"a value in a key begins with the unknown byte 0x{tag:x2}"),
         };
     }
@@ -192,21 +203,26 @@ public static partial class KeyEncoding
         output.WriteRaw(bytes);
     }
 
-    private static void EncodeTimestamp(CodecWriter output, Datum value)
+    private static void EncodeTime(CodecWriter output, byte tag, (long Seconds, int Nanos) time)
     {
-        var (seconds, nanos) = value.AsTimestamp();
-        output.WriteByte(TagTimestamp);
+        var (seconds, nanos) = time;
+        output.WriteByte(tag);
         WriteBigEndian(output, (ulong)(seconds - Datum.UnixSecondsMin), 5);
         WriteBigEndian(output, (ulong)nanos, 4);
     }
 
-    private static Datum DecodeTimestamp(ref ReadOnlySpan<byte> source)
+    private static Datum DecodeDate(ref ReadOnlySpan<byte> source) =>
+        (int)ReadBigEndian(Take(ref source, 3)) is var days && days <= DateOnly.MaxValue.DayNumber
+            ? Datum.FromDate(DateOnly.FromDayNumber(days))
+            : throw new CodecException("a date in a key is outside its range");
+
+    private static Datum DecodeTime(ref ReadOnlySpan<byte> source, DatumType type)
     {
         var seconds = (long)ReadBigEndian(Take(ref source, 5)) + Datum.UnixSecondsMin;
         var nanos = (long)ReadBigEndian(Take(ref source, 4));
         return seconds <= Datum.UnixSecondsMax && nanos <= 999_999_999
-            ? Datum.FromTimestamp(seconds, (int)nanos)
-            : throw new CodecException("a timestamp in a key is outside its range");
+            ? Datum.FromTime(type, seconds, (int)nanos)
+            : throw new CodecException("a time in a key is outside its range");
     }
 
     // The length in UTF-16 units limits the stack use: each unit needs at most three bytes in UTF-8.

@@ -177,8 +177,11 @@ public static class RowCodec
                 value.AsUuid().TryWriteBytes(uuid, bigEndian: true, out _);
                 output.WriteRaw(uuid);
                 break;
-            case DatumType.Timestamp:
-                var (seconds, nanos) = value.AsTimestamp();
+            case DatumType.Date:
+                output.WriteUInt64((ulong)value.AsDate().DayNumber);
+                break;
+            case DatumType.Timestamp or DatumType.DateTime:
+                var (seconds, nanos) = value.Type == DatumType.Timestamp ? value.AsTimestamp() : value.AsDateTime();
                 output.WriteInt64(seconds);
                 output.WriteUInt64((ulong)nanos);
                 break;
@@ -206,7 +209,8 @@ public static class RowCodec
             DatumType.Decimal => ReadDecimal(ref input),
             DatumType.Bool => Datum.FromBool(input.ReadBool()),
             DatumType.Uuid => Datum.FromUuid(new Guid(input.ReadRaw(16), bigEndian: true)),
-            DatumType.Timestamp => ReadTimestamp(ref input),
+            DatumType.Timestamp or DatumType.DateTime => ReadTime(ref input, type),
+            DatumType.Date => ReadDate(ref input),
             DatumType.Bytes => Datum.FromBytes(input.ReadBytes().ToArray()),
             DatumType.Json => ReadJson(ref input),
             _ => throw new CodecException($"a row has a value of type {(byte)type}, which this build does not know"),
@@ -236,8 +240,11 @@ public static class RowCodec
             case DatumType.Uuid:
                 input.ReadRaw(16);
                 break;
-            case DatumType.Timestamp:
-                ReadTimestamp(ref input);
+            case DatumType.Timestamp or DatumType.DateTime:
+                ReadTime(ref input, type);
+                break;
+            case DatumType.Date:
+                ReadDate(ref input);
                 break;
             default:
                 throw new CodecException($"a row has a value of type {(byte)type}, which this build does not know");
@@ -268,12 +275,16 @@ public static class RowCodec
         return double.IsFinite(value) ? Datum.FromFloat64(value) : throw new CodecException("a float64 of a row is not finite");
     }
 
-    private static Datum ReadTimestamp(ref CodecReader input)
+    private static Datum ReadDate(ref CodecReader input) => input.ReadUInt64() is var days && days <= (ulong)DateOnly.MaxValue.DayNumber
+        ? Datum.FromDate(DateOnly.FromDayNumber((int)days))
+        : throw new CodecException("a date of a row is outside its range");
+
+    private static Datum ReadTime(ref CodecReader input, DatumType type)
     {
         var (seconds, nanos) = (input.ReadInt64(), input.ReadUInt64());
         return seconds is >= Datum.UnixSecondsMin and <= Datum.UnixSecondsMax && nanos <= 999_999_999
-            ? Datum.FromTimestamp(seconds, (int)nanos)
-            : throw new CodecException("a timestamp of a row is outside its range");
+            ? Datum.FromTime(type, seconds, (int)nanos)
+            : throw new CodecException("a time of a row is outside its range");
     }
 
     // Responses copy the text unchanged, so refuse invalid JSON here. The reader checks the UTF-8 bytes without building a document.

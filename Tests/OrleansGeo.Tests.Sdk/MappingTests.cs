@@ -107,6 +107,21 @@ public sealed class MappingTests
         Assert.Equal((-1L, 999_999_900), (seconds, nanos));
     }
 
+    [Theory]
+    [InlineData(DateTimeKind.Unspecified)]
+    [InlineData(DateTimeKind.Local)]
+    [InlineData(DateTimeKind.Utc)]
+    public void Dates_and_datetimes_are_stored_as_written(DateTimeKind kind)
+    {
+        var (map, stay) = (RowMap<Stay>.Instance, new Stay(new(2024, 2, 29), new DateTime(1969, 12, 31, 23, 59, 59, 250, kind)));
+        var (day, at) = (map.Write(stay, 0), map.Write(stay, 1));
+        Assert.Equal(("2024-02-29", "1969-12-31T23:59:59.25"), (day.ToString(), at.ToString()));
+        Assert.Equal([day, at], RowKey.Of(stay.Id, RowKey.OfDateTime(stay.At!.Value)).Values);
+        var read = map.Read(new([new("id", day), new("at", at)]));
+        Assert.Equal((stay, DateTimeKind.Unspecified), (read, read.At!.Value.Kind));
+        Refused<TextAsDateTime>("datetime for a DateTime", nameof(TextAsDateTime.A), "a");
+    }
+
     [Fact]
     public void Patch_contains_the_named_columns_with_their_last_value()
     {
@@ -159,6 +174,10 @@ public sealed class MappingTests
     private sealed record HasInner(string Id, City Inner);
 
     private sealed record HasDate(long Id, DateTime At);
+
+    private sealed record Stay(DateOnly Id, [property: Column(TypeName = "datetime")] DateTime? At);
+
+    private sealed record TextAsDateTime([property: Column(TypeName = "datetime")] string A);
 
     private sealed record HasNoKey(string Name);
 

@@ -148,7 +148,7 @@ public static class SchemaWords
     [
         ("string", DatumType.String), ("int64", DatumType.Int64), ("float64", DatumType.Float64), ("decimal", DatumType.Decimal),
         ("bool", DatumType.Bool), ("uuid", DatumType.Uuid), ("timestamp", DatumType.Timestamp), ("bytes", DatumType.Bytes),
-        ("json", DatumType.Json),
+        ("json", DatumType.Json), ("date", DatumType.Date), ("datetime", DatumType.DateTime),
     ];
 
     /// <summary>Survival goals.</summary>

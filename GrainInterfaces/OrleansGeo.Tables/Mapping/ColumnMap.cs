@@ -83,11 +83,11 @@ internal sealed class ColumnMap<TValue>(PropertyInfo property, string column, Va
 /// <summary>Creates the maps of properties.</summary>
 internal static class ColumnMaps
 {
-    public static ColumnMap Of(PropertyInfo property, string column, bool asJson, bool acceptsNull)
+    public static ColumnMap Of(PropertyInfo property, string column, DatumType? chosen, bool acceptsNull)
     {
         var type = property.PropertyType;
         var inner = Nullable.GetUnderlyingType(type);
-        var converter = ValueConverters.Find(inner ?? type, asJson)
+        var converter = ValueConverters.Find(inner ?? type, chosen)
             ?? throw ColumnMap.Wrong(property, column, $"has the type {type.Name}: {ValueConverters.Advice(inner ?? type)}");
         var method = inner is null ? nameof(Plain) : nameof(Lifted);
         return (ColumnMap)typeof(ColumnMaps).GetMethod(method, BindingFlags.NonPublic | BindingFlags.Static)!

@@ -122,8 +122,6 @@ internal sealed class RowMap<TRow>
 /// <summary>Reads the properties and constructors of a row type by reflection.</summary>
 internal static class RowShape
 {
-    private const string JsonType = "json";
-
     /// <summary>Returns the constructor that creates objects: one without parameters, or else the only one.</summary>
     public static ConstructorInfo ConstructorOf(Type type)
     {
@@ -157,18 +155,12 @@ internal static class RowShape
         {
             var attribute = property.GetCustomAttribute<ColumnAttribute>();
             var column = attribute?.Name ?? JsonNamingPolicy.CamelCase.ConvertName(property.Name);
-            if (attribute?.TypeName is not null and not JsonType)
-            {
-                throw ColumnMap.Wrong(
-                    property,
-                    column,
-                    $"has the column type {attribute.TypeName}; only json can be set, other column types follow from the property's type");
-            }
+            var chosen = ChosenType(property, column, attribute?.TypeName);
 
             // Reference types without nullability information count as nullable.
             var acceptsNull = Nullable.GetUnderlyingType(property.PropertyType) is not null
                 || (!property.PropertyType.IsValueType && nullability.Create(property).ReadState != NullabilityState.NotNull);
-            columns.Add(ColumnMaps.Of(property, column, attribute?.TypeName is not null, acceptsNull));
+            columns.Add(ColumnMaps.Of(property, column, chosen, acceptsNull));
             if (property.SetMethod is not { IsPublic: true } && !Array.Exists(parameters, parameter => Sets(parameter, property)))
             {
                 throw columns[^1].Wrong("cannot be set: give it a setter, or mark it [NotMapped]");
@@ -193,6 +185,17 @@ internal static class RowShape
     public static bool Sets(ParameterInfo parameter, PropertyInfo property) =>
         string.Equals(parameter.Name, property.Name, StringComparison.OrdinalIgnoreCase)
         && parameter.ParameterType == property.PropertyType;
+
+    private static DatumType? ChosenType(PropertyInfo property, string column, string? typeName) => typeName switch
+    {
+        null => null,
+        "json" => DatumType.Json,
+        "datetime" when property.PropertyType == typeof(DateTime) || property.PropertyType == typeof(DateTime?) => DatumType.DateTime,
+        _ => throw ColumnMap.Wrong(
+            property, column,
+            $"has the column type {typeName}; only json can be set, or datetime for a DateTime. Other column types follow from the "
+            + "property's type"),
+    };
 
     private static IEnumerable<PropertyInfo> PropertiesOf(Type type) =>
         type.GetProperties(BindingFlags.Public | BindingFlags.Instance)

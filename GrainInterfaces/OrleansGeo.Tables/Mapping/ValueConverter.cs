@@ -36,6 +36,7 @@ internal static class ValueConverters
         [typeof(DateTimeOffset)] = new ValueConverter<DateTimeOffset>(DatumType.Timestamp, Instants.ToDatum, Instants.FromDatum),
         [typeof(DateTime)] = new ValueConverter<DateTime>(
             DatumType.Timestamp, Instants.ToDatum, datum => Instants.FromDatum(datum).UtcDateTime),
+        [typeof(DateOnly)] = new ValueConverter<DateOnly>(DatumType.Date, Datum.FromDate, datum => datum.AsDate()),
         [typeof(byte[])] = new ValueConverter<byte[]>(DatumType.Bytes, Datum.FromBytes, datum => datum.AsBytes()),
         [typeof(JsonElement)] = new ValueConverter<JsonElement>(DatumType.Json, ElementToDatum, ParseElement),
         [typeof(JsonNode)] = new ValueConverter<JsonNode>(
@@ -45,21 +46,20 @@ internal static class ValueConverters
     };
 
     /// <summary>Returns the converter of a type that is not <see cref="Nullable{T}"/>; null if there is none.</summary>
-    public static object? Find(Type type, bool asJson)
+    /// <param name="type">The C# type.</param>
+    /// <param name="chosen">The column type that an attribute sets; null if it follows from the C# type.</param>
+    public static object? Find(Type type, DatumType? chosen) => chosen switch
     {
-        if (asJson)
-        {
-            return Generic(nameof(Json), type);
-        }
-
-        return s_simple.GetValueOrDefault(type) ?? (type.IsEnum ? Generic(nameof(Enum), type) : null);
-    }
+        DatumType.Json => Generic(nameof(Json), type),
+        DatumType.DateTime => new ValueConverter<DateTime>(DatumType.DateTime, LocalTimes.ToDatum, LocalTimes.FromDatum),
+        _ => s_simple.GetValueOrDefault(type) ?? (type.IsEnum ? Generic(nameof(Enum), type) : null),
+    };
 
     /// <summary>Returns advice for a type that cannot be stored in a column.</summary>
     public static string Advice(Type type) => type switch
     {
         _ when type == typeof(ulong) => "int64 cannot store all values of ulong: use long or decimal",
-        _ when type == typeof(DateOnly) || type == typeof(TimeOnly) || type == typeof(TimeSpan) =>
+        _ when type == typeof(TimeOnly) || type == typeof(TimeSpan) =>
             "no column type matches: use DateTimeOffset, long or string",
         _ => "no column type matches: mark it with [NotMapped], or store it as JSON with [Column(TypeName = \"json\")]",
     };
@@ -119,6 +119,22 @@ internal static class Instants
     {
         var (seconds, nanos) = datum.AsTimestamp();
         return DateTimeOffset.UnixEpoch.AddTicks((seconds * TimeSpan.TicksPerSecond) + (nanos / NanosPerTick));
+    }
+}
+
+/// <summary>Converts datetimes between C# and columns. The date and the time of day are stored unchanged; the kind is not stored.</summary>
+internal static class LocalTimes
+{
+    public static Datum ToDatum(DateTime value)
+    {
+        var (seconds, nanos) = Instants.ToDatum(new DateTimeOffset(value.Ticks, TimeSpan.Zero)).AsTimestamp();
+        return Datum.FromDateTime(seconds, nanos);
+    }
+
+    public static DateTime FromDatum(Datum datum)
+    {
+        var (seconds, nanos) = datum.AsDateTime();
+        return Instants.FromDatum(Datum.FromTimestamp(seconds, nanos)).DateTime;
     }
 }
 

@@ -10,7 +10,7 @@ internal sealed class DatumSource(ulong seed)
     public static readonly DatumType[] Types =
     [
         DatumType.String, DatumType.Int64, DatumType.Float64, DatumType.Decimal, DatumType.Bool,
-        DatumType.Uuid, DatumType.Timestamp, DatumType.Bytes, DatumType.Json,
+        DatumType.Uuid, DatumType.Timestamp, DatumType.Bytes, DatumType.Json, DatumType.Date, DatumType.DateTime,
     ];
 
     private static readonly string[] s_texts =
@@ -50,7 +50,9 @@ internal sealed class DatumSource(ulong seed)
         DatumType.Decimal => Datum.FromDecimal(Decimal()),
         DatumType.Bool => Datum.FromBool(Chance.Chance(0.5)),
         DatumType.Uuid => Datum.FromUuid(Uuid()),
-        DatumType.Timestamp => Timestamp(),
+        DatumType.Timestamp => Time(Datum.FromTimestamp),
+        DatumType.DateTime => Time(Datum.FromDateTime),
+        DatumType.Date => Date(),
         DatumType.Bytes => Datum.FromBytes(Bytes()),
         _ => Datum.FromJson(CanonicalJson()),
     };
@@ -179,11 +181,17 @@ internal sealed class DatumSource(ulong seed)
         return new(bytes, bigEndian: true);
     }
 
-    private Datum Timestamp()
+    private Datum Date()
+    {
+        int[] days = [0, 1, 255, 256, 65_535, 65_536, DateOnly.MaxValue.DayNumber, Chance.Below(DateOnly.MaxValue.DayNumber)];
+        return Datum.FromDate(DateOnly.FromDayNumber(days[Chance.Below(days.Length)]));
+    }
+
+    private Datum Time(Func<long, int, Datum> create)
     {
         long[] seconds = [Datum.UnixSecondsMin, Datum.UnixSecondsMax, 0, -1, 1, Chance.Between(Datum.UnixSecondsMin, Datum.UnixSecondsMax)];
         int[] nanos = [0, 1, 999_999_999, 500_000_000, 100, Chance.Below(1_000_000_000)];
-        return Datum.FromTimestamp(seconds[Chance.Below(seconds.Length)], nanos[Chance.Below(nanos.Length)]);
+        return create(seconds[Chance.Below(seconds.Length)], nanos[Chance.Below(nanos.Length)]);
     }
 
     private byte[] Bytes()

@@ -107,7 +107,7 @@ public sealed class DatumTests
         var source = new DatumSource(140);
         for (var i = 0; i < 30_000; i++)
         {
-            var type = DatumSource.Types[source.Chance.Below(9)];
+            var type = DatumSource.Types[source.Chance.Below(DatumSource.Types.Length)];
             var (a, b, c) = (source.NextOrNull(type), source.NextOrNull(type), source.NextOrNull(type));
             Assert.Equal(Math.Sign(a.CompareTo(b)), -Math.Sign(b.CompareTo(a)));
             Assert.False(a.CompareTo(b) <= 0 && b.CompareTo(c) <= 0 && a.CompareTo(c) > 0, $"{a} <= {b} <= {c} < {a}");

@@ -38,6 +38,7 @@ internal static class DumbOrder
             DatumType.Bool => (a.AsBool() ? 1 : 0) - (b.AsBool() ? 1 : 0),
             DatumType.Uuid => string.CompareOrdinal(a.AsUuid().ToString("N"), b.AsUuid().ToString("N")),
             DatumType.Timestamp => TotalNanos(a).CompareTo(TotalNanos(b)),
+            DatumType.Date or DatumType.DateTime => string.CompareOrdinal(a.ToString(), b.ToString()),
             DatumType.Bytes => string.CompareOrdinal(Convert.ToHexString(a.AsBytes()), Convert.ToHexString(b.AsBytes())),
             _ => CompareJson(a.AsJson(), b.AsJson()),
         });

@@ -140,7 +140,7 @@ public sealed class RowCodecTests
         var row = new List<ColumnValue>();
         for (var id = source.Chance.Below(3); id < 12; id += 1 + source.Chance.Below(4))
         {
-            row.Add(new(id, source.NextOrNull(DatumSource.Types[source.Chance.Below(9)])));
+            row.Add(new(id, source.NextOrNull(DatumSource.Types[source.Chance.Below(DatumSource.Types.Length)])));
         }
 
         if (source.Chance.Chance(0.1))
