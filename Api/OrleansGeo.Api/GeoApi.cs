@@ -69,6 +69,8 @@ public static class GeoApi
         OperationEndpoints.Map(requests);
         EventEndpoints.Map(requests);
         TableEndpoints.Map(requests);
+        AlterationEndpoints.Map(requests);
+        DroppedTableEndpoints.Map(requests);
         IndexEndpoints.Map(requests);
         ScanEndpoints.Map(requests);
         RowEndpoints.Map(requests);

@@ -263,6 +263,9 @@ public static class GeoLimits
     /// <summary>The maximum idle timeout of an open transaction.</summary>
     public static readonly TimeSpan IdleTimeoutMax = TimeSpan.FromMinutes(10);
 
+    /// <summary>The maximum number of former names of a table, and of a column.</summary>
+    public const int FormerNamesMax = 8;
+
     /// <summary>The maximum number of running operations.</summary>
     public const int OperationsMax = 100;
 

@@ -186,10 +186,36 @@ public sealed record TableInfo(
     public ImmutableArray<EarlierTable> Earlier { get; init; } = [];
 
     /// <summary>
-    /// The default value of each nullable column that was added to the table, as of that time. Rows that were written before do not store
-    /// the column, and have this value. Nodes use this list; it is not sent to clients.
+    /// The value of a column in rows that do not store it, by ascending ids: the default with which a nullable column was added, or the
+    /// value that such rows had when the column was changed. Nodes use this list; it is not sent to clients.
     /// </summary>
     public ImmutableArray<ColumnValue> AddedDefaults { get; init; } = [];
+
+    /// <summary>The histories of changed columns. See <see cref="IGeoStore.GetTableHistoryAsync"/>.</summary>
+    public ImmutableArray<ColumnHistory> ColumnHistories { get; init; } = [];
+
+    /// <summary>Earlier names of the table that reads and writes may still use. See <see cref="IGeoStore.GetTableHistoryAsync"/>.</summary>
+    public ImmutableArray<string> FormerNames { get; init; } = [];
+
+    /// <summary>The highest id of a dropped column; zero if none was dropped. Nodes use it; it is not sent to clients.</summary>
+    public int HighestDroppedColumnId { get; init; }
+
+    /// <summary>Returns the id for the next new column. Stored rows may have values under all lower ids.</summary>
+    public int NextColumnId() => Math.Max(ColumnIds.Max(), HighestDroppedColumnId) + 1;
+
+    /// <summary>Returns the history of the column at a position; null if it has none.</summary>
+    public ColumnHistory? HistoryOf(int position)
+    {
+        foreach (var history in ColumnHistories)
+        {
+            if (history.ColumnId == ColumnIds[position])
+            {
+                return history;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Returns the partition with this home region; null if there is none.</summary>
     public TablePartition? PartitionIn(string region)
@@ -226,7 +252,7 @@ public sealed record TableInfo(
         return null;
     }
 
-    /// <summary>Returns the position of a column by name, or -1.</summary>
+    /// <summary>Returns the position of a column by its name or a former name, or -1.</summary>
     public int IndexOf(string column)
     {
         for (var i = 0; i < Spec.Columns.Length; i++)
@@ -234,6 +260,14 @@ public sealed record TableInfo(
             if (string.Equals(Spec.Columns[i].Name, column, StringComparison.Ordinal))
             {
                 return i;
+            }
+        }
+
+        foreach (var history in ColumnHistories)
+        {
+            if (history.FormerNames.Contains(column, StringComparer.Ordinal))
+            {
+                return ColumnIds.IndexOf(history.ColumnId);
             }
         }
 

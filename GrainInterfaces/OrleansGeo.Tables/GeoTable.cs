@@ -180,6 +180,16 @@ public sealed class GeoTable<TRow> : ITransactionTable
             result = await LookUpAsync(ReadBound.Strong, cancellation);
         }
 
+        // The type may use former names and types, which a remote store sends only on request. Every such change raises the minimum.
+        if (result.Value is { MinSchemaVersion: > 0 } changed && !TableFit<TRow>.HasColumns(_map, changed))
+        {
+            var history = await _client.Requests.RunAsync(
+                (store, options, token) => store.GetTableHistoryAsync(Reference, s_known, options, token),
+                new(_client.Options.Timeout, null, null),
+                cancellation);
+            result = history.IsOk ? history : result;
+        }
+
         return result.Error is { } error
             ? throw GeoException.Of(error, result.Meta, null)
             : _fit = TableFit<TRow>.Of(_map, result.Value!);

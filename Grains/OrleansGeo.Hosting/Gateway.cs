@@ -71,6 +71,9 @@ public sealed partial class Gateway : INodeGateway
         _indexes = new(_core, _catalog, commit);
         _indexJob = new(_core, commit, fences, new(_core, transactionReads, intentResolver), new(_core, _reads, fixedReads));
         _jobs = new(_core, commit);
+        _alterations = new(_core, _catalog, commit, fences);
+        _droppedRequests = new(_core, _catalog, commit, fences, _placement);
+        _jobs.Add(new NullCheckJob(_core, fences, fixedReads));
         _quorumRecovery = new(_core, _catalog, commit);
         _droppedTables = new(_core, _catalog, commit, fences);
         _leftBehind = new(_core, _operations);
@@ -108,7 +111,7 @@ public sealed partial class Gateway : INodeGateway
                 return scope.Ok(_cluster.Ranges(null));
             }
 
-            var (record, error) = await _catalog.TableAsync(scope, name, localOnly: false);
+            var (record, error) = await _catalog.TableToReadAsync(scope, name, localOnly: false);
             return record is null ? scope.Fail<Listing<RangeInfo>>(error!) : scope.Ok(_cluster.Ranges(record.Info));
         });
 
@@ -164,12 +167,12 @@ public sealed partial class Gateway : INodeGateway
         TableRef table, ReadBound bound, RequestOptions options, CancellationToken cancellation) =>
         Run("get-table", (options, cancellation), async scope =>
         {
-            var (record, error) = await _catalog.TableAsync(scope, table, bound is not ReadBound.StrongRead);
+            var (record, error) = await _catalog.TableToReadAsync(scope, table, bound is not ReadBound.StrongRead);
             return record is null ? scope.Fail<TableInfo>(error!) : scope.Ok(record.Info);
         });
 
     /// <summary>Returns a table that this node knows, or null. Can be called from any thread, because the view is immutable.</summary>
-    public TableInfo? FindTable(TableRef table) => _host.System.Tables.GetValueOrDefault((table.Database, table.Table))?.Info;
+    public TableInfo? FindTable(TableRef table) => _host.System.FindTable(table)?.Info;
 
     public Task<GeoResult<Listing<TableInfo>>> ListTablesAsync(string database, RequestOptions options, CancellationToken cancellation) =>
         Run("list-tables", (options, cancellation), async scope =>

@@ -14,7 +14,7 @@ public static class RowJson
     public static string? VersionOf(VersionedRow? row) =>
         row is null || row.Version == HlcTimestamp.Zero ? null : row.Version.ToString();
 
-    /// <summary>Writes all columns of a row, or the requested ones. A column without a value is written as null.</summary>
+    /// <summary>Writes all columns of a row, or the requested ones, also under former names. A missing value is written as null.</summary>
     public static void Write(
         Utf8JsonWriter writer, TableInfo table, Row row, bool int64AsString = false, ImmutableArray<string> wanted = default)
     {
@@ -32,6 +32,18 @@ public static class RowJson
             {
                 writer.WritePropertyName(column.Name);
                 WriteValue(writer, value, int64AsString);
+            }
+        }
+
+        foreach (var history in table.ColumnHistories)
+        {
+            foreach (var name in history.FormerNames)
+            {
+                if (wanted.IsDefaultOrEmpty || wanted.Contains(name))
+                {
+                    writer.WritePropertyName(name);
+                    WriteValue(writer, row[table.Spec.Columns[table.IndexOf(name)].Name], int64AsString);
+                }
             }
         }
 
@@ -84,7 +96,7 @@ public static class RowJson
         var fromBody = key.IsDefault ? new Datum[table.Spec.PrimaryKey.Length] : null;
         foreach (var member in body.EnumerateObject())
         {
-            error = TryReadMember(member, table, path, seen, out var column, out var value);
+            error = TryReadMember(member, table, path, seen, out var name, out var column, out var value);
             if (error is not null)
             {
                 return false;
@@ -93,17 +105,17 @@ public static class RowJson
             var keyAt = table.Spec.PrimaryKey.IndexOf(column!, StringComparer.Ordinal);
             if (keyAt < 0)
             {
-                read.Add(new(column!, value));
+                read.Add(new(name, value));
             }
-            else if (fromBody is not null)
+            else if (fromBody is not null && fromBody[keyAt].IsNull)
             {
                 fromBody[keyAt] = value;
             }
-            else if (value != key[keyAt])
+            else if ((fromBody?[keyAt] ?? key[keyAt]) is var expected && value != expected)
             {
                 error = Refusal.Wrong(
                     Under(path, column!), "key-mismatch",
-                    $"The key column {column} is {Show(value)} in the body and {Show(key[keyAt])} in the key.");
+                    $"The key column {column} is {Show(value)} in the body and {Show(expected)} in the key.");
                 return false;
             }
         }
@@ -155,34 +167,38 @@ public static class RowJson
     }
 
     private static GeoError? TryReadMember(
-        JsonProperty member, TableInfo table, string path, bool[] seen, out string? column, out Datum value)
+        JsonProperty member, TableInfo table, string path, bool[] seen, out string name, out string? column, out Datum value)
     {
         value = default;
         column = null;
-        if (!JsonMembers.TryName(member, out var name))
+        if (!JsonMembers.TryName(member, out name))
         {
             return Refusal.Malformed(path.Length == 0 ? "body" : path, "bad-text", "The name of a member has an unpaired surrogate.");
         }
 
-        var at = table.IndexOf(name);
-        if (at < 0)
+        if (SentColumn.Find(table, name) is not { } sent)
         {
             return Refusal.Wrong(Under(path, name), "unknown-column", $"{table.Spec.Name} has no column {DatumText.Quote(name)}.");
         }
 
-        if (seen[at])
+        // A row that was read has a renamed column under all its names. The store compares their values.
+        if (sent is { Position: >= 0, History: null or { FormerNames.IsEmpty: true } })
         {
-            return Refusal.Wrong(Under(path, name), "duplicate-member", $"The column {name} is given twice.");
+            if (seen[sent.Position])
+            {
+                return Refusal.Wrong(Under(path, name), "duplicate-member", $"The column {name} is given twice.");
+            }
+
+            seen[sent.Position] = true;
         }
 
-        seen[at] = true;
-        column = table.Spec.Columns[at].Name;
-        if (!DatumJson.TryRead(table.Spec.Columns[at].Type, member.Value, out value, out var why))
+        column = sent.Position < 0 ? name : sent.Spec.Name;
+        if (!sent.TryRead(member.Value, out value, out var why))
         {
             return Refusal.Wrong(Under(path, name), "wrong-type", $"The column {name}: {why}.");
         }
 
-        return value.IsNull && table.IsKey(name)
+        return value.IsNull && table.IsKey(column)
             ? Refusal.Wrong(Under(path, name), "null-not-allowed", $"The key column {name} is never null.")
             : null;
     }

@@ -19,6 +19,7 @@ public sealed class VocabularyTransformer : IOpenApiSchemaTransformer
     private static readonly Dictionary<(Type Body, string Member), string[]> s_words = new()
     {
         [(typeof(ColumnBody), "type")] = Words(SchemaWords.Types),
+        [(typeof(ColumnChangeBody), "type")] = Words(SchemaWords.Types),
         [(typeof(LocalityBody), "type")] = ["regional", "regional-by-row", "global"],
         [(typeof(LocalityBody), "rehome")] = Words(SchemaWords.RehomePolicies),
         [(typeof(DatabaseBody), "survive")] = s_goals,

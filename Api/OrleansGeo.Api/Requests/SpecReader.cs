@@ -125,7 +125,8 @@ public static class SpecReader
         return new(name ?? "", type, nullable ?? !isKey, value, function);
     }
 
-    private static (Datum? Value, string? Function) Default(JsonElement given, DatumType type, JsonMembers members)
+    /// <summary>Reads the default of a column: a value, or a function.</summary>
+    internal static (Datum? Value, string? Function) Default(JsonElement given, DatumType type, JsonMembers members)
     {
         if (type == DatumType.Uuid && given.ValueKind == JsonValueKind.String && given.ValueEquals(UuidFunction))
         {

@@ -171,7 +171,7 @@ public sealed class TransactionReader
         var column = WriteReader.ReadColumn(members, "field", table);
         members.Element("op", required: true);
         var comparison = members.Choice("op", s_operators) ?? ScanOperator.Equal;
-        var value = column is null ? null : WriteReader.ReadValue(members, "value", column);
+        var value = column is null ? null : WriteReader.ReadValue(members, "value", table, column.Name);
         return new TransactionCondition.Field(name, key, new(column?.Name ?? "", comparison, value ?? Datum.Null));
     }
 

@@ -55,7 +55,7 @@ public static class WriteReader
     private static ImmutableArray<KeyValuePair<string, Datum>> ReadIncrement(JsonMembers write, TableInfo table)
     {
         var column = ReadColumn(write, "field", table);
-        return column is not null && ReadValue(write, "by", column) is { } by ? [new(column.Name, by)] : [];
+        return column is not null && ReadValue(write, "by", table, column.Name) is { } by ? [new(column.Name, by)] : [];
     }
 
     /// <summary>Reads the name of a column. Returns null and records an error if it is invalid.</summary>
@@ -66,9 +66,9 @@ public static class WriteReader
             return null;
         }
 
-        if (table.IndexOf(column) is >= 0 and var at)
+        if (SentColumn.Find(table, column) is { } sent)
         {
-            return table.Spec.Columns[at];
+            return sent.Spec with { Name = column };
         }
 
         members.Refuse(Refusal.Wrong(
@@ -78,19 +78,19 @@ public static class WriteReader
     }
 
     /// <summary>Reads a value of a column's type, which must not be null. Returns null and records an error if it is invalid.</summary>
-    public static Datum? ReadValue(JsonMembers members, string name, ColumnSpec column)
+    public static Datum? ReadValue(JsonMembers members, string name, TableInfo table, string column)
     {
         if (members.Element(name, required: true) is not { } element)
         {
             return null;
         }
 
-        if (DatumJson.TryRead(column.Type, element, out var value, out var why))
+        if (SentColumn.Find(table, column)!.Value.TryRead(element, out var value, out var why))
         {
             return value;
         }
 
-        members.Refuse(Refusal.Wrong(members.PathOf(name), "wrong-type", $"'{members.PathOf(name)}', column {column.Name}: {why}."));
+        members.Refuse(Refusal.Wrong(members.PathOf(name), "wrong-type", $"'{members.PathOf(name)}', column {column}: {why}."));
         return null;
     }
 

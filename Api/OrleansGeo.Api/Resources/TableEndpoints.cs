@@ -25,7 +25,8 @@ public static class TableEndpoints
             .Describe("changeTable", "Adds columns, or changes the locality and survival goal of a table", RequestShape.Write)
             .Needs(EndpointRight.Admin).Accepts<TableChangeBody>("application/json").Produces<TableView>()
             .Produces<OperationView>(StatusCodes.Status202Accepted);
-        group.MapDelete("/{table}", Drop).Describe("dropTable", "Drops a table and its rows", RequestShape.Write)
+        group.MapDelete("/{table}", Drop)
+            .Describe("dropTable", "Drops a table. It can be brought back for as long as old versions are kept", RequestShape.Write)
             .Needs(EndpointRight.Admin).Produces(StatusCodes.Status204NoContent);
     }
 

@@ -28,9 +28,24 @@ public sealed record DatabasesView(ImmutableArray<DatabaseView> Databases)
 /// <summary>A column. <c>Default</c> is a value of the column's type, or <c>gen_random_uuid()</c>.</summary>
 public sealed record ColumnView(string Name, string Type, bool Nullable, JsonElement? Default)
 {
+    /// <summary>Earlier names, under which requests may still use the column and rows also have its value.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<string>? FormerNames { get; init; }
+
+    /// <summary>The type before the column was widened. Values that fit it are still returned in it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FormerType { get; init; }
+
     /// <summary>Creates the view.</summary>
     public static ColumnView Of(ColumnSpec column) =>
         new(column.Name, SchemaWords.Of(column.Type), column.Nullable, DefaultOf(column));
+
+    /// <summary>Creates the view of the column at a position of a table.</summary>
+    public static ColumnView At(TableInfo table, int position) => Of(table.Spec.Columns[position]) with
+    {
+        FormerNames = table.HistoryOf(position)?.FormerNames is [_, ..] names ? names : null,
+        FormerType = table.HistoryOf(position) is { ReturnsFormerType: true, FormerType: { } type } ? SchemaWords.Of(type) : null,
+    };
 
     private static JsonElement? DefaultOf(ColumnSpec column)
     {
@@ -125,12 +140,19 @@ public sealed record TableView(
     ImmutableArray<IndexView> Indexes, LocalityView Locality, string? Survive, string EffectiveSurvive, string HomeRegion,
     ImmutableArray<string> Failover, int SchemaVersion)
 {
+    /// <summary>Earlier names, under which the rows can still be read and written.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<string>? FormerNames { get; init; }
+
     /// <summary>Creates the view.</summary>
     public static TableView Of(TableInfo info) => new(
-        info.Spec.Name, info.Database, info.Id, [.. info.Spec.Columns.Select(ColumnView.Of)], info.Spec.PrimaryKey,
+        info.Spec.Name, info.Database, info.Id, [.. info.ColumnIds.Select((_, at) => ColumnView.At(info, at))], info.Spec.PrimaryKey,
         [.. info.Spec.Indexes.Zip(info.IndexStates, IndexView.Of)],
         LocalityView.Of(info.Spec.Locality), info.Spec.Survive is { } goal ? SchemaWords.Of(goal) : null,
-        SchemaWords.Of(info.EffectiveGoal), info.HomeRegion, info.Spec.Failover, info.SchemaVersion);
+        SchemaWords.Of(info.EffectiveGoal), info.HomeRegion, info.Spec.Failover, info.SchemaVersion)
+    {
+        FormerNames = info.FormerNames.IsEmpty ? null : info.FormerNames,
+    };
 }
 
 /// <summary>All tables of a database.</summary>

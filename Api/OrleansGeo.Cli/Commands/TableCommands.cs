@@ -14,6 +14,7 @@ internal static class TableCommands
     {
         var (database, shown, dropped) = (cli.Database(), cli.Table(), cli.Table());
         return CommandFactory.Group("table", "tables and their indexes",
+        [
             cli.New("list", "list the tables of a database", session => session.AnswerAsync(
                 RestRequest.Get(RestPath.Of("databases", session.Get(database), "tables")),
                 root => PrintList(session.Output, root)), database),
@@ -21,16 +22,19 @@ internal static class TableCommands
                 RestRequest.Get(session.Get(shown).Path()), root => Print(session.Output, root)), shown),
             Create(cli),
             Change(cli),
-            cli.New("drop", "drop a table with all its rows", async session =>
+            cli.New("drop", "drop a table; 'geo table undrop' can bring it back for a time", async session =>
             {
                 if (await session.AnswerAsync(RestRequest.Delete(session.Get(dropped).Path()), static _ => { }) is not null)
                 {
                     session.Say($"{session.Get(dropped)} was dropped.");
                 }
             }, dropped),
+            .. DroppedTableCommands.Make(cli),
+            .. AlterationCommands.Make(cli),
             AddIndex(cli),
             DropIndex(cli),
-            VerifyIndex(cli));
+            VerifyIndex(cli),
+        ]);
     }
 
     private static Command Create(CommandFactory cli)
@@ -147,19 +151,22 @@ internal static class TableCommands
         table.WriteTo(output);
     }
 
-    private static void Print(TextWriter output, JsonElement table)
+    /// <summary>Prints a table with its columns and indexes.</summary>
+    public static void Print(TextWriter output, JsonElement table)
     {
         TextTable.WritePairs(output, new[]
         {
             ("table", $"{table.Text("database")}.{table.Text("name")}"), ("key", table.Text("primaryKey")),
             ("locality", PlacementOptions.Describe(table)), ("home", table.Text("homeRegion")), ("survive", table.Text("effectiveSurvive")),
-            ("failover", table.Text("failover")),
+            ("failover", table.Text("failover")), ("former names", table.Text("formerNames")),
         }.Where(static pair => pair.Item2.Length > 0));
         output.WriteLine();
         var columns = new TextTable("column", "type", "null", "default");
         foreach (var column in table.Items("columns"))
         {
-            columns.Add(column.Text("name"), column.Text("type"), column.IsTrue("nullable") ? "yes" : "no", column.Text("default"));
+            columns.Add(
+                WithFormer(column, "name", "formerNames"), WithFormer(column, "type", "formerType"),
+                column.IsTrue("nullable") ? "yes" : "no", column.Text("default"));
         }
 
         columns.WriteTo(output);
@@ -177,6 +184,9 @@ internal static class TableCommands
             indexes.WriteTo(output);
         }
     }
+
+    private static string WithFormer(JsonElement column, string member, string former) =>
+        column.Text(former) is { Length: > 0 } earlier ? $"{column.Text(member)} (formerly {earlier})" : column.Text(member);
 
     /// <summary>Creates an option whose value is a list, separated by commas.</summary>
     internal static Option<string[]?> List(string name, string description, string help) => new(name)

@@ -56,7 +56,8 @@ internal static class ColumnText
         return (parts[0], type, parts.Length == 3, equals < 0 ? null : text[(equals + 1)..]);
     }
 
-    private static Datum DefaultOf(string name, DatumType type, string text) =>
+    /// <summary>Reads the default of a column. A function is returned as a string.</summary>
+    public static Datum DefaultOf(string name, DatumType type, string text) =>
         type == DatumType.Uuid && text == RandomUuid ? Datum.FromString(text)
         : DatumText.TryParse(type, text, out var value, out var why) ? value
         : throw CommandFailedException.Usage($"the default of {name}: {why}");

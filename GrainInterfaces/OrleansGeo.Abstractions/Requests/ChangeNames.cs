@@ -17,6 +17,10 @@ internal static class ChangeNames
         CreateTable create => ("createTable", $"{create.Database}/{create.Spec.Name}"),
         ChangeTable change => ("changeTable", change.Subject),
         MoveTable move => ("changeTable", move.Subject),
+        AlterTable alter => Of(alter.Subject, alter.Alteration),
+        ForbidNull forbid => ("changeColumn", $"{forbid.Subject}/{forbid.Column}"),
+        UndropTable undrop => ("undropTable", undrop.Subject),
+        PurgeTable purge => ("purgeTable", purge.Subject),
         DropTable drop => ("dropTable", drop.Subject),
         WorkOnIndex { Work: IndexWork.Add } work => ("addIndex", $"{work.Subject}/{work.Work.Name}"),
         WorkOnIndex { Work: IndexWork.Drop } work => ("dropIndex", $"{work.Subject}/{work.Work.Name}"),
@@ -29,6 +33,19 @@ internal static class ChangeNames
         SteerOperation { Command: OperationCommand.Resume } steer => ("resumeOperation", steer.Id),
         SteerOperation steer => ("cancelOperation", steer.Id),
         _ => ("", null),
+    };
+
+    private static (string Operation, string Target) Of(string table, TableAlteration alteration) => alteration switch
+    {
+        TableAlteration.DropColumn drop => ("dropColumn", $"{table}/{drop.Column}"),
+        TableAlteration.RenameColumn rename => ("changeColumn", $"{table}/{rename.Column}"),
+        TableAlteration.SetDefault set => ("changeColumn", $"{table}/{set.Column}"),
+        TableAlteration.AllowNull allow => ("changeColumn", $"{table}/{allow.Column}"),
+        TableAlteration.WidenColumn widen => ("changeColumn", $"{table}/{widen.Column}"),
+        TableAlteration.DropFormerColumnName drop => ("dropFormerColumnName", $"{table}/{drop.Name}"),
+        TableAlteration.DropFormerType drop => ("dropFormerColumnType", $"{table}/{drop.Column}"),
+        TableAlteration.DropFormerName drop => ("dropFormerTableName", $"{table}/{drop.Name}"),
+        _ => ("renameTable", table),
     };
 
     private static (string Operation, string Target) Of(string database, DatabaseChange change) => change switch

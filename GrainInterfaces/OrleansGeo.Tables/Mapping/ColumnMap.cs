@@ -42,6 +42,8 @@ internal sealed class ColumnMap<TValue>(PropertyInfo property, string column, Va
             return AcceptsNull ? default! : throw Wrong("is not nullable, but the row has no value for it");
         }
 
+        // A widened column returns small values in its former type.
+        datum = DatumWidening.To(Type, datum);
         if (datum.Type != Type)
         {
             throw Wrong($"needs {DatumText.Expected(Type)}, but the row has a value of type {datum.Type}");

@@ -23,7 +23,7 @@ internal sealed class TableFit<TRow>
                     $"does not exist in the table {spec.Name}, which has {string.Join(", ", spec.Columns.Select(one => one.Name))}");
             }
 
-            if (spec.Columns[at].Type != column.Type)
+            if (!HasType(table, at, column.Type))
             {
                 throw column.Wrong(
                     $"has the type {column.Property.PropertyType.Name}, which is stored as {Name(column.Type)}, but the column has the "
@@ -34,7 +34,7 @@ internal sealed class TableFit<TRow>
         var key = new int[spec.PrimaryKey.Length];
         for (var i = 0; i < key.Length; i++)
         {
-            key[i] = map.PositionOf(spec.PrimaryKey[i]);
+            key[i] = NamesOf(table, spec.PrimaryKey[i]).Max(map.PositionOf);
             if (key[i] < 0)
             {
                 throw new GeoMappingException(
@@ -45,6 +45,10 @@ internal sealed class TableFit<TRow>
 
         return new(map, key, [.. Enumerable.Range(0, map.Columns.Length).Except(key)]);
     }
+
+    /// <summary>True when a table has a column of the right type for every property.</summary>
+    public static bool HasColumns(RowMap<TRow> map, TableInfo table) =>
+        map.Columns.All(column => table.IndexOf(column.Column) is >= 0 and var at && HasType(table, at, column.Type));
 
     /// <summary>Returns the key of a row. A null in it is kept, so that an insert uses the default.</summary>
     public ImmutableArray<Datum> KeyOf(TRow row)
@@ -73,6 +77,13 @@ internal sealed class TableFit<TRow>
 
         return values.DrainToImmutable();
     }
+
+    private static bool HasType(TableInfo table, int position, DatumType type) =>
+        table.Spec.Columns[position].Type == type
+        || (table.HistoryOf(position) is { ReturnsFormerType: true } history && history.FormerType == type);
+
+    private static ImmutableArray<string> NamesOf(TableInfo table, string column) =>
+        [column, .. table.HistoryOf(table.IndexOf(column))?.FormerNames ?? []];
 
     private static string Name(DatumType type) => type.ToString().ToLowerInvariant();
 }

@@ -103,5 +103,5 @@ internal sealed class OpenEntries(OpenReads reads)
 
     // Compares completed keys, because the caller has not sent the generated ones. A step may write a row more than once.
     private static int PositionOf(WrittenRow row, StepWrite[] writes) => Array.FindLastIndex(
-        writes, write => write.Table.Spec.Name == row.Table.Spec.Name && write.Key.AsSpan().SequenceEqual(row.Key.AsSpan()));
+        writes, write => write.Table.Id == row.Table.Id && write.Key.AsSpan().SequenceEqual(row.Key.AsSpan()));
 }

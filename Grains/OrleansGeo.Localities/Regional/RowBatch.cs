@@ -53,7 +53,7 @@ internal sealed class RowBatch(
 
     private Task WriteInOrder(int position)
     {
-        if (core.View.Tables.TryGetValue((table.Database, table.Table), out var known)
+        if (core.View.FindTable(table) is { } known
             && RowLayout.Of(known.Info).IsKeyGeneratedFor(writes[position]))
         {
             return WriteAsync(position, Task.CompletedTask);

@@ -29,7 +29,8 @@ internal sealed class ScanPageBuilder
         (_table, _scan, _filter, _layout) = (table, scan, filter, RowLayout.Of(table));
         _queryHash = PageToken.HashOf(name, scan);
         _index = scan.Index is { } index ? _layout.IndexOf(index) : null;
-        _wanted = scan.Columns.IsEmpty ? null : [.. table.Spec.Columns.Select(column => scan.Columns.Contains(column.Name))];
+        _wanted = scan.Columns.IsEmpty ? null
+            : [.. table.Spec.Columns.Select((_, position) => scan.Columns.Any(name => _layout.PositionOf(name) == position))];
         if (_index is not null)
         {
             _filtersEntries = filter.AreAllOn(_index.Holds);

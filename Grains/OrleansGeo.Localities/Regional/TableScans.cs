@@ -17,7 +17,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 {
     public async Task<GeoResult<ScanPage>> ScanAsync(RequestState scope, TableRef name, ScanRequest scan, ReadBound bound)
     {
-        var (table, error) = await catalog.TableAsync(scope, name, bound is not ReadBound.StrongRead);
+        var (table, error) = await catalog.TableToReadAsync(scope, name, bound is not ReadBound.StrongRead);
         if (table is null)
         {
             return scope.Fail<ScanPage>(error!);
@@ -68,7 +68,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
     // An index may have become ready a moment ago, and other nodes may know that already.
     private async Task<bool> IsBehindAsync(RequestState scope, TableRef name, TableRecord known) =>
         await core.RefreshSystemAsync(scope) is null
-        && core.View.Tables.TryGetValue((name.Database, name.Table), out var now) && now.Version > known.Version;
+        && core.View.FindTable(name)?.Version > known.Version;
 
     private static readonly CallEnd s_none = new(new RangeOutcome.Scanned([], null, HlcTimestamp.Zero, true, NodeId.None), null);
 

@@ -34,11 +34,29 @@ internal sealed record EarlierRequest(RegionalByRowRequest Request, Key Anchor, 
     /// <param name="region">The home region that the client named; null without one.</param>
     public static IReadOnlyList<EarlierRequest> Of(
         TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region) =>
-        Of(tables[request.Writes[0].Table], region, then =>
-        {
-            var all = new Dictionary<string, TableInfo>(tables) { [then.Spec.Name] = then };
-            return RegionalByRowRequest.TryMap(request, all, requestId.AsSpan(), region, out var mapped) is null ? mapped : null;
-        });
+        Of(tables[request.Writes[0].Table], region, then => Map(request, With(tables, then), requestId, region));
+
+    /// <summary>Maps a transaction that is not valid now by the earlier versions of its tables, whose columns may have changed.</summary>
+    public static IReadOnlyList<EarlierRequest> OfInvalid(
+        TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region)
+    {
+        var earlier = tables.Values.SelectMany(static table => table.Earlier).Select(static one => one.Table).ToList();
+        var oldest = earlier.OrderByDescending(static table => table.SchemaVersion).Aggregate(tables, With);
+        return earlier.Count == 0 ? [] :
+        [
+            .. earlier.Select(then => With(tables, then)).Append(oldest).Select(all => Map(request, all, requestId, region))
+                .OfType<RegionalByRowRequest>().Select(mapped => new EarlierRequest(mapped, mapped.AnchorIn(region), 0))
+                .DistinctBy(static one => one.Anchor),
+        ];
+    }
+
+    // A transaction may use a table under several names.
+    private static Dictionary<string, TableInfo> With(Dictionary<string, TableInfo> tables, TableInfo then) =>
+        tables.ToDictionary(static one => one.Key, one => one.Value.Id == then.Id ? then : one.Value, StringComparer.Ordinal);
+
+    private static RegionalByRowRequest? Map(
+        TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region) =>
+        RegionalByRowRequest.TryMap(request, tables, requestId.AsSpan(), region, out var mapped) is null ? mapped : null;
 
     // A request that was not valid for the table as it was then cannot have been executed then.
     private static List<EarlierRequest> Of(TableInfo table, string? region, Func<TableInfo, RegionalByRowRequest?> map)

@@ -23,7 +23,8 @@ internal sealed class Rehoming(GatewayServices core, RegionalByRowRequests regio
         var policy = ((TableLocality.RegionalByRow)table.Spec.Locality).Rehome;
         var regions = RowLayout.Of(table).Regions!;
         if (policy == RehomePolicy.Never || (policy == RehomePolicy.OnWrite && before is null)
-            || table.PartitionIn(core.Host.Self.Region) is not { } here || regions.PartitionOf(row.Key) == here)
+            || table.PartitionIn(core.Host.Self.Region) is not { } here || regions.PartitionOf(row.Key) == here
+            || DroppedTables.IsKeptName(table.Spec.Name))
         {
             return;
         }

@@ -11,13 +11,25 @@ internal sealed class CatalogReader(GatewayServices core)
     /// </summary>
     public ValueTask<(TableRecord? Table, GeoError? Error)> TableAsync(RequestState scope, TableRef name, bool localOnly)
     {
-        if (!core.View.Tables.TryGetValue((name.Database, name.Table), out var known))
+        if (core.View.FindTable(name) is not { } known)
         {
             return localOnly ? new((null, NoTable(name))) : AskForTableAsync(scope, name);
         }
 
         scope.AddTable(known.Info);
         return new((known, null));
+    }
+
+    /// <summary>Does the same for a request that only reads. It may also name a dropped table that is kept.</summary>
+    public ValueTask<(TableRecord? Table, GeoError? Error)> TableToReadAsync(RequestState scope, TableRef name, bool localOnly)
+    {
+        if (core.View.Dropped.IsEmpty || DroppedTables.Find(core.View, name) is not { } dropped)
+        {
+            return TableAsync(scope, name, localOnly);
+        }
+
+        scope.AddTable(dropped.Info);
+        return new((dropped, null));
     }
 
     /// <summary>Returns a database, or the reason why there is none.</summary>
@@ -52,8 +64,12 @@ internal sealed class CatalogReader(GatewayServices core)
         return (rows, null);
     }
 
-    public static GeoError NoTable(TableRef name) =>
-        new(GeoErrorKind.NotFound, "table-not-found", $"there is no table {name.Table} in the database {name.Database}", "table");
+    public static GeoError NoTable(TableRef name) => new(
+        GeoErrorKind.NotFound,
+        "table-not-found",
+        $"there is no table {name.Table} in the database {name.Database}"
+        + (DroppedTables.IdIn(name.Table) is null ? "" : "; a dropped table can only be read, and only while it is kept"),
+        "table");
 
     public static GeoError NoDatabase(string name) =>
         new(GeoErrorKind.NotFound, "database-not-found", $"there is no database {name}", "database");
@@ -73,10 +89,17 @@ internal sealed class CatalogReader(GatewayServices core)
 
     private async ValueTask<(TableRecord? Table, GeoError? Error)> AskForTableAsync(RequestState scope, TableRef name)
     {
-        var (found, error) = await ReadAsync(scope, SystemKeys.Database(name.Database), SystemKeys.Table(name.Database, name.Table));
+        var (found, error) = await ReadAsync(
+            scope, SystemKeys.Database(name.Database), SystemKeys.Table(name.Database, name.Table),
+            SystemKeys.FormerTableName(name.Database, name.Table));
         if (found is null)
         {
             return (null, error);
+        }
+
+        if (found.Values[1].Value is null && found.Values[2].Value is not null)
+        {
+            return await core.RefreshSystemAsync(scope) is { } behind ? (null, behind) : await TableAsync(scope, name, localOnly: true);
         }
 
         if (found.Values[1].Value is not { } bytes)

@@ -190,7 +190,7 @@ internal sealed class GatewayServices
         GeoErrorKind.StorageFull,
         "storage-full",
         "the disks of the nodes that hold this data are nearly full, so nothing was written; reads and deletes still work: "
-        + "give the nodes more disk space, or drop tables",
+        + "give the nodes more disk space, or purge tables",
         RetryAfterMs: 10_000);
 
     // A lease takeover takes about a second. Shorter pauses would not notice its end sooner; much longer ones would prolong the outage.

@@ -31,7 +31,7 @@ internal sealed class RowTransactions(
 
         if (TransactionMapper.TryMap(request, tables, id.AsSpan(), out var mapped) is { } invalid)
         {
-            return scope.Fail<TransactionResult>(invalid);
+            return await RefuseAsync(scope, request, tables, idempotencyKey is null ? null : id, invalid);
         }
 
         var body = new OneShotBody(transactionReads, request, mapped, tables);
@@ -46,7 +46,7 @@ internal sealed class RowTransactions(
         var region = scope.Region ?? (isNamed ? null : core.Host.Self.Region);
         if (RegionalByRowRequest.TryMap(request, tables, id.AsSpan(), region, out var rows) is { } invalid)
         {
-            return scope.Fail<TransactionResult>(invalid);
+            return await RefuseAsync(scope, request, tables, isNamed ? id : null, invalid);
         }
 
         return isNamed && !rows.IsRead ? await ExecuteOnceAsync(scope, request, tables, id, RunAsync) : await RunAsync(null);
@@ -55,6 +55,21 @@ internal sealed class RowTransactions(
         {
             return Answer(scope, await regionalByRow.RunAsync(scope, rows, name));
         }
+    }
+
+    // A transaction with an idempotency key may have been valid, and executed, before a column was changed.
+    private async Task<GeoResult<TransactionResult>> RefuseAsync(
+        RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte>? id, GeoError invalid)
+    {
+        if (id is not { } named || request.Writes.IsEmpty
+            || EarlierRequest.OfInvalid(request, tables, named, scope.Region) is not { Count: > 0 } earlier)
+        {
+            return scope.Fail<TransactionResult>(invalid);
+        }
+
+        var name = new RequestName(named, RequestIds.BodyHash(request), (long)IdempotencyTable.Kept.TotalMilliseconds);
+        return await lookup.FindOutcomeAsync(scope, earlier, name) is { } known
+            ? Answer(scope, known) : scope.Fail<TransactionResult>(invalid);
     }
 
     private static GeoResult<TransactionResult> Answer(RequestState scope, RegionalByRowAnswer answer) => answer.Error is { } error

@@ -44,6 +44,9 @@ public interface IGatewayHost
     /// <summary>How far closed timestamps are behind the present, in milliseconds.</summary>
     long ClosedTargetMs { get; }
 
+    /// <summary>How long old versions of rows are kept, in milliseconds.</summary>
+    long VersionRetentionMs { get; }
+
     /// <summary>The maximum size of all reads and writes of open transactions on this node, in bytes.</summary>
     long OpenTransactionBytesMax { get; }
 

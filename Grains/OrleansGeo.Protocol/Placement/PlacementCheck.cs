@@ -23,10 +23,11 @@ public sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNode
     /// <summary>Describes which replicas are missing for the goal of a range; null when none is.</summary>
     public string? MissingFor(RangeDescriptor range) => Check(range).Missing;
 
-    /// <summary>Returns what the records require of a range; null for system data and for dropped tables.</summary>
+    /// <summary>Returns what the records require of a range; null for system data and for tables that are gone.</summary>
     internal static RangeNeeds? NeedsOf(SystemView view, RangeDescriptor range) =>
         view.TableOf(range.PartitionId) is { Info: var table } && view.Databases.TryGetValue(table.Database, out var database)
-            ? RangeNeeds.Of(database.Spec, table, range.PartitionId)
+            ? RangeNeeds.Of(
+                database.Spec, view.Dropped.ContainsKey(table.Id) ? DroppedTables.FitTo(database.Spec, table) : table, range.PartitionId)
             : null;
 
     /// <summary>Returns where a range should be placed; null when nothing is required of it any more.</summary>

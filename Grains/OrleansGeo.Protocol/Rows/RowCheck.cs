@@ -18,7 +18,7 @@ public sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Literal
     public bool Holds(ReadOnlySpan<byte> storedRow)
     {
         var value = RowCodec.DecodeColumns(storedRow, [ColumnId], [Default])[0];
-        return !value.IsNull && RowFilter.Holds(value.CompareTo(Literal), Operator);
+        return !value.IsNull && RowFilter.Holds(DatumWidening.Compare(value, Literal), Operator);
     }
 
     /// <summary>Writes the check.</summary>

@@ -42,7 +42,7 @@ public sealed class RowFilter
         }
 
         var type = layout.Column(position).Type;
-        return literal.Type == type
+        return layout.Accepts(position, literal.Type)
             ? null
             : new(GeoErrorKind.Unprocessable, "wrong-type", $"the column {name} must be compared with {DatumText.Expected(type)}", name);
     }
@@ -55,7 +55,7 @@ public sealed class RowFilter
     {
         foreach (var (position, comparison, literal) in _conditions)
         {
-            if (row[position].IsNull || !Holds(row[position].CompareTo(literal), comparison))
+            if (row[position].IsNull || !Holds(DatumWidening.Compare(row[position], literal), comparison))
             {
                 return false;
             }

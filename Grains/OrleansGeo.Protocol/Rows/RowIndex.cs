@@ -168,7 +168,7 @@ public sealed class RowIndex
             var column = _layout.Column(position);
             var inKey = Array.IndexOf(_layout.KeyPositions, position);
             if (column.DefaultFunction is not null && write.Kind is WriteKind.Put or WriteKind.Insert
-                && (inKey >= 0 ? write.Key[inKey].IsNull : write.Values.All(value => value.Key != column.Name)))
+                && (inKey >= 0 ? write.Key[inKey].IsNull : write.Values.All(value => _layout.PositionOf(value.Key) != position)))
             {
                 return true;
             }

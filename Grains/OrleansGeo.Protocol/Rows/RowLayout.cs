@@ -9,6 +9,9 @@ public sealed class RowLayout
     private static readonly ConditionalWeakTable<TableInfo, RowLayout> s_layouts = [];
     private readonly Dictionary<string, int> _positions = new(StringComparer.Ordinal);
     private readonly Datum[] _missing;
+    private readonly ColumnHistory?[] _histories;
+    private readonly (string Name, int Position)[] _formerNames;
+    private readonly int[] _widened;
 
     private RowLayout(TableInfo table)
     {
@@ -17,6 +20,15 @@ public sealed class RowLayout
         for (var i = 0; i < columns.Length; i++)
         {
             _positions.Add(columns[i].Name, i);
+        }
+
+        var all = Enumerable.Range(0, columns.Length);
+        _histories = [.. all.Select(table.HistoryOf)];
+        _widened = [.. all.Where(position => _histories[position]?.FormerType is not null)];
+        _formerNames = [.. all.SelectMany(position => (_histories[position]?.FormerNames ?? []).Select(name => (name, position)))];
+        foreach (var (name, position) in _formerNames)
+        {
+            _positions.Add(name, position);
         }
 
         KeyPositions = new int[table.Spec.PrimaryKey.Length];
@@ -70,15 +82,27 @@ public sealed class RowLayout
     /// <summary>Returns the layout of a table.</summary>
     public static RowLayout Of(TableInfo table) => s_layouts.GetValue(table, static table => new(table));
 
-    /// <summary>Returns the position of a column by name, or -1.</summary>
+    /// <summary>Returns the position of a column by its name or a former name, or -1.</summary>
     public int PositionOf(string column) => _positions.TryGetValue(column, out var position) ? position : -1;
 
     /// <summary>Returns the column at a position.</summary>
     public ColumnSpec Column(int position) => Table.Spec.Columns[position];
 
+    /// <summary>True when a request may give values of a type for a column: of its own type, or of that before it was widened.</summary>
+    public bool Accepts(int position, DatumType type) => type == Column(position).Type || type == _histories[position]?.FormerType;
+
+    /// <summary>True when a null may be written to a column.</summary>
+    public bool AcceptsNull(int position) => Column(position).Nullable && _histories[position]?.NullCheck is null;
+
+    /// <summary>True when a column has several names.</summary>
+    public bool HasFormerNames(int position) => _histories[position] is { FormerNames.IsEmpty: false };
+
+    /// <summary>Returns the name with which a column was created.</summary>
+    public string FirstNameOf(int position) => _histories[position]?.FirstName ?? Column(position).Name;
+
     /// <summary>
     /// Returns the value of a column in a row that does not store it; not for key columns. If the column was added after the row was
-    /// written, this is the default with which it was added, else null.
+    /// written, this is the default with which it was added, else null. Later changes of the column do not change it.
     /// </summary>
     public Datum Missing(int position)
     {
@@ -121,6 +145,11 @@ public sealed class RowLayout
         for (var i = 0; i < stored.Length; i++)
         {
             row[ValuePositions[i]] = stored[i];
+        }
+
+        foreach (var position in _widened)
+        {
+            row[position] = DatumWidening.To(Column(position).Type, row[position]);
         }
 
         return row;
@@ -185,7 +214,7 @@ public sealed class RowLayout
         return false;
     }
 
-    /// <summary>Creates a row from its columns by position, without nulls.</summary>
+    /// <summary>Creates a row from its columns by position, without nulls. Values follow again under former names.</summary>
     public Row ToRow(ReadOnlySpan<Datum> row)
     {
         var values = new List<KeyValuePair<string, Datum>>(row.Length);
@@ -193,10 +222,21 @@ public sealed class RowLayout
         {
             if (!row[i].IsNull)
             {
-                values.Add(new(Column(i).Name, row[i]));
+                values.Add(new(Column(i).Name, _widened.Length == 0 ? row[i] : AsReturned(i, row[i])));
+            }
+        }
+
+        foreach (var (name, position) in _formerNames)
+        {
+            if (!row[position].IsNull)
+            {
+                values.Add(new(name, AsReturned(position, row[position])));
             }
         }
 
         return new(values);
     }
+
+    private Datum AsReturned(int position, Datum value) =>
+        _histories[position] is { ReturnsFormerType: true, FormerType: { } former } ? DatumWidening.Back(former, value) : value;
 }

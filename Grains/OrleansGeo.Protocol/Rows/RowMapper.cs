@@ -186,7 +186,7 @@ public static class RowMapper
             var column = layout.Column(layout.KeyPositions[i]);
             if (completed[i].IsNull)
             {
-                completed[i] = DefaultOf(column, requestId);
+                completed[i] = DefaultOf(layout, layout.KeyPositions[i], requestId);
             }
 
             if (completed[i].IsNull)
@@ -240,20 +240,21 @@ public static class RowMapper
             }
 
             var column = layout.Column(position);
-            if (given[position])
+            var widened = DatumWidening.To(column.Type, value);
+            if (given[position] && !(layout.HasFormerNames(position) && widened == values[position]))
             {
-                return new(GeoErrorKind.Invalid, "duplicate-column", $"the column {name} is given twice", name);
+                return GivenTwice(layout, position, name);
             }
 
             given[position] = true;
-            values[position] = value;
+            values[position] = widened;
             var inKey = Array.IndexOf(layout.KeyPositions, position);
             if (inKey >= 0 && value != key[inKey])
             {
                 return new(GeoErrorKind.Unprocessable, "key-mismatch", $"the key column {name} differs from the row's key", name);
             }
 
-            if (value.IsNull ? !column.Nullable : value.Type != column.Type)
+            if (value.IsNull ? !layout.AcceptsNull(position) : !layout.Accepts(position, value.Type))
             {
                 return value.IsNull
                     ? new(GeoErrorKind.Unprocessable, "null-not-allowed", $"the column {name} must not be null", name)
@@ -277,8 +278,8 @@ public static class RowMapper
         {
             var position = layout.ValuePositions[i];
             var column = layout.Column(position);
-            var value = given[position] ? values[position] : DefaultOf(column, requestId);
-            if (value.IsNull && !column.Nullable)
+            var value = given[position] ? values[position] : DefaultOf(layout, position, requestId);
+            if (value.IsNull && !layout.AcceptsNull(position))
             {
                 return new(GeoErrorKind.Unprocessable, "missing-column", $"the column {column.Name} has no value and no default",
                     column.Name);
@@ -353,8 +354,17 @@ public static class RowMapper
             : new(GeoErrorKind.Invalid, "nothing-to-add", "an increment must have at least one column with the number to add", "values");
     }
 
-    private static Datum DefaultOf(ColumnSpec column, ReadOnlySpan<byte> requestId) =>
-        column.DefaultFunction is not null ? Datum.FromUuid(GeneratedUuid(requestId, column.Name)) : column.Default ?? Datum.Null;
+    // A request that is repeated after a column was renamed must generate the same value.
+    private static Datum DefaultOf(RowLayout layout, int position, ReadOnlySpan<byte> requestId) =>
+        layout.Column(position).DefaultFunction is not null
+            ? Datum.FromUuid(GeneratedUuid(requestId, layout.FirstNameOf(position)))
+            : layout.Column(position).Default ?? Datum.Null;
+
+    private static GeoError GivenTwice(RowLayout layout, int position, string name) => layout.HasFormerNames(position)
+        ? new(
+            GeoErrorKind.Unprocessable, "names-disagree",
+            $"the column {layout.Column(position).Name} was renamed, and has different values under its names: send only one", name)
+        : new(GeoErrorKind.Invalid, "duplicate-column", $"the column {name} is given twice", name);
 
     private static GeoError WrongType(ColumnSpec column, Datum value) => new(
         GeoErrorKind.Unprocessable,

@@ -187,9 +187,10 @@ public static class RowPatch
                 after = Datum.FromJson(MergeJson(before.Type == DatumType.Json ? before.AsJson() : "null", change.Value.AsJson()));
                 return true;
             default:
-                var number = DatumSum.OrZero(before, change.Value.Type);
-                return number.Type == change.Value.Type
-                    ? DatumSum.TryAdd(number, change.Value, out after)
+                var number = DatumWidening.To(change.Value.Type, DatumSum.OrZero(before, change.Value.Type));
+                var summand = DatumWidening.To(number.Type, change.Value);
+                return number.Type == summand.Type
+                    ? DatumSum.TryAdd(number, summand, out after)
                     : throw new CodecException("a row patch adds to a column of another type");
         }
     }

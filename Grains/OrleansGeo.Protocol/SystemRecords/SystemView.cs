@@ -65,8 +65,18 @@ public sealed record SystemView(
     /// <summary>Ranges that were merged into their left neighbours.</summary>
     public ImmutableHashSet<RangeId> MergedRanges { get; init; } = [];
 
-    /// <summary>Dropped tables, by id. Their ranges exist until the transactions that began there have finished.</summary>
+    /// <summary>Dropped tables that still have ranges, by id. See <see cref="DroppedTables"/>.</summary>
     public ImmutableSortedDictionary<long, TableRecord> Dropped { get; init; } = ImmutableSortedDictionary<long, TableRecord>.Empty;
+
+    /// <summary>The ids of renamed tables, by their former names.</summary>
+    public ImmutableSortedDictionary<(string Database, string Table), long> FormerTableNames { get; init; } =
+        ImmutableSortedDictionary<(string, string), long>.Empty.WithComparers(TableNameComparer.Instance);
+
+    /// <summary>Returns a table by its name or a former name; null if it is not known here.</summary>
+    public TableRecord? FindTable(TableRef name) =>
+        Tables.TryGetValue((name.Database, name.Table), out var table) ? table
+        : FormerTableNames.TryGetValue((name.Database, name.Table), out var id) && !Dropped.ContainsKey(id) ? TableOf(id)
+        : null;
 
     /// <summary>The last recovery of the system range; null if it never lost its majority.</summary>
     internal SystemRecoveryRecord? Recovery { get; init; }
@@ -101,6 +111,7 @@ public sealed record SystemView(
 /// the next id to assign · 'o' operation id · 'w' node id: its requested lifecycle change · 'm' node name: the node that joined under it ·
 /// 'l' the highest node id assigned by a join · 'x' id of a lost range: its recovery · 'y' id of a lost range, node id: the writes that the
 /// node still has of it · 'z' table id: a dropped table · 'v' the last recovery of the system range.
+/// 'a' database name 0x00 former name of a table: the id of the table.
 /// </summary>
 public static class SystemKeys
 {
@@ -142,6 +153,9 @@ public static class SystemKeys
 
     /// <summary>A table's record.</summary>
     public static Key Table(string database, string table) => WithText('t', database + "\0" + table);
+
+    /// <summary>The id of the table that has a former name.</summary>
+    public static Key FormerTableName(string database, string table) => WithText('a', database + "\0" + table);
 
     /// <summary>Every table record of a database.</summary>
     public static KeySpan TablesOf(string database)

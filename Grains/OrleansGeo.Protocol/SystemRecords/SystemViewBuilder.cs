@@ -95,6 +95,8 @@ public sealed class SystemViewBuilder
                 };
             case 't':
                 return ApplyTable(view, Encoding.UTF8.GetString(rest), change);
+            case 'a':
+                return ApplyFormerName(view, Encoding.UTF8.GetString(rest), change);
             case 'o':
                 var operation = Encoding.UTF8.GetString(rest);
                 return view with
@@ -135,6 +137,13 @@ public sealed class SystemViewBuilder
         return view with { Tables = view.Tables.SetItem(key, table), TablesByPartition = With(byPartition, table) };
     }
 
+    private static SystemView ApplyFormerName(SystemView view, string name, SystemChange change) =>
+        name.Split('\0') is not [var database, var table] ? view : view with
+        {
+            FormerTableNames = change.Value is null ? view.FormerTableNames.Remove((database, table))
+                : view.FormerTableNames.SetItem((database, table), SystemRecords.DecodeNextId(change.Value)),
+        };
+
     private static SystemView ApplyDropped(SystemView view, long id, SystemChange change)
     {
         var byPartition = Without(view.TablesByPartition, view.Dropped.GetValueOrDefault(id));
@@ -151,7 +160,7 @@ public sealed class SystemViewBuilder
         ImmutableSortedDictionary<long, TableRecord> byPartition, TableRecord table) =>
         byPartition.SetItems(table.Info.Partitions.Select(partition => KeyValuePair.Create(partition.Id, table)));
 
-    // When a table is dropped, the record of the dropped table already has its partitions. These must stay.
+    // When a table is dropped, brought back or renamed, its record under the new key may already have its partitions. These must stay.
     private static ImmutableSortedDictionary<long, TableRecord> Without(
         ImmutableSortedDictionary<long, TableRecord> byPartition, TableRecord? table) => table is null ? byPartition
         : byPartition.RemoveRange(table.Info.Partitions.Select(static partition => partition.Id)

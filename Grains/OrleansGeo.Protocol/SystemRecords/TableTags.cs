@@ -1,3 +1,5 @@
+using OrleansGeo.Wire;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>A field of the stored record of a table that most tables do not have.</summary>
@@ -18,6 +20,16 @@ internal static class TableTags
 {
     private static readonly ImmutableArray<TableTag> s_all =
     [
+        new(
+            1, static table => table.HighestDroppedColumnId > 0, static (writer, table) => writer.WriteInt32(table.HighestDroppedColumnId),
+            static (ref reader, table) => table with { HighestDroppedColumnId = reader.ReadInt32() }),
+        new(
+            2, static table => !table.ColumnHistories.IsEmpty,
+            static (writer, table) => AlterationCodec.WriteHistories(writer, table.ColumnHistories),
+            static (ref reader, table) => table with { ColumnHistories = AlterationCodec.ReadHistories(ref reader) }),
+        new(
+            3, static table => !table.FormerNames.IsEmpty, static (writer, table) => writer.WriteStrings(table.FormerNames),
+            static (ref reader, table) => table with { FormerNames = reader.ReadStrings() }),
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

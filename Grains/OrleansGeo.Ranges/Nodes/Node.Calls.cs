@@ -23,6 +23,8 @@ public sealed partial class Node : IGatewayHost
 
     public long ClosedTargetMs => Options.ClosedTargetMs;
 
+    public long VersionRetentionMs => Options.VersionRetentionMs;
+
     public long OpenTransactionBytesMax => Options.OpenTransactionBytesMax;
 
     public TimeProvider Time => Clock.Time;

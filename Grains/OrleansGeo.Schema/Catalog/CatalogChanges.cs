@@ -142,10 +142,11 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
     }
 
-    public async Task<GeoResult<TableInfo>> DropTableAsync(RequestState scope, TableRef name, string? idempotencyKey)
+    /// <summary>Drops a table. Unless it is purged, it is kept for a time in which it can be read and brought back.</summary>
+    public async Task<GeoResult<TableInfo>> DropTableAsync(RequestState scope, TableRef name, string? idempotencyKey, bool purge = false)
     {
         var anchor = SystemKeys.Table(name.Database, name.Table);
-        var body = RequestIds.Hash($"drop table {name.Database} {name.Table}");
+        var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {name.Database} {name.Table}");
         var end = await commit.RunAsync(scope, new(name.Database, anchor, idempotencyKey, body), async () =>
         {
             var (found, error) = await catalog.ReadAsync(scope, anchor, SystemKeys.Database(name.Database));
@@ -161,11 +162,13 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
 
             // The ranges are removed after the transactions that began in them have finished: see DroppedTableCleanup.
             var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version).Info;
+            var dropped = purge ? table : DroppedTables.Kept(table);
             return (new(
             [
                 new(WriteKind.Delete, anchor, ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(found.Values[0].Version)),
                 Touch(SystemKeys.Database(name.Database), found.Values[1]),
-                new(WriteKind.Put, SystemKeys.Dropped(table.Id), SystemRecords.Encode(table), Precondition.Absent),
+                new(WriteKind.Put, SystemKeys.Dropped(table.Id), SystemRecords.Encode(dropped), Precondition.Absent),
+                .. TableNames.Release(core.View, table, table.FormerNames),
             ]), null);
         });
         return end.Error is { } failed
@@ -209,7 +212,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanTableAsync(RequestState scope, string database, Key anchor, TableSpec spec)
     {
-        var (found, error) = await catalog.ReadAsync(scope, anchor, SystemKeys.Database(database), SystemKeys.NextId);
+        var (found, error) = await catalog.ReadAsync(
+            scope, anchor, SystemKeys.Database(database), SystemKeys.NextId, SystemKeys.FormerTableName(database, spec.Name));
         if (found is null)
         {
             return (null, error);
@@ -226,10 +230,9 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             return (null, invalid);
         }
 
-        if (found.Values[0].Value is not null)
+        if (TableNames.CheckFree(new(database, spec.Name), found.Values[0], found.Values[3]) is { } taken)
         {
-            return (null, new(
-                GeoErrorKind.AlreadyExists, "table-exists", $"the table {spec.Name} exists already in the database {database}", "name"));
+            return (null, taken);
         }
 
         var table = NewTable(NextId(found.Values[2]), owner, normal);
@@ -280,7 +283,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
 
     private static TableInfo Changed(TableInfo table, ImmutableArray<ColumnSpec> added)
     {
-        var firstId = table.ColumnIds.Max() + 1;
+        var firstId = table.NextColumnId();
         var defaults = added.Select((column, i) => new ColumnValue(firstId + i, column.Default ?? Datum.Null))
             .Where((value, i) => added[i].Nullable && !value.Value.IsNull);
         return table with

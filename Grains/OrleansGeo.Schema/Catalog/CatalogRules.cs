@@ -96,7 +96,8 @@ public static class CatalogRules
             return Invalid("addColumns", "the change must list at least one column to add");
         }
 
-        if (CheckColumns([.. table.Spec.Columns, .. change.AddColumns], "addColumns") is { } error)
+        if ((CheckColumns([.. table.Spec.Columns, .. change.AddColumns], "addColumns") ?? ColumnRules.CheckFree(table, change.AddColumns))
+            is { } error)
         {
             return error;
         }
@@ -176,7 +177,8 @@ public static class CatalogRules
         return null;
     }
 
-    private static GeoError? CheckColumn(ColumnSpec column)
+    /// <summary>Returns null when the type and the default of a column are valid.</summary>
+    internal static GeoError? CheckColumn(ColumnSpec column)
     {
         if (column.Type == DatumType.None || !Enum.IsDefined(column.Type))
         {

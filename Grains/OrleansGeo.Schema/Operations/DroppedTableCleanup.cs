@@ -4,6 +4,10 @@ namespace OrleansGeo.Schema;
 /// Removes the ranges of dropped tables from the range directory. The leader of the system range runs it. The records determine the next
 /// step.
 /// <para>
+/// A dropped table is first kept for as long as old versions of rows. Meanwhile its ranges only reject nodes that do not know of the drop.
+/// Its removal begins with a change of its record, after which it cannot be brought back.
+/// </para>
+/// <para>
 /// The outcome of a transaction is recorded next to the first row that it writes. Rows of other tables may stay locked until a node has
 /// read that record. So the ranges are removed in three steps. First, every range rejects new requests, so that no more transaction records
 /// are created. Then the leader of each range finishes the transactions that are recorded there. Only then are the ranges removed. If a row
@@ -29,17 +33,40 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
         }
 
         // Take turns, so that a table whose cleanup is blocked does not delay the others.
-        var next = core.View.Dropped.Values.FirstOrDefault(table => table.Info.Id > _last) ?? core.View.Dropped.Values.First();
-        _last = next.Info.Id;
-        _isBusy = true;
-        _ = StepAsync(next);
+        var due = core.View.Dropped.Values.Where(table => !IsKept(table) || !fences.AreRaised(table.Info));
+        if ((due.FirstOrDefault(table => table.Info.Id > _last) ?? due.FirstOrDefault()) is { } next)
+        {
+            _last = next.Info.Id;
+            _isBusy = true;
+            _ = StepAsync(next);
+        }
     }
+
+    /// <summary>Returns the write that begins the removal of a kept table.</summary>
+    public static KeyWrite Purge(TableRecord table) => new(
+        WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(DroppedTables.Purged(table.Info)),
+        Precondition.VersionIs(table.Version));
+
+    private bool IsKept(TableRecord table) =>
+        DroppedTables.MayBeKept(core.View, table.Info) && core.Host.Clock < table.Version.AddMillis(core.Host.VersionRetentionMs);
 
     private async Task StepAsync(TableRecord table)
     {
         var scope = new RequestState(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
         try
         {
+            if (IsKept(table))
+            {
+                await fences.RaiseAsync(scope, table.Info);
+                return;
+            }
+
+            if (DroppedTables.IsKeptName(table.Info.Spec.Name) && core.View.Databases.ContainsKey(table.Info.Database))
+            {
+                await commit.WriteOnceAsync(scope, Purge(table));
+                return;
+            }
+
             for (var round = 0; !scope.IsOver; round++)
             {
                 if (!core.View.Databases.ContainsKey(table.Info.Database) || await IsFinishedAsync(scope, table.Info))

@@ -61,6 +61,26 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
                 "operation")));
     }
 
+    /// <summary>Returns the writes that bring a dropped table back. It follows the changes of its database since the drop.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="table">The table under its new name.</param>
+    /// <param name="owner">The record of its database.</param>
+    /// <param name="counter">The counter of ids.</param>
+    /// <param name="removal">The write that removes the record of the dropped table.</param>
+    public async Task<(CatalogPlan? Plan, GeoError? Error)> PlanReturnAsync(
+        RequestState scope, TableInfo table, FoundValue owner, FoundValue counter, KeyWrite removal)
+    {
+        var (plan, database) = (new Plan(counter), SystemRecords.DecodeDatabase(owner.Value, owner.Version).Spec);
+        var moved = TableLocalityChanges.Follow(DroppedTables.FitTo(database, table), database, ref plan.NextId);
+        if (await AddAsync(scope, plan, new(table, HlcTimestamp.Zero), moved, database) is { } unplaced)
+        {
+            return (null, unplaced);
+        }
+
+        plan.Writes.AddRange(removal, CatalogChanges.Touch(owner.Key, owner));
+        return (plan.Finish(), null);
+    }
+
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(
         RequestState scope, string name, DatabaseChange change, Func<DatabaseSpec, KeyWrite> operation, DatabaseChange? reverted = null)
     {
@@ -190,7 +210,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             WriteKind.Put,
             SystemKeys.Table(after.Database, after.Spec.Name),
             SystemRecords.Encode(after),
-            Precondition.VersionIs(before.Version)));
+            before.Version == HlcTimestamp.Zero ? Precondition.Absent : Precondition.VersionIs(before.Version)));
         foreach (var partition in after.Partitions)
         {
             var isNew = before.Info.HomeOf(partition.Id) is null;

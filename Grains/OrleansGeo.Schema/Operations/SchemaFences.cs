@@ -6,14 +6,46 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal sealed class SchemaFences(GatewayServices core)
 {
+    /// <summary>Test builds only: a change is answered while ranges still accept the earlier definition of the table.</summary>
+    public const string BugAnswersEarly = "columns.answers-early";
+
     // Only avoids asking a range twice. A node without an entry asks again, and is answered at once.
     private readonly Dictionary<long, int> _enforced = [];
+
+    /// <summary>True when this node knows that every range enforces the minimum version.</summary>
+    public bool AreRaised(TableInfo table) => table.MinSchemaVersion <= _enforced.GetValueOrDefault(table.Id);
+
+    /// <summary>Returns the table that a change has written, as soon as every range enforces its minimum version.</summary>
+    public async Task<GeoResult<TableInfo>> AnswerAsync(RequestState scope, CatalogEnd end)
+    {
+        if (end.Error is { } failed)
+        {
+            return scope.Fail<TableInfo>(failed);
+        }
+
+        var table = SystemRecords.DecodeTable(end.Record, end.Version).Info;
+        return PlantedBug.Is(BugAnswersEarly) || await RaiseAsync(scope, table) is not { Kind: not GeoErrorKind.NotFound } late
+            ? scope.Ok(table)
+            : scope.Fail<TableInfo>(new(
+                GeoErrorKind.OutcomeUnknown,
+                "outcome-unknown",
+                $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}",
+                RetryAfterMs: 1000));
+    }
+
+    /// <summary>Returns the highest minimum version that a range of the table enforces, or why it is not known.</summary>
+    public async Task<(int Version, GeoError? Error)> HighestAsync(RequestState scope, TableInfo table)
+    {
+        var highest = 0;
+        var error = await EnforceAsync(scope, table, table.MinSchemaVersion, version => highest = Math.Max(highest, version));
+        return (highest, error);
+    }
 
     /// <summary>Returns null when every range enforces the minimum version, else why that is not known.</summary>
     public async Task<GeoError?> RaiseAsync(RequestState scope, TableInfo table)
     {
         var version = table.MinSchemaVersion;
-        if (version <= _enforced.GetValueOrDefault(table.Id))
+        if (AreRaised(table))
         {
             return null;
         }
@@ -27,14 +59,19 @@ internal sealed class SchemaFences(GatewayServices core)
         return error;
     }
 
-    /// <summary>Does the same for any version, and asks the ranges each time.</summary>
-    public async Task<GeoError?> EnforceAsync(RequestState scope, TableInfo table, int version)
+    /// <summary>Does the same for any version, and asks the ranges each time. Reports the version that each range enforces.</summary>
+    public async Task<GeoError?> EnforceAsync(RequestState scope, TableInfo table, int version, Action<int>? report = null)
     {
         var isDone = true;
         var error = await SpansByRange.AskAsync(
             core, scope, table.Partitions.Select(static partition => TableKeys.Span(partition.Id)),
             span => new RangeOperation.Fence(span, version),
-            end => isDone &= end.Outcome is RangeOutcome.Described { Descriptors: [var range] } && range.MinSchemaVersion >= version);
+            end =>
+            {
+                var enforced = end.Outcome is RangeOutcome.Described { Descriptors: [var range] } ? range.MinSchemaVersion : -1;
+                isDone &= enforced >= version;
+                report?.Invoke(enforced);
+            });
         return error ?? (isDone ? null : GatewayServices.Deadline($"a range of {table.Spec.Name} lost its leader before it answered"));
     }
 }

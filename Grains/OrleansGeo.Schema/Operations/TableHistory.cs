@@ -7,6 +7,8 @@ namespace OrleansGeo.Schema;
 /// </summary>
 public static class TableHistory
 {
+    private const int ColumnVersionsMax = 8;
+
     // One hour longer than any outcome is kept: the period may begin and end by the clocks of two nodes, which may be minutes apart.
     private static readonly long s_lookupMs = (long)(IdempotencyTable.Kept + TimeSpan.FromHours(1)).TotalMilliseconds;
 
@@ -23,6 +25,17 @@ public static class TableHistory
         ],
         MinSchemaVersion = after.SchemaVersion,
     };
+
+    /// <summary>
+    /// Returns the record after a change of a column that makes some requests invalid. It keeps the earlier version, so that such a request
+    /// still gets its outcome if it is repeated. Of many such versions, the oldest and the latest are kept.
+    /// </summary>
+    public static TableInfo KeepColumns(TableInfo before, TableInfo after)
+    {
+        var alike = after.Earlier.Where(one => !MayMoveOutcomes(one.Table, before)).ToList();
+        var kept = alike.Count < ColumnVersionsMax ? after.Earlier : after.Earlier.Remove(alike[1]);
+        return after with { Earlier = kept.Add(new(before with { Earlier = [] }, HlcTimestamp.Zero)) };
+    }
 
     /// <summary>
     /// Returns the next record of a table whose ranges reject all older versions; null when nothing changes. No request uses the earlier

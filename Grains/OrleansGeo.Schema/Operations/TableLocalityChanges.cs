@@ -44,8 +44,13 @@ public static class TableLocalityChanges
             return refused;
         }
 
+        if (ColumnRules.CheckFree(table, spec.Columns.Skip(table.Spec.Columns.Length)) is { } taken)
+        {
+            return taken;
+        }
+
         // If the table lacks the region column, the column is added together with the locality.
-        var added = Enumerable.Range(table.ColumnIds.Max() + 1, spec.Columns.Length - table.Spec.Columns.Length);
+        var added = Enumerable.Range(table.NextColumnId(), spec.Columns.Length - table.Spec.Columns.Length);
         after = Follow(
             table with
             {

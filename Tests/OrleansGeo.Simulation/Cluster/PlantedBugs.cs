@@ -70,6 +70,7 @@ public static class PlantedBugs
         new("indexes.unique-nearby", Scenario.Indexes),
         new("indexes.fill-overwrites", Scenario.ChangingIndexes),
         new("indexes.reads-early", Scenario.ChangingIndexes),
+        new("columns.reuses-id", Scenario.ChangingColumns),
         new(PeerRequests.BugNoAnswerIsNotSent, Scenario.CarriedRequests, 43),
         new(ClosedTimestamps.BugTrustsEndedLease, Scenario.Sleeps),
         new(RequestAges.BugServesOldRequests, Scenario.Sleeps),

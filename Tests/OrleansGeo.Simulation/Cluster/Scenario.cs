@@ -75,6 +75,12 @@ public sealed class Scenario
         "changing-indexes", "as indexes, while the indexes are added and removed", world => new IndexRace(world, changesIndexes: true),
         IndexRace.Made, IndexRace.Changed, IndexRace.Twice);
 
+    /// <summary>Changes of columns and names under load.</summary>
+    public static Scenario ChangingColumns { get; } = new(
+        "changing-columns", "old clients use a table while its columns and name change, and it is dropped and brought back",
+        world => new ColumnChurn(world), ColumnChurn.Added, ColumnChurn.Replaced, ColumnChurn.Required, ColumnChurn.FoundNull,
+        ColumnChurn.Undropped);
+
     /// <summary>Requests that are repeated from other regions, and after their idempotency records have expired.</summary>
     public static Scenario RepeatedRequests { get; } = new(
         "repeated-requests", "clients repeat requests from other regions, and again after 25 hours", world => new RepeatedRequests(world),
@@ -142,7 +148,7 @@ public sealed class Scenario
     public static ImmutableArray<Scenario> All { get; } =
     [
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
-        ChangingIndexes, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
+        ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
         FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges,
     ];
 

@@ -32,7 +32,7 @@ public sealed class RegionLoss : ISimulation
         _host = new(world, options =>
             (merges ? MergeChurn.Tune(options) : options with { SplitBytes = 24 << 10 }) with { LogKeepBytes = keepBytes });
         _watch = new(_host.Cluster);
-        Ask(store => store.DropTableAsync(ScenarioHost.Regional, s_patient, CancellationToken.None));
+        Ask(store => store.PurgeTableAsync(ScenarioHost.Regional, s_patient, CancellationToken.None));
         if (merges)
         {
             _host.Begin(() => MergeChurn.SplitAsync(

@@ -47,6 +47,23 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
     }
 
     [Fact]
+    public async Task Columns_are_changed_and_a_dropped_table_is_brought_back()
+    {
+        await CreateAsync("altered");
+        await _geo.OkAsync("table", "create", "altered.orders", "id:string", "total:int64", "paid:bool", "note:string");
+        Assert.Matches("paid +bool +yes +true", await ChangeAsync("paid", "--default", "true"));
+        Assert.Contains("decimal (formerly int64)", await ChangeAsync("total", "--type", "decimal"), StringComparison.Ordinal);
+        Assert.Contains("sum (formerly total)", await ChangeAsync("total", "--name", "sum"), StringComparison.Ordinal);
+        await ChangeAsync("paid", "--required", "--wait");
+        await _geo.OkAsync("table", "drop", "altered.orders");
+        Assert.Matches("orders +orders@", await _geo.OkAsync("table", "dropped", "altered"));
+        Assert.Matches("paid +bool +no +true", await _geo.OkAsync("table", "undrop", "altered.orders", "--as", "sales"));
+        Assert.DoesNotContain("note", await _geo.OkAsync("table", "drop-column", "altered.sales", "note"), StringComparison.Ordinal);
+
+        Task<string> ChangeAsync(params string[] change) => _geo.OkAsync(["table", "change-column", "altered.orders", .. change]);
+    }
+
+    [Fact]
     public async Task Rows_are_written_by_the_types_of_their_columns()
     {
         await CreateAsync("rows");

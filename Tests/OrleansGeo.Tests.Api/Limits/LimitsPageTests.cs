@@ -22,6 +22,7 @@ public sealed class LimitsPageTests
         [nameof(GeoLimits.PageBytesMax)] = "bytes of a page",
         [nameof(GeoLimits.NameCharsMax)] = "length of a name",
         [nameof(GeoLimits.ColumnsMax)] = "columns of a table",
+        [nameof(GeoLimits.FormerNamesMax)] = "former names of a table, and of a column",
         [nameof(GeoLimits.KeyColumnsMax)] = "columns of a key, and of an index",
         [nameof(GeoLimits.IndexesMax)] = "indexes of a table",
         [nameof(GeoLimits.IndexFindingsMax)] = "rows that the verification of an index names",

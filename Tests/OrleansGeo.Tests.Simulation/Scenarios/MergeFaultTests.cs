@@ -186,7 +186,7 @@ public sealed class MergeFaultTests
     {
         Host.Crash(ScenarioHost.NodesOf(ScenarioHost.Home));
         Host.RunFor(3_000);
-        Answers.Ok(Host.Ask(4, store => store.DropTableAsync(ScenarioHost.Regional, Patient, CancellationToken.None)));
+        Answers.Ok(Host.Ask(4, store => store.PurgeTableAsync(ScenarioHost.Regional, Patient, CancellationToken.None)));
         Change(new DatabaseChange.Set(PrimaryRegion: "us-west1"));
         Change(new DatabaseChange.DropRegion(ScenarioHost.Home, Force: true));
         Host.RunFor(5_000);

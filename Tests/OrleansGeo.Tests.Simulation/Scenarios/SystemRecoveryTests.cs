@@ -139,12 +139,12 @@ public sealed class SystemRecoveryTests
     public void A_table_whose_drop_was_lost_can_be_dropped_again()
     {
         HideFromEurope();
-        _host.Ask(1, store => store.DropTableAsync(ScenarioHost.Regional, s_patient, CancellationToken.None));
+        _host.Ask(1, store => store.PurgeTableAsync(ScenarioHost.Regional, s_patient, CancellationToken.None));
         _host.RunFor(5_000);
         Assert.Contains("The drop of table geo.regional was lost", RecoverEurope(), StringComparison.Ordinal);
         Change(new DatabaseChange.StartAnew());
         _host.RunFor(5_000);
-        Ok(_host.Ask(7, store => store.DropTableAsync(ScenarioHost.Regional, s_patient, CancellationToken.None)));
+        Ok(_host.Ask(7, store => store.PurgeTableAsync(ScenarioHost.Regional, s_patient, CancellationToken.None)));
         _host.RunUntil(() => NodeOf(7).System.Dropped.IsEmpty, 30_000, "the ranges of the table were not removed");
     }
 

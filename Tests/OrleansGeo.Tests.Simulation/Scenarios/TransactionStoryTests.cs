@@ -372,7 +372,7 @@ public sealed class TransactionStoryTests
     {
         _story.LockNear(Coordinator);
         var dropped = _story.Host.Ask(
-            1, store => store.DropTableAsync(TransactionStory.Near, new(TimeSpan.FromSeconds(10)), CancellationToken.None));
+            1, store => store.PurgeTableAsync(TransactionStory.Near, new(TimeSpan.FromSeconds(10)), CancellationToken.None));
         Assert.True(dropped.IsOk, dropped.Error?.ToString());
         _story.LoseNothing();
         _story.Host.RunFor(15_000);
@@ -395,7 +395,7 @@ public sealed class TransactionStoryTests
         }
 
         var dropped = _story.Host.Ask(
-            1, store => store.DropTableAsync(TransactionStory.Near, new(TimeSpan.FromSeconds(10)), CancellationToken.None));
+            1, store => store.PurgeTableAsync(TransactionStory.Near, new(TimeSpan.FromSeconds(10)), CancellationToken.None));
         Assert.True(dropped.IsOk, dropped.Error?.ToString());
         if (!isCrashedFirst)
         {
@@ -423,7 +423,7 @@ public sealed class TransactionStoryTests
         var next = $"{ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != _story.Host.LeaseholderOf(TransactionStory.Near))}";
         var options = new RequestOptions(TimeSpan.FromSeconds(10));
         Assert.True(_story.Host.Ask(1, store => store.TransferLeaderAsync(near, next, options, CancellationToken.None)).IsOk);
-        Assert.True(_story.Host.Ask(1, store => store.DropTableAsync(TransactionStory.Near, options, CancellationToken.None)).IsOk);
+        Assert.True(_story.Host.Ask(1, store => store.PurgeTableAsync(TransactionStory.Near, options, CancellationToken.None)).IsOk);
         _story.Host.RunFor(400_000);
         _story.LoseNothing();
         var read = _story.Host.Read(7, TransactionStory.Far, "k", options: options);
@@ -437,7 +437,7 @@ public sealed class TransactionStoryTests
         _story.LockNear(Coordinator);
         _story.Host.Crash([new(Coordinator)]);
         var dropped = _story.Host.Ask(
-            1, store => store.DropTableAsync(TransactionStory.Far, new(TimeSpan.FromSeconds(10)), CancellationToken.None));
+            1, store => store.PurgeTableAsync(TransactionStory.Far, new(TimeSpan.FromSeconds(10)), CancellationToken.None));
         Assert.True(dropped.IsOk, dropped.Error?.ToString());
         _story.Host.RunFor(15_000);
         var read = _story.Host.Read(7, TransactionStory.Near, "k", options: new(TimeSpan.FromSeconds(20)));

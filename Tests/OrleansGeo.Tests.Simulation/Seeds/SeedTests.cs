@@ -28,6 +28,7 @@ public sealed partial class SeedTests(ITestOutputHelper output)
     [InlineData("super-regions", 1, 120)]
     [InlineData("indexes", 1, 24)]
     [InlineData("changing-indexes", 1, 24)]
+    [InlineData("changing-columns", 1, 6)]
     [InlineData("repeated-requests", 1, 12)]
     [InlineData("busy-tables", 1, 8)]
     [InlineData("operations", 1, 12)]

@@ -97,7 +97,7 @@ public sealed class CatalogTests
         cluster.SplitAt("m");
         GeoResult<DatabaseInfo> Drop() => cluster.Run(store => store.DropDatabaseAsync("app", RequestOptions.Default, default));
         Assert.Equal("database-not-empty", Drop().Error!.Code);
-        Assert.True(cluster.Run(store => store.DropTableAsync(Table, RequestOptions.Default, default)).IsOk);
+        Assert.True(cluster.Run(store => store.PurgeTableAsync(Table, RequestOptions.Default, default)).IsOk);
         cluster.RemoveDropped();
         Assert.Equal([SystemKeys.RangeId], cluster.Ranges.Select(range => range.Id));
         Assert.True(Drop().IsOk);

@@ -92,6 +92,8 @@ public sealed class FakeCluster : IGatewayHost
 
     public long ClosedTargetMs => 500;
 
+    public long VersionRetentionMs => 25 * 3_600_000;
+
     public long OpenTransactionBytesMax { get; set; } = 1L << 20;
 
     public HlcTimestamp Observed { get; private set; }

@@ -122,7 +122,7 @@ public sealed class RoutingTests
         Assert.True(cluster.Split(cluster.TableRange().Id.Value, "m").IsOk);
         cluster.AssertListed(2);
         cluster.HoldSystem = false;
-        Assert.Null(cluster.Run(store => store.DropTableAsync(Table, RequestOptions.Default, default)).Error);
+        Assert.Null(cluster.Run(store => store.PurgeTableAsync(Table, RequestOptions.Default, default)).Error);
         cluster.RemoveDropped();
         var left = cluster.Run(store => store.ListRangesAsync(null, RequestOptions.Default, default)).Value!.Items;
         Assert.Equal([SystemKeys.RangeId.Value], left.Select(range => range.Id));
@@ -248,7 +248,7 @@ public sealed class RoutingTests
         cluster.Write(Put("a", 1));
         cluster.HoldSystem = true;
         var other = new Gateway(cluster);
-        cluster.Loop.Run(() => other.DropTableAsync(Table, new(TimeSpan.FromMilliseconds(500)), default));
+        cluster.Loop.Run(() => other.PurgeTableAsync(Table, new(TimeSpan.FromMilliseconds(500)), default));
         cluster.HoldSystem = false;
         cluster.Publish();
         cluster.RemoveDropped();

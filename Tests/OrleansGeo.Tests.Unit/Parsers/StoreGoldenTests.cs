@@ -16,6 +16,9 @@ public sealed class StoreGoldenTests
 {
     private const int SamplesOfEach = 3;
 
+    // Properties that were added after the first files were written, with the values that they have without their features.
+    private static readonly string[] s_laterDefaults = ["ColumnHistories: []", "FormerNames: []", "HighestDroppedColumnId: 0"];
+
     [Fact]
     public void Requests_and_answers_keep_their_binary_format()
     {
@@ -60,7 +63,10 @@ public sealed class StoreGoldenTests
     }
 
     private static string[] Lines(object? value) =>
-        [.. AnyValue.Describe(value).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => "  " + line)];
+    [
+        .. AnyValue.Describe(value).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Where(static line => !s_laterDefaults.Contains(line.Trim())).Select(static line => "  " + line),
+    ];
 
     private static (StoreArea Area, byte[] Bytes) Request(string line)
     {

@@ -72,8 +72,9 @@ public sealed class StoreWireTests
             StoreSamples.ErrorWithoutAnswer(operation, new(1)).Kind == GeoErrorKind.OutcomeUnknown);
         Assert.Equal(
             [
-                "ChangeDatabase", "ChangeNode", "ChangeTable", "CreateDatabase", "CreateTable", "DropDatabase", "DropTable", "MoveTable",
-                "SplitRange", "SteerOperation", "Transact", "TransferLeader", "WorkOnIndex", "WriteRow", "WriteRows",
+                "AlterTable", "ChangeDatabase", "ChangeNode", "ChangeTable", "CreateDatabase", "CreateTable", "DropDatabase", "DropTable",
+                "ForbidNull", "MoveTable", "PurgeTable", "SplitRange", "SteerOperation", "Transact", "TransferLeader", "UndropTable",
+                "WorkOnIndex", "WriteRow", "WriteRows",
             ],
             unknown.Select(static operation => operation.Name[..^"Async".Length]));
     }

@@ -1,0 +1,93 @@
+using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Answers;
+using OrleansGeo.Api.OpenApi;
+using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Requests;
+using OrleansGeo.Api.Views;
+
+namespace OrleansGeo.Api.Resources;
+
+/// <summary>Endpoints that change columns and names of tables, which stay in use.</summary>
+public static class AlterationEndpoints
+{
+    /// <summary>Maps the endpoints.</summary>
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup("/v1/databases/{db}/tables/{table}").WithTags("Tables");
+        group.MapPatch("/columns/{column}", ChangeColumn)
+            .Describe(
+                "changeColumn",
+                "Changes the name, type or default of a column, or whether it is nullable. To forbid nulls, an operation checks the rows",
+                RequestShape.Write)
+            .Needs(EndpointRight.Admin).Accepts<ColumnChangeBody>("application/json").Produces<TableView>()
+            .Produces<OperationView>(StatusCodes.Status202Accepted);
+        group.MapDelete("/columns/{column}", DropColumn).Describe("dropColumn", "Drops a column", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Produces<TableView>();
+        group.MapDelete("/columns/{column}/former-type", DropFormerType)
+            .Describe("dropFormerColumnType", "Lets a widened column return all values in its new type", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Produces<TableView>();
+        group.MapDelete("/former-column-names/{name}", DropFormerColumnName)
+            .Describe("dropFormerColumnName", "Removes a former name of a renamed column", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Produces<TableView>();
+        group.MapPost("/rename", Rename)
+            .Describe("renameTable", "Renames a table. Its rows can still be read and written under the former name", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Accepts<RenameBody>("application/json").Produces<TableView>();
+        group.MapDelete("/former-names/{name}", DropFormerName)
+            .Describe("dropFormerTableName", "Removes a former name of a renamed table", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Produces<TableView>();
+    }
+
+    private static async Task<IResult> ChangeColumn(string db, string table, string column, HttpContext http, IGeoStore store)
+    {
+        var request = GeoRequest.Of(http);
+        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax, allowPatch: true);
+        if (!body.IsOk)
+        {
+            return Answer.Unreadable(body);
+        }
+
+        var found = await store.FindTableAsync(new(db, table), ReadBound.Strong, request.Options, http.RequestAborted);
+        if (!found.IsOk)
+        {
+            return new GeoProblem(found.Error, found.Meta);
+        }
+
+        if (AlterationReader.Column(body.Root, found.Value, column, out var error) is { } alteration)
+        {
+            return await AlterAsync(new(db, table), alteration, http, store);
+        }
+
+        return error is not null
+            ? new GeoProblem(error, found.Meta)
+            : PlacementEndpoints.Accepted(http, await store.ForbidNullAsync(new(db, table), column, request.Options, http.RequestAborted));
+    }
+
+    private static Task<IResult> DropColumn(string db, string table, string column, HttpContext http, IGeoStore store) =>
+        AlterAsync(new(db, table), new TableAlteration.DropColumn(column), http, store);
+
+    private static Task<IResult> DropFormerType(string db, string table, string column, HttpContext http, IGeoStore store) =>
+        AlterAsync(new(db, table), new TableAlteration.DropFormerType(column), http, store);
+
+    private static Task<IResult> DropFormerColumnName(string db, string table, string name, HttpContext http, IGeoStore store) =>
+        AlterAsync(new(db, table), new TableAlteration.DropFormerColumnName(name), http, store);
+
+    private static Task<IResult> DropFormerName(string db, string table, string name, HttpContext http, IGeoStore store) =>
+        AlterAsync(new(db, table), new TableAlteration.DropFormerName(name), http, store);
+
+    private static async Task<IResult> Rename(string db, string table, HttpContext http, IGeoStore store)
+    {
+        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
+        if (!body.IsOk)
+        {
+            return Answer.Unreadable(body);
+        }
+
+        var name = AlterationReader.TableName(body.Root, required: true, out var error);
+        return error is not null ? new GeoProblem(error) : await AlterAsync(new(db, table), new TableAlteration.Rename(name!), http, store);
+    }
+
+    private static async Task<IResult> AlterAsync(TableRef table, TableAlteration alteration, HttpContext http, IGeoStore store) =>
+        Answer.Of(
+            await store.AlterTableAsync(table, alteration, GeoRequest.Of(http).Options, http.RequestAborted),
+            TableView.Of, GeoJsonContext.Default.TableView);
+}

@@ -1,0 +1,88 @@
+using System.CommandLine;
+using OrleansGeo.Cli.Printing;
+using OrleansGeo.Cli.Requests;
+using OrleansGeo.Cli.Rows;
+
+namespace OrleansGeo.Cli.Commands;
+
+/// <summary>The commands of <c>geo table</c> that change columns and names.</summary>
+internal static class AlterationCommands
+{
+    /// <summary>Creates the commands.</summary>
+    public static IEnumerable<Command> Make(CommandFactory cli) =>
+    [
+        ChangeColumn(cli),
+        WithName(cli, "drop-column", "drop a column", "COLUMN", "name of the column", static (table, column) =>
+            RestRequest.Delete(table.Path("columns", column))),
+        WithName(cli, "rename", "rename a table; the former name stays usable", "NAME", "the new name", static (table, name) =>
+            RestRequest.Post(table.Path("rename"), JsonText.Object(body => body.WriteString("name", name)))),
+        WithName(cli, "drop-former-name", "remove a former name of a table", "NAME", "the former name", static (table, name) =>
+            RestRequest.Delete(table.Path("former-names", name))),
+        WithName(cli, "drop-former-column-name", "remove a former name of a column", "NAME", "the former name", static (table, name) =>
+            RestRequest.Delete(table.Path("former-column-names", name))),
+        WithName(
+            cli, "drop-former-type", "return all values of a widened column in its new type", "COLUMN", "name of the column",
+            static (table, column) => RestRequest.Delete(table.Path("columns", column, "former-type"))),
+    ];
+
+    private static Command WithName(
+        CommandFactory cli, string verb, string description, string argument, string help, Func<TableName, string, RestRequest> request)
+    {
+        var (table, name) = (cli.Table(), new Argument<string>(argument) { Description = help });
+        return cli.New(verb, description, session => session.AnswerAsync(
+            request(session.Get(table), session.Get(name)), root => TableCommands.Print(session.Output, root)), table, name);
+    }
+
+    private static Command ChangeColumn(CommandFactory cli)
+    {
+        var (table, wait) = (cli.Table(), OperationCommands.Wait());
+        var column = new Argument<string>("COLUMN") { Description = "name of the column" };
+        var name = new Option<string?>("--name") { Description = "the new name; the former one stays usable", HelpName = "NAME" };
+        var type = new Option<string?>("--type") { Description = "the wider type: decimal for an int64 column", HelpName = "TYPE" };
+        var value = new Option<string?>("--default") { Description = "the default for later writes", HelpName = "VALUE" };
+        var none = new Option<bool>("--no-default") { Description = "remove the default" };
+        var nullable = new Option<bool>("--nullable") { Description = "allow nulls" };
+        var required = new Option<bool>("--required") { Description = "forbid nulls; an operation checks all rows" };
+        return cli.New("change-column", "rename or widen a column, change its default, or allow or forbid nulls", async session =>
+        {
+            bool[] given =
+            [
+                session.Get(name) is not null, session.Get(type) is not null, session.Get(value) is not null, session.Get(none),
+                session.Get(nullable), session.Get(required),
+            ];
+            if (given.Count(static one => one) != 1)
+            {
+                throw CommandFailedException.Usage("give exactly one of --name, --type, --default, --no-default, --nullable, --required");
+            }
+
+            var chosen = session.Get(value) is { } text
+                ? await DefaultAsync(session, session.Get(table), session.Get(column), text) : Datum.Null;
+            var change = RestRequest.Patch(session.Get(table).Path("columns", session.Get(column)), JsonText.Object(body =>
+            {
+                body.Optional("name", session.Get(name));
+                body.Optional("type", session.Get(type));
+                if (session.Get(nullable) || session.Get(required))
+                {
+                    body.WriteBoolean("nullable", session.Get(nullable));
+                }
+                else if (session.Get(none) || session.Get(value) is not null)
+                {
+                    body.WritePropertyName("default");
+                    DatumJson.Write(body, chosen);
+                }
+            }));
+            await (session.Get(required)
+                ? OperationCommands.BeginAsync(session, change, wait)
+                : session.AnswerAsync(change, root => TableCommands.Print(session.Output, root)));
+        }, table, column, name, type, value, none, nullable, required, wait);
+    }
+
+    // The JSON of a value depends on the type of its column. The node reports a column that does not exist.
+    private static async Task<Datum> DefaultAsync(CliSession session, TableName table, string column, string text)
+    {
+        var found = await session.SendAsync(RestRequest.Get(table.Path()));
+        var type = found.Root.Items("columns").Where(one => one.Text("name") == column)
+            .Select(static one => ColumnText.TypeOf(one.Text("type"))).FirstOrDefault();
+        return ColumnText.DefaultOf(column, type ?? DatumType.String, text);
+    }
+}

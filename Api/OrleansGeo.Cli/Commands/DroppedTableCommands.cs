@@ -1,0 +1,44 @@
+using System.CommandLine;
+using System.Text.Json;
+using OrleansGeo.Cli.Printing;
+using OrleansGeo.Cli.Requests;
+
+namespace OrleansGeo.Cli.Commands;
+
+/// <summary>The commands of <c>geo table</c> for dropped tables.</summary>
+internal static class DroppedTableCommands
+{
+    /// <summary>Creates the commands.</summary>
+    public static IEnumerable<Command> Make(CommandFactory cli)
+    {
+        var (database, returning, purged) = (cli.Database(), cli.Table(), cli.Table());
+        var name = new Option<string?>("--as") { Description = "bring it back under this name", HelpName = "NAME" };
+        return
+        [
+            cli.New("dropped", "list the dropped tables that can still be read and brought back", session => session.AnswerAsync(
+                RestRequest.Get(RestPath.Of("databases", session.Get(database), "dropped-tables")),
+                root => PrintList(session.Output, root)), database),
+            cli.New("undrop", "bring a dropped table back", session => session.AnswerAsync(
+                RestRequest.Post(session.Get(returning).Path("undrop"), JsonText.Object(body => body.Optional("name", session.Get(name)))),
+                root => TableCommands.Print(session.Output, root)), returning, name),
+            cli.New("purge", "remove a table, or a dropped table, permanently", async session =>
+            {
+                if (await session.AnswerAsync(RestRequest.Post(session.Get(purged).Path("purge")), static _ => { }) is not null)
+                {
+                    session.Say($"{session.Get(purged)} was removed permanently.");
+                }
+            }, purged),
+        ];
+    }
+
+    private static void PrintList(TextWriter output, JsonElement root)
+    {
+        var table = new TextTable("name", "read as", "dropped", "kept until");
+        foreach (var one in root.Items("tables"))
+        {
+            table.Add(one.Text("name"), one.Text("readAs"), one.Text("droppedAt"), one.Text("keptUntil"));
+        }
+
+        table.WriteTo(output);
+    }
+}

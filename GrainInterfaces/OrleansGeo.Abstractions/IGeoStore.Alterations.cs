@@ -1,0 +1,38 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo;
+
+// Changes of columns and names, and dropped tables.
+public partial interface IGeoStore
+{
+    /// <summary>Changes a column or the name of a table. Returns when no node can write by the earlier definition any more.</summary>
+    Task<GeoResult<TableInfo>> AlterTableAsync(
+        TableRef table, TableAlteration alteration, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new AlterTable(table, alteration), options, cancellation);
+
+    /// <summary>Begins to make a column not nullable. The operation fails, and changes nothing, if a row has no value in it.</summary>
+    Task<GeoResult<OperationInfo>> ForbidNullAsync(TableRef table, string column, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new ForbidNull(table, column), options, cancellation);
+
+    /// <summary>
+    /// Returns a table with its former names and the histories of its columns, which other answers of a remote store omit.
+    /// </summary>
+    Task<GeoResult<TableInfo>> GetTableHistoryAsync(
+        TableRef table, ReadBound bound, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new GetTableHistory(table, bound), options, cancellation);
+
+    /// <summary>Returns the dropped tables of a database that can still be read and brought back, the latest drop first.</summary>
+    Task<GeoResult<Listing<DroppedTable>>> ListDroppedTablesAsync(
+        string database, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new ListDroppedTables(database), options, cancellation);
+
+    /// <summary>
+    /// Brings a dropped table back, under its former name or a given one. A table's name without '@' and id means its latest drop.
+    /// </summary>
+    Task<GeoResult<TableInfo>> UndropTableAsync(TableRef table, string? name, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new UndropTable(table, name), options, cancellation);
+
+    /// <summary>Removes a table, or a dropped table, with its rows permanently.</summary>
+    Task<GeoResult<TableInfo>> PurgeTableAsync(TableRef table, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new PurgeTable(table), options, cancellation);
+}

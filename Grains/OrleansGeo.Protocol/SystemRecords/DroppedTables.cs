@@ -1,0 +1,81 @@
+using System.Globalization;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>
+/// The rules for the records of dropped tables. A table that is kept for an undo has its name, '@' and its id as its name, and the version
+/// of its record is the time of the drop. A record with a plain name is being removed, and never comes back. Pure.
+/// </summary>
+public static class DroppedTables
+{
+    private const char Separator = '@';
+    private const int RegionsForRegionGoal = 3;
+
+    /// <summary>True for a name that only a kept table can have.</summary>
+    public static bool IsKeptName(string name) => name.Contains(Separator, StringComparison.Ordinal);
+
+    /// <summary>Returns the name that a table had before it was dropped.</summary>
+    public static string PlainName(string name) => name.Split(Separator)[0];
+
+    /// <summary>
+    /// Returns the record with which a dropped table is kept. Its ranges must reject older versions, so that its rows no longer change.
+    /// </summary>
+    public static TableInfo Kept(TableInfo table) => table with
+    {
+        Spec = table.Spec with { Name = string.Create(CultureInfo.InvariantCulture, $"{table.Spec.Name}{Separator}{table.Id}") },
+        SchemaVersion = table.SchemaVersion + 1,
+        MinSchemaVersion = table.SchemaVersion + 1,
+        FormerNames = [],
+    };
+
+    /// <summary>Returns the record of a dropped table whose ranges are to be removed.</summary>
+    public static TableInfo Purged(TableInfo table) => table with { Spec = table.Spec with { Name = PlainName(table.Spec.Name) } };
+
+    /// <summary>Returns the id in the name of a kept table; null for other names.</summary>
+    public static long? IdIn(string name) =>
+        name.Split(Separator) is [_, var digits] && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+            ? id : null;
+
+    /// <summary>Returns a kept table by its name; null if there is none.</summary>
+    public static TableRecord? Find(SystemView view, TableRef name) =>
+        IdIn(name.Table) is { } id && view.Dropped.TryGetValue(id, out var table) && table.Info.Database == name.Database
+            && table.Info.Spec.Name == name.Table && MayBeKept(view, table.Info) ? table : null;
+
+    /// <summary>
+    /// True when a dropped table is kept until its time is over. It is not if its database was dropped, even if a newer one has the name.
+    /// Neither is it if a region was dropped to which its rows are bound, because they would have to move to another region.
+    /// </summary>
+    public static bool MayBeKept(SystemView view, TableInfo table) =>
+        IsKeptName(table.Spec.Name) && view.Databases.TryGetValue(table.Database, out var database) && database.Id < table.Id
+        && (table.Becomes ?? table.Spec.Locality) switch
+        {
+            TableLocality.Regional { Region: { } home } => database.Spec.Regions.Contains(home),
+            TableLocality.RegionalByRow => table.Partitions.All(one => !one.TakesRows || database.Spec.Regions.Contains(one.Region)),
+            _ => true,
+        };
+
+    /// <summary>
+    /// Returns a dropped table without the settings that its database no longer allows. Dropped tables never prevent a change of their
+    /// database, and no such change rewrites their records.
+    /// </summary>
+    public static TableInfo FitTo(DatabaseSpec database, TableInfo table) => table with
+    {
+        Spec = table.Spec with
+        {
+            Locality = table.Spec.Locality is TableLocality.Regional { Region: { } home } && !database.Regions.Contains(home)
+                ? new TableLocality.Regional() : table.Spec.Locality,
+            Failover = table.Spec.Failover.RemoveAll(region => !database.Regions.Contains(region)),
+            Survive = table.Spec.Survive == SurvivalGoal.Region && !CanSurviveRegion(database, table) ? null : table.Spec.Survive,
+        },
+    };
+
+    private static bool CanSurviveRegion(DatabaseSpec database, TableInfo table) =>
+        (database.Regions.Length >= RegionsForRegionGoal || database.WitnessRegion is not null)
+        && (table.Spec.Locality is TableLocality.Global || (database.Placement == PlacementPolicy.Default && database.SuperRegions.All(
+            group => group.Regions.Length >= Math.Min(RegionsForRegionGoal, database.Regions.Length)
+                || !group.Regions.Any(region => IsHome(database, table, region)))));
+
+    private static bool IsHome(DatabaseSpec database, TableInfo table, string region) =>
+        table.Spec.Locality is TableLocality.RegionalByRow
+        || region == ((table.Spec.Locality as TableLocality.Regional)?.Region ?? database.PrimaryRegion);
+}

@@ -1,0 +1,114 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Computes the record of a table after a change of a column. No row is rewritten, so every stored version must keep its meaning: ids are
+/// never reused, the value of a column in rows that do not store it stays the same, and a type only gets wider. Pure.
+/// </summary>
+internal static class ColumnChanges
+{
+    /// <summary>Test builds only: a new column gets the id of a dropped one.</summary>
+    public const string BugReusesId = "columns.reuses-id";
+
+    /// <summary>Returns the table after an alteration that <see cref="ColumnRules"/> allows.</summary>
+    public static TableInfo Apply(TableInfo table, TableAlteration alteration)
+    {
+        var position = table.IndexOf(ColumnRules.ColumnOf(alteration));
+        var (column, next) = (table.Spec.Columns[position], IndexSteps.Newer(table));
+        return alteration switch
+        {
+            TableAlteration.DropColumn => TableHistory.KeepColumns(table, Drop(next, position)),
+            TableAlteration.DropFormerColumnName drop => TableHistory.KeepColumns(
+                table, WithHistory(next, position, history => history with { FormerNames = history.FormerNames.Remove(drop.Name) })),
+            TableAlteration.RenameColumn rename => rename.Name == column.Name ? next : Rename(next, position, rename.Name),
+            TableAlteration.SetDefault set => TableHistory.KeepColumns(table, WithColumn(next, position, WithDefault(column, set))),
+            TableAlteration.WidenColumn widen => widen.Type == column.Type ? next : Widen(next, position, widen.Type),
+            TableAlteration.DropFormerType => WithHistory(next, position, static history => history with { ReturnsFormerType = false }),
+            _ => EndNullCheck(table, position, isNullable: true),
+        };
+    }
+
+    /// <summary>Returns a column with another default.</summary>
+    public static ColumnSpec WithDefault(ColumnSpec column, TableAlteration.SetDefault set) =>
+        column with { Default = set.Value.IsNull ? null : DatumWidening.To(column.Type, set.Value), DefaultFunction = set.Function };
+
+    /// <summary>Returns a table in whose column no null can be written, while an operation checks the existing rows.</summary>
+    public static TableInfo BeginNullCheck(TableInfo table, int position, string operation) => TableHistory.KeepColumns(
+        table, WithHistory(IndexSteps.Newer(table), position, history => history with { NullCheck = operation }));
+
+    /// <summary>Returns a table whose column is not being checked.</summary>
+    public static TableInfo EndNullCheck(TableInfo table, int position, bool isNullable) => WithColumn(
+        WithHistory(IndexSteps.Newer(table), position, static history => history with { NullCheck = null }),
+        position,
+        table.Spec.Columns[position] with { Nullable = isNullable });
+
+    private static TableInfo Drop(TableInfo table, int position)
+    {
+        var id = table.ColumnIds[position];
+        return table with
+        {
+            Spec = table.Spec with { Columns = table.Spec.Columns.RemoveAt(position) },
+            ColumnIds = table.ColumnIds.RemoveAt(position),
+            AddedDefaults = table.AddedDefaults.RemoveAll(value => value.ColumnId == id),
+            ColumnHistories = table.ColumnHistories.RemoveAll(history => history.ColumnId == id),
+            HighestDroppedColumnId = PlantedBug.Is(BugReusesId) ? 0 : Math.Max(table.HighestDroppedColumnId, id),
+        };
+    }
+
+    private static TableInfo Rename(TableInfo table, int position, string name)
+    {
+        var (spec, former) = (table.Spec, table.Spec.Columns[position].Name);
+        var renamed = table with
+        {
+            Spec = spec with
+            {
+                Columns = spec.Columns.SetItem(position, spec.Columns[position] with { Name = name }),
+                PrimaryKey = InList(spec.PrimaryKey),
+                Indexes = [.. spec.Indexes.Select(one => one with { Columns = InList(one.Columns), Storing = InList(one.Storing) })],
+                Locality = spec.Locality is TableLocality.RegionalByRow { As: { } rule } byRow
+                    ? byRow with { As = new([.. rule.Cases.Select(InCase)]) } : spec.Locality,
+            },
+        };
+        return WithHistory(renamed, position, history => history with
+        {
+            FormerNames = history.FormerNames.Remove(name).Add(former),
+            FirstName = history.FirstName ?? former,
+        });
+
+        ImmutableArray<string> InList(ImmutableArray<string> columns) => [.. columns.Select(one => one == former ? name : one)];
+
+        RegionCase InCase(RegionCase one) =>
+            one with { When = [.. one.When.Select(test => test.Column == former ? test with { Column = name } : test)] };
+    }
+
+    private static TableInfo Widen(TableInfo table, int position, DatumType type)
+    {
+        var column = table.Spec.Columns[position];
+        return WithColumn(
+            WithHistory(table, position, history => history with { FormerType = column.Type, ReturnsFormerType = true }),
+            position,
+            column with { Type = type, Default = column.Default is { } value ? DatumWidening.To(type, value) : null });
+    }
+
+    // Without an entry, the value in rows that do not store the column would follow from the new definition.
+    private static TableInfo WithColumn(TableInfo table, int position, ColumnSpec column)
+    {
+        var missing = DatumWidening.To(column.Type, RowLayout.Of(table).Missing(position));
+        var entry = new ColumnValue(table.ColumnIds[position], missing, KeepsNull: missing.IsNull);
+        return table with
+        {
+            Spec = table.Spec with { Columns = table.Spec.Columns.SetItem(position, column) },
+            AddedDefaults =
+                [.. table.AddedDefaults.Where(one => one.ColumnId != entry.ColumnId).Append(entry).OrderBy(static one => one.ColumnId)],
+        };
+    }
+
+    private static TableInfo WithHistory(TableInfo table, int position, Func<ColumnHistory, ColumnHistory> change)
+    {
+        var history = change(table.HistoryOf(position) ?? new(table.ColumnIds[position]));
+        var others = table.ColumnHistories.RemoveAll(one => one.ColumnId == history.ColumnId);
+        return table with
+        {
+            ColumnHistories = history is { FirstName: null, FormerType: null, NullCheck: null } ? others : others.Add(history),
+        };
+    }
+}

@@ -1,0 +1,106 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>Checks changes of columns. Every error says what prevents the change. Pure.</summary>
+internal static class ColumnRules
+{
+    /// <summary>Returns the name by which an alteration refers to its column.</summary>
+    public static string ColumnOf(TableAlteration alteration) => alteration switch
+    {
+        TableAlteration.DropColumn drop => drop.Column,
+        TableAlteration.RenameColumn rename => rename.Column,
+        TableAlteration.DropFormerColumnName drop => drop.Name,
+        TableAlteration.SetDefault set => set.Column,
+        TableAlteration.AllowNull allow => allow.Column,
+        TableAlteration.DropFormerType drop => drop.Column,
+        _ => ((TableAlteration.WidenColumn)alteration).Column,
+    };
+
+    /// <summary>Returns null when an alteration of a column is possible.</summary>
+    public static GeoError? Check(TableInfo table, TableAlteration alteration)
+    {
+        var name = ColumnOf(alteration);
+        if (alteration is TableAlteration.DropFormerColumnName)
+        {
+            return CurrentNameOf(table, name) is not null ? null : new(
+                GeoErrorKind.NotFound, "former-name-not-found", $"no column of {table.Spec.Name} had the name {DatumText.Quote(name)}",
+                "name");
+        }
+
+        if (CheckExists(table, name) is { } missing)
+        {
+            return missing;
+        }
+
+        var column = table.Spec.Columns[table.IndexOf(name)];
+        return alteration switch
+        {
+            TableAlteration.DropColumn =>
+                InUse(name, "be dropped", KeyUse(table, name) ?? RegionUse(table, name) ?? RuleUse(table, name) ?? IndexUse(table, name)),
+            TableAlteration.RenameColumn rename =>
+                InUse(name, "be renamed", RegionUse(table, name)) ?? CheckName(table, name, rename.Name),
+            TableAlteration.SetDefault set => InUse(name, "get another default", KeyUse(table, name) ?? RegionUse(table, name))
+                ?? CatalogRules.CheckColumn(ColumnChanges.WithDefault(column, set)),
+            TableAlteration.WidenColumn widen => widen.Type == column.Type ? null : CheckWider(column, widen.Type)
+                ?? InUse(name, "get another type", KeyUse(table, name) ?? RuleUse(table, name) ?? IndexUse(table, name)),
+            TableAlteration.DropFormerType => table.HistoryOf(table.IndexOf(name)) is { ReturnsFormerType: true } ? null
+                : new(GeoErrorKind.NotFound, "former-type-not-found", $"the column {name} has no former type", "column"),
+            _ => InUse(name, "be nullable", KeyUse(table, name) ?? RegionUse(table, name)),
+        };
+    }
+
+    /// <summary>Returns null when a table has a column with this name. A change never accepts a former name.</summary>
+    public static GeoError? CheckExists(TableInfo table, string name) =>
+        table.IndexOf(name) < 0
+            ? new(GeoErrorKind.NotFound, "column-not-found", $"{table.Spec.Name} has no column {DatumText.Quote(name)}", "column")
+        : CurrentNameOf(table, name) is { } current
+            ? new(GeoErrorKind.NotFound, "column-not-found", $"the column {name} of {table.Spec.Name} was renamed to {current}", "column")
+        : null;
+
+    /// <summary>Returns null unless a new column would take a name under which older clients use another column.</summary>
+    public static GeoError? CheckFree(TableInfo table, IEnumerable<ColumnSpec> added) =>
+        added.Select(column => FormerNameInUse(table, column.Name)).FirstOrDefault(static error => error is not null);
+
+    private static GeoError? FormerNameInUse(TableInfo table, string name) => CurrentNameOf(table, name) is not { } current ? null : new(
+        GeoErrorKind.AlreadyExists, "former-name-in-use",
+        $"{name} is a former name of the column {current}, which clients may still use: drop the former name first", "name");
+
+    // Null unless the name is a former one.
+    private static string? CurrentNameOf(TableInfo table, string name) =>
+        table.IndexOf(name) is >= 0 and var position && table.Spec.Columns[position].Name is var current && current != name
+            ? current : null;
+
+    private static GeoError? CheckName(TableInfo table, string column, string name) =>
+        CatalogRules.CheckName(name, "name", upperCase: true) is { } invalid ? invalid
+        : table.IndexOf(name) == table.IndexOf(column) ? null
+        : table.IndexOf(name) >= 0 ? FormerNameInUse(table, name)
+            ?? new(GeoErrorKind.AlreadyExists, "column-exists", $"{table.Spec.Name} already has a column {name}", "name")
+        : table.HistoryOf(table.IndexOf(column))?.FormerNames.Length >= GeoLimits.FormerNamesMax ? TooManyNames($"the column {column}")
+        : null;
+
+    /// <summary>The error for a rename that would exceed the limit of former names.</summary>
+    public static GeoError TooManyNames(string owner) => PlacementRules.Refusal(
+        "too-many-former-names", $"{owner} has {GeoLimits.FormerNamesMax} former names, which is the limit: drop one first", "name");
+
+    private static GeoError? CheckWider(ColumnSpec column, DatumType type) => DatumWidening.Widens(column.Type, type) ? null
+        : PlacementRules.Refusal(
+            "not-wider",
+            $"the column {column.Name} cannot change from {column.Type.ToString().ToLowerInvariant()} to "
+            + $"{type.ToString().ToLowerInvariant()}: only int64 can be widened, to decimal; for other types, add a column and copy to it",
+            "type");
+
+    private static GeoError? InUse(string column, string change, string? use) =>
+        use is null ? null : PlacementRules.Refusal("column-in-use", $"the column {column} cannot {change}: {use}", "column");
+
+    private static string? KeyUse(TableInfo table, string column) => table.IsKey(column) ? "it belongs to the primary key" : null;
+
+    private static string? RegionUse(TableInfo table, string column) =>
+        table.Spec.Locality is TableLocality.RegionalByRow byRow && byRow.Column == column ? "it holds the region of each row" : null;
+
+    private static string? RuleUse(TableInfo table, string column) =>
+        table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
+        && rule.Cases.Any(one => one.When.Any(test => test.Column == column)) ? "the region of each row is computed from it" : null;
+
+    private static string? IndexUse(TableInfo table, string column) =>
+        table.Spec.Indexes.FirstOrDefault(one => one.Columns.Contains(column) || one.Storing.Contains(column)) is { } index
+            ? $"the index {index.Name} contains it; drop the index first" : null;
+}

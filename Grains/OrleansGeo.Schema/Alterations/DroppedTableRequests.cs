@@ -1,0 +1,97 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Lists dropped tables, brings them back, and purges them. Bringing a table back and beginning its removal both require that the record
+/// of the dropped table is unchanged, so only one of them happens, whatever the clocks of the nodes say.
+/// </summary>
+internal sealed class DroppedTableRequests(
+    GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences, PlacementChanges placement)
+{
+    public async Task<GeoResult<Listing<DroppedTable>>> ListAsync(RequestState scope, string database)
+    {
+        var (record, error) = await catalog.DatabaseAsync(scope, database);
+        return record is null ? scope.Fail<Listing<DroppedTable>>(error!) : scope.Ok(new Listing<DroppedTable>([
+            .. KeptIn(database).Select(table => new DroppedTable(
+                DroppedTables.PlainName(table.Info.Spec.Name), table.Info, table.Version,
+                table.Version.AddMillis(core.Host.VersionRetentionMs))),
+        ]));
+    }
+
+    public async Task<GeoResult<TableInfo>> UndropAsync(RequestState scope, TableRef dropped, string? name, string? idempotencyKey)
+    {
+        var target = dropped with { Table = name ?? DroppedTables.PlainName(dropped.Table) };
+        if (CatalogRules.CheckName(target.Table, "name", upperCase: false) is { } badName)
+        {
+            return scope.Fail<TableInfo>(badName);
+        }
+
+        var body = RequestIds.Hash($"undrop table {dropped.Database} {dropped.Table} {target.Table}");
+        var request = new CatalogRequest(target.Database, SystemKeys.Table(target.Database, target.Table), idempotencyKey, body);
+        return await fences.AnswerAsync(scope, await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target)));
+    }
+
+    /// <summary>Begins the removal of a dropped table, whose name has its id.</summary>
+    public async Task<GeoResult<TableInfo>> PurgeAsync(RequestState scope, TableRef dropped, long id, string? idempotencyKey)
+    {
+        var body = RequestIds.Hash($"purge table {dropped.Database} {dropped.Table}");
+        var end = await commit.RunAsync(scope, new(dropped.Database, SystemKeys.Dropped(id), idempotencyKey, body), async () =>
+            await core.RefreshSystemAsync(scope) is { } late ? (null, late)
+            : DroppedTables.Find(core.View, dropped) is { } table ? (new([DroppedTableCleanup.Purge(table)]), null)
+            : (null, NotKept(dropped)));
+        return end.Error is { } failed ? scope.Fail<TableInfo>(failed) : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
+    }
+
+    private IEnumerable<TableRecord> KeptIn(string database) => core.View.Dropped.Values
+        .Where(table => table.Info.Database == database && DroppedTables.MayBeKept(core.View, table.Info))
+        .OrderByDescending(static table => table.Version);
+
+    private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanUndropAsync(RequestState scope, TableRef dropped, TableRef target)
+    {
+        var (found, error) = await catalog.ReadAsync(
+            scope, SystemKeys.Table(target.Database, target.Table), SystemKeys.FormerTableName(target.Database, target.Table),
+            SystemKeys.Database(target.Database), SystemKeys.NextId);
+        if ((error ?? await core.RefreshSystemAsync(scope)) is { } unread)
+        {
+            return (null, unread);
+        }
+
+        var (database, counter) = (found!.Values[2], found.Values[3]);
+        var kept = KeptIn(dropped.Database).FirstOrDefault(
+            table => table.Info.Spec.Name == dropped.Table || DroppedTables.PlainName(table.Info.Spec.Name) == dropped.Table);
+        if (database.Value is null || kept is null)
+        {
+            return (null, database.Value is null ? CatalogReader.NoDatabase(dropped.Database) : NotKept(dropped));
+        }
+
+        if (TableNames.CheckFree(target, found.Values[0], found.Values[1]) is { } taken)
+        {
+            return (null, taken);
+        }
+
+        // The ranges are ahead of the record if a recovery of the system range has lost a later change, or the start of the removal.
+        var (enforced, unreached) = await fences.HighestAsync(scope, kept.Info);
+        if (unreached is not null || enforced == RangeDescriptor.DroppedSchema)
+        {
+            return (null, unreached ?? NotKept(dropped));
+        }
+
+        var table = WithoutUnfinishedWork(kept.Info);
+        var version = Math.Max(table.SchemaVersion, enforced);
+        table = table with { Spec = table.Spec with { Name = target.Table }, SchemaVersion = version, MinSchemaVersion = version + 1 };
+        return await placement.PlanReturnAsync(
+            scope, table, database, counter,
+            new(WriteKind.Delete, SystemKeys.Dropped(table.Id), default, Precondition.VersionIs(kept.Version)));
+    }
+
+    // The operations that were building or dropping an index, or checking a column, ended with the drop of the table.
+    private static TableInfo WithoutUnfinishedWork(TableInfo table) => table.IndexStates
+        .Where(static index => index.Phase != IndexPhase.Ready)
+        .Aggregate(
+            table with { ColumnHistories = [.. table.ColumnHistories.Select(static history => history with { NullCheck = null })] },
+            static (rest, index) => IndexSteps.Removed(rest, index.Id));
+
+    private static GeoError NotKept(TableRef name) => new(
+        GeoErrorKind.NotFound, "dropped-table-not-found",
+        $"the database {name.Database} keeps no dropped table {name.Table}; dropped tables are kept as long as old versions of rows",
+        "table");
+}

@@ -1,0 +1,119 @@
+using OrleansGeo.Wire;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Changes columns and names of tables. Each change is one write of the system range. Both definitions give stored rows the same meaning,
+/// so nodes may use either for a while. The client is answered when the ranges of the table reject the earlier one.
+/// </summary>
+internal sealed class TableAlterations(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
+{
+    public async Task<GeoResult<TableInfo>> AlterAsync(
+        RequestState scope, TableRef name, TableAlteration alteration, string? idempotencyKey)
+    {
+        var newName = (alteration as TableAlteration.Rename)?.Name ?? name.Table;
+        if (alteration is TableAlteration.Rename && CatalogRules.CheckName(newName, "name", upperCase: false) is { } badName)
+        {
+            return scope.Fail<TableInfo>(badName);
+        }
+
+        var text = new CodecWriter();
+        AlterationCodec.Write(text, alteration);
+        var body = RequestIds.Hash($"alter table {name.Database} {name.Table} {Convert.ToHexStringLower(text.Written)}");
+        var end = await commit.RunAsync(scope, new(name.Database, SystemKeys.Table(name.Database, newName), idempotencyKey, body), () =>
+            alteration is TableAlteration.Rename ? PlanRenameAsync(scope, name, newName) : PlanAsync(scope, name, alteration));
+        return await fences.AnswerAsync(scope, end);
+    }
+
+    /// <summary>Begins to make a column not nullable; <see cref="NullCheckJob"/> does the rest. The result is the operation.</summary>
+    public Task<CatalogEnd> ForbidNullAsync(RequestState scope, TableRef name, string column, string? idempotencyKey)
+    {
+        var id = PlacementChanges.NewId(core, name.Database, idempotencyKey);
+        var body = RequestIds.Hash($"forbid null {name.Database} {name.Table} {column}");
+        return commit.RunAsync(scope, new(name.Database, SystemKeys.Operation(id), idempotencyKey, body), async () =>
+        {
+            var (table, _, error) = await ReadAsync(scope, name);
+            if ((error ?? ColumnRules.CheckExists(table!.Info, column) ?? PlacementChanges.TooMany(core)) is { } refused)
+            {
+                return (null, refused);
+            }
+
+            var (position, now) = (table!.Info.IndexOf(column), core.Host.Clock);
+            var operation = new OperationRecord(id, name.Database, name.Table, OperationState.Running, now, null)
+            {
+                Job = NullCheckJob.Begin(table.Info, position),
+            };
+            return (new(table.Info.Spec.Columns[position].Nullable
+                ? [PlacementChanges.Begin(operation), IndexRequests.Write(table, ColumnChanges.BeginNullCheck(table.Info, position, id))]
+                : [PlacementChanges.Begin(operation with { State = OperationState.Done, Ended = now })]), null);
+        });
+    }
+
+    private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, TableAlteration alteration)
+    {
+        var (table, _, error) = await ReadAsync(scope, name);
+        if (table is null)
+        {
+            return (null, error);
+        }
+
+        if (alteration is TableAlteration.DropFormerName { Name: var former })
+        {
+            var next = IndexSteps.Newer(table.Info) with { FormerNames = table.Info.FormerNames.Remove(former) };
+            return table.Info.FormerNames.Contains(former)
+                ? (new([IndexRequests.Write(table, next), .. TableNames.Release(core.View, table.Info, [former])]), null)
+                : (null, new(
+                    GeoErrorKind.NotFound, "former-name-not-found", $"{name.Table} has no former name {DatumText.Quote(former)}", "name"));
+        }
+
+        return ColumnRules.Check(table.Info, alteration) is { } refused
+            ? (null, refused)
+            : (new([IndexRequests.Write(table, ColumnChanges.Apply(table.Info, alteration))]), null);
+    }
+
+    private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanRenameAsync(RequestState scope, TableRef name, string newName)
+    {
+        var target = name with { Table = newName };
+        var (table, found, error) = await ReadAsync(
+            scope, name, SystemKeys.Table(name.Database, newName), SystemKeys.FormerTableName(name.Database, newName));
+
+        // The view shows the open operations, so it must be as new as the read.
+        if ((error ?? TableNames.CheckFree(target, found[2], found[3], table!.Info.Id) ?? await core.RefreshSystemAsync(scope)
+            ?? CheckIdle(name)) is { } refused)
+        {
+            return (null, refused);
+        }
+
+        var info = table!.Info;
+        var renamed = IndexSteps.Newer(info) with
+        {
+            Spec = info.Spec with { Name = newName },
+            FormerNames = info.FormerNames.Remove(newName).Add(name.Table),
+        };
+        return renamed.FormerNames.Length > GeoLimits.FormerNamesMax ? (null, ColumnRules.TooManyNames($"the table {name.Table}")) : (new(
+        [
+            new(WriteKind.Put, found[2].Key, SystemRecords.Encode(renamed), Precondition.Absent),
+            new(WriteKind.Delete, found[0].Key, default, Precondition.VersionIs(table.Version)),
+            CatalogChanges.Touch(found[1].Key, found[1]),
+            TableNames.Reserve(name, info.Id),
+            .. TableNames.Release(core.View, info, info.FormerNames.Where(former => former == newName)),
+        ]), null);
+    }
+
+    // Operations refer to their table by its name.
+    private GeoError? CheckIdle(TableRef name) =>
+        core.View.Operations.Values.FirstOrDefault(one => !one.HasEnded && one.Database == name.Database && one.Table == name.Table)
+            is not { } open ? null : PlacementRules.Refusal(
+                "table-busy", $"the operation {open.Id} works on {name.Table}: wait until it ends, or cancel it", "table");
+
+    // The values are those of the table, its database, and the other keys.
+    private async Task<(TableRecord? Table, ImmutableArray<FoundValue> Found, GeoError? Error)> ReadAsync(
+        RequestState scope, TableRef name, params Key[] others)
+    {
+        var (found, error) = await catalog.ReadAsync(
+            scope, [SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database), .. others]);
+        return found is null ? (null, [], error)
+            : found.Values[0].Value is { } bytes ? (SystemRecords.DecodeTable(bytes, found.Values[0].Version), found.Values, null)
+            : (null, [], found.Values[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
+    }
+}

@@ -1,0 +1,30 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// The former names of tables. Each has its own key in the system range, with the id of its table. No other table can take such a name
+/// before it is dropped, because clients that still use it would silently switch to that table. Pure.
+/// </summary>
+internal static class TableNames
+{
+    /// <summary>Returns null when a table can take a name.</summary>
+    /// <param name="name">The name.</param>
+    /// <param name="table">The value at the key of a table with this name.</param>
+    /// <param name="former">The value at the key of this former name.</param>
+    /// <param name="taker">The id of the table; zero for a new one.</param>
+    public static GeoError? CheckFree(TableRef name, FoundValue table, FoundValue former, long taker = 0) =>
+        table.Value is not null ? new(
+            GeoErrorKind.AlreadyExists, "table-exists", $"the table {name.Table} exists already in the database {name.Database}", "name")
+        : former.Value is { } owner && SystemRecords.DecodeNextId(owner) != taker ? new(
+            GeoErrorKind.AlreadyExists, "former-name-in-use",
+            $"{name.Table} is a former name of another table, which clients may still use: drop the former name first", "name")
+        : null;
+
+    /// <summary>Returns the write that makes a name a former name of a table.</summary>
+    public static KeyWrite Reserve(TableRef name, long table) => new(
+        WriteKind.Put, SystemKeys.FormerTableName(name.Database, name.Table), SystemRecords.EncodeNextId(table), Precondition.None);
+
+    /// <summary>Returns the writes that free former names of a table. A name that belongs to another table stays.</summary>
+    public static IEnumerable<KeyWrite> Release(SystemView view, TableInfo table, IEnumerable<string> names) => names
+        .Where(name => view.FormerTableNames.GetValueOrDefault((table.Database, name), table.Id) == table.Id)
+        .Select(name => KeyWrite.Nothing(SystemKeys.FormerTableName(table.Database, name)));
+}

@@ -1,0 +1,63 @@
+using OrleansGeo.Tables;
+using OrleansGeo.Wire;
+
+namespace OrleansGeo.Tests.Sdk;
+
+/// <summary>Typed tables of an old and a new version of a program, on a store in another process, while the table changes.</summary>
+public sealed class AlterationTests(EmbeddedFixture cluster) : IClassFixture<EmbeddedFixture>
+{
+    private readonly GeoDatabase _database = EmbeddedFixture.Database(new EncodingStore(cluster.HomeStore));
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Old_and_new_types_share_a_renamed_and_widened_table()
+    {
+        var running = await _database.EnsureTableAsync<OldItem>("items", cancellation: Cancellation);
+        await running.PutAsync(new("a", 1), cancellation: Cancellation);
+        await _database.AlterTableAsync("items", new TableAlteration.RenameColumn("qty", "amount"), Cancellation);
+        await _database.AlterTableAsync("items", new TableAlteration.WidenColumn("amount", DatumType.Decimal), Cancellation);
+        await _database.AlterTableAsync("items", new TableAlteration.Rename("goods"), Cancellation);
+
+        var restarted = await _database.EnsureTableAsync<OldItem>("items", cancellation: Cancellation);
+        var current = _database.Table<NewItem>("goods");
+        await running.PutAsync(new("b", 2), cancellation: Cancellation);
+        await current.PutAsync(new("c", 3), cancellation: Cancellation);
+        Assert.Equal(new("b", 2), (await current.GetAsync("b", cancellation: Cancellation)).Value);
+        Assert.Equal(new("c", 3), (await running.GetAsync("c", cancellation: Cancellation)).Value);
+        Assert.Equal(new("a", 1), (await restarted.GetAsync("a", cancellation: Cancellation)).Value);
+
+        await current.PutAsync(new("d", 0.5m), cancellation: Cancellation);
+        await Assert.ThrowsAsync<GeoMappingException>(() => running.GetAsync("d", cancellation: Cancellation));
+    }
+
+    [Fact]
+    public async Task A_dropped_table_is_read_and_brought_back_with_its_nulls()
+    {
+        var notes = await _database.EnsureTableAsync<Note>("notes", cancellation: Cancellation);
+        await notes.PutAsync(new("a", null), cancellation: Cancellation);
+        await _database.DropTableAsync("notes", Cancellation);
+        var dropped = Assert.Single(await _database.ListDroppedTablesAsync(Cancellation));
+        Assert.NotNull((await _database.Table<Note>(dropped.Table.Spec.Name).GetAsync("a", cancellation: Cancellation)).Value);
+        await _database.UndropTableAsync("notes", cancellation: Cancellation);
+
+        var refused = await Assert.ThrowsAnyAsync<GeoException>(() => _database.ForbidNullAsync("notes", "text", Cancellation));
+        Assert.Equal("column-stays-nullable", refused.Error.Code);
+        await notes.PutAsync(new("a", "text"), cancellation: Cancellation);
+        await _database.ForbidNullAsync("notes", "text", Cancellation);
+        await _database.PurgeTableAsync("notes", Cancellation);
+        Assert.Empty(await _database.ListDroppedTablesAsync(Cancellation));
+    }
+
+    public sealed record OldItem(string Id, long Qty);
+
+    public sealed record NewItem(string Id, decimal Amount);
+
+    public sealed record Note(string Id, string? Text);
+
+    private sealed class EncodingStore(IGeoStore store) : RemoteGeoStore
+    {
+        protected override Task<byte[]> SendAsync(StoreArea area, string subject, byte[] request, CancellationToken cancellation) =>
+            StoreWire.AnswerAsync(store, area, request, cancellation);
+    }
+}

@@ -1,0 +1,121 @@
+using OrleansGeo.Hosting;
+using OrleansGeo.Protocol;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using Xunit;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Scenarios;
+
+/// <summary>Columns and names change while a node misses the change, or while requests and transactions are open.</summary>
+public sealed class AlterationStoryTests
+{
+    private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(30));
+    private static readonly TableRef s_table = TransactionStory.Near;
+    private readonly TransactionStory _story = new(41);
+
+    private ScenarioHost Host => _story.Host;
+
+    private int Leader => Host.Nodes.First(node => Host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is { HasLease: true }).Value;
+
+    [Fact]
+    [ShowsPlantedBug("columns.answers-early")]
+    public void A_node_that_missed_a_rename_cannot_write_to_the_old_table()
+    {
+        var outdated = CutOffFromCatalog();
+        Alter(s_table, new TableAlteration.Rename("old"));
+        Alter(s_table with { Table = "old" }, new TableAlteration.DropFormerName(s_table.Table));
+        Assert.False(_story.Put(outdated, s_table, "k", 7).IsOk);
+        Assert.Equal(0, Ok(Host.Read(Leader, s_table with { Table = "old" }, "k")).Row["v"].AsInt64());
+    }
+
+    [Fact]
+    [ShowsPlantedBug("columns.checks-without-fence")]
+    public void A_null_from_a_node_that_missed_the_check_is_found()
+    {
+        var outdated = CutOffFromCatalog();
+        _story.Lose(static passing =>
+            passing.Operation is RangeOperation.Fence or RangeOperation.Versioned { Operation: RangeOperation.Fence });
+        var check = Ok(Host.Ask(Leader, store => store.ForbidNullAsync(s_table, "v", s_patient, default)));
+        Host.RunFor(3_000);
+        Ok(Host.Ask(outdated, store => store.WriteRowAsync(s_table, Clear("k"), s_patient, default)));
+        _story.LoseNothing();
+        Assert.Contains("the row k has no value in v", EndOf(check).Failure, StringComparison.Ordinal);
+        Ok(Host.Ask(Leader, store => store.WriteRowAsync(s_table, Clear("k"), s_patient, default)));
+    }
+
+    [Fact]
+    public void A_null_of_an_unresolved_transaction_is_found()
+    {
+        _story.Lose(static passing => passing.From.Value == 4
+            && passing.Operation is RangeOperation.UpdateTransactionRecord or RangeOperation.Finish);
+        Ok(_story.Transact(4, new(
+            TransactionIsolation.Serializable, [], [],
+            [TransactionStory.Add(TransactionStory.Far, "k"), new(s_table.Table, Clear("k"))])));
+        var check = Ok(Host.Ask(1, store => store.ForbidNullAsync(s_table, "v", s_patient, default)));
+        Assert.Equal(OperationState.Failed, EndOf(check).State);
+    }
+
+    [Fact]
+    public void A_cancelled_check_allows_nulls_again_and_blocks_a_rename_before()
+    {
+        _story.Lose(static passing =>
+            passing.Operation is RangeOperation.Fence or RangeOperation.Versioned { Operation: RangeOperation.Fence });
+        var check = Ok(Host.Ask(1, store => store.ForbidNullAsync(s_table, "v", s_patient, default)));
+        Assert.Equal("null-not-allowed", Host.Ask(1, store => store.WriteRowAsync(s_table, Clear("k"), s_patient, default)).Error?.Code);
+        var rename = Host.Ask(1, store => store.AlterTableAsync(s_table, new TableAlteration.Rename("other"), s_patient, default));
+        Assert.Equal("table-busy", rename.Error?.Code);
+        Ok(Host.Ask(1, store => store.SteerOperationAsync(check.Id, OperationCommand.Cancel, s_patient, default)));
+        _story.LoseNothing();
+        Assert.Equal(OperationState.Cancelled, EndOf(check).State);
+        Ok(Host.Ask(1, store => store.WriteRowAsync(s_table, Clear("k"), s_patient, default)));
+    }
+
+    [Fact]
+    public void An_open_transaction_cannot_commit_a_null_after_the_check()
+    {
+        var open = Ok(Host.Ask(1, store => store.BeginTransactionAsync("geo", new(), s_patient, default))).Id;
+        Ok(Step(new TransactionStep.Write([new(s_table.Table, Clear("k"))])));
+        Assert.Equal(OperationState.Done, EndOf(Ok(Host.Ask(1, store => store.ForbidNullAsync(s_table, "v", s_patient, default)))).State);
+        Assert.False(Step(new TransactionStep.Commit()).IsOk);
+        Assert.Equal(0, Ok(Host.Read(1, s_table, "k")).Row["v"].AsInt64());
+
+        GeoResult<TransactionAnswer> Step(TransactionStep step) =>
+            Host.Ask(1, store => store.StepTransactionAsync("geo", open, step, s_patient, default));
+    }
+
+    [Fact]
+    public void A_transaction_that_is_repeated_after_a_drop_gets_its_outcome()
+    {
+        var request = TransactionStory.AddOne("k", TransactionStory.Far, s_table);
+        var made = Ok(_story.Transact(1, request, "once"));
+        Alter(s_table, new TableAlteration.DropColumn("v"));
+        Assert.Equal(made.CommitTimestamp, Ok(_story.Transact(5, request, "once")).CommitTimestamp);
+        Assert.Equal("unknown-column", _story.Transact(5, request, "new").Error?.Code);
+    }
+
+    private static RowWrite Clear(string key) => new(WriteKind.Merge, ScenarioHost.Key(key), [new("v", Datum.Null)], Precondition.None);
+
+    private void Alter(TableRef table, TableAlteration alteration) =>
+        Ok(Host.Ask(Leader, store => store.AlterTableAsync(table, alteration, s_patient, default)));
+
+    // The node still reaches the range of the table.
+    private int CutOffFromCatalog()
+    {
+        var leader = new NodeId(Leader);
+        Assert.NotEqual(leader, Host.LeaseholderOf(s_table));
+        var outdated = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != leader && node != Host.LeaseholderOf(s_table));
+        Host.Cluster.Network.Cut(WanSide.Nodes(leader), WanSide.Nodes(outdated));
+        Host.Cluster.Network.Cut(WanSide.Nodes(outdated), WanSide.Nodes(leader));
+        Host.RunFor(6_000);
+        return outdated.Value;
+    }
+
+    private OperationInfo EndOf(OperationInfo operation)
+    {
+        Host.RunUntil(() => Get().Ended is not null, 120_000, "the operation did not end");
+        return Get();
+
+        OperationInfo Get() => Ok(Host.Ask(Leader, store => store.GetOperationAsync(operation.Id, s_patient, default)));
+    }
+}
