@@ -72,6 +72,7 @@ public static class GeoApi
         AlterationEndpoints.Map(requests);
         DroppedTableEndpoints.Map(requests);
         IndexEndpoints.Map(requests);
+        ExpiryEndpoints.Map(requests);
         ScanEndpoints.Map(requests);
         RowEndpoints.Map(requests);
         BatchEndpoints.Map(requests);

@@ -80,6 +80,12 @@ public sealed record TableSpec(
 
     /// <summary>Secondary indexes, in the order in which they were declared.</summary>
     public ImmutableArray<IndexSpec> Indexes { get; init; } = [];
+
+    /// <summary>
+    /// When rows expire; null for never. A store in another process returns it only when it creates the table, because older clients could
+    /// not read it. <see cref="IGeoStore.GetExpiryAsync"/> returns it on every store.
+    /// </summary>
+    public TableExpiry? Expiry { get; init; }
 }
 
 /// <summary>The definition of a secondary index, which finds rows by its columns, in their order.</summary>
@@ -216,6 +222,13 @@ public sealed record TableInfo(
 
         return null;
     }
+
+    /// <summary>The id of the expiry column in the stored record, which stays when the column is renamed; zero if none is stored.</summary>
+    internal int StoredExpiryColumnId { get; init; }
+
+    /// <summary>Returns the position of the column of <see cref="TableSpec.Expiry"/>; -1 if there is none.</summary>
+    internal int ExpiryPosition() => Spec.Expiry?.Column is not { } name ? -1
+        : StoredExpiryColumnId != 0 ? ColumnIds.IndexOf(StoredExpiryColumnId) : IndexOf(name);
 
     /// <summary>Returns the partition with this home region; null if there is none.</summary>
     public TablePartition? PartitionIn(string region)

@@ -77,6 +77,9 @@ public sealed partial class Gateway : INodeGateway
         _quorumRecovery = new(_core, _catalog, commit);
         _droppedTables = new(_core, _catalog, commit, fences);
         _leftBehind = new(_core, _operations);
+        _removal = new(_core, transactionReads, intentResolver);
+        (_expiryChanges, _expiredRows) = (new(_core, _catalog, commit, fences), new(_core, _removal));
+        _jobs.Add(_rowDeletion = new(_core, _catalog, commit, _scans, _removal));
         _survival = new(_core, _cluster);
         var known = new LastKnownRows(_core, fixedReads);
         _explanations = new(_core, _catalog, _cluster, new(_core, fixedReads, known, _scans), new(_core, transactionReads, known));
@@ -251,6 +254,7 @@ public sealed partial class Gateway : INodeGateway
         do
         {
             row = await _reads.ReadAsync(scope, table, key, bound);
+            row = scope.RowsToRemove is null ? row : await _removal.RemoveBeforeAnswerAsync(scope, row);
         }
         while (await _core.FollowSchemaAsync(scope, row.Error));
         return Answered("read-row", scope, row);
@@ -346,6 +350,7 @@ public sealed partial class Gateway : INodeGateway
         do
         {
             result = await work(scope);
+            result = scope.RowsToRemove is null ? result : await _removal.RemoveBeforeAnswerAsync(scope, result);
         }
         while (await _core.FollowSchemaAsync(scope, result.Error));
         return Answered(operation, scope, result);

@@ -11,6 +11,7 @@ public sealed class SampleTests
 
     [Theory]
     [InlineData("README.md")]
+    [InlineData("docs/expiry.md")]
     [InlineData("docs/getting-started.md")]
     [InlineData("docs/sdk.md")]
     public void Csharp_code_in_a_page_is_part_of_a_tested_sample(string page)

@@ -28,6 +28,7 @@ public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         ["where"] = "Conditions that a row must all satisfy: comma-separated 'column op literal', where op is one of = != < <= > >=. "
             + "The format of literals is that of prefix, by the column's type. One space on each side of the operator is ignored. "
             + "A null satisfies no condition.",
+        ["all"] = "true to confirm that all rows of the table are to be deleted. Needed without prefix and where, and refused with them.",
         ["order"] = "The order of the rows by key or index.",
         ["limit"] = "Maximum number of rows in the page. A page may have fewer.",
         ["page"] = "The value of next in the previous page: returns the following rows, at the same timestamp. Repeat all other "
@@ -46,6 +47,7 @@ public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
     private static readonly Dictionary<string, Func<OpenApiSchema>> s_values = new(StringComparer.Ordinal)
     {
         ["limit"] = static () => Number(GeoLimits.PageRowsMax, ScanEndpoints.LimitDefault),
+        ["all"] = static () => Words("false", "true"),
         ["order"] = static () => Words("asc", "desc"),
         ["force"] = static () => Words("false", "true"),
         ["empty"] = static () => Words("false", "true"),

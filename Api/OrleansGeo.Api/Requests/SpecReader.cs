@@ -44,8 +44,11 @@ public static class SpecReader
         var locality = members.Element("locality") is { } given
             ? LocalityReader.Read(given, members, specs)
             : new TableLocality.Regional();
+        var expiry = ExpiryReader.Read(members);
         error = members.Finish();
-        return error is null ? new(name!, specs, primaryKey, locality, survive) { Failover = failover, Indexes = indexes } : null;
+        return error is null
+            ? new(name!, specs, primaryKey, locality, survive) { Failover = failover, Indexes = indexes, Expiry = expiry }
+            : null;
     }
 
     /// <summary>Reads the columns to add to a table.</summary>

@@ -27,6 +27,7 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(UndropBody))]
 [JsonSerializable(typeof(DroppedTablesView))]
 [JsonSerializable(typeof(IndexBody))]
+[JsonSerializable(typeof(ExpiryView))]
 [JsonSerializable(typeof(DatabaseChangeBody))]
 [JsonSerializable(typeof(SuperRegionBody))]
 [JsonSerializable(typeof(OperationView))]

@@ -46,7 +46,7 @@ public sealed record IndexBody(string Name, ImmutableArray<string> Columns, bool
 /// <summary>A table to create.</summary>
 public sealed record TableBody(
     string Name, ImmutableArray<ColumnBody> Columns, ImmutableArray<string> PrimaryKey, ImmutableArray<IndexBody>? Indexes = null,
-    LocalityBody? Locality = null, string? Survive = null, ImmutableArray<string>? Failover = null);
+    LocalityBody? Locality = null, string? Survive = null, ImmutableArray<string>? Failover = null, ExpiryBody? Expiry = null);
 
 /// <summary>
 /// A change of a table: either columns to add, or its placement and survival goal. Missing members stay unchanged. If <c>survive</c> is

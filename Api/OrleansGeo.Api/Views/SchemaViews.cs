@@ -144,6 +144,10 @@ public sealed record TableView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? FormerNames { get; init; }
 
+    /// <summary>When rows expire; left out if they never do.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ExpiryBody? Expiry { get; init; }
+
     /// <summary>Creates the view.</summary>
     public static TableView Of(TableInfo info) => new(
         info.Spec.Name, info.Database, info.Id, [.. info.ColumnIds.Select((_, at) => ColumnView.At(info, at))], info.Spec.PrimaryKey,
@@ -152,6 +156,7 @@ public sealed record TableView(
         SchemaWords.Of(info.EffectiveGoal), info.HomeRegion, info.Spec.Failover, info.SchemaVersion)
     {
         FormerNames = info.FormerNames.IsEmpty ? null : info.FormerNames,
+        Expiry = ExpiryBody.Of(info.Spec.Expiry),
     };
 }
 

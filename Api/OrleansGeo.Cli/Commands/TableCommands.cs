@@ -31,6 +31,8 @@ internal static class TableCommands
             }, dropped),
             .. DroppedTableCommands.Make(cli),
             .. AlterationCommands.Make(cli),
+            ExpiryCommands.Expiry(cli),
+            ExpiryCommands.DeleteRows(cli),
             AddIndex(cli),
             DropIndex(cli),
             VerifyIndex(cli),
@@ -39,7 +41,7 @@ internal static class TableCommands
 
     private static Command Create(CommandFactory cli)
     {
-        var (table, placement) = (cli.Table(), new PlacementOptions());
+        var (table, placement, expiry) = (cli.Table(), new PlacementOptions(), new ExpiryOptions("--expire-"));
         var columns = new Argument<string[]>("COLUMN") { Description = $"a column as {ColumnText.Form}", Arity = ArgumentArity.OneOrMore };
         var key = List("--key", "the key columns, separated by commas; by default the first column", "COLUMNS");
         return cli.New("create", "create a table", session =>
@@ -50,11 +52,12 @@ internal static class TableCommands
                 body.WriteString("name", name.Table);
                 body.Strings("primaryKey", session.Get(key) is { Length: > 0 } named ? named : [ColumnText.NameOf(all[0])]);
                 WriteColumns(body, "columns", all);
+                expiry.WriteMember(body, session);
                 placement.Write(body, session);
             });
             return session.AnswerAsync(
                 RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json), root => Print(session.Output, root));
-        }, [table, columns, key, .. placement.All]);
+        }, [table, columns, key, .. placement.All, .. expiry.All]);
     }
 
     private static Command Change(CommandFactory cli)
@@ -159,6 +162,7 @@ internal static class TableCommands
             ("table", $"{table.Text("database")}.{table.Text("name")}"), ("key", table.Text("primaryKey")),
             ("locality", PlacementOptions.Describe(table)), ("home", table.Text("homeRegion")), ("survive", table.Text("effectiveSurvive")),
             ("failover", table.Text("failover")), ("former names", table.Text("formerNames")),
+            ("rows expire", ExpiryOptions.Describe(table)),
         }.Where(static pair => pair.Item2.Length > 0));
         output.WriteLine();
         var columns = new TextTable("column", "type", "null", "default");

@@ -25,6 +25,8 @@ internal static class ChangeNames
         WorkOnIndex { Work: IndexWork.Add } work => ("addIndex", $"{work.Subject}/{work.Work.Name}"),
         WorkOnIndex { Work: IndexWork.Drop } work => ("dropIndex", $"{work.Subject}/{work.Work.Name}"),
         WorkOnIndex work => ("verifyIndex", $"{work.Subject}/{work.Work.Name}"),
+        SetExpiry set => (set.Expiry is null ? "removeExpiry" : "setExpiry", set.Subject),
+        DeleteRows delete => ("deleteRows", delete.Subject),
         SplitRange split => ("splitRange", split.Range.ToString(CultureInfo.InvariantCulture)),
         TransferLeader transfer => ("transferLeader", string.Create(CultureInfo.InvariantCulture, $"{transfer.Range}/{transfer.Node}")),
         ChangeNode { Action: NodeLifecycleAction.Drain } change => (change.IsWanted ? "drainNode" : "undrainNode", change.Node),

@@ -56,11 +56,20 @@ internal sealed record DropDatabase(string Database) : StoreRequest<DatabaseInfo
         store.DropDatabaseAsync(Database, options, cancellation);
 }
 
-internal sealed record CreateTable(string Database, TableSpec Spec) : StoreRequest<TableInfo>(Definition)
+internal sealed record CreateTable(string Database, TableSpec Spec) : StoreRequest<TableInfo>(Spec.Expiry is null ? Definition : WithExpiry)
 {
     public static readonly StoreOperation<TableInfo> Definition = new(
         12, StoreArea.Catalog, WireSchema.WriteTable, WireSchema.ReadTable,
         static (ref reader) => new CreateTable(reader.ReadString(), WireSchema.ReadTableSpec(ref reader)),
+        changes: true);
+
+    // It has its own number, so that an older node refuses it and does not create a table whose rows never expire.
+    public static readonly StoreOperation<TableInfo> WithExpiry = new(
+        63, StoreArea.Catalog, WireExpiry.WriteTable, WireExpiry.ReadTable,
+        static (ref reader) => new CreateTable(reader.ReadString(), WireSchema.ReadTableSpec(ref reader) with
+        {
+            Expiry = WireExpiry.ReadRule(ref reader) ?? throw new CodecException("the request has no expiry"),
+        }),
         changes: true);
 
     public override string Subject => Database;
@@ -69,6 +78,10 @@ internal sealed record CreateTable(string Database, TableSpec Spec) : StoreReque
     {
         writer.WriteString(Database);
         WireSchema.WriteTableSpec(writer, Spec);
+        if (Spec.Expiry is not null)
+        {
+            WireExpiry.WriteRule(writer, Spec.Expiry);
+        }
     }
 
     public override Task<GeoResult<TableInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>

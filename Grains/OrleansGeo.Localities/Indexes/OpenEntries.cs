@@ -79,6 +79,17 @@ internal sealed class OpenEntries(OpenReads reads)
             return unread;
         }
 
+        // The row that has a unique value may be expired. Reading it tells the step, which then removes it and begins again.
+        if (transaction.Tables.HasExpiry)
+        {
+            var owners = ExpiredRows.OwnersOf(transaction.Tables, found.Values).DistinctBy(static owner => owner.Row)
+                .ToDictionary(static owner => owner.Row, static owner => (owner.Table.Spec.Name, RowMapper.KeyOf(owner.Row)));
+            if ((await reads.ReadAsync(scope, transaction, owners)).Error is { } error)
+            {
+                return error;
+            }
+        }
+
         var incomplete = changes.Incomplete.Places.Select(static one => one.Place).Distinct().ToDictionary(
             static place => place, place => transaction.Seen(found.GetValueOrDefault(place) ?? new(place, HlcTimestamp.Zero, null)));
         if (changes.Settle(incomplete, []) is var (refusal, table))

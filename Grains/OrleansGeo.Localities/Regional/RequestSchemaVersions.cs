@@ -11,11 +11,23 @@ internal sealed class RequestSchemaVersions
 
     /// <summary>Returns true when it can matter which version of a table a request uses.</summary>
     public static bool Matters(TableInfo table) =>
-        table.MinSchemaVersion > 0 || !table.Spec.Indexes.IsEmpty || table.Spec.Locality is TableLocality.RegionalByRow;
+        table.MinSchemaVersion > 0 || !table.Spec.Indexes.IsEmpty || table.Spec.Locality is TableLocality.RegionalByRow
+        || table.Spec.Expiry is not null;
+
+    /// <summary>True when the rows of one of the tables expire.</summary>
+    public bool HasExpiry { get; private set; }
+
+    /// <summary>Returns the table of a stored key if its rows expire, else null. The key may be that of an index entry.</summary>
+    public TableInfo? ExpiringTableOf(Key key)
+    {
+        var partition = TableKeys.TableOf(key.Span);
+        return _tables.Find(table => table.Spec.Expiry is not null && table.HomeOf(partition) is not null);
+    }
 
     /// <summary>Adds a table. If the request has used several versions of it, the oldest one counts.</summary>
     public void Add(TableInfo table)
     {
+        HasExpiry |= table.Spec.Expiry is not null;
         for (var i = 0; i < _tables.Count; i++)
         {
             if (_tables[i].Id == table.Id)

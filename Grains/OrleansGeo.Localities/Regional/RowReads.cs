@@ -55,7 +55,7 @@ internal sealed class RowReads(
         }
 
         scope.AddTimestamp(found.ReadAt);
-        return RowMapper.ToRow(table, key, found.Values[0]) is { } row
+        return RowMapper.ToRow(table, key, ExpiredRows.Visible(scope, table, found.Values[0], found.ReadAt)) is { } row
             ? scope.Ok(row, "strong", found.ReadAt)
             : scope.Fail<VersionedRow>(NoRow(table), "strong", found.ReadAt);
     }
@@ -129,7 +129,7 @@ internal sealed class RowReads(
                 scope, behind, (part, group) => core.AskAsync(part, group.Route, new RangeOperation.Get(group.Keys, readAt)));
             if (second is null)
             {
-                return scope.Ok(ToListing(table, groups, keys), "strong", readAt);
+                return scope.Ok(ToListing(scope, table, groups, keys), "strong", readAt);
             }
 
             if (second.Value.Outcome is not RangeOutcome.Moved || scope.IsOver)
@@ -165,7 +165,7 @@ internal sealed class RowReads(
             if (end is null)
             {
                 scope.AddTimestamp(pin.At);
-                return scope.Ok(ToListing(table, groups, keys), pin.Consistency, pin.At, fixedReads.StalenessMs(pin));
+                return scope.Ok(ToListing(null, table, groups, keys), pin.Consistency, pin.At, fixedReads.StalenessMs(pin));
             }
 
             if (end.Value.Outcome is not RangeOutcome.Moved || scope.IsOver)
@@ -250,7 +250,8 @@ internal sealed class RowReads(
         return end;
     }
 
-    private static Listing<VersionedRow?> ToListing(TableInfo table, List<KeyGroup> groups, ImmutableArray<ImmutableArray<Datum>> keys)
+    private static Listing<VersionedRow?> ToListing(
+        RequestState? strong, TableInfo table, List<KeyGroup> groups, ImmutableArray<ImmutableArray<Datum>> keys)
     {
         var rows = new VersionedRow?[keys.Length];
         foreach (var group in groups)
@@ -258,7 +259,8 @@ internal sealed class RowReads(
             for (var i = 0; i < group.Keys.Length; i++)
             {
                 var position = group.Positions[i];
-                rows[position] = RowMapper.ToRow(table, keys[position], group.Found!.Values[i]);
+                var row = ExpiredRows.Visible(strong, table, group.Found!.Values[i], group.Found.ReadAt);
+                rows[position] = RowMapper.ToRow(table, keys[position], row);
             }
         }
 

@@ -84,14 +84,15 @@ internal sealed class RowWrites(
             return scope.Fail<WriteResult>(invalid);
         }
 
-        if (RowLayout.Of(table).IsIndexTouchedBy(write))
+        var layout = RowLayout.Of(table);
+        if (layout.IsReadBefore(write))
         {
             var request = RegionalByRowRequest.Of(table, write, key, mapped);
             return (await regionalByRow.RunAsync(scope, request, mayRepeat ? name : null)).ToResult(scope, table, key);
         }
 
-        var end = await core.AskAsync(
-            scope, mapped.Key, new RangeOperation.Write([mapped], name.Id, name.BodyHash, name.RetainMs, mayRepeat));
+        var operation = new RangeOperation.Write([mapped], name.Id, name.BodyHash, name.RetainMs, mayRepeat) { Expiry = layout.Expiry };
+        var end = await core.AskAsync(scope, mapped.Key, operation);
         if (end.Outcome is not (RangeOutcome.Written { Keys.IsEmpty: true } or RangeOutcome.Claimed))
         {
             return Answer(scope, table, key, mapped, end);

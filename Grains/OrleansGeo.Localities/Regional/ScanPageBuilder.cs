@@ -20,6 +20,7 @@ internal sealed class ScanPageBuilder
     private readonly bool _filtersEntries;
     private int _bytes;
     private int _examined;
+    private int _expired;
     private bool _isFull;
 
     private ScanPageBuilder(
@@ -34,7 +35,9 @@ internal sealed class ScanPageBuilder
         if (_index is not null)
         {
             _filtersEntries = filter.AreAllOn(_index.Holds);
-            NeedsRows = _wanted is null || !_filtersEntries
+
+            // Only the row shows whether it is expired.
+            NeedsRows = _wanted is null || !_filtersEntries || _layout.Expiry is not null
                 || Enumerable.Range(0, _wanted.Length).Any(position => _wanted[position] && !_index.Holds(position));
         }
     }
@@ -76,11 +79,15 @@ internal sealed class ScanPageBuilder
         IEnumerable<(TablePartition Partition, ImmutableArray<FoundValue> Rows, KeySpan? Resume)> parts, KeySpan span) =>
         PartitionPages.Merge(_layout.Regions!, parts, span, Descending);
 
-    public bool IsFull => _isFull || _rows.Count >= _scan.Limit || _examined >= ExaminedRowsMax;
+    /// <summary>Returns true when the page has to end, however few rows it has; null if only its limits end it.</summary>
+    public Func<bool>? IsTimeUp { get; set; }
 
-    // Most rows may fail the conditions, so ask for more rows than the page needs.
+    public bool IsFull => _isFull || _rows.Count >= _scan.Limit || _examined >= ExaminedRowsMax || IsTimeUp?.Invoke() is true;
+
+    // Most rows may fail the conditions or be expired, so ask for more rows than the page needs.
     public int RowsWanted => Math.Min(
-        _scan.Where.IsEmpty ? _scan.Limit - _rows.Count : GeoLimits.PageRowsMax, NeedsRows ? LookedUpMax : GeoLimits.PageRowsMax);
+        _scan.Where.IsEmpty ? _scan.Limit - _rows.Count + _expired : GeoLimits.PageRowsMax,
+        NeedsRows ? LookedUpMax : GeoLimits.PageRowsMax);
 
     public int BytesWanted => GeoLimits.PageBytesMax;
 
@@ -151,6 +158,30 @@ internal sealed class ScanPageBuilder
         return rows;
     }
 
+    /// <summary>Returns the answer of a range without the rows that are expired at its timestamp. Index entries stay.</summary>
+    /// <param name="strong">The request, if the scan is strong; else null.</param>
+    /// <param name="rows">The rows, or entries of the index.</param>
+    /// <param name="at">The timestamp at which they were read.</param>
+    public ImmutableArray<FoundValue> WithoutExpired(RequestState? strong, ImmutableArray<FoundValue> rows, HlcTimestamp at)
+    {
+        if (_layout.Expiry is null || _index is not null)
+        {
+            return rows;
+        }
+
+        var left = rows.RemoveAll(row => ExpiredRows.Visible(strong, _table, row, at).Value is null);
+        _examined += rows.Length - left.Length;
+        _expired += rows.Length - left.Length;
+        return left;
+    }
+
+    /// <summary>Does the same for the rows that were read for <see cref="ToLookUp"/>.</summary>
+    public Dictionary<Key, FoundValue> WithoutExpired(RequestState? strong, Dictionary<Key, FoundValue> rows, HlcTimestamp at) =>
+        _layout.Expiry is null
+            ? rows
+            : rows.Values.OrderBy(static row => row.Key)
+                .ToDictionary(static row => row.Key, row => ExpiredRows.Visible(strong, _table, row, at));
+
     /// <summary>Adds rows until the page is full. Returns the part of the span that is left.</summary>
     /// <param name="rows">Every row, or entry of the index, of the part of the span that was read.</param>
     /// <param name="resume">The part that was not read; null for none.</param>
@@ -208,7 +239,9 @@ internal sealed class ScanPageBuilder
             return (key, HlcTimestamp.Zero, held, row.Key.Length + row.Value!.Length);
         }
 
-        return indexedRows!.GetValueOrDefault(_index.RowOf(row.Key, held)) is { Value: { } value } found
+        var found = indexedRows!.GetValueOrDefault(_index.RowOf(row.Key, held));
+        _expired += found is { Value: null } ? 1 : 0;
+        return found is { Value: { } value }
             ? (key, found.Version, _layout.Decode(key.AsSpan(), found.Key, value), found.Key.Length + value.Length)
             : null;
     }

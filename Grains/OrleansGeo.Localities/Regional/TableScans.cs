@@ -62,7 +62,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
         var pin = new FixedReadTimestamp(at, IsLocalOnly(bound), consistency, 0, core.Host.Clock.WallMillis);
         return at < page.ReadableFrom
             ? scope.Fail<ScanPage>(page.TooYoung())
-            : await FillAsync(scope, page, span, pin);
+            : await FillAsync(scope, page, span, pin, isNextStrongPage: bound is ReadBound.StrongRead);
     }
 
     // An index may have become ready a moment ago, and other nodes may know that already.
@@ -102,7 +102,8 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
         return error is null ? await FillAsync(scope, page, span, pin, bound) : scope.Fail<ScanPage>(error);
     }
 
-    private async Task<GeoResult<ScanPage>> FirstStrongPageAsync(RequestState scope, ScanPageBuilder page, KeySpan span)
+    /// <summary>Fills a planned page from a span of its scan, at a timestamp that has every write that was acknowledged before.</summary>
+    public async Task<GeoResult<ScanPage>> FirstStrongPageAsync(RequestState scope, ScanPageBuilder page, KeySpan span)
     {
         while (!scope.IsOver)
         {
@@ -157,7 +158,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
     // was returned yet.
     private async Task<GeoResult<ScanPage>> FillAsync(
         RequestState scope, ScanPageBuilder page, KeySpan span, FixedReadTimestamp pin, ReadBound? bound = null,
-            RangeOutcome.Scanned? first = null)
+        RangeOutcome.Scanned? first = null, bool isNextStrongPage = false)
     {
         KeySpan? rest = span;
         var scanned = first;
@@ -192,7 +193,9 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
                 return scope.Fail<ScanPage>(rows.Failed.Error ?? CatalogReader.Unexpected(rows.Failed.Outcome), pin.Consistency, pin.At);
             }
 
-            rest = page.Take(scanned.Rows, scanned.Resume, todo, rows.Rows);
+            var strong = pin.Consistency == "strong" || isNextStrongPage ? scope : null;
+            rest = page.Take(
+                page.WithoutExpired(strong, scanned.Rows, pin.At), scanned.Resume, todo, page.WithoutExpired(strong, rows.Rows, pin.At));
             if (page.IsFull)
             {
                 break;

@@ -21,7 +21,7 @@ internal sealed record EarlierRequest(RegionalByRowRequest Request, Key Anchor, 
         TableInfo table, RowWrite write, ImmutableArray<byte> requestId, string? region, bool isRepeated = false)
     {
         var others = Of(table, region, then => Map(then, write, requestId.AsSpan(), region));
-        return isRepeated && (table.Spec.Locality is TableLocality.RegionalByRow || RowLayout.Of(table).IsIndexTouchedBy(write))
+        return isRepeated && (table.Spec.Locality is TableLocality.RegionalByRow || RowLayout.Of(table).IsReadBefore(write))
             && Map(table, write, requestId.AsSpan(), region) is { } now
             ? [new(now, now.AnchorIn(region), 0), .. others]
             : others;

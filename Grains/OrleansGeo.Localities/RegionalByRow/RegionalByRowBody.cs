@@ -33,6 +33,8 @@ internal sealed class RegionalByRowBody : ITransactionBody
 
     public required bool IsStrict { get; init; }
 
+    public HlcTimestamp ExpiresAt { get; init; } = HlcTimestamp.Max;
+
     public ImmutableArray<Key> ReadOnlyKeys { get; }
 
     public ImmutableArray<KeySpan> Spans => [];

@@ -68,10 +68,11 @@ internal sealed class RegionalByRowRequest
     }
 
     /// <summary>
-    /// Returns true when a transaction has to be executed as such a request: its rows may be in any region, or index entries change.
+    /// Returns true when a transaction has to be executed as such a request: its rows may be in any region or expire, or index
+    /// entries change.
     /// </summary>
     public static bool IsFor(TransactionRequest request, IReadOnlyDictionary<string, TableInfo> tables) =>
-        tables.Values.Any(IsByRow) || request.Writes.Any(
+        tables.Values.Any(static table => IsByRow(table) || table.Spec.Expiry is not null) || request.Writes.Any(
             write => tables.TryGetValue(write.Table, out var table) && RowLayout.Of(table).IsIndexTouchedBy(write.Write));
 
     /// <summary>Makes a request from one write to a table that is regional by row.</summary>

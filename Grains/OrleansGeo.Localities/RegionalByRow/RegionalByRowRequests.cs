@@ -39,7 +39,8 @@ internal readonly record struct RegionalByRowAnswer(
 /// argument of <see cref="TransactionCoordinator"/> holds here too.
 /// </para>
 /// </summary>
-internal sealed class RegionalByRowRequests(GatewayServices core, TransactionReads transactionReads, IntentResolver resolver, RowReads rows)
+internal sealed partial class RegionalByRowRequests(
+    GatewayServices core, TransactionReads transactionReads, IntentResolver resolver, RowReads rows)
 {
     /// <summary>Test builds only: the record of a request is stored where its row is, and is lost when the row moves.</summary>
     public const string BugAnchorFollowsRow = "partitions.anchor-follows-row";
@@ -90,7 +91,10 @@ internal sealed class RegionalByRowRequests(GatewayServices core, TransactionRea
                 GeoErrorKind.OutcomeUnknown,
                 "outcome-unknown",
                 $"the request was executed at {at}, but its results could not be read again"))
-            : new(request.Result(at, after, before), request.WrittenIn(after, before), null);
+            : new(
+                request.Result(at, WithoutExpired(null, request, after, at), WithoutExpired(null, request, before, at)),
+                request.WrittenIn(after, WithoutExpired(null, request, before, at)),
+                null);
     }
 
     // Null when it is not known where every row was. A row that was found does not have to be looked for in a region that is lost.
@@ -132,12 +136,22 @@ internal sealed class RegionalByRowRequests(GatewayServices core, TransactionRea
             return error is null ? null : new(null, null, error);
         }
 
-        var plan = request.Decide(found, origin, !isFirst);
+        // A strict read whose rows others keep changing has to lock them, and reads them then.
+        var isOnlyRead = request.IsRead && (isFirst || !request.IsStrict);
+        var hasExpiry = scope.Tables is { HasExpiry: true };
+        if (isOnlyRead)
+        {
+            found = WithoutExpired(scope, request, found, at);
+        }
+        else if (hasExpiry && await RemoveExpiredAsync(scope, found, at) is (true, var unremoved))
+        {
+            return unremoved is null ? null : new(null, null, unremoved);
+        }
+
+        var plan = request.Decide(found, origin, isContended: !isFirst && !hasExpiry);
         if (plan.Refusal is { Reason: RefusalReason.NotUnique })
         {
-            // The two rows were read at different times and may never have existed together. Read everything again at one timestamp.
-            var later = HlcTimestamp.Later(core.Host.Clock, at.Next);
-            var (now, _, unread) = await transactionReads.ReadAsync(scope, [.. found.Keys.Order()], later, false);
+            var (now, unread) = await ReadTogetherAsync(scope, found, at);
             if (now is null || request.Decide(now, origin) is not { Refusal: not null } again)
             {
                 return unread is null ? null : new(null, null, unread);
@@ -153,8 +167,7 @@ internal sealed class RegionalByRowRequests(GatewayServices core, TransactionRea
                 : await RefuseAsync(scope, request, name, refusal, origin.Anchor!.Value);
         }
 
-        // A strict read whose rows others keep changing has to lock them, and reads them then.
-        if (request.IsRead && (isFirst || !request.IsStrict))
+        if (isOnlyRead)
         {
             scope.AddTimestamp(at);
             return new(request.Result(plan, at), [], null);
@@ -164,6 +177,7 @@ internal sealed class RegionalByRowRequests(GatewayServices core, TransactionRea
         var body = new RegionalByRowBody(transactionReads, plan, anchor, latest, at, core.Host.ClosedTargetMs / 2)
         {
             IsStrict = request.IsStrict,
+            ExpiresAt = hasExpiry ? FirstExpiry(scope.Tables!, found) : HlcTimestamp.Max,
         };
         var made = await new TransactionCoordinator(
             core, resolver, transactionReads, scope, body, name ?? RowWrites.Unnamed(core), name is not null).RunAsync();

@@ -142,13 +142,18 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
         }
 
         var end = await core.AskAsync(scope, near, new RangeOperation.Get([near], null));
-        if (end.Outcome is not RangeOutcome.Found found || RowMapper.ToRow(row.Table, row.Key, found.Values[0]) is not { } here)
-        {
-            return null;
-        }
+        return end.Outcome is RangeOutcome.Found { Values: [{ Value: not null } stored] } found
+            ? Answer(scope, row, stored, found.ReadAt)
+            : null;
+    }
 
-        scope.AddTimestamp(found.ReadAt);
-        return scope.Ok(here, "strong", found.ReadAt);
+    // An expired row is removed before its key is used in another partition. So no other partition has to be asked.
+    private static GeoResult<VersionedRow> Answer(RequestState scope, RowLocations row, FoundValue stored, HlcTimestamp readAt)
+    {
+        scope.AddTimestamp(readAt);
+        return RowMapper.ToRow(row.Table, row.Key, ExpiredRows.Visible(scope, row.Table, stored, readAt)) is { } here
+            ? scope.Ok(here, "strong", readAt)
+            : scope.Fail<VersionedRow>(RowReads.NoRow(row.Table), "strong", readAt);
     }
 
     private async Task<GeoResult<VersionedRow>> ReadEverywhereAsync(RequestState scope, RowLocations row)
@@ -165,12 +170,11 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
                 var first = await Task.WhenAny(open);
                 open.Remove(first);
                 var (part, found, readAt, unread) = await first;
-                if (RowMapper.ToRow(row.Table, row.Key, found) is { } here)
+                if (found.Value is not null)
                 {
                     scope.Join([part]);
                     Rehoming?.Note(row.Table, row.Key, found, null);
-                    scope.AddTimestamp(readAt);
-                    return scope.Ok(here, "strong", readAt);
+                    return Answer(scope, row, found, readAt);
                 }
 
                 error ??= unread;
@@ -203,6 +207,12 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
         RequestState part, Key place, HlcTimestamp from)
     {
         var end = await core.AskAsync(part, place, new RangeOperation.TransactionalGet([place], from, HlcTimestamp.Max));
+        if (end.Outcome is RangeOutcome.TransactionalRows first
+            && ExpiredRows.FindMissedExpiry(part, first, HlcTimestamp.Max) is var missed && missed > HlcTimestamp.Zero)
+        {
+            end = await core.AskAsync(part, place, new RangeOperation.TransactionalGet([place], missed, HlcTimestamp.Max));
+        }
+
         return end.Outcome is RangeOutcome.TransactionalRows read
             ? (part, read.Rows[0], read.ReadAt, null)
             : (part, new(place, HlcTimestamp.Zero, null), from, end.Error ?? CatalogReader.Unexpected(end.Outcome));
@@ -227,7 +237,9 @@ internal sealed class RegionalReads(GatewayServices core, TransactionReads trans
         }
 
         scope.AddTimestamp(at);
-        var rowsFound = wanted.Select(row => row.FoundIn(found) is { } here ? RowMapper.ToRow(row.Table, row.Key, here) : null);
+        var rowsFound = wanted.Select(row => row.FoundIn(found) is { } here
+            ? RowMapper.ToRow(row.Table, row.Key, ExpiredRows.Visible(scope, row.Table, here, at))
+            : null);
         return scope.Ok(new Listing<VersionedRow?>([.. rowsFound]), "strong", at);
     }
 

@@ -41,7 +41,7 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
         if (isTried && (isOnlyPlace || place.Region == core.Host.Self.Region
             || !await reads.WasAbsentAsync(scope, table, mapped.Key, there.Key)))
         {
-            var end = await AskAsync(scope, there, name, isNamed, mustBeThere: !isOnlyPlace);
+            var end = await AskAsync(scope, table, there, name, isNamed, mustBeThere: !isOnlyPlace);
             if (isNamed && end.Outcome is RangeOutcome.Written { Replayed: true } or RangeOutcome.Claimed
                 && await regionalByRow.AnswerFromOutcomeAsync(scope, RegionalByRowRequest.Of(table, write, mapped), end) is { } earlier)
             {
@@ -82,7 +82,7 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
             return null;
         }
 
-        var end = await AskAsync(scope, write.Write with { Key = seen }, RowWrites.Unnamed(core), false, mustBeThere: true);
+        var end = await AskAsync(scope, row.Table, write.Write with { Key = seen }, RowWrites.Unnamed(core), false, mustBeThere: true);
         if (!IsSettled(end))
         {
             return end.Error is { } lost ? scope.Fail<WriteResult>(lost) : null;
@@ -96,13 +96,15 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
         return RowWrites.Answer(scope, row.Table, row.Key, write.Write with { Key = seen }, end);
     }
 
-    private Task<CallEnd> AskAsync(RequestState scope, KeyWrite write, RequestName name, bool isNamed, bool mustBeThere) => core.AskAsync(
+    private Task<CallEnd> AskAsync(
+        RequestState scope, TableInfo table, KeyWrite write, RequestName name, bool isNamed, bool mustBeThere) => core.AskAsync(
         scope,
         write.Key,
         new RangeOperation.Write([write], name.Id, name.BodyHash, name.RetainMs, isNamed)
         {
             Checks = mustBeThere ? [new(write.Key, Precondition.Exists, null, false)] : [],
             ChecksAreGuards = mustBeThere && isNamed,
+            Expiry = RowLayout.Of(table).Expiry,
         });
 
     // The answer is not final if the row is not there, if an attempt over several ranges has claimed the request, or if the range cannot be

@@ -22,9 +22,7 @@ internal sealed class RowTransactions(
         }
 
         var id = idempotencyKey is null ? RandomId() : RequestIds.FromKey(database, idempotencyKey, 0);
-        if (tables.Values.Any(table => table.Spec.Locality is TableLocality.RegionalByRow)
-            || request.Writes.Any(
-                write => tables.TryGetValue(write.Table, out var table) && RowLayout.Of(table).IsIndexTouchedBy(write.Write)))
+        if (RegionalByRowRequest.IsFor(request, tables))
         {
             return await RunRegionalByRowAsync(scope, request, tables, id, idempotencyKey is not null);
         }

@@ -39,6 +39,9 @@ internal sealed class TransactionCoordinator
     /// <summary>Test builds only: rows that are read are never locked, however often others change them.</summary>
     public const string BugNeverHolds = "transactions.never-holds";
 
+    /// <summary>Test builds only: a transaction commits after a row that it has read has expired.</summary>
+    public const string BugCommitsExpired = "expiry.commits-expired";
+
     private const int ConflictsMax = 2;
 
     private readonly GatewayServices _core;
@@ -65,6 +68,8 @@ internal sealed class TransactionCoordinator
 
     // Identifies the request in transactions over several ranges.
     private RequestName Request => _isNamed || _wasTriedInOneRange ? _name : RequestName.None;
+
+    private HlcTimestamp ExpiresAt => PlantedBug.Is(BugCommitsExpired) ? HlcTimestamp.Max : _body.ExpiresAt;
 
     public async Task<GeoResult<TransactionResult>> RunAsync()
     {
@@ -105,6 +110,7 @@ internal sealed class TransactionCoordinator
         {
             Checks = _body.Plan.Checks,
             ChecksAreGuards = _isNamed && _body.ChecksAreGuards,
+            Before = ExpiresAt,
         };
         var end = await _core.AskAsync(_scope, Anchor, write);
 
@@ -136,6 +142,11 @@ internal sealed class TransactionCoordinator
     private Task<GeoResult<TransactionResult>?> WriteOverRangesAsync()
     {
         var at = Later(_core.TimeToWrite(_body.Plan.Keys));
+        if (at >= ExpiresAt)
+        {
+            return RefuseAsync(RangeOutcome.Refused.RowExpires);
+        }
+
         var isLocked = (_body.IsStrict || _scope.Conflicts >= ConflictsMax) && CanLockReads && !PlantedBug.Is(BugNeverHolds);
         return _body.Spans.IsEmpty && (_body.ReadOnlyKeys.IsEmpty || isLocked)
             ? LockAllAsync(_body.Plan.WithSharedLocks(_body.ReadOnlyKeys), at)
@@ -145,11 +156,12 @@ internal sealed class TransactionCoordinator
     // The transaction record, which is beside the anchor, also names the keys of shared locks. So the keys must be allowed there.
     private bool CanLockReads => Domicile.IsOne(_core, [.. _body.Plan.Keys, .. _body.ReadOnlyKeys]);
 
-    // Locks everything that is read or written in one round. The locks determine the commit timestamp.
+    // Locks everything that is read or written in one round. The locks determine the commit timestamp. If a row expires,
+    // they must not commit the transaction at a later timestamp before this node has compared the two.
     private async Task<GeoResult<TransactionResult>?> LockAllAsync(WritePlan plan, HlcTimestamp at)
     {
         var attempt = Begin(plan);
-        return await attempt.WriteIntentsAsync(at, mayMove: true, stages: true)
+        return await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: true)
             ? await CommitAsync(attempt, null, [])
             : await EndFailedAttemptAsync(attempt);
     }
@@ -163,7 +175,7 @@ internal sealed class TransactionCoordinator
             return Fail(error);
         }
 
-        if (read.Refused is { } failed)
+        if ((read.Refused ?? (read.At >= ExpiresAt ? RangeOutcome.Refused.RowExpires : null)) is { } failed)
         {
             return await RefuseAsync(failed);
         }
@@ -187,7 +199,7 @@ internal sealed class TransactionCoordinator
         }
 
         var areBothFar = hopsAfterReads > hopsBefore && _scope.Hops > hopsAfterReads;
-        return areBothFar && _body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads
+        return areBothFar && _body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
             ? await LockReadsAsync(attempt, read.Found)
             : await CommitAsync(attempt, read.At, read.Found);
     }
@@ -239,7 +251,8 @@ internal sealed class TransactionCoordinator
         }
         else
         {
-            var refresh = readAt is { } from && (commitAt > from || _body.IsStrict)
+            var refresh = commitAt >= ExpiresAt ? new(false, false, null)
+                : readAt is { } from && (commitAt > from || _body.IsStrict)
                 ? await _transactionReads.RefreshAsync(
                     _scope, new(_body.ReadOnlyKeys, _body.Spans, attempt.Tag.Id), from, commitAt, _body.IsStrict)
                 : new(true, true, null);
@@ -389,6 +402,11 @@ internal sealed class TransactionCoordinator
     private GeoResult<TransactionResult> Refused(RangeOutcome.Refused refusal)
     {
         _scope.Conflicts += refusal.Reason == RefusalReason.Check ? 1 : 0;
+        if (refusal == RangeOutcome.Refused.RowExpires && ExpiresAt != HlcTimestamp.Max)
+        {
+            // The next plan must find the row expired.
+            _core.Host.TryObserve(ExpiresAt);
+        }
 
         // Without an idempotency key, a refusal is recorded only to stop earlier attempts at this plan. The request may get another plan.
         return Fail(_body.Refusal(_isNamed ? refusal : refusal with { IsRecorded = false }));

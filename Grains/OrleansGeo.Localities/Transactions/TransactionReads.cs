@@ -65,17 +65,22 @@ internal sealed class TransactionReads(GatewayServices core)
     /// <param name="upTo">
     /// For a key, the timestamp above which versions can be ignored, because they were written after its range was first read.
     /// </param>
+    /// <param name="isRepeated">The keys were just read, so rows that have expired since can be ignored.</param>
     public async Task<RangeReads> ReadRangesAsync(
-        RequestState scope, IReadOnlyList<Key> keys, HlcTimestamp at, Func<Key, HlcTimestamp> upTo)
+        RequestState scope, IReadOnlyList<Key> keys, HlcTimestamp at, Func<Key, HlcTimestamp> upTo, bool isRepeated = false)
     {
         var (found, readAt, clocks) = (new Dictionary<Key, FoundValue>(), new HlcTimestamp[keys.Count], new HlcTimestamp[keys.Count]);
         var ranges = new List<(KeySpan Held, HlcTimestamp Clock)>();
         CallEnd? unexpected = null;
-        var error = await KeysByRange.AskAsync(core, scope, keys, Ask, Take);
-        return new(found, readAt, clocks, ranges, error ?? ErrorOf(unexpected));
+        var missed = HlcTimestamp.Zero;
+        var error = await KeysByRange.AskAsync(core, scope, keys, Ask, Take) ?? ErrorOf(unexpected);
+        return error is null && missed > HlcTimestamp.Zero && !isRepeated
+            ? await ReadRangesAsync(scope, keys, missed, upTo, isRepeated: true)
+            : new(found, readAt, clocks, ranges, error);
 
-        RangeOperation Ask(KeyPart part) =>
-            new RangeOperation.TransactionalGet(part.Of(keys), at, part.Positions.Max(position => upTo(keys[position])));
+        HlcTimestamp UpTo(KeyPart part) => part.Positions.Max(position => upTo(keys[position]));
+
+        RangeOperation Ask(KeyPart part) => new RangeOperation.TransactionalGet(part.Of(keys), at, UpTo(part));
 
         void Take(KeyPart part, CallEnd end)
         {
@@ -83,6 +88,11 @@ internal sealed class TransactionReads(GatewayServices core)
             {
                 unexpected ??= end;
                 return;
+            }
+
+            if (scope.Tables is { HasExpiry: true })
+            {
+                missed = HlcTimestamp.Later(missed, ExpiredRows.FindMissedExpiry(scope, read, UpTo(part)));
             }
 
             ranges.Add((read.Held, read.Clock));

@@ -79,6 +79,9 @@ internal interface ITransactionBody
     /// </summary>
     bool ChecksAreGuards => false;
 
+    /// <summary>The time at which the first of the rows that it has read expires. It can commit only below that.</summary>
+    HlcTimestamp ExpiresAt => HlcTimestamp.Max;
+
     /// <summary>Reads everything that is not written, at or above a timestamp if possible.</summary>
     Task<ReadOnlyRows> LoadReadOnlyRowsAsync(RequestState scope, HlcTimestamp at);
 

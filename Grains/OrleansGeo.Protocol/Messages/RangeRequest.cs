@@ -85,6 +85,12 @@ public abstract partial record RangeOperation
         /// several writes, a refused write is not recorded either. Set only if all attempts of the request use the same anchor.
         /// </summary>
         public bool ChecksAreGuards { get; init; }
+
+        /// <summary>A row that is expired at the timestamp of the write counts as missing. Only for a write of one row.</summary>
+        internal RowExpiry? Expiry { get; init; }
+
+        /// <summary>The write is refused like a failed check unless its timestamp is below this one, at which a row expires.</summary>
+        internal HlcTimestamp Before { get; init; } = HlcTimestamp.Max;
     }
 
     /// <summary>An operation of a caller that uses a certain schema version of the range's table.</summary>
@@ -191,6 +197,9 @@ public abstract partial record RangeOutcome
 
         /// <summary>The id of the index that caused the refusal; zero for none. The gateway sets it: ranges do not know indexes.</summary>
         public long Index { get; init; }
+
+        /// <summary>A row on which the request depends expires before the request can commit. It has no position.</summary>
+        internal static Refused RowExpires { get; } = new(-2, RefusalReason.Check, HlcTimestamp.Zero);
     }
 
     /// <summary>

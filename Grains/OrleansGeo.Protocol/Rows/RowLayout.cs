@@ -59,6 +59,7 @@ public sealed class RowLayout
         _missing = [.. positions.Select(Missing)];
         _missing = Array.TrueForAll(_missing, static value => value.IsNull) ? [] : _missing;
         Indexes = [.. table.Spec.Indexes.Zip(table.IndexStates, (spec, state) => new RowIndex(this, spec, state))];
+        Expiry = RowExpiry.Of(this);
     }
 
     /// <summary>The table.</summary>
@@ -78,6 +79,9 @@ public sealed class RowLayout
 
     /// <summary>The table's secondary indexes, in their order.</summary>
     public ImmutableArray<RowIndex> Indexes { get; }
+
+    /// <summary>When rows expire; null if they never do.</summary>
+    public RowExpiry? Expiry { get; }
 
     /// <summary>Returns the layout of a table.</summary>
     public static RowLayout Of(TableInfo table) => s_layouts.GetValue(table, static table => new(table));
@@ -199,6 +203,14 @@ public sealed class RowLayout
 
         return false;
     }
+
+    /// <summary>
+    /// True when the gateway has to read a row before it writes it. Besides for index entries, this is needed in a global table if the row
+    /// may be expired: the write may be refused for that only after the row is removed in every region.
+    /// </summary>
+    public bool IsReadBefore(RowWrite write) => IsIndexTouchedBy(write)
+        || (Expiry is not null && Table.Spec.Locality is TableLocality.Global
+            && write is not { Kind: WriteKind.Put or WriteKind.Insert, Precondition: { IfExists: false, IfMatch.IsEmpty: true } });
 
     /// <summary>True when a write may change index entries of its row.</summary>
     public bool IsIndexTouchedBy(RowWrite write)

@@ -30,6 +30,7 @@ internal static class TableTags
         new(
             3, static table => !table.FormerNames.IsEmpty, static (writer, table) => writer.WriteStrings(table.FormerNames),
             static (ref reader, table) => table with { FormerNames = reader.ReadStrings() }),
+        RowExpiry.Tag,
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

@@ -21,6 +21,9 @@ public static partial class EnvelopeCodecOperations
             case RangeOperation.Scan scan:
                 WriteScan(writer, scan);
                 break;
+            case RangeOperation.Write write when write.Expiry is not null || write.Before != HlcTimestamp.Max:
+                WriteExpiring(writer, write);
+                break;
             case RangeOperation.Write write:
                 writer.WriteByte(write.ChecksAreGuards ? (byte)30 : write.Checks.IsEmpty ? (byte)3 : (byte)11);
                 writer.WriteList(write.Writes, WriteOne);
@@ -101,6 +104,7 @@ public static partial class EnvelopeCodecOperations
         33 => new RangeOperation.Fence(reader.ReadSpan(), reader.ReadInt32()),
         50 => new RangeOperation.Routed(reader.ReadInt64(), ReadNested(ref reader)),
         51 => new RangeOperation.Freeze(reader.ReadInt64()),
+        72 => ReadExpiring(ref reader),
         var other => ReadTransactional(ref reader, other),
     };
 
@@ -130,6 +134,18 @@ public static partial class EnvelopeCodecOperations
                 break;
         }
     }
+
+    private static void WriteExpiring(CodecWriter writer, RangeOperation.Write write)
+    {
+        writer.WriteByte(72);
+        Write(writer, write with { Expiry = null, Before = HlcTimestamp.Max });
+        RowExpiry.Write(writer, write.Expiry);
+        writer.WriteTimestamp(write.Before);
+    }
+
+    private static RangeOperation.Write ReadExpiring(ref CodecReader reader) => ReadNested(ref reader) is RangeOperation.Write write
+        ? write with { Expiry = RowExpiry.Read(ref reader), Before = reader.ReadTimestamp() }
+        : throw new CodecException("only a write can have an expiry");
 
     // Bytes from outside may nest any number of these.
     private static RangeOperation ReadNested(ref CodecReader reader) => RuntimeHelpers.TryEnsureSufficientExecutionStack()

@@ -35,6 +35,7 @@ public sealed partial class Node
         Rebalancer.Run();
         CollectStatistics();
         RunJobs();
+        Gateway?.RemoveExpiredRows();
         ReportUnrecoveredWrites();
         var isUnderWay = _housekeepingPass.Count > 0;
         QueuePass();

@@ -77,6 +77,11 @@ internal sealed partial class RangeReplica
         pending.Timestamp = WriteTimestamps.Choose(
             pending.Result.Newest, NewestRead(write.Writes), WriteFloorInOrder, _node.Clock.Now());
         _lastWrite = pending.Timestamp;
+        if ((write.Expiry is not null || write.Before != HlcTimestamp.Max) && !TryApplyExpiry(pending))
+        {
+            return;
+        }
+
         if (pending.Result.Refusal is { } refusal)
         {
             if (!write.MayRepeat || !IsAboutRequest(write, refusal))
@@ -197,11 +202,11 @@ internal sealed partial class RangeReplica
         }
     }
 
-    // The new value of each key, or the reason why the write is refused.
-    private Evaluation EvaluateWrites(ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks)
+    // The new value of each key, or the reason why the write is refused. If there is only one key, its row can be given as missing.
+    private Evaluation EvaluateWrites(ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks, FoundValue? missing = null)
     {
         var newest = HlcTimestamp.Zero;
-        FoundValue? last = null;
+        var last = missing;
         var found = ImmutableArray.CreateBuilder<FoundValue>(checks.Length);
         for (var i = 0; i < checks.Length; i++)
         {

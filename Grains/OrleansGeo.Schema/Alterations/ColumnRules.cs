@@ -34,8 +34,9 @@ internal static class ColumnRules
         var column = table.Spec.Columns[table.IndexOf(name)];
         return alteration switch
         {
-            TableAlteration.DropColumn =>
-                InUse(name, "be dropped", KeyUse(table, name) ?? RegionUse(table, name) ?? RuleUse(table, name) ?? IndexUse(table, name)),
+            TableAlteration.DropColumn => InUse(
+                name, "be dropped",
+                KeyUse(table, name) ?? RegionUse(table, name) ?? RuleUse(table, name) ?? IndexUse(table, name) ?? ExpiryUse(table, name)),
             TableAlteration.RenameColumn rename =>
                 InUse(name, "be renamed", RegionUse(table, name)) ?? CheckName(table, name, rename.Name),
             TableAlteration.SetDefault set => InUse(name, "get another default", KeyUse(table, name) ?? RegionUse(table, name))
@@ -99,6 +100,9 @@ internal static class ColumnRules
     private static string? RuleUse(TableInfo table, string column) =>
         table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
         && rule.Cases.Any(one => one.When.Any(test => test.Column == column)) ? "the region of each row is computed from it" : null;
+
+    private static string? ExpiryUse(TableInfo table, string column) =>
+        table.Spec.Expiry?.Column == column ? "rows expire by it; change the expiry of the table first" : null;
 
     private static string? IndexUse(TableInfo table, string column) =>
         table.Spec.Indexes.FirstOrDefault(one => one.Columns.Contains(column) || one.Storing.Contains(column)) is { } index

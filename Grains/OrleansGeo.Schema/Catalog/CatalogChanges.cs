@@ -314,7 +314,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     private static string Describe(TableSpec spec) =>
         $"{spec.Name}({string.Join(';', spec.Columns.IsDefault ? [] : spec.Columns.Select(Describe))}) "
         + $"[{string.Join(';', spec.PrimaryKey.IsDefault ? [] : spec.PrimaryKey)}] {Describe(spec.Locality)} {spec.Survive} "
-        + string.Join(';', spec.Failover) + string.Concat(spec.Indexes.Select(Describe));
+        + string.Join(';', spec.Failover) + string.Concat(spec.Indexes.Select(Describe)) + ExpiryChanges.Describe(spec.Expiry);
 
     private static string Describe(IndexSpec index) =>
         $" {index.Name} {index.Unique}({string.Join(';', index.Columns)})({string.Join(';', index.Storing)})";

@@ -76,7 +76,7 @@ public static class CatalogRules
             return Invalid("survive", "the goal must be zone or region");
         }
 
-        if ((PlacementRules.CheckRegions(spec, database) ?? IndexRules.Check(spec)) is { } unknown)
+        if ((PlacementRules.CheckRegions(spec, database) ?? IndexRules.Check(spec) ?? ExpiryChanges.Check(spec, "expiry.")) is { } unknown)
         {
             return unknown;
         }

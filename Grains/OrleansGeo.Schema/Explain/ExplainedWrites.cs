@@ -52,7 +52,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         if (table.Spec.Locality is not TableLocality.RegionalByRow)
         {
             return RowMapper.TryMap(table, write, s_id, out var key, out var mapped) is { } invalid ? Planned.Refused(invalid)
-                : RowLayout.Of(table).IsIndexTouchedBy(write)
+                : RowLayout.Of(table).IsReadBefore(write)
                     ? await PlaceAsync(scope, ranges, RegionalByRowRequest.Of(table, write, key, mapped), isNamed, age)
                 : new(ranges.Write([mapped.Key]));
         }

@@ -15,6 +15,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
 
     private const int RowsPerStep = 200;
     private const int BytesPerStep = 512 * 1024;
+    private readonly RowRemoval _removal = new(core, reads, resolver);
 
     /// <summary>Fills a part of an index. Returns null when that is not possible now.</summary>
     public async Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job)
@@ -92,6 +93,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
         RequestState scope, TableInfo table, RowIndex index, IndexJobState job, List<FoundValue> rows, HlcTimestamp readAt)
     {
         IReadOnlyDictionary<Key, FoundValue> found = rows.ToDictionary(static row => row.Key);
+        var suspected = new HashSet<string>(StringComparer.Ordinal);
         for (var round = 0; !scope.IsOver; round++)
         {
             var entries = rows.ConvertAll(index.EntryOf);
@@ -122,6 +124,19 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
 
             if (FindFault(table, index, rows, entries, found) is { } failed)
             {
+                // An expired row violates nothing. So the fault counts only if it is still there after expired rows were removed.
+                if (table.Spec.Expiry is not null && suspected.Add(failed.Why))
+                {
+                    var owners = ExpiredRows.OwnersOf(scope.Tables!, found.Values).Select(static owner => owner.Row);
+                    if ((await _removal.RemoveExpiredAsync(scope, table, rows.Select(static row => row.Key).Union(owners).Order())).Error
+                        is not null)
+                    {
+                        return null;
+                    }
+
+                    continue;
+                }
+
                 return (failed.Finding is { } finding ? job.With(finding) : job) with { Failure = failed.Why };
             }
 

@@ -59,7 +59,9 @@ public sealed class EndpointRightTests : IDisposable
         {
             var (path, right) = (PathOf(endpoint), RightOf(endpoint)!);
             var method = Assert.Single(endpoint.Metadata.GetRequiredMetadata<HttpMethodMetadata>().HttpMethods);
-            var isRows = path.Contains("/rows", StringComparison.Ordinal);
+
+            // Deleting by filter begins an operation, which only administrators may do.
+            var isRows = path.Contains("/rows", StringComparison.Ordinal) && !path.EndsWith("/rows:delete", StringComparison.Ordinal);
             var isTransaction = path.Contains("/transactions", StringComparison.Ordinal);
             var isWrite = isRows || (isTransaction && path.EndsWith("/write", StringComparison.Ordinal));
             var isPlan = path == "/v1/explain";

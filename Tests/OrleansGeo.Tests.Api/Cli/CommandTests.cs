@@ -64,6 +64,27 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
     }
 
     [Fact]
+    public async Task Rows_expire_and_are_deleted_by_prefix_and_conditions()
+    {
+        await CreateAsync("expiry");
+        Assert.Matches("rows expire +7200 seconds after the last write", await _geo.OkAsync(
+            "table", "create", "expiry.t", "a:string", "b:int64", "until:timestamp", "--key", "a,b", "--expire-after", "2h"));
+        Assert.Contains("at until", await _geo.OkAsync("table", "expiry", "expiry.t", "--column", "until"), StringComparison.Ordinal);
+        foreach (var (a, b, year) in new[] { ("x", "1", 2999), ("x", "2", 2999), ("xx", "2", 2999), ("y", "3", 2001) })
+        {
+            await _geo.OkAsync("row", "put", "expiry.t", a, b, $"until={year}-01-01T00:00:00Z");
+        }
+
+        await _geo.OkAsync("table", "delete-rows", "expiry.t", "--prefix", "x", "--where", "b>1", "--wait");
+        Assert.Matches(@"^a +b\s+x +1\s+xx +2\s*$", await _geo.OkAsync("scan", "expiry.t", "--columns", "a,b"));
+        await _geo.FailAsync(ExitCodes.Usage, "table", "delete-rows", "expiry.t");
+        await _geo.FailAsync(ExitCodes.Usage, "table", "expiry", "expiry.t", "--after", "10");
+        Assert.Contains("never expire", await _geo.OkAsync("table", "expiry", "expiry.t", "--never"), StringComparison.Ordinal);
+        await _geo.OkAsync("table", "delete-rows", "expiry.t", "--all", "--wait");
+        Assert.Empty(await _geo.OkAsync("scan", "expiry.t"));
+    }
+
+    [Fact]
     public async Task Rows_are_written_by_the_types_of_their_columns()
     {
         await CreateAsync("rows");

@@ -17,7 +17,8 @@ public sealed class StoreGoldenTests
     private const int SamplesOfEach = 3;
 
     // Properties that were added after the first files were written, with the values that they have without their features.
-    private static readonly string[] s_laterDefaults = ["ColumnHistories: []", "FormerNames: []", "HighestDroppedColumnId: 0"];
+    private static readonly string[] s_laterDefaults =
+        ["ColumnHistories: []", "Expiry: null", "FormerNames: []", "HighestDroppedColumnId: 0"];
 
     [Fact]
     public void Requests_and_answers_keep_their_binary_format()

@@ -72,9 +72,9 @@ public sealed class StoreWireTests
             StoreSamples.ErrorWithoutAnswer(operation, new(1)).Kind == GeoErrorKind.OutcomeUnknown);
         Assert.Equal(
             [
-                "AlterTable", "ChangeDatabase", "ChangeNode", "ChangeTable", "CreateDatabase", "CreateTable", "DropDatabase", "DropTable",
-                "ForbidNull", "MoveTable", "PurgeTable", "SplitRange", "SteerOperation", "Transact", "TransferLeader", "UndropTable",
-                "WorkOnIndex", "WriteRow", "WriteRows",
+                "AlterTable", "ChangeDatabase", "ChangeNode", "ChangeTable", "CreateDatabase", "CreateTable", "DeleteRows", "DropDatabase",
+                "DropTable", "ForbidNull", "MoveTable", "PurgeTable", "SetExpiry", "SplitRange", "SteerOperation", "Transact",
+                "TransferLeader", "UndropTable", "WorkOnIndex", "WriteRow", "WriteRows",
             ],
             unknown.Select(static operation => operation.Name[..^"Async".Length]));
     }

@@ -23,6 +23,8 @@ internal sealed class OpenBody : ITransactionBody
 
     public bool IsStrict => _transaction.IsStrict;
 
+    public HlcTimestamp ExpiresAt => _transaction.ExpiresAt;
+
     public ImmutableArray<Key> ReadOnlyKeys { get; }
 
     public ImmutableArray<KeySpan> Spans { get; }
@@ -48,6 +50,11 @@ internal sealed class OpenBody : ITransactionBody
 
     public GeoError Refusal(RangeOutcome.Refused refused)
     {
+        if (refused with { IsRecorded = false } == RangeOutcome.Refused.RowExpires)
+        {
+            return OpenTransactionErrors.RowExpired();
+        }
+
         // The refusal of an earlier commit has a position in the plan of that commit, and the transaction may have read more since.
         if (refused is not { Reason: RefusalReason.Check, Position: >= 0, IsRecorded: false } check)
         {
@@ -60,10 +67,12 @@ internal sealed class OpenBody : ITransactionBody
     }
 
     public TransactionResult Result(HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) =>
-        new(at, [], [.. Plan.Keys.Select((key, i) => (Row: _transaction.Writes[key], Key: key, Created: created[i]))
-            .Where(one => !one.Row.IsEntry)
+        new(at, [], [.. Plan.Keys.Select((key, i) => (Row: _transaction.Writes[key], Key: key, Created: created[i] || IsExpired(key)))
+            .Where(one => !one.Row.IsEntry && !one.Row.IsExpired)
             .GroupBy(one => RowLayout.Of(one.Row.Table).Regions?.NameOf(one.Key) ?? one.Key)
             .Select(row => new TransactionWritten(row.First().Row.Key, at, row.All(one => one.Created)))]);
+
+    private bool IsExpired(Key key) => _transaction.Rows.GetValueOrDefault(key) is { IsExpired: true };
 
     // No single row is known to be the cause.
     private static RangeOutcome.Refused Changed { get; } = new(-1, RefusalReason.Check, HlcTimestamp.Zero);

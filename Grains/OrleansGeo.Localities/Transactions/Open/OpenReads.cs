@@ -54,16 +54,31 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             {
                 foreach (var (key, found) in read.Found)
                 {
-                    transaction.AddRow(key, new(rows[key].Table, rows[key].Key, found.Version));
+                    var isExpired = NoteExpiry(transaction, found);
+                    transaction.AddRow(key, new(rows[key].Table, rows[key].Key, found.Version) { IsExpired = isExpired });
                 }
 
-                return (read.Found, null);
+                return (transaction.Tables.HasExpiry ? keys.ToDictionary(key => key, key => Visible(read.Found[key])) : read.Found, null);
             }
         }
 
         return keys.Length == 0
             ? ([], null)
             : (null, GatewayServices.Deadline("the rows that the transaction reads kept changing until its deadline"));
+
+        FoundValue Visible(FoundValue found)
+        {
+            if (!transaction.Rows[found.Key].IsExpired)
+            {
+                return found;
+            }
+
+            // A step that writes removes the row as part of the transaction.
+            transaction.ExpiredInStep?.TryAdd(found.Key, found);
+            var table = transaction.Tables.ExpiringTableOf(found.Key)!;
+            var isRemovedHere = transaction.ExpiredInStep is not null || transaction.Writes.ContainsKey(found.Key);
+            return ExpiredRows.Visible(isRemovedHere ? null : scope, table, found, transaction.ReadAt!.Value);
+        }
     }
 
     /// <summary>Fills a page with the rows of a span as the transaction sees them. The span is added to the transaction's reads.</summary>
@@ -106,7 +121,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     private async Task<(ImmutableArray<FoundValue> Rows, KeySpan? Resume, GeoError? Error)> ScanRangeAsync(
         RequestState scope, OpenTransaction transaction, ScanPageBuilder page, KeySpan todo)
     {
-        var hasGrown = false;
+        var (hasGrown, hasMoved) = (false, false);
         while (true)
         {
             if (transaction.Spans.Count >= GeoLimits.TransactionReadsMax)
@@ -140,14 +155,26 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
                 continue;
             }
 
-            if (await MoveTimestampAsync(scope, transaction, read.ReadAt) is { } error)
+            var missed = hasMoved ? HlcTimestamp.Zero : ExpiredRows.FindMissedExpiry(scope, read, upTo);
+            if (await MoveTimestampAsync(scope, transaction, HlcTimestamp.Later(read.ReadAt, missed)) is { } error)
             {
                 return ([], todo, error);
             }
 
+            if (missed > HlcTimestamp.Zero)
+            {
+                hasMoved = true;
+                continue;
+            }
+
+            foreach (var row in transaction.Tables.HasExpiry ? read.Rows : [])
+            {
+                NoteExpiry(transaction, row);
+            }
+
             transaction.NoteRead(read.Held, read.Clock);
             transaction.AddSpan(covered);
-            return (transaction.Overlay(read.Rows, covered, page.Descending), read.Resume, null);
+            return (transaction.Overlay(page.WithoutExpired(scope, read.Rows, read.ReadAt), covered, page.Descending), read.Resume, null);
         }
     }
 
@@ -176,9 +203,27 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         return OpenTransactionErrors.Conflict("rows that the transaction has read were changed by others");
     }
 
+    // Returns true if a row is expired. Otherwise the transaction now depends on the row being alive.
+    private static bool NoteExpiry(OpenTransaction transaction, FoundValue found)
+    {
+        var expiresAt = transaction.Tables.HasExpiry ? ExpiredRows.ExpiresAt(transaction.Tables, found) : HlcTimestamp.Max;
+        if (expiresAt <= transaction.ReadAt)
+        {
+            return true;
+        }
+
+        transaction.ExpiresAt = HlcTimestamp.Earlier(transaction.ExpiresAt, expiresAt);
+        return false;
+    }
+
     private async Task<GeoError?> MoveTimestampAsync(RequestState scope, OpenTransaction transaction, HlcTimestamp to)
     {
         core.Host.TryObserve(to);
+        if (to >= transaction.ExpiresAt)
+        {
+            return OpenTransactionErrors.RowExpired();
+        }
+
         if (transaction.ReadAt is { } from && to > from && !PlantedBug.Is(BugMovesUnseen)
             && await RefreshAsync(
                 scope, new([.. transaction.Rows.Keys.Order()], [.. transaction.Spans], null), from, to, false) is { } error)

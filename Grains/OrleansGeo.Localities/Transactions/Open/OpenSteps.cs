@@ -163,9 +163,9 @@ internal sealed class OpenSteps(
         var (before, isMade) = (transaction.Writes, false);
         try
         {
-            var error = Array.Exists(regional, static write => write is not null)
-                ? await ApplyAsync(scope, transaction, writes, regional, caller)
-                : await ApplyAsync(scope, transaction, writes);
+            var error = await ApplyWithoutExpiredAsync(scope, transaction, () => Array.Exists(regional, static write => write is not null)
+                ? ApplyAsync(scope, transaction, writes, regional, caller)
+                : ApplyAsync(scope, transaction, writes));
             isMade = error is null;
             return error is null
                 ? Ok(scope, transaction, new TransactionAnswer.Written([.. writes.Select(write => write.Key)]))
@@ -174,7 +174,36 @@ internal sealed class OpenSteps(
         finally
         {
             // A row without its index entries must never be committed. So however the step fails, all its writes are undone together.
-            transaction.Writes = isMade ? transaction.Writes : before;
+            (transaction.Writes, transaction.ExpiredInStep) = (isMade ? transaction.Writes : before, null);
+        }
+    }
+
+    // If the writes meet expired rows, the transaction deletes these rows and their index entries first, and applies the writes again.
+    private async Task<GeoError?> ApplyWithoutExpiredAsync(RequestState scope, OpenTransaction transaction, Func<Task<GeoError?>> apply)
+    {
+        var met = transaction.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
+        while (true)
+        {
+            var before = transaction.Writes;
+            var error = await apply();
+            var expired = met?.Where(row => !before.ContainsKey(row.Key)).ToDictionary();
+            if (expired is not { Count: > 0 } || error is { Kind: GeoErrorKind.Conflict or >= GeoErrorKind.Overloaded })
+            {
+                return error;
+            }
+
+            var order = before.Values.Select(static row => row.Order).Append(-1).Max() + 1;
+            transaction.Writes = before;
+            foreach (var key in expired.Keys.Order())
+            {
+                var table = transaction.Tables.ExpiringTableOf(key)!;
+                transaction.Writes = transaction.Writes.Add(key, new(table, RowMapper.KeyOf(key), null, order++) { IsExpired = true });
+            }
+
+            if (await _entries.AddEntriesAsync(scope, transaction, before, expired, []) is { } unread)
+            {
+                return unread;
+            }
         }
     }
 

@@ -4,7 +4,11 @@ namespace OrleansGeo.Localities;
 /// <param name="Table">Its table.</param>
 /// <param name="Key">Its key, as the user sees it.</param>
 /// <param name="Version">The version found; zero when there was no row.</param>
-internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimestamp Version);
+internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimestamp Version)
+{
+    /// <summary>The row is stored, but the transaction does not see it.</summary>
+    public bool IsExpired { get; init; }
+}
 
 /// <summary>A row that an open transaction is going to write.</summary>
 /// <param name="Table">Its table.</param>
@@ -15,6 +19,9 @@ internal sealed record WrittenRow(TableInfo Table, ImmutableArray<Datum> Key, by
 {
     /// <summary>This is the row's entry in an index, which is not shown to users.</summary>
     public bool IsEntry { get; init; }
+
+    /// <summary>This removes an expired row that was in the way of a write, which is not shown to users.</summary>
+    public bool IsExpired { get; init; }
 }
 
 /// <summary>
@@ -56,6 +63,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     /// <summary>The timestamp at which all reads are valid; null before the first read.</summary>
     public HlcTimestamp? ReadAt { get; set; }
+
+    /// <summary>The time at which the first of the rows that it has seen expires. Its reads are valid only below that.</summary>
+    public HlcTimestamp ExpiresAt { get; set; } = HlcTimestamp.Max;
+
+    /// <summary>The expired rows that the current step has met, if that step writes; else null.</summary>
+    public SortedDictionary<Key, FoundValue>? ExpiredInStep { get; set; }
 
     /// <summary>The rows that it has read, whether they exist or not.</summary>
     public IReadOnlyDictionary<Key, ReadRow> Rows => _rows;
@@ -257,6 +270,8 @@ internal static class OpenTransactionErrors
 
     public static GeoError Conflict(string what) => new(
         GeoErrorKind.Conflict, ConflictCode, $"{what}; nothing was written, and the transaction has ended: begin it again");
+
+    public static GeoError RowExpired() => Conflict("a row that the transaction has read has expired since");
 
     public static GeoError Lost(string node, string why) => new(
         GeoErrorKind.Conflict,

@@ -21,7 +21,7 @@ internal static class OpenWrites
         foreach (var (table, key, write) in writes)
         {
             var isBlind = write.Kind == WriteKind.Put && write.Precondition == Precondition.None && table.Spec.Indexes.IsEmpty
-                && !transaction.Spans.Exists(span => span.Contains(write.Key));
+                && table.Spec.Expiry is null && !transaction.Spans.Exists(span => span.Contains(write.Key));
             var isKnown = transaction.Writes.ContainsKey(write.Key) && transaction.Rows.ContainsKey(write.Key);
             if (!isBlind && !isKnown)
             {
@@ -47,7 +47,7 @@ internal static class OpenWrites
         {
             var (table, key, write) = writes[i];
             var before = all.TryGetValue(write.Key, out var own) ? own.Value : found.GetValueOrDefault(write.Key)?.Value;
-            var version = transaction.Rows.GetValueOrDefault(write.Key)?.Version ?? HlcTimestamp.Zero;
+            var version = transaction.Rows.GetValueOrDefault(write.Key) is { IsExpired: false } read ? read.Version : HlcTimestamp.Zero;
             byte[]? after = null;
             if ((WriteRules.Refuses(write, before is not null, version) ?? Evaluate(write, before, out after)) is { } reason)
             {
@@ -70,7 +70,7 @@ internal static class OpenWrites
 
     private static GeoError? CheckSize(ImmutableSortedDictionary<Key, WrittenRow>.Builder all)
     {
-        if (all.Values.Count(static row => !row.IsEntry) > GeoLimits.TransactionStepsMax)
+        if (all.Values.Count(static row => !row.IsEntry && !row.IsExpired) > GeoLimits.TransactionStepsMax)
         {
             return OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows", GeoLimits.TransactionStepsMax);
         }

@@ -1,0 +1,128 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using OrleansGeo.Cli.Printing;
+using OrleansGeo.Cli.Requests;
+
+namespace OrleansGeo.Cli.Commands;
+
+/// <summary>The options for when rows expire.</summary>
+/// <param name="prefix">The beginning of the names of the options.</param>
+internal sealed class ExpiryOptions(string prefix)
+{
+    private readonly Option<string?> _column = new($"{prefix}column")
+    {
+        Description = "rows expire at the time in this timestamp column; never if it is null",
+        HelpName = "COLUMN",
+    };
+
+    private readonly Option<long?> _after = new($"{prefix}after")
+    {
+        Description = "rows expire so long after the time in the column, or else after their last write: 90s, 30m, 12h or 7d",
+        HelpName = "AGE",
+        CustomParser = result =>
+        {
+            var text = result.Tokens[0].Value;
+            var unit = text switch { [.., 's'] => 1L, [.., 'm'] => 60, [.., 'h'] => 3_600, [.., 'd'] => 86_400, _ => 0 };
+            if (unit > 0 && int.TryParse(text.AsSpan(..^1), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+            {
+                return number * unit;
+            }
+
+            result.AddError($"{prefix}after must be a whole number with a unit, such as 90s, 30m, 12h or 7d, not '{text}'.");
+            return null;
+        },
+    };
+
+    /// <summary>All options, to add to a command.</summary>
+    public IEnumerable<Symbol> All => [_column, _after];
+
+    /// <summary>Describes the member <c>expiry</c> of a response; empty if rows never expire.</summary>
+    public static string Describe(JsonElement parent)
+    {
+        if (!parent.Has("expiry"))
+        {
+            return "";
+        }
+
+        var expiry = parent.GetProperty("expiry");
+        var (seconds, start) = (expiry.Text("afterSeconds"), expiry.Has("column") ? expiry.Text("column") : "the last write");
+        return seconds == "0" ? $"at {start}" : $"{seconds} seconds after {start}";
+    }
+
+    /// <summary>True if one of the options is given.</summary>
+    public bool AreGiven(CliSession session) => session.Get(_column) is not null || session.Get(_after) is not null;
+
+    /// <summary>Writes the members of the rule.</summary>
+    public void Write(Utf8JsonWriter body, CliSession session)
+    {
+        body.Optional("column", session.Get(_column));
+        if (session.Get(_after) is { } seconds)
+        {
+            body.WriteNumber("afterSeconds", seconds);
+        }
+    }
+
+    /// <summary>Writes the rule as a member of a table, if it is given.</summary>
+    public void WriteMember(Utf8JsonWriter body, CliSession session)
+    {
+        if (AreGiven(session))
+        {
+            body.WriteStartObject("expiry");
+            Write(body, session);
+            body.WriteEndObject();
+        }
+    }
+}
+
+/// <summary>Commands for the expiry of rows, and for deleting many rows.</summary>
+internal static class ExpiryCommands
+{
+    /// <summary>Creates <c>geo table expiry</c>.</summary>
+    public static Command Expiry(CommandFactory cli)
+    {
+        var (table, rule) = (cli.Table(), new ExpiryOptions("--"));
+        var never = new Option<bool>("--never") { Description = "rows never expire; those that are not removed yet are visible again" };
+        return cli.New("expiry", "show or set when the rows of a table expire", session =>
+        {
+            var path = session.Get(table).Path("expiry");
+            var request = (rule.AreGiven(session), session.Get(never)) switch
+            {
+                (true, true) => throw CommandFailedException.Usage("--never excludes --column and --after"),
+                (true, _) => RestRequest.Put(path, JsonText.Object(body => rule.Write(body, session))),
+                (_, true) => RestRequest.Delete(path),
+                _ => RestRequest.Get(path),
+            };
+            return session.AnswerAsync(request, root =>
+            {
+                var time = session.Get(never) ? "" : ExpiryOptions.Describe(root);
+                session.Output.WriteLine(time.Length > 0 ? $"Rows expire {time}." : "Rows never expire.");
+            });
+        }, [table, .. rule.All, never]);
+    }
+
+    /// <summary>Creates <c>geo table delete-rows</c>.</summary>
+    public static Command DeleteRows(CommandFactory cli)
+    {
+        var (table, wait) = (cli.Table(), OperationCommands.Wait());
+        var prefix = new Option<string?>("--prefix")
+        {
+            Description = "only rows whose key begins with these values, separated by commas",
+            HelpName = "VALUES",
+        };
+        var where = new Option<string?>("--where") { Description = "only rows that match, as for 'geo scan'", HelpName = "CONDITIONS" };
+        var all = new Option<bool>("--all") { Description = "delete all rows of the table" };
+        return cli.New("delete-rows", "delete rows by prefix or conditions, in the background", session =>
+        {
+            if (session.Get(all) == (session.Get(prefix) is not null || session.Get(where) is not null))
+            {
+                throw CommandFailedException.Usage("give --prefix or --where to delete some rows, or only --all to delete all rows");
+            }
+
+            var path = RestPath.WithQuery(
+                $"{session.Get(table).Path()}/rows:delete",
+                ("prefix", session.Get(prefix)), ("where", session.Get(where)), ("all", session.Get(all) ? "true" : null));
+            return OperationCommands.BeginAsync(session, RestRequest.Post(path), wait);
+        }, table, prefix, where, all, wait);
+    }
+}

@@ -1,0 +1,145 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// Deletes stored rows that satisfy a condition, together with their index entries. It reads the rows, tests them, and deletes each only if
+/// it still has the version that was read. The rows of one transaction are in one partition, so no key leaves its region.
+/// </summary>
+internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, IntentResolver resolver)
+{
+    /// <summary>Test builds only: a row is deleted although it has changed since it was tested.</summary>
+    public const string BugRemovesChanged = "expiry.removes-changed";
+
+    /// <summary>The maximum number of rows that one transaction deletes.</summary>
+    public const int BatchRows = 200;
+
+    /// <summary>Removes those of some rows that are expired. The error is null when none of them is left.</summary>
+    public Task<(int Removed, GeoError? Error)> RemoveExpiredAsync(RequestState scope, TableInfo table, IEnumerable<Key> places) =>
+        RemoveAsync(scope, table, places, RowLayout.Of(table).Expiry!.IsExpired);
+
+    /// <summary>Removes rows of any tables that a request has found expired. Returns null, or the error that prevents it.</summary>
+    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, IEnumerable<(TableInfo Table, FoundValue Row)> rows)
+    {
+        foreach (var table in rows.GroupBy(static one => one.Table.Id))
+        {
+            if ((await RemoveExpiredAsync(scope, table.First().Table, table.Select(static one => one.Row.Key))).Error is { } error)
+            {
+                return error;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the result of a request after its <see cref="RequestState.RowsToRemove"/> are removed.</summary>
+    public async Task<GeoResult<T>> RemoveBeforeAnswerAsync<T>(RequestState scope, GeoResult<T> result)
+        where T : class
+    {
+        (var rows, scope.RowsToRemove) = (scope.RowsToRemove!, null);
+        if (result.Error is { Kind: >= GeoErrorKind.Overloaded })
+        {
+            return result;
+        }
+
+        // A dropped table can be read, but never changes.
+        return await RemoveExpiredAsync(scope, rows.Where(one => !core.View.Dropped.ContainsKey(one.Table.Id))) is { } error
+            ? scope.Fail<T>(error)
+            : result with { Meta = scope.Meta(result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs) };
+    }
+
+    /// <summary>Deletes rows. After an error, more of them may be deleted than it counts.</summary>
+    /// <param name="scope">The request. Its own outcome is not affected by that of the deletions.</param>
+    /// <param name="table">The table.</param>
+    /// <param name="places">The stored keys at which the rows may be. Those of one row follow each other.</param>
+    /// <param name="isWanted">Whether to delete a stored row that was read at a timestamp.</param>
+    /// <param name="placesPerRow">The number of stored keys for each row.</param>
+    public async Task<(int Removed, GeoError? Error)> RemoveAsync(
+        RequestState scope, TableInfo table, IEnumerable<Key> places, Func<FoundValue, HlcTimestamp, bool> isWanted, int placesPerRow = 1)
+    {
+        var removed = 0;
+        foreach (var batch in places.Distinct().Chunk(BatchRows * placesPerRow))
+        {
+            var part = scope.ForkWrite();
+            part.ReliesOnSchema = true;
+            part.AddTable(table);
+            var (count, error) = await part.FinishAsync(RemoveBatchAsync(part, table, [.. batch.Order()], isWanted));
+            scope.Join([part]);
+            removed += count;
+            if (error is not null)
+            {
+                var isUnknown = error.Kind == GeoErrorKind.OutcomeUnknown;
+                return (removed, isUnknown ? GatewayServices.Deadline("rows were not removed in time") : error);
+            }
+        }
+
+        return (removed, null);
+    }
+
+    private async Task<(int Removed, GeoError? Error)> RemoveBatchAsync(
+        RequestState scope, TableInfo table, Key[] places, Func<FoundValue, HlcTimestamp, bool> isWanted)
+    {
+        var removed = 0;
+        for (var round = 0; !scope.IsOver; round++)
+        {
+            var (found, at, unread) = await reads.ReadAsync(scope, places, HlcTimestamp.Later(core.Host.Clock, scope.Session), false);
+            if (found is null)
+            {
+                return (removed, unread);
+            }
+
+            var hasConflict = false;
+            foreach (var partition in places.Select(place => found[place]).Where(row => row.Value is not null && isWanted(row, at))
+                .GroupBy(static row => TableKeys.TableOf(row.Key.Span)))
+            {
+                var (isDone, error) = await DeleteAsync(scope, table, [.. partition]);
+                if (error is not null)
+                {
+                    return (removed, error);
+                }
+
+                removed += isDone ? partition.Count() : 0;
+                hasConflict |= !isDone;
+            }
+
+            if (!hasConflict)
+            {
+                return (removed, null);
+            }
+
+            await core.BackOffAsync(scope, round);
+        }
+
+        return (removed, GatewayServices.Deadline("the rows to remove kept changing until the deadline"));
+    }
+
+    // Neither done nor an error if a row has changed.
+    private async Task<(bool IsDone, GeoError? Error)> DeleteAsync(RequestState scope, TableInfo table, FoundValue[] rows)
+    {
+        var plan = new RegionalByRowPlan();
+        foreach (var row in rows)
+        {
+            plan.Writes.Add(new(WriteKind.Delete, row.Key, default, Precondition.None));
+            plan.Entries.Add(0, (table, RowMapper.KeyOf(row.Key)), row.Key, row.Value, null, null);
+            if (!PlantedBug.Is(BugRemovesChanged))
+            {
+                plan.Checks.Add(KeyCheck.AsFound(row.Key, row.Version));
+            }
+        }
+
+        Key[] incomplete = [.. plan.Entries.Incomplete.Places.Select(static one => one.Place).Distinct().Order()];
+        var (entries, at, unread) = incomplete.Length == 0
+            ? ([], HlcTimestamp.Zero, null)
+            : await reads.ReadAsync(scope, incomplete, core.Host.Clock, false);
+        if (entries is null)
+        {
+            return (false, unread);
+        }
+
+        // Only a new entry can be refused.
+        var refusal = plan.Entries.Settle(entries, plan.Checks);
+        Invariant.Holds(refusal is null);
+        plan.Writes.AddRange(plan.Entries.Writes.Keys.Select(KeyWrite.Nothing));
+        var body = new RegionalByRowBody(reads, plan, null, entries, at, core.Host.ClosedTargetMs / 2) { IsStrict = false };
+        var made = await new TransactionCoordinator(core, resolver, reads, scope, body, RowWrites.Unnamed(core), false).RunAsync();
+        return (made.IsOk, body.HasConflict ? null : made.Error);
+    }
+}

@@ -1,0 +1,93 @@
+namespace OrleansGeo.Protocol;
+
+/// <summary>
+/// Computes when a stored row expires, also for code that has no schema. A row exists for reads and writes below that timestamp, and for
+/// no others. Pure.
+/// </summary>
+/// <param name="ColumnId">The timestamp column; zero if the age counts from the version of the row.</param>
+/// <param name="KeyPosition">The position of the column in the key; -1 if it is no key column.</param>
+/// <param name="AfterMs">The time from the column or the version until the row expires.</param>
+/// <param name="Missing">The value of the column in a row that does not store it.</param>
+public sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Datum Missing)
+{
+    /// <summary>The field in the stored record of a table. It has the id of the column, so the column can be renamed.</summary>
+    internal static TableTag Tag { get; } = new(21, static table => table.Spec.Expiry is not null, WriteField, ReadField);
+
+    /// <summary>Returns the first timestamp at which a row is expired; the highest timestamp if it never is.</summary>
+    /// <param name="key">The stored key of the row.</param>
+    /// <param name="value">The stored row.</param>
+    /// <param name="version">Its version.</param>
+    public HlcTimestamp ExpiresAt(Key key, ReadOnlySpan<byte> value, HlcTimestamp version)
+    {
+        if (ColumnId == 0)
+        {
+            return version.AddMillis(AfterMs);
+        }
+
+        var time = KeyPosition >= 0 ? RowMapper.KeyOf(key)[KeyPosition] : RowCodec.DecodeColumns(value, [ColumnId], [Missing])[0];
+        if (time.IsNull)
+        {
+            return HlcTimestamp.Max;
+        }
+
+        // Rounded up, so that no row expires early.
+        var (seconds, nanos) = time.AsTimestamp();
+        return HlcTimestamp.FromMillis((seconds * 1000) + ((nanos + 999_999) / 1_000_000) + AfterMs);
+    }
+
+    /// <summary>Does the same for a row that was read; the highest timestamp if there is no row.</summary>
+    public HlcTimestamp ExpiresAt(FoundValue row) => row.Value is null ? HlcTimestamp.Max : ExpiresAt(row.Key, row.Value, row.Version);
+
+    /// <summary>True if a row is stored, and is expired at a timestamp.</summary>
+    public bool IsExpired(FoundValue row, HlcTimestamp at) => row.Value is not null && ExpiresAt(row) <= at;
+
+    /// <summary>Returns a stored row as a read at a timestamp sees it.</summary>
+    public FoundValue Visible(FoundValue row, HlcTimestamp at) => IsExpired(row, at) ? new(row.Key, HlcTimestamp.Zero, null) : row;
+
+    /// <summary>Returns the rule of a table; null if its rows never expire.</summary>
+    internal static RowExpiry? Of(RowLayout layout)
+    {
+        if (layout.Table.Spec.Expiry is not { } expiry)
+        {
+            return null;
+        }
+
+        var (position, afterMs) = (layout.Table.ExpiryPosition(), (long)expiry.After.TotalMilliseconds);
+        return position < 0
+            ? new(0, -1, afterMs, Datum.Null)
+            : new(layout.Table.ColumnIds[position], Array.IndexOf(layout.KeyPositions, position), afterMs, layout.Missing(position));
+    }
+
+    internal static void Write(CodecWriter writer, RowExpiry? expiry)
+    {
+        writer.WriteBool(expiry is not null);
+        if (expiry is not null)
+        {
+            writer.WriteInt32(expiry.ColumnId);
+            writer.WriteInt32(expiry.KeyPosition);
+            writer.WriteInt64(expiry.AfterMs);
+            Wire.WireFields.WriteDatum(writer, expiry.Missing);
+        }
+    }
+
+    internal static RowExpiry? Read(ref CodecReader reader) => reader.ReadBool()
+        ? new(reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64(), Wire.WireFields.ReadDatum(ref reader))
+        : null;
+
+    private static void WriteField(CodecWriter writer, TableInfo table)
+    {
+        var position = table.ExpiryPosition();
+        Invariant.Holds(position >= 0 || table.Spec.Expiry!.Column is null);
+        writer.WriteInt32(position < 0 ? 0 : table.ColumnIds[position]);
+        writer.WriteInt64(table.Spec.Expiry!.After.Ticks);
+    }
+
+    private static TableInfo ReadField(ref CodecReader reader, TableInfo table)
+    {
+        var (id, after) = (reader.ReadInt32(), TimeSpan.FromTicks(reader.ReadInt64()));
+        var column = id == 0 ? null
+            : table.ColumnIds.IndexOf(id) is >= 0 and var position ? table.Spec.Columns[position].Name
+            : throw new CodecException($"the expiry of a table names the column {id}, which the table does not have");
+        return table with { Spec = table.Spec with { Expiry = new(column, after) }, StoredExpiryColumnId = id };
+    }
+}

@@ -1,0 +1,180 @@
+using OrleansGeo.Wire;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Deletes the rows with a prefix that satisfy conditions, in key order. A strong scan finds them, in all partitions at one timestamp, so a
+/// row that moves to another region is not missed. <see cref="RowRemoval"/> then tests each row again, and deletes it only if it is
+/// unchanged. So repeating a step does no harm.
+/// </summary>
+internal sealed class RowDeletionJob(
+    GatewayServices core, CatalogReader catalog, CatalogCommit commit, TableScans scans, RowRemoval removal) : IOperationJob
+{
+    /// <summary>Test builds only: a row is deleted although it no longer satisfies the conditions.</summary>
+    public const string BugNoRecheck = "deleting.no-recheck";
+
+    private const int PageRows = 1_000;
+
+    // The result of a step is not recorded if the operation was paused or cancelled meanwhile. The next step adds its deleted rows.
+    private readonly Dictionary<string, long> _deleted = new(StringComparer.Ordinal);
+
+    public string Kind => "delete-rows";
+
+    /// <summary>Begins an operation. The result is its record.</summary>
+    public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef name, RowSelection rows, string? idempotencyKey)
+    {
+        var id = PlacementChanges.NewId(core, name.Database, idempotencyKey);
+        var text = new CodecWriter();
+        WireExpiry.WriteSelection(text, rows);
+        var body = RequestIds.Hash($"delete rows of {name.Database} {name.Table} {Convert.ToHexStringLower(text.Written)}");
+        return commit.RunAsync(
+            scope, new(name.Database, SystemKeys.Operation(id), idempotencyKey, body), () => PlanAsync(scope, name, rows, id));
+    }
+
+    public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
+    {
+        var state = RowDeletionState.Decode(operation.Job!.Data.AsSpan());
+        var job = operation.Job with { Examined = Math.Max(operation.Job.Examined, _deleted.GetValueOrDefault(operation.Id)) };
+        var table = core.View.Dropped.ContainsKey(state.TableId) ? null : core.View.TableOf(state.TableId)?.Info;
+        var step = operation.State == OperationState.Cancelling ? new(job) { IsLast = true }
+            : FindObstacle(table, state) is { } failure ? new(job with { Failure = failure }) { IsLast = true }
+            : await DeleteAsync(scope, operation, job, table!, state);
+        foreach (var id in _deleted.Keys.Where(id => core.View.Operations.GetValueOrDefault(id) is not { HasEnded: false }).ToArray())
+        {
+            _deleted.Remove(id);
+        }
+
+        _deleted[operation.Id] = step.Job.Examined;
+        return step;
+    }
+
+    private static ScanRequest ScanOf(TableInfo table, RowSelection rows) =>
+        new(rows.Prefix, null, null, rows.Where, false, PageRows, null) { Columns = table.Spec.PrimaryKey };
+
+    private static GeoError? Check(RowSelection rows) => (HasFilter: !rows.Prefix.IsEmpty || !rows.Where.IsEmpty, rows.AllRows) switch
+    {
+        (false, false) => new(
+            GeoErrorKind.Invalid, "no-filter", "give a prefix or a condition, or confirm that all rows are to be deleted", "all"),
+        (true, true) => new(
+            GeoErrorKind.Invalid, "filter-with-all", "all rows cannot be selected together with a prefix or a condition", "all"),
+        _ => null,
+    };
+
+    private GeoError? TryPlan(TableInfo table, RowSelection rows, out ScanPageBuilder page, out KeySpan span) => ScanPageBuilder.TryPlan(
+        table, new(table.Database, table.Spec.Name), ScanOf(table, rows), core.Host.TokenSecret.Span, out page, out span, out _);
+
+    private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, RowSelection rows, string id)
+    {
+        if ((Check(rows) ?? await core.RefreshSystemAsync(scope)) is { } error)
+        {
+            return (null, error);
+        }
+
+        var (table, missing) = await catalog.TableAsync(scope, name, localOnly: false);
+        if ((missing ?? TryPlan(table!.Info, rows, out _, out _) ?? PlacementChanges.TooMany(core)) is { } refused)
+        {
+            return (null, refused);
+        }
+
+        // Callers that may not read rows can see the description, so it has no values.
+        var info = table!.Info;
+        var what = rows.AllRows ? $"delete all rows of {name.Table}"
+            : $"delete rows of {name.Table} by {(rows.Where.IsEmpty ? "prefix" : "filter")}";
+        var names = info.Spec.Columns.Select(static one => one.Name).Concat(info.ColumnHistories.SelectMany(static one => one.FormerNames));
+        var state = new RowDeletionState(info.Id, rows, [.. names.Select(one => (one, info.ColumnIds[info.IndexOf(one)]))], null);
+        return (new([PlacementChanges.Begin(new(id, name.Database, name.Table, OperationState.Running, core.Host.Clock, null)
+        {
+            Job = new(Kind, what, state.Encode()),
+        })]), null);
+    }
+
+    private string? FindObstacle(TableInfo? table, RowDeletionState state) =>
+        table is null ? "the table was dropped"
+        : !state.Rows.Where.IsEmpty
+            && state.Columns.Any(column => table.IndexOf(column.Name) is >= 0 and var i && table.ColumnIds[i] != column.Id)
+            ? "a column of the table has taken the name of another one; begin the deletion again"
+        : TryPlan(table, state.Rows, out _, out _) is { } invalid ? $"the table was changed: {invalid.Detail}"
+        : null;
+
+    private async Task<JobStep> DeleteAsync(
+        RequestState scope, OperationRecord operation, JobState job, TableInfo table, RowDeletionState state)
+    {
+        scope.AddTable(table);
+        scope.ReliesOnSchema = true;
+        var (throttle, deleted, error) = (new IndexJobThrottle(core), 0L, default(GeoError));
+        TryPlan(table, state.Rows, out var whole, out var all);
+        var rest = all with { Start = state.Next ?? all.Start };
+        while (!rest.IsEmpty && error is null && !throttle.IsOver && IsUnchanged(operation))
+        {
+            (var count, var next, error) = await DeletePageAsync(scope, operation, table, state.Rows, rest, throttle);
+            (deleted, rest) = (deleted + count, rest with { Start = next });
+        }
+
+        var (ranges, left) = (whole.PlacesOf(all).Sum(CountRanges), rest.IsEmpty ? 0 : whole.PlacesOf(rest).Sum(CountRanges));
+        return new(job with
+        {
+            Data = (state with { Next = rest.Start }).Encode(),
+            Examined = job.Examined + deleted,
+            Ranges = ranges,
+            RangesDone = ranges - left,
+            Waits = error?.Detail,
+        })
+        {
+            IsLast = rest.IsEmpty,
+            IsWaiting = error is not null,
+        };
+    }
+
+    // Returns the key at which to continue.
+    private async Task<(int Deleted, Key Next, GeoError? Error)> DeletePageAsync(
+        RequestState scope, OperationRecord operation, TableInfo table, RowSelection rows, KeySpan span, IndexJobThrottle throttle)
+    {
+        TryPlan(table, rows, out var page, out _);
+        page.IsTimeUp = () => throttle.IsOver;
+        var found = await scans.FirstStrongPageAsync(scope, page, span);
+        if (!found.IsOk)
+        {
+            return (0, span.Start, found.Error);
+        }
+
+        await throttle.RestAsync();
+        var (layout, deleted) = (RowLayout.Of(table), 0);
+        RowFilter.TryCreate(table, rows.Where, out var filter);
+        foreach (var batch in found.Value.Rows.Chunk(RowRemoval.BatchRows))
+        {
+            var some = Array.ConvertAll(
+                batch, row => new RowLocations(table, row.Key, TableKeys.Row(table.Id, TableKeys.PrimaryIndex, row.Key.AsSpan())));
+            if (!IsUnchanged(operation))
+            {
+                return (deleted, some[0].Name, null);
+            }
+
+            var (count, error) = await removal.RemoveAsync(
+                scope, table, some.SelectMany(static row => row.Places), IsWanted, table.Partitions.Length);
+            deleted += count;
+            if (error is not null)
+            {
+                return (deleted, some[0].Name, error);
+            }
+
+            await throttle.RestAsync();
+        }
+
+        return (deleted, found.Value.Next is { } token ? PageToken.TryOpen(core.Host.TokenSecret.Span, token)!.Rest.Start : span.End, null);
+
+        bool IsWanted(FoundValue row, HlcTimestamp at) => PlantedBug.Is(BugNoRecheck)
+            || (layout.Expiry?.IsExpired(row, at) != true
+                && filter.Matches(layout.Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value)));
+    }
+
+    // False once the operation was paused or cancelled, or another leader has continued it.
+    private bool IsUnchanged(OperationRecord operation) =>
+        core.View.Operations.GetValueOrDefault(operation.Id)?.Version == operation.Version;
+
+    private int CountRanges(KeySpan span)
+    {
+        var ranges = new List<RangeDescriptor>();
+        core.Router.TryCover(core.View, span, ranges);
+        return ranges.Count;
+    }
+}
