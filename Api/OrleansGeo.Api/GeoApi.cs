@@ -73,6 +73,7 @@ public static class GeoApi
         DroppedTableEndpoints.Map(requests);
         IndexEndpoints.Map(requests);
         ExpiryEndpoints.Map(requests);
+        ChangeEndpoints.Map(requests);
         ScanEndpoints.Map(requests);
         RowEndpoints.Map(requests);
         BatchEndpoints.Map(requests);

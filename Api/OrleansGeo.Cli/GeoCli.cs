@@ -25,6 +25,7 @@ internal static class GeoCli
             DatabaseCommands.Make(cli), TableCommands.Make(cli), RowCommands.Make(cli), ScanCommand.Make(cli), TransactionCommand.Make(cli),
             ImportCommand.Make(cli), ExportCommand.Make(cli), OperationCommands.Make(cli), ClusterCommands.Nodes(cli),
             ClusterCommands.Ranges(cli), ClusterCommands.Survival(cli), ExplainCommand.Make(cli), WatchCommand.Make(cli),
+            ChangesCommand.Make(cli),
             ProfileCommands.Make(cli, host), CompletionCommands.Make(cli), CompletionCommands.Complete(cli, host),
         };
         root.Add(new HelpOption());

@@ -115,6 +115,12 @@ public sealed class GeoTable<TRow> : ITransactionTable
     public TableScan<TRow> Scan(ScanQuery<TRow>? query = null, ReadBound? bound = null) =>
         new(this, query ?? new(), bound ?? ReadBound.Strong);
 
+    /// <summary>Returns the change feed of the table. No request is sent before it is enumerated.</summary>
+    /// <param name="start">Where the feed begins; null for the moment of its enumeration.</param>
+    /// <param name="withBefore">Whether changes also have the row as it was before.</param>
+    public ChangeFeed<TRow> Changes(ChangeStart? start = null, bool withBefore = false) =>
+        new(this, _client, new(Reference.Database, Reference.Table, start ?? ChangeStart.Now, withBefore));
+
     /// <summary>Checks that the table exists and that the type matches it. Otherwise the first call does this.</summary>
     /// <exception cref="GeoMappingException">The type does not match the table.</exception>
     /// <exception cref="GeoException">The table does not exist, or no node could be reached.</exception>
@@ -146,6 +152,10 @@ public sealed class GeoTable<TRow> : ITransactionTable
     }
 
     internal RowRead<TRow> ToRead(VersionedRow row, ResponseMeta meta) => new(_map.Read(row.Row), row.Version, meta);
+
+    internal RowChange<TRow> ToChange(CommittedChange change) => new(
+        change.Kind, RowKey.OfValues(change.Key), change.Version, change.Row is { } row ? _map.Read(row) : null,
+        change.Before is { } before ? _map.Read(before) : null, change.Cursor);
 
     private async Task<RowWritten<TRow>> WriteAsync(
         WriteKind kind, ImmutableArray<Datum> key, ImmutableArray<KeyValuePair<string, Datum>> values, WriteOptions? options,

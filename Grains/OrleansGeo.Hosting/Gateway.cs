@@ -24,6 +24,7 @@ public sealed partial class Gateway : INodeGateway
     private readonly RowTransactions _transactions;
     private readonly OpenTransactions _open;
     private readonly TableScans _scans;
+    private readonly ChangeFeeds _feeds;
     private readonly NodeJoins _joins;
     private readonly NodeLifecycleChanges _nodeChanges;
     private readonly PlacementChanges _placement;
@@ -60,6 +61,7 @@ public sealed partial class Gateway : INodeGateway
         _scans = new(_core, _catalog, fixedReads, new(_core, _reads, fixedReads, transactionReads));
         _transactions = new(_core, _catalog, idempotency, transactionReads, intentResolver, regionalByRow, idempotencyLookup);
         _open = new(_core, new(_core, _catalog, _reads, _scans, fixedReads, transactionReads, intentResolver));
+        _feeds = new(_core, _catalog, new(_core, fixedReads));
         _joins = new(_core, _catalog);
         _nodeChanges = new(_core, _catalog, _cluster);
         var progress = new OperationProgress(_core);
@@ -301,6 +303,9 @@ public sealed partial class Gateway : INodeGateway
     public Task<GeoResult<TransactionAnswer>> StepTransactionAsync(
         string database, string transaction, TransactionStep step, RequestOptions options, CancellationToken cancellation) =>
         Run("step-transaction", (options, cancellation), scope => _open.StepAsync(scope, database, transaction, step));
+
+    public Task<GeoResult<ChangePage>> ReadChangesAsync(ChangeRequest request, RequestOptions options, CancellationToken cancellation) =>
+        Run("read-changes", (options, cancellation), scope => _feeds.ReadAsync(scope, request));
 
     public Task<GeoResult<Explanation>> ExplainAsync(ExplainRequest request, RequestOptions options, CancellationToken cancellation) =>
         Run("explain", (options, cancellation), scope =>

@@ -6,11 +6,12 @@ namespace OrleansGeo.Benchmarks;
 internal sealed record BenchOptions
 {
     private const string Usage = """
-        usage: bench kv|bank|idle|scale [options]
+        usage: bench kv|bank|idle|scale|feeds [options]
           kv     durable replicated puts/s and strong gets/s, three nodes, through the gateway and through REST
           bank   transactions: transfers between accounts, one-row transactions beside puts, all clients on one account
           idle   the cost of unused ranges
           scale  puts, gets, takeover and start with many ranges, and with more data than the caches hold
+          feeds  puts while readers follow the change feed of the table
           --seconds N          length of each measurement after the warm-up (5; idle: 10)
           --warmup N           seconds before it (2)
           --clients A,B,...    closed-loop clients (1,64,1000)
@@ -60,6 +61,7 @@ internal sealed record BenchOptions
     {
         var options = args.Length == 0 || args[0] == "kv" ? new BenchOptions { Name = "kv" }
             : args[0] == "bank" ? new BenchOptions { Name = "bank", Ranges = [64] }
+            : args[0] == "feeds" ? new BenchOptions { Name = "feeds", Ranges = [8], Clients = [1, 64], Rows = 20_000 }
             : args[0] == "idle" ? new BenchOptions { Name = "idle", Ranges = [10_000], Seconds = 10 }
             : args[0] == "scale" ? new BenchOptions { Name = "scale", Ranges = [10, 1_000, 10_000], Clients = [64], Rows = 20_000 }
             : null;

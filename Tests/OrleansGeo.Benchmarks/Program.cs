@@ -12,6 +12,7 @@ try
     {
         "idle" => IdleBench.RunAsync(options),
         "scale" => ScaleBench.RunAsync(options),
+        "feeds" => FeedBench.RunAsync(options),
         "bank" => BankBench.RunAsync(options),
         _ => KvBench.RunAsync(options),
     });

@@ -50,6 +50,13 @@ internal sealed class RestEdge : IAsyncDisposable
         await CheckAsync(response);
     }
 
+    /// <summary>Reads the change feed of the table from the first node, and discards it.</summary>
+    public async Task FollowAsync(CancellationToken stop)
+    {
+        await using var events = await _client.GetStreamAsync(new Uri(new(Rows[0]), "../changes"), stop);
+        await events.CopyToAsync(Stream.Null, stop);
+    }
+
     public async ValueTask DisposeAsync()
     {
         _client.Dispose();

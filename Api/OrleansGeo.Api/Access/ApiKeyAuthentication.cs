@@ -51,6 +51,19 @@ internal sealed class ApiKeyAuthentication(
             ? Forbidden(needed, database, key)
             : null;
 
+    /// <summary>Returns false if the key of a request that is still running was removed since, or has lost the endpoint's right.</summary>
+    public static bool IsStillAllowed(HttpContext http) => http.User.Identity is not ApiKeyIdentity
+        || (Find(http.RequestServices.GetRequiredService<Reloaded<ApiKeyRing>>(), http.Request.Headers.Authorization) is { } key
+            && http.GetEndpoint()?.Metadata.GetMetadata<EndpointRight>() is { } needed && key.Allows(needed, DatabaseOf(http)));
+
+    private static ApiKey? Find(Reloaded<ApiKeyRing> keys, StringValues header)
+    {
+        const string Before = HttpScheme + " ";
+        return header.Count == 1 && header[0] is { } text && text.StartsWith(Before, StringComparison.OrdinalIgnoreCase)
+            ? keys.Current.Find(text[Before.Length..].Trim())
+            : null;
+    }
+
     private static string? DatabaseOf(HttpContext http) => http.Request.RouteValues["db"] as string;
 
     private static GeoProblem Forbidden(EndpointRight? needed, string? database, ApiKey? key)
@@ -69,10 +82,7 @@ internal sealed class ApiKeyAuthentication(
             return AuthenticateResult.NoResult();
         }
 
-        const string Before = HttpScheme + " ";
-        var key = header.Count == 1 && header[0] is { } text && text.StartsWith(Before, StringComparison.OrdinalIgnoreCase)
-            ? keys.Current.Find(text[Before.Length..].Trim())
-            : null;
+        var key = Find(keys, header);
         return key is null
             ? AuthenticateResult.Fail("unknown key")
             : AuthenticateResult.Success(new(new ClaimsPrincipal(new ApiKeyIdentity(key)), SchemeName));

@@ -29,6 +29,10 @@ public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
             + "The format of literals is that of prefix, by the column's type. One space on each side of the operator is ignored. "
             + "A null satisfies no condition.",
         ["all"] = "true to confirm that all rows of the table are to be deleted. Needed without prefix and where, and refused with them.",
+        ["start"] = "Where the feed begins: now; rows, which first returns all rows; or after a version or an RFC 3339 time. Default now.",
+        ["cursor"] = "The cursor of an earlier event: the feed continues after it, and start is ignored. Last-Event-ID takes precedence.",
+        ["before"] = "true to add to each change the row as it was before.",
+        ["until"] = "now, a version or an RFC 3339 time: the stream ends when all changes up to it were sent. By default it does not end.",
         ["order"] = "The order of the rows by key or index.",
         ["limit"] = "Maximum number of rows in the page. A page may have fewer.",
         ["page"] = "The value of next in the previous page: returns the following rows, at the same timestamp. Repeat all other "
@@ -49,6 +53,7 @@ public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         ["limit"] = static () => Number(GeoLimits.PageRowsMax, ScanEndpoints.LimitDefault),
         ["all"] = static () => Words("false", "true"),
         ["order"] = static () => Words("asc", "desc"),
+        ["before"] = static () => Words("false", "true"),
         ["force"] = static () => Words("false", "true"),
         ["empty"] = static () => Words("false", "true"),
         ["Geo-Timeout-Ms"] = static () => Number(GeoRequest.TimeoutMsMax, (int)RequestOptions.Default.Timeout.TotalMilliseconds),

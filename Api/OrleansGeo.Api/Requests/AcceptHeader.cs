@@ -3,7 +3,7 @@ using Microsoft.Net.Http.Headers;
 
 namespace OrleansGeo.Api.Requests;
 
-/// <summary>Reads <c>Accept</c> (RFC 9110 §12.5.1), for a server that returns only JSON.</summary>
+/// <summary>Reads <c>Accept</c> (RFC 9110 §12.5.1).</summary>
 public static class AcceptHeader
 {
     /// <summary>Returns whether JSON is acceptable. A missing or invalid Accept header accepts everything.</summary>
@@ -16,6 +16,13 @@ public static class AcceptHeader
 
         return !MediaTypeHeaderValue.TryParseList(accept, out var ranges) || Allows(ranges);
     }
+
+    /// <summary>Returns whether the header asks for a media type by its name.</summary>
+    public static bool Names(StringValues accept, string mediaType) => MediaTypeHeaderValue.TryParseList(accept, out var ranges)
+        && ranges.Any(range => range.MediaType.Equals(mediaType, StringComparison.OrdinalIgnoreCase) && range.Quality is not 0);
+
+    /// <summary>Returns whether the header asks for one of several media types by its name.</summary>
+    public static bool NamesAny(StringValues accept, ImmutableArray<string> mediaTypes) => mediaTypes.Any(type => Names(accept, type));
 
     private static bool Allows(IList<MediaTypeHeaderValue> ranges)
     {

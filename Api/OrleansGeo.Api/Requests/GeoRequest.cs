@@ -52,9 +52,10 @@ public sealed class GeoRequest
         request = null;
         problem = null;
         var shape = http.GetEndpoint()?.Metadata.GetMetadata<RequestShape>() ?? RequestShape.Plain;
-        if (!AcceptHeader.AllowsJson(http.Request.Headers.Accept))
+        if (!AcceptHeader.AllowsJson(http.Request.Headers.Accept) && !AcceptHeader.NamesAny(http.Request.Headers.Accept, shape.MediaTypes))
         {
-            problem = GeoProblem.OfStatus(406, "Responses are application/json, and errors are application/problem+json.", "Accept");
+            var types = shape.MediaTypes.IsEmpty ? "application/json" : string.Join(" or ", shape.MediaTypes);
+            problem = GeoProblem.OfStatus(406, $"Responses are {types}, and errors are application/problem+json.", "Accept");
             return false;
         }
 

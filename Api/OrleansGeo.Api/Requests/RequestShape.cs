@@ -38,6 +38,9 @@ public sealed record RequestShape(TakenHeaders Headers, ImmutableArray<string> Q
     /// <summary>A write of one row with preconditions.</summary>
     public static RequestShape RowWrite { get; } = new(TakenHeaders.Idempotency | TakenHeaders.Preconditions, []);
 
+    /// <summary>The media types of responses other than JSON, which <c>Accept</c> may ask for.</summary>
+    public ImmutableArray<string> MediaTypes { get; init; } = [];
+
     /// <summary>Returns the same shape with query parameters.</summary>
     public RequestShape With(params string[] query) => this with { Query = [.. query] };
 }

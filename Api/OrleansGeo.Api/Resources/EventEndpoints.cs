@@ -29,7 +29,7 @@ public static class EventEndpoints
                 "streamEvents",
                 "Streams changes of the cluster as server-sent events, as the called node sees them: nodes that stop answering or return, "
                 + "new leaders, what can be lost, and operations",
-                RequestShape.Plain)
+                RequestShape.Plain with { MediaTypes = ["text/event-stream"] })
             .Needs(EndpointRight.Observe).Produces<ClusterEvent>(contentType: "text/event-stream");
     }
 

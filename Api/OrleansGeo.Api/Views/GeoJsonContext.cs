@@ -7,6 +7,7 @@ namespace OrleansGeo.Api.Views;
 
 /// <summary>Generates the JSON serialization of all views at compile time.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, NumberHandling = JsonNumberHandling.Strict)]
+[JsonSerializable(typeof(Changes.ChangeEventView))]
 [JsonSerializable(typeof(ClusterEvent))]
 [JsonSerializable(typeof(Traffic))]
 [JsonSerializable(typeof(ClusterView))]

@@ -26,6 +26,7 @@ internal static class StoreRights
         GetTableHistory get => new(RightLevel.Read, get.Table.Database),
         ListDroppedTables list => new(RightLevel.Read, list.Database),
         GetExpiry get => new(RightLevel.Read, get.Table.Database),
+        ReadChanges read => new(RightLevel.Read, read.Request.Database),
         ReadRow read => new(RightLevel.Read, read.Table.Database),
         ReadRows read => new(RightLevel.Read, read.Table.Database),
         Scan scan => new(RightLevel.Read, scan.Table.Database),

@@ -75,6 +75,7 @@ public static class StoreWire
         WriteRow.Definition,
         WriteRows.Definition,
         Scan.Definition,
+        ReadChanges.Definition,
         Transact.Definition,
         BeginTransaction.Definition,
         StepTransaction.Definition,

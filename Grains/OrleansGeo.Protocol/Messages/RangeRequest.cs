@@ -60,7 +60,14 @@ public abstract partial record RangeOperation
     /// Reads rows of a span. <paramref name="At"/> as for <see cref="Get"/>. Stops at a limit and returns where to continue.
     /// </summary>
     public sealed record Scan(
-        KeySpan Span, HlcTimestamp? At, bool Descending, int RowsMax, int BytesMax, bool LocalOnly = false) : RangeOperation;
+        KeySpan Span, HlcTimestamp? At, bool Descending, int RowsMax, int BytesMax, bool LocalOnly = false) : RangeOperation
+    {
+        /// <summary>
+        /// If set, the scan returns the versions above this timestamp, deletions too, by key and then by timestamp. Those of a key are
+        /// preceded by its newest earlier version. If the rest begins with the key of the last row, that key has more versions.
+        /// </summary>
+        public HlcTimestamp? ChangesAfter { get; init; }
+    }
 
     /// <summary>
     /// Returns a timestamp at or above everything acknowledged in a span of the range, in an empty <see cref="RangeOutcome.Found"/>.

@@ -82,13 +82,8 @@ public static partial class EnvelopeCodecOperations
     {
         1 => new RangeOperation.Get(
             reader.ReadKeys(), reader.ReadOptionalTimestamp(), reader.ReadBool()),
-        2 => new RangeOperation.Scan(
-            reader.ReadSpan(),
-            reader.ReadOptionalTimestamp(),
-            reader.ReadBool(),
-            reader.ReadInt32(),
-            reader.ReadInt32(),
-            reader.ReadBool()),
+        2 => ReadScan(ref reader),
+        60 => ReadScan(ref reader) with { ChangesAfter = reader.ReadTimestamp() },
         3 => ReadWrite(ref reader),
         11 => ReadWrite(ref reader) with { Checks = reader.ReadList(ReadCheck) },
         30 => ReadWrite(ref reader) with { Checks = reader.ReadList(ReadCheck), ChecksAreGuards = true },
@@ -154,14 +149,21 @@ public static partial class EnvelopeCodecOperations
 
     private static void WriteScan(CodecWriter writer, RangeOperation.Scan scan)
     {
-        writer.WriteByte(2);
+        writer.WriteByte(scan.ChangesAfter is null ? (byte)2 : (byte)60);
         writer.WriteSpan(scan.Span);
         writer.WriteOptional(scan.At);
         writer.WriteBool(scan.Descending);
         writer.WriteInt32(scan.RowsMax);
         writer.WriteInt32(scan.BytesMax);
         writer.WriteBool(scan.LocalOnly);
+        if (scan.ChangesAfter is { } after)
+        {
+            writer.WriteTimestamp(after);
+        }
     }
+
+    private static RangeOperation.Scan ReadScan(ref CodecReader reader) => new(
+        reader.ReadSpan(), reader.ReadOptionalTimestamp(), reader.ReadBool(), reader.ReadInt32(), reader.ReadInt32(), reader.ReadBool());
 
     private static void WriteOne(CodecWriter writer, KeyWrite write)
     {

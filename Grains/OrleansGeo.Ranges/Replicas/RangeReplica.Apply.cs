@@ -179,6 +179,7 @@ internal sealed partial class RangeReplica
         foreach (var (key, value) in write.Operations)
         {
             CheckAnswered(key, write.Timestamp);
+            _recent?.Add(key, write.Timestamp);
             MvccKey.Encode(turn.Key, key, write.Timestamp);
             if (value is null)
             {

@@ -223,6 +223,7 @@ internal sealed partial class RangeReplica
     {
         (_threshold, _swept) = (PlantedBug.Is(BugForgetsThreshold) ? HlcTimestamp.Zero : threshold, swept);
         (_versionPoint, _requestPoint) = (null, null);
+        ForgetRecentWrites();
         _versions.Forget();
         _requests.Forget();
 

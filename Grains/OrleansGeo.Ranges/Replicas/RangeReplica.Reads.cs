@@ -440,6 +440,11 @@ internal sealed partial class RangeReplica
             return _node.MovedFrom(this, scan.Descending ? scan.Span.End : scan.Span.Start);
         }
 
+        if (scan.ChangesAfter is { } after)
+        {
+            return ScanChanges(scan, span, after, at, record);
+        }
+
         _rows.Clear();
         var end = _node.Mvcc.Scan(_node.Storage, span, at, new(scan.RowsMax, scan.BytesMax), scan.Descending, _rows);
         Record(record, end.Read, at);

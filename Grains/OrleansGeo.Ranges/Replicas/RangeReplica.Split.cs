@@ -178,6 +178,7 @@ internal sealed partial class RangeReplica
     public void RunHousekeeping()
     {
         RetryWaitingRequests();
+        DropUnusedRecentWrites();
         if (Descriptor is not { } descriptor || !_core.MayServe(_node.Clock.Mono()))
         {
             return;

@@ -308,6 +308,7 @@ internal sealed partial class RangeReplica
             Invariant.Holds(at >= intent.Timestamp);
             CheckAnswered(resolution.Key, at);
             NoteVersion(at);
+            (PlantedBug.Is(BugMissesTransactions) ? null : _recent)?.Add(resolution.Key, at);
             _node.Clock.Raise(at);
             MvccKey.Encode(turn.Key, resolution.Key, at);
             MvccValue.Encode(turn.Buffer, resolution.Id, intent.Value);

@@ -1,3 +1,4 @@
+using OrleansGeo.Simulation.Changes;
 using OrleansGeo.Simulation.ManyRanges;
 using OrleansGeo.Simulation.Scenarios;
 
@@ -130,6 +131,19 @@ public sealed class Scenario
         "lost-merges", "as lost-regions, while ranges are split and merged all the time", world => new RegionLoss(world, merges: true),
         RegionLoss.Rebuilt, RegionLoss.Unrecovered, MergeChurn.Proposed);
 
+    /// <summary>A change feed beside the other clients.</summary>
+    public static Scenario ChangeFeeds { get; } = OfTables(
+        "changes", "as rows or transactions, on each kind of table, while a client reads the change feed", SimRunOptions.DrawChanges,
+        FeedReader.Received);
+
+    /// <summary>A million changes and their feed. One seed takes minutes.</summary>
+    public static Scenario MillionChanges { get; } = new(
+        "million-changes", "a feed of 1,000,000 changes, with new leaders, a split, moves and a lost region; takes minutes for each seed",
+        world => new ManyChanges(world, 1_000_000), FeedReader.Received)
+    {
+        Seeds = 1,
+    };
+
     /// <summary>Replicas that receive snapshots over a slow link.</summary>
     public static Scenario CatchUp { get; } = new(
         "catch-up", "a region returns over a slow link and its replicas of many tables catch up", world => new ReplicaCatchUp(world),
@@ -149,6 +163,7 @@ public sealed class Scenario
     [
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
         ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
+        ChangeFeeds, MillionChanges,
         FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges,
     ];
 

@@ -1,5 +1,6 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
+using OrleansGeo.Simulation.Changes;
 using OrleansGeo.Simulation.Checkers;
 using OrleansGeo.Simulation.Checkers.Transactions;
 using OrleansGeo.Simulation.Workloads;
@@ -174,6 +175,9 @@ public sealed class SimRun : ISimulation, ITransactionSite
             Cluster.Driver.Post(_ => _ = Guard(work()), null);
         }
 
+        var feed = !Options.ReadsChanges ? null
+            : new FeedReader(Cluster, Time, new(Database, null, ChangeStart.Rows), 0) { MayFallBehind = Options.VersionRetentionMs > 0 };
+        Begin(feed is not null, () => feed!.RunAsync(() => IsOver));
         Begin(Options.Churn, () => new RangeChurn(this).RunAsync());
         Begin(!Options.SuperRegions.IsEmpty, WatchDomicilesAsync);
         Begin(Options.Merges, () => MergeChurn.SplitAsync(Cluster, Time, Keys, () => IsOver));
@@ -196,7 +200,8 @@ public sealed class SimRun : ISimulation, ITransactionSite
             return "a client still waits for an answer long after its deadline";
         }
 
-        return new RecoveryCheck(this).Check() ?? Judge();
+        return new RecoveryCheck(this).Check() ?? Judge() ?? (feed is null ? null
+            : FeedCheck.Check(Cluster, feed, _tables.Select(static name => new TableRef(Database, name)), FeedCheck.WritesOf(History)));
     }
 
     private Func<Task> ClientAsync(int id, NodeId home)

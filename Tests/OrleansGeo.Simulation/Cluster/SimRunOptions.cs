@@ -57,6 +57,9 @@ public sealed record SimRunOptions
     /// <summary>Whether requests between nodes travel one by one, as between silos (see <see cref="SimCarrier"/>).</summary>
     public bool CarriesRequests { get; init; }
 
+    /// <summary>Whether a client reads the change feed of the database; see <see cref="Changes.FeedReader"/>.</summary>
+    public bool ReadsChanges { get; init; }
+
     /// <summary>The number of nodes that join during the run.</summary>
     public int Joins { get; init; }
 
@@ -184,6 +187,10 @@ public sealed record SimRunOptions
             Merges = true,
         };
     }
+
+    /// <summary>The options of a seed for change feeds: as for merges, but half of the runs merge, and some pause leaders.</summary>
+    public static SimRunOptions DrawChanges(ulong seed) =>
+        (seed % 16 == 15 ? DrawSleeps(seed) : DrawMerges(seed) with { Merges = seed / 16 % 2 == 1 }) with { ReadsChanges = true };
 
     private SimRunOptions InThreeRegions() => this with { ThreeRegions = true, Faults = Faults is { Relays: true } ? new() : Faults };
 

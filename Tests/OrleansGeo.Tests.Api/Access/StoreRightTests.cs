@@ -63,6 +63,7 @@ public sealed class StoreRightTests : IDisposable
         (new ReadRow(s_table, s_write.Key, ReadBound.Strong), "getRow"),
         (new ReadRows(s_table, [s_write.Key], ReadBound.Strong), "getRow"),
         (new Scan(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "listRows"),
+        (new ReadChanges(new(Database, null, ChangeStart.Now)), "streamDatabaseChanges"),
         (new WriteRow(s_table, s_write), "putRow"),
         (new WriteRows(s_table, [s_write]), "writeRows"),
         (new Transact(Database, s_reading), "transact"),

@@ -64,6 +64,10 @@ public sealed class TextTests
             _ => page.Seal(s_secret),
             text => PageToken.TryOpen(s_secret, text) is { } token ? token.Seal(s_secret) : throw new RefusedException("no page token"));
         ParserProperty.Holds(
+            "cursor of a change feed",
+            prng => new ChangeCursor(prng.NextUInt64(), new(3), new(9), 7, new(new([1, 2]), new(5))).Format(new()),
+            text => ChangeCursor.Parse(text) is { } cursor ? cursor.Format(new()) : throw new RefusedException("no cursor"));
+        ParserProperty.Holds(
             "session token",
             prng => SessionToken.Seal(s_secret, new(prng.NextUInt64())),
             text => SessionToken.TryOpen(s_secret, text, out var seen)

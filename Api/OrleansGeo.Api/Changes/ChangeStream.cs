@@ -1,0 +1,125 @@
+using System.Buffers;
+using System.Diagnostics;
+using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Answers;
+using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Requests;
+using OrleansGeo.Primitives;
+
+namespace OrleansGeo.Api.Changes;
+
+/// <summary>
+/// The response of a change feed. It reads the next page when the client has taken the previous one, so it never holds more than one page.
+/// </summary>
+/// <param name="store">The store.</param>
+/// <param name="feed">The request of the first page.</param>
+/// <param name="options">The options of each request to the store.</param>
+/// <param name="first">The first page.</param>
+/// <param name="until">The stream ends when this timestamp is resolved; null if it does not end.</param>
+internal sealed class ChangeStream(
+    IGeoStore store, ChangeRequest feed, RequestOptions options, GeoResult<ChangePage> first, HlcTimestamp? until) : IResult
+{
+    /// <summary>A client that takes no bytes for this long is disconnected. Each event that it has received has its cursor.</summary>
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30);
+
+    // No more is copied into the buffer of a connection at a time.
+    private const int PartBytes = 64 << 10;
+
+    // Without changes, the client gets a sign of life so often.
+    private static readonly TimeSpan s_quietTime = TimeSpan.FromSeconds(1);
+
+    private static readonly GeoError s_stopping = new(
+        GeoErrorKind.RegionUnavailable, "node-stopping", "this node is stopping; continue with the cursor on another node");
+
+    private static readonly GeoProblem s_revoked = GeoProblem.OfStatus(
+        StatusCodes.Status403Forbidden, "The API key of this stream was removed, or may no longer read the database.");
+
+    public async Task ExecuteAsync(HttpContext httpContext)
+    {
+        var response = httpContext.Response;
+        var events = new ChangeEvents(
+            AcceptHeader.Names(httpContext.Request.Headers.Accept, ChangeEvents.LinesType), Int64Header.WantsStrings(httpContext),
+            feed.WithBefore);
+        MetaHeaders.Write(response, first.Meta);
+        response.ContentType = events.AsLines ? ChangeEvents.LinesType : ChangeEvents.ServerSentType;
+        response.Headers.CacheControl = "no-store";
+        response.Headers.XContentTypeOptions = "nosniff";
+
+        // Without this header, nginx and the ingress controllers that are built on it hold events back.
+        response.Headers["X-Accel-Buffering"] = "no";
+        try
+        {
+            await response.StartAsync(httpContext.RequestAborted);
+            await SendPagesAsync(httpContext, events);
+        }
+        catch (Exception ended) when (ended is OperationCanceledException or TimeoutException)
+        {
+            httpContext.Abort();
+        }
+    }
+
+    private async Task SendPagesAsync(HttpContext http, ChangeEvents events)
+    {
+        var time = http.RequestServices.GetRequiredService<TimeProvider>();
+        var stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var (page, resolved, hasUnresolved, sentAt) = (first.Value!, HlcTimestamp.Zero, true, time.GetTimestamp());
+        var trace = Activity.Current?.Id ?? http.TraceIdentifier;
+
+        // A trace would otherwise get a span for every page, without end.
+        Activity.Current = null;
+        while (true)
+        {
+            hasUnresolved |= !page.Changes.IsEmpty;
+            var isLast = page.Resolved >= until && page.Resolved > HlcTimestamp.Zero;
+            await SendAsync(http, page.Changes.IsEmpty ? [] : events.Changes(page), time);
+            if (isLast || (hasUnresolved && page.Resolved > resolved) || time.GetElapsedTime(sentAt) >= s_quietTime)
+            {
+                events.WriteResolved(http.Response.BodyWriter, page);
+                hasUnresolved &= page.Resolved == resolved;
+                (resolved, sentAt) = (page.Resolved, time.GetTimestamp());
+            }
+
+            await FlushAsync(http, time);
+            if (isLast)
+            {
+                return;
+            }
+
+            var next = stopping.IsCancellationRequested ? new(null, s_stopping, first.Meta)
+                : await store.ReadChangesAsync(feed with { Start = new ChangeStart.After(page.Cursor) }, options, http.RequestAborted);
+            var problem = !ApiKeyAuthentication.IsStillAllowed(http) ? s_revoked : next.IsOk ? null : new GeoProblem(next.Error);
+            if (problem is not null)
+            {
+                events.WriteProblem(http.Response.BodyWriter, problem, page.Cursor, trace);
+                await FlushAsync(http, time);
+                return;
+            }
+
+            page = next.Value!;
+        }
+    }
+
+    // The last part is left in the buffer, so that it can leave together with the next event.
+    private static async Task SendAsync(HttpContext http, byte[] bytes, TimeProvider time)
+    {
+        for (var sent = 0; sent < bytes.Length; sent += PartBytes)
+        {
+            if (sent > 0)
+            {
+                await FlushAsync(http, time);
+            }
+
+            http.Response.BodyWriter.Write(bytes.AsSpan(sent, Math.Min(PartBytes, bytes.Length - sent)));
+        }
+    }
+
+    private static async Task FlushAsync(HttpContext http, TimeProvider time)
+    {
+        var flushed = await http.Response.BodyWriter.FlushAsync(http.RequestAborted).AsTask()
+            .WaitAsync(StallTimeout, time, http.RequestAborted);
+        if (flushed.IsCompleted || flushed.IsCanceled)
+        {
+            throw new OperationCanceledException("the client has closed the connection");
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Changes;
+using OrleansGeo.Api.OpenApi;
+using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Requests;
+using OrleansGeo.Primitives;
+
+namespace OrleansGeo.Api.Resources;
+
+/// <summary>Endpoints that stream the changes of rows.</summary>
+public static class ChangeEndpoints
+{
+    private const string LastEventId = "Last-Event-ID";
+
+    private const string Manner = "The response is a stream of server-sent events, or of JSON lines if Accept asks for "
+        + "application/x-ndjson. Every committed change arrives, and those of one key in order. Continue on any node with the cursor of "
+        + "the last event, as the parameter cursor or the header Last-Event-ID";
+
+    private static readonly RequestShape s_shape = RequestShape.Plain.With("start", "cursor", "before", "until") with
+    {
+        MediaTypes = [ChangeEvents.ServerSentType, ChangeEvents.LinesType],
+    };
+
+    /// <summary>Maps the endpoints.</summary>
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup("/v1/databases/{db}").WithTags("Changes");
+        Describe(
+            group.MapGet("/changes", static (string db, HttpContext http, IGeoStore store) => OpenAsync(db, null, http, store)),
+            "streamDatabaseChanges", "Streams the changes of all tables of a database");
+        Describe(
+            group.MapGet(
+                "/tables/{table}/changes", static (string db, string table, HttpContext http, IGeoStore store) =>
+                    OpenAsync(db, table, http, store)),
+            "streamTableChanges", "Streams the changes of a table");
+
+        static void Describe(RouteHandlerBuilder endpoint, string name, string title) => endpoint
+            .Describe(name, $"{title}. {Manner}", s_shape).Needs(EndpointRight.Read)
+            .Produces<ChangeEventView>(StatusCodes.Status200OK, ChangeEvents.ServerSentType, ChangeEvents.LinesType)
+            .ProducesProblem(StatusCodes.Status410Gone);
+    }
+
+    // The first page is read before the response begins, so that its errors have a status.
+    private static async Task<IResult> OpenAsync(string database, string? table, HttpContext http, IGeoStore store)
+    {
+        var request = GeoRequest.Of(http);
+        if (Read(http, request.Query, out var start, out var withBefore, out var until) is { } invalid)
+        {
+            return new GeoProblem(invalid);
+        }
+
+        var feed = new ChangeRequest(database, table, start, withBefore);
+        if (request.Query["until"] == "now")
+        {
+            var now = await store.ReadChangesAsync(feed with { Start = ChangeStart.Now }, request.Options, http.RequestAborted);
+            if (!now.IsOk)
+            {
+                return new GeoProblem(now.Error, now.Meta);
+            }
+
+            until = now.Value.Resolved;
+        }
+
+        var first = await store.ReadChangesAsync(feed, request.Options, http.RequestAborted);
+        return first.IsOk ? new ChangeStream(store, feed, request.Options, first, until) : new GeoProblem(first.Error, first.Meta);
+    }
+
+    private static GeoError? Read(
+        HttpContext http, QueryParameters query, out ChangeStart start, out bool withBefore, out HlcTimestamp? until)
+    {
+        (start, withBefore, until) = (ChangeStart.Now, query["before"] == "true", null);
+        if (query["before"] is { } before and not ("true" or "false"))
+        {
+            return Refusal.Malformed("before", "bad-parameter", $"'before' must be true or false, not {DatumText.Quote(before)}.");
+        }
+
+        if (query["until"] is { } end and not "now")
+        {
+            if (!ConsistencyHeader.TryTimestamp(end, out var last))
+            {
+                return Refusal.Malformed(
+                    "until", "bad-parameter", $"'until' must be now, a version or an RFC 3339 time, not {DatumText.Quote(end)}.");
+            }
+
+            until = last;
+        }
+
+        switch (query["start"] ?? "now")
+        {
+            case "now":
+                break;
+            case "rows":
+                start = ChangeStart.Rows;
+                break;
+            case var text when ConsistencyHeader.TryTimestamp(text, out var since):
+                start = new ChangeStart.Since(since);
+                break;
+            case var text:
+                return Refusal.Malformed(
+                    "start", "bad-parameter", $"'start' must be now, rows, a version or an RFC 3339 time, not {DatumText.Quote(text)}.");
+        }
+
+        // A browser reconnects with the same address and adds the header.
+        var cursor = http.Request.Headers[LastEventId].ToString() is { Length: > 0 } id ? id : query["cursor"];
+        start = cursor is null ? start : new ChangeStart.After(cursor);
+        return null;
+    }
+}
