@@ -75,6 +75,7 @@ public static class GeoApi
         ExpiryEndpoints.Map(requests);
         ChangeEndpoints.Map(requests);
         ScanEndpoints.Map(requests);
+        CountEndpoints.Map(requests);
         RowEndpoints.Map(requests);
         BatchEndpoints.Map(requests);
         TransactionEndpoints.Map(requests);

@@ -165,31 +165,6 @@ public sealed record ScanRequest(
     public ImmutableArray<string> Columns { get; init; } = [];
 }
 
-/// <summary>A condition on one column. A null column satisfies no condition.</summary>
-public sealed record ScanCondition(string Column, ScanOperator Operator, Datum Literal);
-
-/// <summary>The comparison operators of conditions.</summary>
-public enum ScanOperator : byte
-{
-    /// <summary>Equal.</summary>
-    Equal = 1,
-
-    /// <summary>Not equal.</summary>
-    NotEqual = 2,
-
-    /// <summary>Less.</summary>
-    Less = 3,
-
-    /// <summary>Less or equal.</summary>
-    LessOrEqual = 4,
-
-    /// <summary>Greater.</summary>
-    Greater = 5,
-
-    /// <summary>Greater or equal.</summary>
-    GreaterOrEqual = 6,
-}
-
 /// <summary>A page of a scan.</summary>
 /// <param name="Rows">The rows, in key order.</param>
 /// <param name="Next">The token of the next page; null on the last page. It is opaque, and is rejected if it was changed.</param>

@@ -90,7 +90,7 @@ public sealed record TableSpec(
 
 /// <summary>The definition of a secondary index, which finds rows by its columns, in their order.</summary>
 /// <param name="Name">The name, with the rules of column names. It is unique in the table.</param>
-/// <param name="Columns">At least one column.</param>
+/// <param name="Columns">At least one column. A string column written as <c>lower(email)</c> is indexed without its letter case.</param>
 /// <param name="Unique">
 /// True if no two rows may have the same values in all of these columns, whatever their regions. Nulls are not equal to each other.
 /// </param>
@@ -98,6 +98,18 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
 {
     /// <summary>Further columns that the index contains, so that reads of only these columns can be served from the index alone.</summary>
     public ImmutableArray<string> Storing { get; init; } = [];
+
+    /// <summary>Returns the element of <see cref="Columns"/> that indexes a string column without its letter case.</summary>
+    public static string Lower(string column) => $"lower({column})";
+
+    /// <summary>True if an element of <see cref="Columns"/> has the form of <see cref="Lower"/>.</summary>
+    public static bool IsLower(string element) => element is ['l', 'o', 'w', 'e', 'r', '(', .., ')'];
+
+    /// <summary>Returns the name of the column in an element of <see cref="Columns"/>.</summary>
+    public static string ColumnOf(string element) => IsLower(element) ? element["lower(".Length..^1] : element;
+
+    /// <summary>Returns the names of the columns in <see cref="Columns"/>.</summary>
+    public ImmutableArray<string> ColumnNames() => [.. Columns.Select(ColumnOf)];
 }
 
 /// <summary>The state of an index. Different nodes may use two consecutive states at the same time.</summary>

@@ -7,7 +7,7 @@ namespace OrleansGeo.Tables;
 /// are retried, where that is safe, until <see cref="GeoClientOptions.Timeout"/>. All remaining failures are a <see cref="GeoException"/>.
 /// </summary>
 /// <typeparam name="TRow">A class or record whose public properties are the columns.</typeparam>
-public sealed class GeoTable<TRow> : ITransactionTable
+public sealed partial class GeoTable<TRow> : ITransactionTable
     where TRow : class
 {
     // The local catalog of a node is enough to match a type with a table, even in a region that is cut off.

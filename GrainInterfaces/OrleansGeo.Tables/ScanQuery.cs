@@ -34,13 +34,18 @@ public sealed record ScanQuery<TRow>
 
     internal ImmutableArray<ScanCondition> Conditions { get; init; } = [];
 
-    /// <summary>Adds a condition, which the nodes that store the rows evaluate. A null column satisfies no condition.</summary>
+    /// <summary>Adds a condition, which the nodes that store the rows evaluate. A null column satisfies no comparison.</summary>
     /// <exception cref="GeoMappingException">The lambda does not name a column, or the literal does not have its type.</exception>
     public ScanQuery<TRow> Where<TValue>(Expression<Func<TRow, TValue>> property, ScanOperator comparison, TValue literal)
     {
         var column = RowMap<TRow>.Instance.ColumnOf(property);
         return this with { Conditions = Conditions.Add(new(column.Column, comparison, column.Write(literal))) };
     }
+
+    /// <summary>Adds a condition that may test for null, combine comparisons, or look into a json column.</summary>
+    /// <exception cref="GeoMappingException">A lambda does not name a column, or a literal does not have its type.</exception>
+    public ScanQuery<TRow> Where(Func<ConditionBuilder<TRow>, ScanCondition> condition) =>
+        this with { Conditions = Conditions.Add(condition(new())) };
 
     /// <summary>Creates the request for a page.</summary>
     /// <param name="left">The number of rows that are still to be returned.</param>

@@ -52,6 +52,11 @@ public sealed class TransactionSteps
         return Add(new TransactionCondition.Field(NameOf(table), key.Values, new(column.Column, comparison, column.Write(literal))));
     }
 
+    /// <summary>Requires that the row exists and satisfies a condition.</summary>
+    /// <exception cref="GeoMappingException">A lambda does not name a column, or a literal does not have its type.</exception>
+    public TransactionSteps Require<TRow>(GeoTable<TRow> table, RowKey key, Func<ConditionBuilder<TRow>, ScanCondition> condition)
+        where TRow : class => Add(new TransactionCondition.Field(NameOf(table), key.Values, condition(new())));
+
     /// <summary>Requires that the row exists.</summary>
     public TransactionSteps RequireExists<TRow>(GeoTable<TRow> table, RowKey key)
         where TRow : class => Add(new TransactionCondition.Existence(NameOf(table), key.Values, true));

@@ -27,7 +27,8 @@ public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
             + "themselves are not read, and their version is null.",
         ["where"] = "Conditions that a row must all satisfy: comma-separated 'column op literal', where op is one of = != < <= > >=. "
             + "The format of literals is that of prefix, by the column's type. One space on each side of the operator is ignored. "
-            + "A null satisfies no condition.",
+            + "A null satisfies only 'column is null'; the opposite is 'column is not null'. Conditions can be combined with or, and, and "
+            + "parentheses; put text in single quotes then. 'column.member.member' names a value inside a json column.",
         ["all"] = "true to confirm that all rows of the table are to be deleted. Needed without prefix and where, and refused with them.",
         ["start"] = "Where the feed begins: now; rows, which first returns all rows; or after a version or an RFC 3339 time. Default now.",
         ["cursor"] = "The cursor of an earlier event: the feed continues after it, and start is ignored. Last-Event-ID takes precedence.",

@@ -56,7 +56,7 @@ internal static class ProblemResponses
         var query = shape?.Query ?? [];
         var isTransaction = operation.Tags?.Any(static tag => tag.Name == TransactionEndpoints.Tag) == true;
         var isWrite = isTransaction || (shape?.Headers.HasFlag(TakenHeaders.Idempotency) == true && right > Right.Read);
-        var isScan = query.Contains("where");
+        var isScan = query.Contains("prefix");
         var namesObject = inPath.Length > 0 || query.Contains("table")
             || body?.RequestType?.GetProperty(nameof(ExplainBody.Database)) is not null;
         var isConditional = shape?.Headers.HasFlag(TakenHeaders.Preconditions) == true && !isScan;

@@ -30,7 +30,7 @@ public sealed class VocabularyTransformer : IOpenApiSchemaTransformer
         [(typeof(TableChangeBody), "survive")] = s_goals,
         [(typeof(BatchWriteBody), "op")] = s_writes,
         [(typeof(TransactionWriteBody), "op")] = s_writes,
-        [(typeof(TransactionConditionBody), "op")] = ["=", "!=", "<", "<=", ">", ">="],
+        [(typeof(TransactionConditionBody), "op")] = ["=", "!=", "<", "<=", ">", ">=", "is null", "is not null"],
         [(typeof(TransactionBody), "isolation")] = s_isolations,
         [(typeof(TransactionBeginBody), "isolation")] = s_isolations,
         [(typeof(ExplainBody), "operation")] = ["read", "scan", "write", "transaction"],

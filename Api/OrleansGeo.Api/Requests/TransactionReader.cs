@@ -30,7 +30,8 @@ public sealed class TransactionReader
     private static readonly (string Word, ScanOperator Value)[] s_operators =
     [
         ("=", ScanOperator.Equal), ("!=", ScanOperator.NotEqual), ("<", ScanOperator.Less), ("<=", ScanOperator.LessOrEqual),
-        (">", ScanOperator.Greater), (">=", ScanOperator.GreaterOrEqual),
+        (">", ScanOperator.Greater), (">=", ScanOperator.GreaterOrEqual), ("is null", ScanOperator.IsNull),
+        ("is not null", ScanOperator.IsNotNull),
     ];
 
     private readonly JsonMembers _body;
@@ -144,11 +145,12 @@ public sealed class TransactionReader
         var exists = members.Flag("exists");
         var version = members.Text("version");
         var field = members.Has("field");
-        if ((exists is null ? 0 : 1) + (version is null ? 0 : 1) + (field ? 1 : 0) != 1)
+        var where = members.Text("where");
+        if ((exists is null ? 0 : 1) + (version is null ? 0 : 1) + (field ? 1 : 0) + (where is null ? 0 : 1) != 1)
         {
             members.Refuse(Refusal.Wrong(
                 members.Path, "one-of-expected",
-                $"'{members.Path}' must have exactly one of 'exists', 'version' and 'field' (with 'op' and 'value')."));
+                $"'{members.Path}' must have exactly one of 'exists', 'version', 'where' and 'field' (with 'op' and 'value')."));
         }
 
         if (exists is { } there)
@@ -168,11 +170,28 @@ public sealed class TransactionReader
             return new TransactionCondition.VersionIs(name, key, timestamp);
         }
 
+        return new TransactionCondition.Field(name, key, where is null ? ReadField(members, table) : ReadWhere(members, where, table));
+    }
+
+    private static ScanCondition ReadWhere(JsonMembers members, string text, TableInfo table)
+    {
+        var path = members.PathOf("where");
+        var conditions = ConditionParser.Parse(text, table, path, out var error);
+        members.Refuse(error ?? (conditions.IsEmpty
+            ? Refusal.Malformed(path, "bad-condition", $"'{path}' is empty.")
+            : ConditionParser.CheckAmbiguity(text, table, path)));
+        return conditions is [var only] ? only : ScanCondition.Group(ScanOperator.And, conditions);
+    }
+
+    private static ScanCondition ReadField(JsonMembers members, TableInfo table)
+    {
         var column = WriteReader.ReadColumn(members, "field", table);
         members.Element("op", required: true);
         var comparison = members.Choice("op", s_operators) ?? ScanOperator.Equal;
-        var value = column is null ? null : WriteReader.ReadValue(members, "value", table, column.Name);
-        return new TransactionCondition.Field(name, key, new(column?.Name ?? "", comparison, value ?? Datum.Null));
+        var value = column is null || comparison is ScanOperator.IsNull or ScanOperator.IsNotNull
+            ? null
+            : WriteReader.ReadValue(members, "value", table, column.Name);
+        return new(column?.Name ?? "", comparison, value ?? Datum.Null);
     }
 
     private sealed record Step(JsonMembers Members, string Table);

@@ -79,6 +79,11 @@ public static class ExpiryEndpoints
             return new GeoProblem(error!, found.Meta);
         }
 
+        if (ConditionParser.CheckAmbiguity(request.Query["where"], found.Value, "where") is { } ambiguous)
+        {
+            return new GeoProblem(ambiguous, found.Meta);
+        }
+
         var rows = new RowSelection(scan.Prefix, scan.Where) { AllRows = request.Query["all"] == "true" };
         return PlacementEndpoints.Accepted(http, await store.DeleteRowsAsync(new(db, table), rows, request.Options, http.RequestAborted));
     }

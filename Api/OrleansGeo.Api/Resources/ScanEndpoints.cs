@@ -13,7 +13,7 @@ namespace OrleansGeo.Api.Resources;
 public static class ScanEndpoints
 {
     /// <summary>The maximum number of conditions of a scan. Each one is evaluated for each row.</summary>
-    public const int ConditionsMax = 100;
+    public const int ConditionsMax = ScanCondition.ComparisonsMax;
 
     /// <summary>The maximum number of rows in a page, unless the request sets it.</summary>
     internal const int LimitDefault = 1_000;
@@ -78,11 +78,11 @@ public static class ScanEndpoints
                 Refusal.NotSupported("region", $"{table.Spec.Name} is not regional by row: all its rows have the same home region."),
             _ => null,
         };
-        var key = index?.Columns ?? table.Spec.PrimaryKey;
+        var key = index?.ColumnNames() ?? table.Spec.PrimaryKey;
         var prefix = KeyValues(query, "prefix", table, key, ref error);
         var from = KeyValues(query, "from", table, key, ref error);
         var to = KeyValues(query, "to", table, key, ref error);
-        var where = Conditions(query, table, ref error);
+        var where = error is null && query["where"] is { } text ? ConditionParser.Parse(text, table, "where", out error) : [];
         var order = query["order"] ?? "asc";
         if (order is not ("asc" or "desc"))
         {
@@ -161,51 +161,6 @@ public static class ScanEndpoints
         }
 
         return values.DrainToImmutable();
-    }
-
-    private static ImmutableArray<ScanCondition> Conditions(QueryParameters query, TableInfo table, ref GeoError? error)
-    {
-        if (error is not null || query["where"] is not { } text)
-        {
-            return [];
-        }
-
-        var conditions = ImmutableArray.CreateBuilder<ScanCondition>();
-        var scanner = new LiteralScanner(text);
-        while (!scanner.IsAtEnd)
-        {
-            if (!scanner.TryTakeComparison(out var name, out var op) || !scanner.TryTakeLiteral(out var literal))
-            {
-                error = Refusal.Malformed(
-                    "where", "bad-condition",
-                    "'where' must be a comma-separated list of conditions, each a column, one of = != < <= > >=, and a value.");
-                return [];
-            }
-
-            var at = table.IndexOf(name);
-            if (at < 0)
-            {
-                error = Refusal.Wrong("where", "unknown-column", $"'where': {table.Spec.Name} has no column {DatumText.Quote(name)}.");
-                return [];
-            }
-
-            if (!TryParse(table.Spec.Columns[at], literal, out var value, out var why))
-            {
-                error = Refusal.Wrong("where", "wrong-type", $"'where', column {name}: {why}.");
-                return [];
-            }
-
-            if (conditions.Count == ConditionsMax)
-            {
-                error = new(
-                    GeoErrorKind.TooLarge, "too-many-conditions", $"'where' has more than {ConditionsMax} conditions.", "where");
-                return [];
-            }
-
-            conditions.Add(new(name, op, value));
-        }
-
-        return conditions.ToImmutable();
     }
 
     // Spaces belong to the value of a string. Around a number, a time or a uuid they are ignored.

@@ -53,6 +53,8 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(RollbackBody))]
 [JsonSerializable(typeof(TransactionCommittedView))]
 [JsonSerializable(typeof(PageView))]
+[JsonSerializable(typeof(CountView))]
+[JsonSerializable(typeof(EstimateView))]
 [JsonSerializable(typeof(ProblemView))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(JsonElement))]

@@ -86,12 +86,12 @@ public sealed record BatchView(ImmutableArray<BatchResultView> Results);
 public sealed record TransactionReadBody(string Table, ImmutableArray<JsonElement> Key);
 
 /// <summary>
-/// A condition on a row: that it <c>exists</c> or not, that it has the <c>version</c>, or that its column <c>field</c> compares with
-/// <c>value</c> by <c>op</c>, one of = != &lt; &lt;= &gt; &gt;=. A null column satisfies no condition.
+/// A condition on a row: that it <c>exists</c> or not, that it has the <c>version</c>, that it satisfies <c>where</c> as in a scan, or
+/// that its column <c>field</c> compares with <c>value</c> by <c>op</c>. A null column satisfies only 'is null', which has no value.
 /// </summary>
 public sealed record TransactionConditionBody(
     string Table, ImmutableArray<JsonElement> Key, bool? Exists = null, string? Version = null, string? Field = null, string? Op = null,
-    JsonElement? Value = null);
+    JsonElement? Value = null, string? Where = null);
 
 /// <summary>A write of a transaction. It is written as in a batch, and also names its table.</summary>
 public sealed record TransactionWriteBody(

@@ -54,13 +54,13 @@ internal static class ScanCommand
         }, [table, .. filters, descending, limit, all, .. read.All, .. explains ? [] : new[] { transaction }]);
     }
 
-    // The names of these options are those of the query parameters.
-    private static Option<string?>[] Filters() =>
+    /// <summary>Creates the options that choose rows and columns. Their names are those of the query parameters.</summary>
+    public static Option<string?>[] Filters() =>
     [
         Text("--prefix", "only rows whose key begins with these values, separated by commas", "VALUES"),
         Text("--from", "the first key, inclusive", "VALUES"),
         Text("--to", "the last key, exclusive", "VALUES"),
-        Text("--where", "conditions that must all hold, as in 'total>=50,paid=false'", "CONDITIONS"),
+        Text("--where", "conditions, as in \"total>=50,(city='Oslo' or city is null)\"", "CONDITIONS"),
         Text("--columns", "the columns to list, separated by commas", "COLUMNS"),
         Text("--index", "scan by this index instead of the key", "INDEX"),
         Text("--region", "only rows whose home is this region, in a table that is regional by row", "REGION"),

@@ -93,7 +93,7 @@ internal static class TableCommands
         var name = new Argument<string>("NAME") { Description = "name of the new index" };
         var columns = new Argument<string[]>("COLUMN")
         {
-            Description = "the columns of the index, in order",
+            Description = "the columns of the index, in order; 'lower(COLUMN)' ignores letter case",
             Arity = ArgumentArity.OneOrMore,
         };
         var unique = new Option<bool>("--unique") { Description = "refuse rows with the same values, in all regions" };

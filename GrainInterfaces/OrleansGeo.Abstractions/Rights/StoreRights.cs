@@ -30,6 +30,8 @@ internal static class StoreRights
         ReadRow read => new(RightLevel.Read, read.Table.Database),
         ReadRows read => new(RightLevel.Read, read.Table.Database),
         Scan scan => new(RightLevel.Read, scan.Table.Database),
+        CountRows count => new(RightLevel.Read, count.Table.Database),
+        EstimateRows estimate => new(RightLevel.Read, estimate.Table.Database),
 
         WriteRow write => new(RightLevel.Write, write.Table.Database),
         WriteRows write => new(RightLevel.Write, write.Table.Database),

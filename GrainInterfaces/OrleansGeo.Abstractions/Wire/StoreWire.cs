@@ -76,6 +76,8 @@ public static class StoreWire
         WriteRows.Definition,
         Scan.Definition,
         ReadChanges.Definition,
+        CountRows.Definition,
+        EstimateRows.Definition,
         Transact.Definition,
         BeginTransaction.Definition,
         StepTransaction.Definition,

@@ -3,6 +3,12 @@ namespace OrleansGeo.Wire;
 /// <summary>Encodes rows, writes, scans and read bounds.</summary>
 internal static class WireRows
 {
+    // Set in the operator of a comparison that is followed by a path. Older builds refuse it as an unknown operator.
+    private const byte HasPath = 0x80;
+
+    // Protects the stack. It is above the limit of conditions, so that a caller who exceeds that limit gets the error that names it.
+    private const int ConditionDepthMax = 4 * ScanCondition.DepthMax;
+
     public static void WriteBound(CodecWriter writer, ReadBound bound)
     {
         switch (bound)
@@ -60,14 +66,37 @@ internal static class WireRows
     public static void WriteCondition(CodecWriter writer, ScanCondition condition)
     {
         writer.WriteString(condition.Column);
-        writer.WriteByte((byte)condition.Operator);
+        writer.WriteByte((byte)((byte)condition.Operator | (condition.Path.IsEmpty ? 0 : HasPath)));
+        if (condition.IsGroup)
+        {
+            writer.WriteList(condition.Operands, WriteCondition);
+            return;
+        }
+
         WireFields.WriteDatum(writer, condition.Literal);
+        if (!condition.Path.IsEmpty)
+        {
+            writer.WriteStrings(condition.Path);
+        }
     }
 
-    public static ScanCondition ReadCondition(ref CodecReader reader) => new(
-        reader.ReadString(),
-        reader.ReadEnum<ScanOperator>("operator"),
-        WireFields.ReadDatum(ref reader));
+    public static ScanCondition ReadCondition(ref CodecReader reader) => ReadCondition(ref reader, 0);
+
+    private static ScanCondition ReadCondition(ref CodecReader reader, int depth)
+    {
+        var (column, number) = (reader.ReadString(), reader.ReadByte());
+        if ((ScanOperator)number is ScanOperator.Or or ScanOperator.And)
+        {
+            return depth < ConditionDepthMax
+                ? ScanCondition.Group((ScanOperator)number, reader.ReadList((ref r) => ReadCondition(ref r, depth + 1)))
+                : throw new CodecException($"a condition has more than {ScanCondition.DepthMax} levels");
+        }
+
+        var comparison = (ScanOperator)(number & ~HasPath) is >= ScanOperator.Equal and <= ScanOperator.IsNotNull and var known
+            ? new ScanCondition(column, known, WireFields.ReadDatum(ref reader))
+            : throw new CodecException($"this build does not know the operator {number}");
+        return (number & HasPath) == 0 ? comparison : comparison.At(reader.ReadStrings());
+    }
 
     public static void WriteScan(CodecWriter writer, ScanRequest scan)
     {

@@ -151,14 +151,7 @@ public sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray<b
         WriteValues(text, scan.From ?? []);
         text.WriteBool(scan.To is not null);
         WriteValues(text, scan.To ?? []);
-        text.WriteUInt64((ulong)scan.Where.Length);
-        foreach (var (column, comparison, literal) in scan.Where)
-        {
-            text.WriteString(column);
-            text.WriteByte((byte)comparison);
-            WriteValues(text, [literal]);
-        }
-
+        text.WriteList(scan.Where, WriteCondition);
         text.WriteBool(scan.Descending);
         text.WriteOptional(scan.Region);
         if (scan.Index is not null || !scan.Columns.IsEmpty)
@@ -168,6 +161,18 @@ public sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray<b
         }
 
         return [.. SHA256.HashData(text.Written).AsSpan(0, 16)];
+    }
+
+    // A comparison of a whole column has the same bytes in every build, so that a scan can continue on any node during an upgrade.
+    private static void WriteCondition(CodecWriter text, ScanCondition condition)
+    {
+        text.WriteString(condition.Column);
+        text.WriteByte((byte)condition.Operator);
+        WriteValues(text, [condition.Literal, .. condition.Path.Select(Datum.FromString)]);
+        if (condition.IsGroup)
+        {
+            text.WriteList(condition.Operands, WriteCondition);
+        }
     }
 
     private static void WriteValues(CodecWriter text, ImmutableArray<Datum> values)

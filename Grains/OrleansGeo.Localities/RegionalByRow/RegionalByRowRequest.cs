@@ -322,8 +322,10 @@ internal sealed class RegionalByRowRequest
     {
         var check = condition.Check;
         return here is not null && check.Row is { } comparison && RowLayout.Of(row.Table).Regions is { IsInKey: false } regions
-            && condition.Condition is TransactionCondition.Field field && field.Condition.Column == regions.Name
-            ? check with { Row = comparison with { Default = Datum.FromString(regions.PartitionOf(here.Key).Region) } }
+            ? check with
+            {
+                Row = comparison.WithDefault(row.Table.ColumnIds[regions.Position], Datum.FromString(regions.PartitionOf(here.Key).Region)),
+            }
             : check;
     }
 

@@ -308,6 +308,7 @@ internal sealed class RangeRequestSender
         RangeOperation.TransactionalGet get => get.Keys.Length > 1,
         RangeOperation.Refresh refresh => refresh.Keys.Length > 1 || !refresh.Spans.IsEmpty,
         RangeOperation.LatestTimestamp or RangeOperation.Fence => true,
+        RangeOperation.EstimateRows => true,
         RangeOperation.FindIntents find => find.Keys.Length > 1,
         RangeOperation.Finish finish => finish.Count > 1,
         _ => false,

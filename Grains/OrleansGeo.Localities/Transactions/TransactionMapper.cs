@@ -50,7 +50,10 @@ public static class TransactionMapper
             return UnknownIsolation;
         }
 
-        var (reads, conditions, writes) = (transaction.Reads.Length, transaction.Conditions.Length, transaction.Writes.Length);
+        // Each comparison reads its row again, so each counts as a condition.
+        var (reads, writes) = (transaction.Reads.Length, transaction.Writes.Length);
+        var conditions = transaction.Conditions.Sum(static one =>
+            one is TransactionCondition.Field { Condition: { IsGroup: true } group } ? Math.Max(1, group.Comparisons().Count()) : 1);
         return reads + conditions + writes == 0
             ? new(GeoErrorKind.Invalid, "empty-transaction", "the transaction has no reads, conditions or writes", "writes")
             : TooMany("reads", reads) ?? TooMany("conditions", conditions) ?? TooMany("writes", writes);
@@ -124,7 +127,7 @@ public static class TransactionMapper
             TransactionCondition.Field field => field with
             {
                 Key = Plain(field.Key),
-                Condition = field.Condition with { Literal = field.Condition.Literal.WithoutTrailingZeros() },
+                Condition = field.Condition.Replace(static one => one with { Literal = one.Literal.WithoutTrailingZeros() }),
             },
             _ => condition,
         })],
@@ -193,15 +196,12 @@ public static class TransactionMapper
         }
 
         var layout = RowLayout.Of(table);
-        if (RowFilter.Check(layout, field.Condition, out var position) is { } senseless)
+        if (RowFilter.Check(layout, field.Condition) is { } senseless)
         {
             return senseless;
         }
 
-        var inKey = Array.IndexOf(layout.KeyPositions, position);
-        var missing = inKey >= 0 ? condition.Key[inKey] : layout.Missing(position);
-        var row = new RowCheck(table.ColumnIds[position], field.Condition.Operator, field.Condition.Literal, missing);
-        mapped = new(new(key, Precondition.None, row, false), condition);
+        mapped = new(new(key, Precondition.None, RowCheck.Of(layout, field.Condition, condition.Key), false), condition);
         return null;
     }
 

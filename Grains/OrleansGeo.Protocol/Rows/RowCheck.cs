@@ -1,51 +1,115 @@
 namespace OrleansGeo.Protocol;
 
-/// <summary>A comparison with one column of a stored row, for code that has no schema.</summary>
-/// <param name="ColumnId">The column.</param>
-/// <param name="Operator">The comparison.</param>
+/// <summary>A <see cref="ScanCondition"/> on a stored row, for code that has no schema.</summary>
+/// <param name="ColumnId">The column; 0 in a group.</param>
+/// <param name="Operator">The operator.</param>
 /// <param name="Literal">The value to compare with; of the column's type.</param>
 /// <param name="Default">
-/// The value of the column in a row that does not store it; null satisfies no comparison. For a key column, which rows never store, the
-/// value from the key.
+/// The value of the column in a row that does not store it. For a key column, which rows never store, the value from the key.
 /// </param>
 public sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Literal, Datum Default)
 {
-    private const byte Version = 1;
+    // Comparisons of a whole column with a value keep the format that every build reads.
+    private const byte PlainVersion = 1;
+    private const byte Version = 2;
 
-    /// <summary>
-    /// True when the column of the row satisfies the comparison. Throws <see cref="CodecException"/> unless the bytes are a row.
-    /// </summary>
+    private RowCheck(RowCheck check, ImmutableArray<string> path, ImmutableArray<RowCheck> operands)
+        : this(check.ColumnId, check.Operator, check.Literal, check.Default) => (Path, Operands) = (path, operands);
+
+    /// <summary>The steps to the compared value inside a json column.</summary>
+    public ImmutableArray<string> Path { get; } = [];
+
+    /// <summary>The checks of a group.</summary>
+    public ImmutableArray<RowCheck> Operands { get; } = [];
+
+    private bool IsPlain => Operator <= ScanOperator.GreaterOrEqual && Path.IsEmpty;
+
+    /// <summary>Returns the check of a valid condition on the row with a key.</summary>
+    public static RowCheck Of(RowLayout layout, ScanCondition condition, ImmutableArray<Datum> key)
+    {
+        if (condition.IsGroup)
+        {
+            return new(new(0, condition.Operator, default, default), [], [.. condition.Operands.Select(one => Of(layout, one, key))]);
+        }
+
+        var position = layout.PositionOf(condition.Column);
+        var inKey = Array.IndexOf(layout.KeyPositions, position);
+        var missing = inKey >= 0 ? key[inKey] : layout.Missing(position);
+        return new(new(layout.Table.ColumnIds[position], condition.Operator, condition.Literal, missing), condition.Path, []);
+    }
+
+    /// <summary>Returns the same check with the value of a column that rows do not store.</summary>
+    public RowCheck WithDefault(int columnId, Datum value) =>
+        !Operands.IsEmpty ? new(this, [], [.. Operands.Select(operand => operand.WithDefault(columnId, value))])
+        : ColumnId == columnId ? this with { Default = value }
+        : this;
+
+    /// <summary>True when the row satisfies the check. Throws <see cref="CodecException"/> unless the bytes are a row.</summary>
     public bool Holds(ReadOnlySpan<byte> storedRow)
     {
-        var value = RowCodec.DecodeColumns(storedRow, [ColumnId], [Default])[0];
-        return !value.IsNull && RowFilter.Holds(DatumWidening.Compare(value, Literal), Operator);
+        if (Operator is not (ScanOperator.Or or ScanOperator.And))
+        {
+            return RowFilter.Holds(RowCodec.DecodeColumns(storedRow, [ColumnId], [Default])[0], Path, Operator, Literal);
+        }
+
+        var decisive = Operator == ScanOperator.Or;
+        foreach (var operand in Operands)
+        {
+            if (operand.Holds(storedRow) == decisive)
+            {
+                return decisive;
+            }
+        }
+
+        return !decisive;
     }
 
     /// <summary>Writes the check.</summary>
     public void Write(CodecWriter writer)
     {
-        writer.WriteByte(Version);
+        writer.WriteByte(IsPlain ? PlainVersion : Version);
         writer.WriteInt32(ColumnId);
         writer.WriteByte((byte)Operator);
-        RowCodec.WriteValue(writer, Literal);
+        if (Operator <= ScanOperator.GreaterOrEqual)
+        {
+            RowCodec.WriteValue(writer, Literal);
+        }
+
         writer.WriteBool(!Default.IsNull);
         if (!Default.IsNull)
         {
             RowCodec.WriteValue(writer, Default);
         }
+
+        if (!IsPlain)
+        {
+            writer.WriteStrings(Path);
+            writer.WriteList(Operands, static (w, operand) => operand.Write(w));
+        }
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote; else <see cref="CodecException"/>.</summary>
-    public static RowCheck Read(ref CodecReader reader)
+    public static RowCheck Read(ref CodecReader reader) => Read(ref reader, 0);
+
+    private static RowCheck Read(ref CodecReader reader, int depth)
     {
-        reader.ReadVersion("a row check", Version);
+        var isPlain = reader.ReadVersion("a row check", Version) == PlainVersion;
         var (column, comparison) = (reader.ReadInt32(), (ScanOperator)reader.ReadByte());
-        if (column < 0 || comparison is < ScanOperator.Equal or > ScanOperator.GreaterOrEqual)
+        if (column < 0 || comparison < ScanOperator.Equal || comparison > (isPlain ? ScanOperator.GreaterOrEqual : ScanOperator.And))
         {
             throw new CodecException("a row check has no column, or an unknown operator");
         }
 
-        var literal = RowCodec.ReadValue(ref reader);
-        return new(column, comparison, literal, reader.ReadBool() ? RowCodec.ReadValue(ref reader) : Datum.Null);
+        var literal = comparison <= ScanOperator.GreaterOrEqual ? RowCodec.ReadValue(ref reader) : Datum.Null;
+        var check = new RowCheck(column, comparison, literal, reader.ReadBool() ? RowCodec.ReadValue(ref reader) : Datum.Null);
+        if (isPlain)
+        {
+            return check;
+        }
+
+        var path = reader.ReadStrings();
+        return depth <= ScanCondition.DepthMax && (path.IsEmpty || literal.Type is DatumType.None or DatumType.Json)
+            ? new(check, path, reader.ReadList((ref r) => Read(ref r, depth + 1)))
+            : throw new CodecException("a row check has too many levels, or a path and a value that is not JSON");
     }
 }

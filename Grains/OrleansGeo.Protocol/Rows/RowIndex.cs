@@ -24,11 +24,16 @@ public readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
 /// columns, followed by the rest of the row's key. In a unique index, the rest is in the value instead, unless one of the columns is null.
 /// So equal values have the same entry, and null is equal to nothing. Pure.
 /// </para>
+/// <para>
+/// For <c>lower(column)</c>, the key has the folded text. The entry then does not contain the column itself, unless the column is also in
+/// the row's key or is stored.
+/// </para>
 /// </summary>
 public sealed class RowIndex
 {
     private readonly RowLayout _layout;
     private readonly int[] _columns;
+    private readonly bool[] _isFolded;
     private readonly int[] _restOfKey;
     private readonly int[] _decimals;
     private readonly int[] _values;
@@ -38,8 +43,10 @@ public sealed class RowIndex
     internal RowIndex(RowLayout layout, IndexSpec spec, IndexState state)
     {
         (_layout, Spec, State) = (layout, spec, state);
-        _columns = [.. spec.Columns.Select(layout.PositionOf)];
-        _restOfKey = [.. layout.KeyPositions.Except(_columns)];
+        _columns = [.. spec.ColumnNames().Select(layout.PositionOf)];
+        _isFolded = [.. spec.Columns.Select(IndexSpec.IsLower)];
+        int[] exact = [.. _columns.Where((_, i) => !_isFolded[i])];
+        _restOfKey = [.. layout.KeyPositions.Except(exact)];
         var storing = spec.Storing.Select(layout.PositionOf);
 
         // Keys drop the trailing zeros of decimals. So the value contains those decimals of the row that end in zeros.
@@ -49,13 +56,13 @@ public sealed class RowIndex
         _values = [.. (spec.Unique ? _restOfKey.Concat(storing) : storing).Union(_decimals).Order()];
         _valueIds = [.. _values.Select(position => layout.Table.ColumnIds[position])];
         _contains = new bool[layout.Table.Spec.Columns.Length];
-        foreach (var position in _columns.Concat(_restOfKey).Concat(_values))
+        foreach (var position in exact.Concat(_restOfKey).Concat(_values))
         {
             _contains[position] = true;
         }
 
         // If the values determine the partition of the row, or the row itself, they have to be compared only there.
-        IsUniqueInPartition = layout.Regions is not { } regions || _restOfKey.Length == 0 || regions.FollowsFrom(_columns);
+        IsUniqueInPartition = layout.Regions is not { } regions || _restOfKey.Length == 0 || regions.FollowsFrom(exact);
     }
 
     /// <summary>The definition of the index.</summary>
@@ -77,7 +84,7 @@ public sealed class RowIndex
         var key = new Datum[_columns.Length + _restOfKey.Length];
         for (var i = 0; i < _columns.Length; i++)
         {
-            key[i] = row[_columns[i]];
+            key[i] = InKey(row[_columns[i]], i);
             isSole &= !key[i].IsNull;
         }
 
@@ -114,7 +121,10 @@ public sealed class RowIndex
         var row = new Datum[_contains.Length];
         for (var i = 0; i < key.Length; i++)
         {
-            row[i < _columns.Length ? _columns[i] : _restOfKey[i - _columns.Length]] = key[i];
+            if (i >= _columns.Length || !_isFolded[i])
+            {
+                row[i < _columns.Length ? _columns[i] : _restOfKey[i - _columns.Length]] = key[i];
+            }
         }
 
         var stored = RowCodec.DecodeColumns(value, _valueIds);
@@ -151,7 +161,7 @@ public sealed class RowIndex
 
         foreach (var (name, _) in write.Values)
         {
-            if (_layout.PositionOf(name) is >= 0 and var position && _contains[position])
+            if (_layout.PositionOf(name) is >= 0 and var position && (_contains[position] || _columns.AsSpan().Contains(position)))
             {
                 return true;
             }
@@ -203,10 +213,13 @@ public sealed class RowIndex
             }
         }
 
-        prefix = TableKeys.Row(_layout.Table.Id, State.Id, values.AsSpan());
+        prefix = TableKeys.Row(_layout.Table.Id, State.Id, [.. values.Select(InKey)]);
         return prefix.Length > GeoLimits.KeyBytesMax
             ? new(GeoErrorKind.TooLarge, "key-too-large", $"the key has {prefix.Length} bytes; the limit is {GeoLimits.KeyBytesMax}",
                 field)
             : null;
     }
+
+    private Datum InKey(Datum value, int column) =>
+        _isFolded[column] && !value.IsNull ? Datum.FromString(CaseFolding.Fold(value.AsString())) : value;
 }

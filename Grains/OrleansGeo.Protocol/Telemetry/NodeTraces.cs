@@ -83,6 +83,7 @@ public static class NodeTraces
         RangeOperation.Reconfigure => "reconfigure",
         RangeOperation.AwaitApplied => "await-applied",
         RangeOperation.Status => "status",
+        RangeOperation.EstimateRows => "estimate-rows",
         RangeOperation.WriteIntents => "lay",
         RangeOperation.TransactionalGet => "look",
         RangeOperation.Refresh => "refresh",
@@ -102,6 +103,7 @@ public static class NodeTraces
     {
         null => ("no_answer", true),
         RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.Written or RangeOutcome.Fresh or RangeOutcome.Described
+            or RangeOutcome.RowsEstimated
             or RangeOutcome.Rtts or RangeOutcome.TransactionalRows or RangeOutcome.GatewayAnswered or RangeOutcome.IntentsWritten
             or RangeOutcome.CurrentRecord or RangeOutcome.Frozen
             or RangeOutcome.ConditionChecked or RangeOutcome.Finished or RangeOutcome.Survivors => ("ok", false),

@@ -53,6 +53,10 @@ public static partial class EnvelopeCodecOperations
                 writer.WriteByte(7);
                 writer.WriteInt64(await.Index.Value);
                 break;
+            case RangeOperation.EstimateRows estimate:
+                writer.WriteByte(76);
+                writer.WriteSpan(estimate.Span);
+                break;
             case RangeOperation.Status:
                 writer.WriteByte(8);
                 break;
@@ -92,6 +96,7 @@ public static partial class EnvelopeCodecOperations
         6 => new RangeOperation.TransferLeader(new(reader.ReadInt32())),
         7 => new RangeOperation.AwaitApplied(new(reader.ReadInt64())),
         8 => new RangeOperation.Status(),
+        76 => new RangeOperation.EstimateRows(reader.ReadSpan()),
         9 => new RangeOperation.Reconfigure(Configuration.Read(ref reader), reader.ReadInt64()),
         10 => new RangeOperation.MeasuredRtts(),
         31 => new RangeOperation.LatestTimestamp(reader.ReadSpan()),

@@ -70,6 +70,7 @@ public static partial class EnvelopeCodecOutcomes
         7 => new RangeOutcome.NoReplica(),
         8 => new RangeOutcome.TooFresh(reader.ReadTimestamp()),
         9 => new RangeOutcome.Fresh(reader.ReadTimestamp(), reader.ReadInt64()),
+        76 => new RangeOutcome.RowsEstimated(reader.ReadInt64()),
         10 => new RangeOutcome.Overloaded(reader.ReadString()),
         11 => new RangeOutcome.Expired(reader.ReadBool()),
         12 => new RangeOutcome.Described(
@@ -162,6 +163,10 @@ public static partial class EnvelopeCodecOutcomes
             case RangeOutcome.Outdated outdated:
                 writer.WriteByte(27);
                 writer.WriteInt32(outdated.MinSchemaVersion);
+                break;
+            case RangeOutcome.RowsEstimated estimate:
+                writer.WriteByte(76);
+                writer.WriteInt64(estimate.Rows);
                 break;
             case RangeOutcome.Fresh fresh:
                 writer.WriteByte(9);

@@ -69,6 +69,9 @@ internal sealed partial class RangeReplica
             case RangeOperation.AwaitApplied wait:
                 HandleAwaitApplied(caller, wait.Index, null);
                 break;
+            case RangeOperation.EstimateRows estimate:
+                HandleEstimate(caller, estimate);
+                break;
             case RangeOperation.Status:
                 _node.Reply(caller, Describe());
                 break;

@@ -74,7 +74,8 @@ internal static class ColumnChanges
             FirstName = history.FirstName ?? former,
         });
 
-        ImmutableArray<string> InList(ImmutableArray<string> columns) => [.. columns.Select(one => one == former ? name : one)];
+        ImmutableArray<string> InList(ImmutableArray<string> columns) =>
+            [.. columns.Select(one => one == former ? name : one == IndexSpec.Lower(former) ? IndexSpec.Lower(name) : one)];
 
         RegionCase InCase(RegionCase one) =>
             one with { When = [.. one.When.Select(test => test.Column == former ? test with { Column = name } : test)] };

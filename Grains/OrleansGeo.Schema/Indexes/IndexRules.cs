@@ -69,14 +69,14 @@ public static class IndexRules
             return Error($"{field}.columns", "invalid", $"the index {index.Name} must have 1 to {GeoLimits.KeyColumnsMax} columns");
         }
 
-        return CheckColumns(table, index, index.Columns, $"{field}.columns")
-            ?? CheckColumns(table, index, index.Storing, $"{field}.storing")
+        return CheckColumns(table, index, index.Columns, $"{field}.columns", allowsLower: true)
+            ?? CheckColumns(table, index, index.Storing, $"{field}.storing", allowsLower: false)
             ?? (index.Storing.FirstOrDefault(column => index.Columns.Contains(column) || table.PrimaryKey.Contains(column)) is { } held
                 ? Error($"{field}.storing", "duplicate-column", $"the index {index.Name} already contains {held}")
                 : null);
     }
 
-    private static GeoError? CheckColumns(TableSpec table, IndexSpec index, ImmutableArray<string> columns, string field)
+    private static GeoError? CheckColumns(TableSpec table, IndexSpec index, ImmutableArray<string> columns, string field, bool allowsLower)
     {
         for (var i = 0; i < columns.Length; i++)
         {
@@ -85,11 +85,15 @@ public static class IndexRules
                 return Error(field, "duplicate-column", $"the index {index.Name} lists the column {columns[i]} twice");
             }
 
-            if (!table.Columns.Any(column => string.Equals(column.Name, columns[i], StringComparison.Ordinal)))
+            var name = allowsLower ? IndexSpec.ColumnOf(columns[i]) : columns[i];
+            if (table.Columns.FirstOrDefault(column => string.Equals(column.Name, name, StringComparison.Ordinal)) is not { } found)
             {
-                return Error(
-                    field, "unknown-column",
-                    $"the table has no column {DatumText.Quote(columns[i])} for the index {index.Name}");
+                return Error(field, "unknown-column", $"the table has no column {DatumText.Quote(name)} for the index {index.Name}");
+            }
+
+            if (IndexSpec.IsLower(columns[i]) && found.Type != DatumType.String)
+            {
+                return Error(field, "wrong-type", $"the index {index.Name} has {columns[i]}, but {name} is not a string column");
             }
         }
 

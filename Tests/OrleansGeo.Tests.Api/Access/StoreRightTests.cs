@@ -64,6 +64,8 @@ public sealed class StoreRightTests : IDisposable
         (new ReadRows(s_table, [s_write.Key], ReadBound.Strong), "getRow"),
         (new Scan(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "listRows"),
         (new ReadChanges(new(Database, null, ChangeStart.Now)), "streamDatabaseChanges"),
+        (new CountRows(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "countRows"),
+        (new EstimateRows(s_table, new([], null, null, [], false, 1, null)), "estimateRows"),
         (new WriteRow(s_table, s_write), "putRow"),
         (new WriteRows(s_table, [s_write]), "writeRows"),
         (new Transact(Database, s_reading), "transact"),

@@ -61,6 +61,7 @@ public sealed class LimitsPageTests
         IsInPage("members of an object that is not a row or a `json` value", Show(JsonMembers.MembersMax));
         IsInPage("time that a request may take", Show(GeoRequest.TimeoutMsMax));
         IsInPage("conditions in `where`", Show(ScanEndpoints.ConditionsMax));
+        IsInPage("levels of parentheses, and of alternating `or` and `and`, in `where`", Show(ScanCondition.DepthMax));
         IsInPage("levels of a `json` value", Show(DatumJson.DepthMax));
         IsInPage("digits of a number in a `json` value", Show(DatumNumber.DigitsMax));
         IsInPage("reads, and writes, that wait for a row, each", Show(s_node.LatchWaitersMax));

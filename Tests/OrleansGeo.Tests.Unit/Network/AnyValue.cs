@@ -58,6 +58,12 @@ public static class AnyValue
             return (TransactionStatus)prng.Between(1, 3);
         }
 
+        if (type == typeof(ScanOperator))
+        {
+            // The other operators have no literal. ConditionFormatTests creates conditions with them.
+            return (ScanOperator)(1 + prng.Below((int)ScanOperator.GreaterOrEqual));
+        }
+
         if (type.IsEnum)
         {
             var values = Enum.GetValues(type);

@@ -1,0 +1,55 @@
+using System.CommandLine;
+using OrleansGeo.Cli.Printing;
+using OrleansGeo.Cli.Requests;
+
+namespace OrleansGeo.Cli.Commands;
+
+/// <summary>The command that counts rows.</summary>
+internal static class CountCommand
+{
+    /// <summary>Creates <c>geo count</c>.</summary>
+    public static Command Make(CommandFactory cli)
+    {
+        var (table, read) = (cli.Table(), new ReadOptions());
+        var filters = Array.FindAll(ScanCommand.Filters(), static filter => filter.Name != "--columns");
+        var estimate = new Option<bool>("--estimate") { Description = "estimate the number from the size of the stored data" };
+        return cli.New("count", "count rows, or estimate their number", async session =>
+        {
+            var (name, consistency) = (session.Get(table), read.Of(session));
+            var parameters = filters.Select(filter => (Name: filter.Name[2..], Value: session.Get(filter))).ToArray();
+            if (!session.Get(estimate))
+            {
+                await CountAsync(session, name.Path("rows") + ":count", parameters, consistency);
+                return;
+            }
+
+            if (consistency is not null || Array.Exists(parameters, static parameter => parameter is ("where", not null)))
+            {
+                throw CommandFailedException.Usage("--estimate excludes --where, --at and --max-age-ms");
+            }
+
+            await session.AnswerAsync(
+                RestRequest.Get(RestPath.WithQuery(name.Path("rows") + ":estimate", parameters)),
+                root => session.Output.WriteLine($"about {root.Text("estimate")}"));
+        }, [table, .. filters, estimate, .. read.All]);
+    }
+
+    // Only the last answer is printed, so that the output is one number or one JSON object.
+    private static async Task CountAsync(CliSession session, string path, (string, string?)[] parameters, string? consistency)
+    {
+        RestReply? reply = null;
+        do
+        {
+            var request = RestRequest.Get(RestPath.WithQuery(path, [.. parameters, ("page", reply?.Root.Text("next"))]))
+                .With("Geo-Consistency", consistency);
+            if (session.PrintsCurl(request))
+            {
+                return;
+            }
+
+            reply = await session.SendAsync(request);
+        }
+        while (reply.Root.Has("next"));
+        session.Show(reply, root => session.Output.WriteLine(root.Text("count")));
+    }
+}
