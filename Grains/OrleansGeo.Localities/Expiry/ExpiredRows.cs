@@ -33,7 +33,7 @@ internal static class ExpiredRows
 
         if (strong is not null && table.Spec.Locality is TableLocality.Global && !PlantedBug.Is(BugLeavesGlobal))
         {
-            (strong.RowsToRemove ??= []).Add((table, row));
+            (strong.RowsToRemove ??= []).Add((table, row.Key));
         }
 
         return new(row.Key, HlcTimestamp.Zero, null);

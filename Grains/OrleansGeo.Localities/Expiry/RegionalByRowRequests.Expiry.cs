@@ -33,10 +33,10 @@ internal sealed partial class RegionalByRowRequests
         RequestState scope, Dictionary<Key, FoundValue> found, HlcTimestamp at)
     {
         var tables = scope.Tables!;
-        (TableInfo, FoundValue)[] expired =
+        (TableInfo, Key)[] expired =
         [
             .. found.Values.Where(row => ExpiredRows.ExpiresAt(tables, row) <= at).OrderBy(static row => row.Key)
-                .Select(row => (tables.ExpiringTableOf(row.Key)!, row)),
+                .Select(row => (tables.ExpiringTableOf(row.Key)!, row.Key)),
         ];
         return expired.Length == 0 ? (false, null) : (true, await _removal.RemoveExpiredAsync(scope, expired));
     }

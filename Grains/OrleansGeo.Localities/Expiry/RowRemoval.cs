@@ -17,11 +17,11 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         RemoveAsync(scope, table, places, RowLayout.Of(table).Expiry!.IsExpired);
 
     /// <summary>Removes rows of any tables that a request has found expired. Returns null, or the error that prevents it.</summary>
-    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, IEnumerable<(TableInfo Table, FoundValue Row)> rows)
+    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, IEnumerable<(TableInfo Table, Key Row)> rows)
     {
         foreach (var table in rows.GroupBy(static one => one.Table.Id))
         {
-            if ((await RemoveExpiredAsync(scope, table.First().Table, table.Select(static one => one.Row.Key))).Error is { } error)
+            if ((await RemoveExpiredAsync(scope, table.First().Table, table.Select(static one => one.Row))).Error is { } error)
             {
                 return error;
             }

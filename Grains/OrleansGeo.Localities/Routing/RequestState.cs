@@ -18,7 +18,7 @@ internal sealed class RequestState
     private readonly RequestState _whole;
     private long _finished;
     private TableInfo? _firstTable;
-    private List<(TableInfo Table, FoundValue Row)>? _rowsToRemove;
+    private List<(TableInfo Table, Key Row)>? _rowsToRemove;
     private CallTimer _slowestCall;
     private TimeSpan _slowestCallTime;
     private TimeSpan _pauses;
@@ -72,7 +72,7 @@ internal sealed class RequestState
     public bool HasOpenWrite { get; set; }
 
     /// <summary>Expired rows to remove before the request is answered; see <see cref="ExpiredRows"/>. All parts share them.</summary>
-    public List<(TableInfo Table, FoundValue Row)>? RowsToRemove
+    public List<(TableInfo Table, Key Row)>? RowsToRemove
     {
         get => _whole._rowsToRemove;
         set => _whole._rowsToRemove = value;

@@ -80,31 +80,46 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
     // Returns how long the reading took. After a failure, the rest of the span is left to the next pass.
     private async Task<TimeSpan> CleanAsync(long id, RangeId range, KeySpan span)
     {
-        var (reading, throttle) = (TimeSpan.Zero, new IndexJobThrottle(core));
-        KeySpan? rest = span;
+        var (reading, throttle, expired) = (TimeSpan.Zero, new IndexJobThrottle(core), new List<Key>());
+        (KeySpan? rest, var bytes) = (span, 0);
         while (rest is { IsEmpty: false } todo && core.View.TableOf(id)?.Info is { Spec.Expiry: not null } table
             && !core.View.Dropped.ContainsKey(id) && core.Host.LocalReplica(range) is { HasLease: true } replica)
         {
-            var (scope, began) = (new RequestState(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None), Now);
+            var began = Now;
             var at = replica.Resolved > HlcTimestamp.Zero ? replica.Resolved : default(HlcTimestamp?);
-            var end = await core.AskAsync(scope, todo.Start, new RangeOperation.Scan(todo, at, false, ScanRows, ScanBytes));
+            var end = await core.AskAsync(NewScope(), todo.Start, new RangeOperation.Scan(todo, at, false, ScanRows, ScanBytes));
             if (end.Outcome is not RangeOutcome.Scanned scanned)
             {
                 break;
             }
 
             var expiry = RowLayout.Of(table).Expiry!;
-            Key[] expired = [.. scanned.Rows.Where(row => expiry.IsExpired(row, scanned.ReadAt)).Select(static row => row.Key)];
-            reading += Now - began;
-            if ((await removal.RemoveExpiredAsync(scope, table, expired)).Error is not null)
+            var found = scanned.Rows.RemoveAll(row => !expiry.IsExpired(row, scanned.ReadAt));
+            expired.AddRange(found.Select(static row => row.Key));
+            bytes += found.Sum(static row => row.Value!.Length);
+            (reading, rest) = (reading + (Now - began), scanned.Resume);
+            if (rest is null || expired.Count >= ScanRows || bytes >= ScanBytes)
             {
-                break;
+                if (!await RemoveAsync(table, expired))
+                {
+                    break;
+                }
+
+                (expired, bytes) = ([], 0);
             }
 
-            rest = scanned.Resume;
             await throttle.RestAsync();
         }
 
         return reading;
     }
+
+    // The batches run in parallel, because each may wait for a quorum in other regions.
+    private async Task<bool> RemoveAsync(TableInfo table, List<Key> rows)
+    {
+        var ends = await Task.WhenAll(rows.Chunk(RowRemoval.BatchRows).Select(some => removal.RemoveExpiredAsync(NewScope(), table, some)));
+        return Array.TrueForAll(ends, static end => end.Error is null);
+    }
+
+    private RequestState NewScope() => new(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
 }

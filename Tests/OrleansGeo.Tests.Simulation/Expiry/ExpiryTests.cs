@@ -62,6 +62,25 @@ public sealed class ExpiryTests
         Assert.Equal(501, story.CountStored());
     }
 
+    [Fact]
+    public void Many_expired_rows_are_removed_without_leaving_their_region()
+    {
+        var story = new ExpiryStory("by-row", isIndexed: true, expiry: null);
+        story.WriteAll(Enumerable.Range(0, 1_500).Select(i => Row($"r{i:D4}", $"v{i}", i % 10 > 0 ? story.NowMs : null)), 7);
+        story.SetExpiry(AtUntil);
+        var crossing = 0;
+        story.Host.Cluster.Net.Loses = (envelope, message) =>
+        {
+            var isFar = ScenarioHost.RegionOf(envelope.From) != ScenarioHost.RegionOf(envelope.To);
+            crossing += isFar
+                && message is RangeRequest { Operation.Unwrapped: var operation } request && request.Range != SystemKeys.RangeId
+                && (operation.IsRead || operation is RangeOperation.Write or RangeOperation.WriteIntents) ? 1 : 0;
+            return false;
+        };
+        story.Host.RunFor(13_000);
+        Assert.Equal((0, 300), (crossing, story.CountStored()));
+    }
+
     [Theory]
     [InlineData("regional")]
     [InlineData("by-row")]
