@@ -32,7 +32,7 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
         if (!ReferenceEquals(_knownTables, core.View.Tables))
         {
             _knownTables = core.View.Tables;
-            _due = new(core.View.Tables.Values.Where(static table => table.Info.Spec.Expiry is not null).ToDictionary(
+            _due = new(core.View.Tables.Values.Where(static table => IsCleaned(table.Info.Spec)).ToDictionary(
                 static table => table.Info.Id, table => _due.TryGetValue(table.Info.Id, out var due) ? due : Now + s_restMin));
         }
 
@@ -42,6 +42,9 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
             _ = RunAsync([.. _due.Where(table => table.Value <= Now).Select(static table => table.Key)]);
         }
     }
+
+    // A table with a name that users cannot give is still being restored. Its index entries are written later, from rows that must stay.
+    private static bool IsCleaned(TableSpec table) => table.Expiry is not null && ObjectNames.IsValid(table.Name, upperCase: false);
 
     private async Task RunAsync(long[] tables)
     {
