@@ -78,6 +78,7 @@ public static class GeoApi
         CountEndpoints.Map(requests);
         RowEndpoints.Map(requests);
         BatchEndpoints.Map(requests);
+        FileEndpoints.Map(requests);
         TransactionEndpoints.Map(requests);
         OpenTransactionEndpoints.Map(requests);
         ExplainEndpoints.Map(requests);

@@ -67,7 +67,12 @@ public sealed class DemoLoadBalancer : IAsyncDisposable
 
     private async Task ForwardAsync(HttpContext http)
     {
-        if (http.Request.ContentLength > JsonBody.BatchBytesMax)
+        if (http.Request.Path.Value?.EndsWith("/rows:import", StringComparison.Ordinal) == true)
+        {
+            // A file can have any length.
+            http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
+        }
+        else if (http.Request.ContentLength > JsonBody.BatchBytesMax)
         {
             await new GeoProblem(Refusal.BodyTooLarge(JsonBody.BatchBytesMax)).ExecuteAsync(http);
             return;

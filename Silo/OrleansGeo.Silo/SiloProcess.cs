@@ -2,6 +2,7 @@ using System.Net;
 using Orleans.Configuration;
 using Orleans.Hosting;
 using OrleansGeo.Api;
+using OrleansGeo.Api.Files;
 using OrleansGeo.Clustering;
 using OrleansGeo.Grains;
 using OrleansGeo.Hosting;
@@ -63,6 +64,12 @@ internal static class SiloProcess
         builder.WebHost.UseKestrelCore();
         builder.Services.AddGeoApi();
         builder.Services.AddGeoConsole();
+        if (settings.Data is { } data)
+        {
+            // The temporary folder of a container is small, and Kubernetes evicts a pod that fills it.
+            builder.Services.AddSingleton(new ImportFolder(data) { FreeBytesMin = 2L * settings.MinFreeDiskMb * 1024 * 1024 });
+        }
+
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(
             IPAddress.Parse(settings.HttpAddress), settings.HttpPort, settings.Security.AddTo));
         builder.Services.AddRoutingCore();

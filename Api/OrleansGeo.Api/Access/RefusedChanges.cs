@@ -21,6 +21,7 @@ internal static class RefusedChanges
         }
     }
 
-    private static void Log(HttpContext http, string operation, string target) =>
+    /// <summary>Logs a change that an endpoint makes only on request.</summary>
+    public static void Log(HttpContext http, string operation, string target) =>
         http.RequestServices.GetService<IRequestLog>()?.Changed(new(operation, target, Code, GeoRequest.SourceOf(http)));
 }

@@ -5,6 +5,7 @@ using Microsoft.OpenApi;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Resources;
+using OrleansGeo.Files;
 
 namespace OrleansGeo.Api.OpenApi;
 
@@ -86,7 +87,7 @@ public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         if (shape is not null)
         {
             DefineHeaders(context.Document!);
-            AddParameters(operation, shape);
+            AddParameters(operation, shape, metadata.OfType<ImportOption>());
             AddHeaders(operation.Responses ??= [], context.Document!);
         }
 
@@ -123,12 +124,14 @@ public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         }
     }
 
-    private static void AddParameters(OpenApiOperation operation, RequestShape shape)
+    private static void AddParameters(OpenApiOperation operation, RequestShape shape, IEnumerable<ImportOption> own)
     {
         operation.Parameters ??= [];
         foreach (var name in shape.Query)
         {
-            operation.Parameters.Add(Parameter(name, ParameterLocation.Query, s_query[name]));
+            operation.Parameters.Add(own.FirstOrDefault(option => option.Name == name) is { } option
+                ? Parameter(option)
+                : Parameter(name, ParameterLocation.Query, s_query[name]));
         }
 
         Header(operation, "Geo-Timeout-Ms", "The timeout of the request in milliseconds.");
@@ -197,6 +200,18 @@ public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         In = location,
         Description = description,
         Schema = s_values.TryGetValue(name, out var values) ? values() : new OpenApiSchema { Type = JsonSchemaType.String },
+    };
+
+    private static OpenApiParameter Parameter(ImportOption option) => new()
+    {
+        Name = option.Name,
+        In = ParameterLocation.Query,
+        Description = $"{char.ToUpperInvariant(option.Description[0])}{option.Description[1..]}.",
+        Schema = new OpenApiSchema
+        {
+            Type = JsonSchemaType.String,
+            Enum = option.Words.IsEmpty ? null : [.. option.Words.Select(static word => (JsonNode)word)],
+        },
     };
 
     private static OpenApiSchema Number(int max, int byDefault) => new()

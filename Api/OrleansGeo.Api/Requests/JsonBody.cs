@@ -25,7 +25,7 @@ public sealed class JsonBody : IDisposable
     private static readonly JsonDocumentOptions s_options = new() { MaxDepth = 72 };
 
     // The encodings that AddGeoApi registers.
-    private const string Encodings = "gzip, br, zstd, deflate";
+    internal const string Encodings = "gzip, br, zstd, deflate";
 
     private readonly JsonDocument? _document;
 

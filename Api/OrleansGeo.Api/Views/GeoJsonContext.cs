@@ -41,6 +41,8 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(TransferLeaderBody))]
 [JsonSerializable(typeof(BatchBody))]
 [JsonSerializable(typeof(BatchView))]
+[JsonSerializable(typeof(ImportView))]
+[JsonSerializable(typeof(ImportLineView))]
 [JsonSerializable(typeof(TransactionBody))]
 [JsonSerializable(typeof(TransactionView))]
 [JsonSerializable(typeof(TransactionBeginBody))]

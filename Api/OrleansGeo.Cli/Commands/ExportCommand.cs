@@ -1,14 +1,25 @@
+using System.Buffers;
 using System.CommandLine;
+using System.Text;
+using System.Text.Json;
 using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
 using OrleansGeo.Cli.Rows;
+using OrleansGeo.Files;
 
 namespace OrleansGeo.Cli.Commands;
 
 /// <summary>The command that prints all rows of a table in a form that <c>geo import</c> reads.</summary>
 internal static class ExportCommand
 {
-    private const string Csv = "csv";
+    private static readonly Dictionary<string, FileFormat> s_formats = new(StringComparer.Ordinal)
+    {
+        ["json"] = FileFormat.Ndjson,
+        ["csv"] = FileFormat.Csv,
+        ["tsv"] = FileFormat.Tsv,
+        ["json-array"] = FileFormat.Json,
+    };
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Creates <c>geo export</c>.</summary>
@@ -17,19 +28,16 @@ internal static class ExportCommand
         var (table, read) = (cli.Table(), new ReadOptions());
         var format = new Option<string>("--format")
         {
-            Description = "json: one row on each line; csv",
+            Description = "json: one row on each line; csv; tsv; json-array: one JSON array",
             DefaultValueFactory = static _ => "json",
         };
-        format.AcceptOnlyFromAmong("json", Csv);
+        format.AcceptOnlyFromAmong([.. s_formats.Keys]);
         return cli.New("export", "print all rows of a table, as they were at one time", async session =>
         {
             var schema = await TableSchema.ReadAsync(session, session.Get(table));
-            var isCsv = session.Get(format) == Csv;
-            if (isCsv)
-            {
-                CsvWriter.WriteHeader(session.Output, schema.Columns);
-            }
-
+            var buffer = new ArrayBufferWriter<byte>();
+            using var writer = new RowFileWriter(
+                buffer, s_formats[session.Get(format)!], [.. schema.Columns.Select(static one => one.Name)]);
             using var progress = new ProgressLine(session.Host);
             var (count, page) = (0, (string?)null);
             do
@@ -44,23 +52,30 @@ internal static class ExportCommand
                 var reply = await Patience.SendAsync(session, request);
                 foreach (var item in reply.Root.Items("rows"))
                 {
-                    var row = item.GetProperty("row");
-                    if (isCsv)
-                    {
-                        CsvWriter.Write(session.Output, schema.Columns, row);
-                    }
-                    else
-                    {
-                        session.Output.Write(row.GetRawText() + "\n");
-                    }
-
+                    writer.Write(ValuesOf(item.GetProperty("row"), schema));
                     count++;
                 }
 
                 progress.Show($"{count:N0} rows");
                 page = reply.Root.Has("next") ? reply.Root.Text("next") : null;
+                if (page is null)
+                {
+                    writer.Complete();
+                }
+
+                session.Output.Write(Encoding.UTF8.GetString(buffer.WrittenSpan));
+                buffer.ResetWrittenCount();
             }
             while (page is not null);
         }, [table, format, .. read.All]);
     }
+
+    private static Datum[] ValuesOf(JsonElement row, TableSchema schema) =>
+    [
+        .. schema.Columns.Select(column =>
+            row.TryGetProperty(column.Name, out var json) && DatumJson.TryRead(column.Type, json, out var value, out _)
+                ? value
+                : throw new CommandFailedException(
+                    ExitCodes.Failed, $"the column {column.Name} changed during the export, so the output is incomplete; export again")),
+    ];
 }

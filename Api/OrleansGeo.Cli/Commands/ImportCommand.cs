@@ -3,6 +3,7 @@ using System.Text.Json;
 using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
 using OrleansGeo.Cli.Rows;
+using OrleansGeo.Files;
 
 namespace OrleansGeo.Cli.Commands;
 
@@ -17,17 +18,8 @@ internal static class ImportCommand
     public static Command Make(CommandFactory cli)
     {
         var table = cli.Table();
-        var file = new Argument<string>("FILE")
-        {
-            Description = "JSON Lines, or CSV with the column names in its first line; - for standard input",
-        };
-        var mode = new Option<string>("--mode")
-        {
-            Description = "put: insert or replace rows; insert: only new rows; merge: change the given columns of existing rows; "
-                + "increment: add a number to one column",
-            DefaultValueFactory = static _ => "put",
-        };
-        mode.AcceptOnlyFromAmong("put", "insert", "merge", "increment");
+        var file = new Argument<string>("FILE") { Description = "CSV, TSV, JSON Lines or a JSON array; - for standard input" };
+        var given = new FileOptionSet();
         var lines = new Option<string?>("--lines") { Description = "import only these lines, as in 17,20-25,100-", HelpName = "LINES" };
         var run = new Option<string?>("--run")
         {
@@ -38,18 +30,88 @@ internal static class ImportCommand
         {
             var chosen = session.Get(lines) is not { } text ? LineSet.All : LineSet.Parse(text)
                 ?? throw CommandFailedException.Usage($"--lines must be numbers and ranges such as 17,20-25,100-, not '{text}'");
-            var schema = await TableSchema.ReadAsync(session, session.Get(table));
-            await using var content = await OpenAsync(session, session.Get(file));
-            var operation = session.Get(mode)!;
-            Check(content, schema, operation, chosen);
-            var rows = RowFile.Read(content, schema).Where(row => chosen.Contains(row.Line));
-            var begun = await session.SendAsync(RestRequest.Get(RestPath.WithQuery(schema.Name.Path("rows"), ("limit", "1"))));
-            var batches = ImportBatch.Of(rows, schema, operation, session.Get(run) ?? "");
-            await new ImportRun(session, schema, begun, content, chosen).WriteAsync(batches);
-        }, table, file, mode, lines, run);
+            try
+            {
+                await ImportAsync(session, session.Get(table), session.Get(file), given.Of(session), chosen, session.Get(run) ?? "");
+            }
+            catch (FileRefusedException refusal)
+            {
+                throw CommandFailedException.Usage($"nothing was written: {Cell.Printable(refusal.Message)}");
+            }
+        }, [table, file, lines, run, .. given.All]);
     }
 
-    // The file is read twice. Standard input and pipes can be read only once, so they are copied to a file that the system deletes.
+    private static async Task ImportAsync(
+        CliSession session, TableName name, string path, ImportOptions options, LineSet chosen, string run)
+    {
+        var schema = options.Creates || options.IsDryRun ? await FindAsync(session, name) : await TableSchema.ReadAsync(session, name);
+        await using var content = await OpenAsync(session, path);
+        var file = schema is null
+            ? RowFile.OpenForNewTable(content, name.ToString(), options, session.Cancellation)
+            : RowFile.Open(content, schema.ForFiles, options, session.Cancellation);
+        var rows = file.Read().Where(row => chosen.Contains(checked((int)row.Line)));
+        foreach (var note in file.Notes)
+        {
+            session.Say(Cell.Printable(note));
+        }
+
+        if (options.IsDryRun)
+        {
+            ImportPreview.Print(session.Output, file, rows);
+        }
+
+        var count = Check(session, rows, schema);
+        if (schema is null && options.Creates)
+        {
+            schema = await CreateAsync(session, name, file.Table);
+        }
+
+        if (options.IsDryRun)
+        {
+            session.Say($"{count:N0} rows can be read. None were written.");
+        }
+        else if (schema is not null)
+        {
+            var begun = await session.SendAsync(RestRequest.Get(RestPath.WithQuery(name.Path("rows"), ("limit", "1"))));
+            await new ImportRun(session, schema, begun, content, chosen).WriteAsync(ImportBatch.Of(rows, schema, options.Mode, run));
+        }
+    }
+
+    // Returns null if the database exists, but does not have the table.
+    private static async Task<TableSchema?> FindAsync(CliSession session, TableName name)
+    {
+        var tables = await session.SendAsync(RestRequest.Get(RestPath.Of("databases", name.Database, "tables")));
+        return tables.Root.Items("tables").Where(table => table.Text("name") == name.Table).Select(table => new TableSchema(name, table))
+            .FirstOrDefault();
+    }
+
+    // Returns null if the request was only printed.
+    private static async Task<TableSchema?> CreateAsync(CliSession session, TableName name, FileTable table)
+    {
+        var json = JsonText.Object(body =>
+        {
+            body.WriteString("name", name.Table);
+            body.Strings("primaryKey", [.. table.Key.Select(at => table.Columns[at].Name)]);
+            body.WriteStartArray("columns");
+            foreach (var column in table.Columns)
+            {
+                ColumnText.Write(body, $"{column.Name}:{ImportOptions.WordOf(column.Type)}");
+            }
+
+            body.WriteEndArray();
+        });
+        var request = RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json);
+        if (session.PrintsCurl(request))
+        {
+            return null;
+        }
+
+        var created = await session.SendAsync(request);
+        session.Say($"{name} was created with the key {string.Join(", ", table.Key.Select(at => table.Columns[at].Name))}.");
+        return new(name, created.Root);
+    }
+
+    // The file is read several times. Standard input and pipes cannot, so they are copied to a file that the system deletes.
     private static async Task<FileStream> OpenAsync(CliSession session, string file)
     {
         try
@@ -76,19 +138,23 @@ internal static class ImportCommand
         }
     }
 
-    private static void Check(FileStream content, TableSchema schema, string operation, LineSet chosen)
+    // Returns the number of rows, or throws if one cannot be read.
+    private static long Check(CliSession session, IEnumerable<FileRow> rows, TableSchema? schema)
     {
-        content.Position = 0;
-        var wrong = RowFile.Read(content, schema).Where(row => chosen.Contains(row.Line) || row.HidesRest)
-            .Select(row => (row.Line, Reason: ImportBatch.Check(row, schema, operation)))
-            .Where(static row => row.Reason is not null).Take(RefusedMax).ToArray();
-        content.Position = 0;
-        if (wrong.Length > 0)
+        var (count, wrong) = (0L, new List<string>());
+        foreach (var row in rows.TakeWhile(_ => wrong.Count < RefusedMax))
         {
-            var lines = string.Join('\n', wrong.Select(static row => $"  line {row.Line}: {row.Reason}"));
-            throw CommandFailedException.Usage(
-                $"nothing was written, because lines of the file are wrong:\n{lines}", $"geo table show {schema.Name}");
+            session.Cancellation.ThrowIfCancellationRequested();
+            count++;
+            if (row.Error is not null)
+            {
+                wrong.Add($"  line {row.Line}: {Cell.Printable(row.Error)}");
+            }
         }
+
+        return wrong.Count == 0 ? count : throw CommandFailedException.Usage(
+            $"nothing was written, because lines of the file are wrong:\n{string.Join('\n', wrong)}",
+            schema is null ? null : $"geo table show {schema.Name}");
     }
 
     /// <summary>

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using OrleansGeo.Cli.Requests;
+using OrleansGeo.Files;
 
 namespace OrleansGeo.Cli.Rows;
 
@@ -28,9 +29,10 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         var (lines, writes, keys) = (new List<int>(), new StringBuilder(), new HashSet<Key>());
         foreach (var row in rows)
         {
-            writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(row, schema, operation));
-            lines.Add(row.Line);
-            if (KeyOf(row, schema) is { } key)
+            ColumnValue[] values = [.. row.Values.Select(one => new ColumnValue(schema.Columns[one.Position], one.Value))];
+            writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(values, schema, operation));
+            lines.Add(checked((int)row.Line));
+            if (KeyOf(values, schema) is { } key)
             {
                 keys.Add(key);
             }
@@ -58,25 +60,12 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         }
     }
 
-    /// <summary>Returns why a row cannot be written with this operation; null if it can.</summary>
-    public static string? Check(FileRow row, TableSchema schema, string operation)
-    {
-        var missing = schema.Key.FirstOrDefault(column => !row.Values.Any(value => value.Column == column && !value.Value.IsNull));
-        return row.Error is not null ? row.Error
-            : missing is not null && operation != "insert" ? $"the key column {missing.Name} is missing"
-            : operation == "increment" && row.Values.Count(value => !schema.Key.Contains(value.Column)) != 1
-                ? "increment needs the key and exactly one other column"
-            : operation == "increment" && row.Values.Any(static value => value.Value.IsNull)
-                ? "increment needs a number, but the value is null"
-            : null;
-    }
-
-    private static Key? KeyOf(FileRow row, TableSchema schema)
+    private static Key? KeyOf(ColumnValue[] row, TableSchema schema)
     {
         var values = new Datum[schema.Key.Length];
         for (var i = 0; i < values.Length; i++)
         {
-            var given = row.Values.FirstOrDefault(value => value.Column == schema.Key[i]);
+            var given = row.FirstOrDefault(value => value.Column == schema.Key[i]);
             if (given.Column is null || given.Value.IsNull)
             {
                 return null;
@@ -88,13 +77,13 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         return new Key(KeyEncoding.EncodeTuple(values));
     }
 
-    private static string ToWrite(FileRow row, TableSchema schema, string operation) => JsonText.Object(body =>
+    private static string ToWrite(ColumnValue[] row, TableSchema schema, string operation) => JsonText.Object(body =>
     {
         body.WriteString("op", operation);
         if (operation != "increment")
         {
             body.WriteStartObject("row");
-            RowRequest.WriteValues(body, row.Values);
+            RowRequest.WriteValues(body, row);
             body.WriteEndObject();
             return;
         }
@@ -102,11 +91,11 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         body.WriteStartArray("key");
         foreach (var column in schema.Key)
         {
-            DatumJson.Write(body, row.Values.First(value => value.Column == column).Value);
+            DatumJson.Write(body, row.First(value => value.Column == column).Value);
         }
 
         body.WriteEndArray();
-        var (counter, by) = row.Values.First(value => !schema.Key.Contains(value.Column));
+        var (counter, by) = row.First(value => !schema.Key.Contains(value.Column));
         body.WriteString("field", counter.Name);
         body.WritePropertyName("by");
         DatumJson.Write(body, by);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using OrleansGeo.Cli.Commands;
 using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
+using OrleansGeo.Files;
 
 namespace OrleansGeo.Cli.Rows;
 
@@ -25,6 +26,16 @@ internal sealed class TableSchema
             column.Text("name"), ColumnText.TypeOf(column.Text("type")) ?? DatumType.Json, column.IsTrue("nullable")))];
         _byName = Columns.ToDictionary(static column => column.Name);
         Key = [.. table.Items("primaryKey").Select(name => _byName[name.GetString()!])];
+
+        // The cluster fills in the region of a row, like a default.
+        var region = table.Has("locality") ? table.GetProperty("locality").Text("column") : null;
+        ForFiles = new(
+            name.ToString(),
+            [
+                .. Columns.Zip(table.Items("columns"), (column, json) =>
+                    new FileColumn(column.Name, column.Type, column.IsNullable, json.Has("default") || column.Name == region)),
+            ],
+            [.. Key.Select(column => Columns.IndexOf(column))]);
     }
 
     public TableName Name { get; }
@@ -36,19 +47,15 @@ internal sealed class TableSchema
 
     public ImmutableArray<Column> Key { get; }
 
+    /// <summary>The table as the reader of files needs it.</summary>
+    public FileTable ForFiles { get; }
+
     /// <summary>Asks the cluster for the columns of a table.</summary>
     public static async Task<TableSchema> ReadAsync(CliSession session, TableName name) =>
         new(name, (await session.SendAsync(RestRequest.Get(name.Path()))).Root);
 
     /// <summary>Returns a column; null if the table has none of this name.</summary>
     public Column? Find(string name) => _byName.GetValueOrDefault(name);
-
-    /// <summary>Returns a column whose name differs at most in upper and lower case; null if there is none, or more than one.</summary>
-    public Column? FindAnyCase(string name)
-    {
-        var alike = Columns.Where(column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).ToArray();
-        return Find(name) ?? (alike is [var only] ? only : null);
-    }
 
     /// <summary>Reads the key at the start of the arguments of a command.</summary>
     public ImmutableArray<Datum> ReadKey(IReadOnlyList<string> words)

@@ -7,7 +7,7 @@ using OrleansGeo.Tests.Api.Demo;
 namespace OrleansGeo.Tests.Api.Cli;
 
 /// <summary>Import and export of rows on a running cluster.</summary>
-public sealed class ImportTests(DemoFixture demo) : IClassFixture<DemoFixture>, IDisposable
+public sealed partial class ImportTests(DemoFixture demo) : IClassFixture<DemoFixture>, IDisposable
 {
     private readonly Geo _geo = Geo.At(demo);
 
@@ -16,6 +16,8 @@ public sealed class ImportTests(DemoFixture demo) : IClassFixture<DemoFixture>, 
     [Theory]
     [InlineData("json")]
     [InlineData("csv")]
+    [InlineData("tsv")]
+    [InlineData("json-array")]
     public async Task Exported_rows_are_the_same_after_an_import(string format)
     {
         string[] columns = ["id:string", "text:string", "n:int64", "d:decimal", "f:float64", "b:bool", "t:timestamp", "x:bytes", "j:json"];

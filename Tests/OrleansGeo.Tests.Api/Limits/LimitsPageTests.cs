@@ -57,6 +57,7 @@ public sealed class LimitsPageTests
         IsInPage("body with one row", Bytes(JsonBody.RowBytesMax));
         IsInPage("body of a batch, of a transaction or its steps, or for `/v1/explain`", Bytes(JsonBody.BatchBytesMax));
         IsInPage("body from the .NET client", Bytes(StoreEndpoints.BodyBytesMax));
+        IsInPage("failed rows in the JSON report of an import", Show(OrleansGeo.Api.Files.ImportReport.FailuresMax));
         IsInPage("any other body", Bytes(JsonBody.SpecBytesMax));
         IsInPage("members of an object that is not a row or a `json` value", Show(JsonMembers.MembersMax));
         IsInPage("time that a request may take", Show(GeoRequest.TimeoutMsMax));

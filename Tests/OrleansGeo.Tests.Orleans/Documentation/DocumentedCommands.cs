@@ -74,6 +74,8 @@ public static partial class DocumentedCommands
             "OrleansGeo.Tests.Api/Demo/KillProcessTests.cs", "Setting(\"GEO_KILLS\""),
         new("dotnet run --no-build --project Tests/OrleansGeo.Tests.Unit -- -namespace OrleansGeo.Tests.Parsers", Long,
             "OrleansGeo.Tests.Unit/Parsers/ParserProperty.cs", "\"GEO_PARSER_CASES\""),
+        new("dotnet run --project Tests/OrleansGeo.Tests.Api -- -class \"*FileSpeed*\"", Long,
+            "OrleansGeo.Tests.Api/Files/FileSpeedTests.cs", "class FileSpeedTests"),
         new("dotnet run", Installs, Packages, "Commands().Match(section)"),
         new("dotnet sln OrleansGeo.sln add", "changes the solution"),
         new("promtool test rules infra/prometheus/alerts-test.yaml", "may be missing",

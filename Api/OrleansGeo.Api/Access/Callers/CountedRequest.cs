@@ -55,6 +55,8 @@ internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
             || (declared is null && http.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false });
         // The endpoint rejects a longer body and gives the reason.
         var bytes = isCountedAsRead ? 0 : Math.Min(declared ?? 0, StoreEndpoints.BodyBytesMax);
+        var isFile = http.GetEndpoint()?.Metadata.GetMetadata<FileTransfer>() is not null;
+        bytes = isFile ? FileTransfer.MemoryBytes : bytes;
         var caller = key is null ? CallerId.At(http.Connection.RemoteIpAddress) : new(key.Name, null);
         error = usage.Begin(caller, bytes);
         if (error is not null)
@@ -63,14 +65,14 @@ internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
         }
 
         var rates = usage.RatesOf(key);
-        error = rates?.Begin(bytes);
+        error = rates?.Begin(isFile ? 0 : bytes);
         if (error is not null)
         {
             usage.End(caller, bytes);
             return null;
         }
 
-        return new(usage, caller, rates, http, bytes, isCountedAsRead);
+        return new(usage, caller, rates, http, bytes, isCountedAsRead && !isFile);
     }
 
     public void Dispose()

@@ -26,6 +26,9 @@ internal sealed class KeyRates(ApiKey key, TimeProvider time)
     /// <summary>Counts further bytes of a request.</summary>
     public void Grow(long bytes) => _bytes?.Charge(bytes);
 
+    /// <summary>Counts further bytes of a file if the key may use any. Returns how long to wait otherwise.</summary>
+    public TimeSpan TryGrow(long bytes) => _bytes?.Use(bytes) ?? TimeSpan.Zero;
+
     private GeoError Refusal(string limit, TimeSpan wait)
     {
         var waitMs = (int)Math.Ceiling(wait.TotalMilliseconds);

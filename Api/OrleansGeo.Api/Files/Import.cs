@@ -1,0 +1,160 @@
+using Microsoft.Net.Http.Headers;
+using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Requests;
+using OrleansGeo.Files;
+
+namespace OrleansGeo.Api.Files;
+
+/// <summary>A request to import a file: receives the file, finds or creates its table, and writes or previews its rows.</summary>
+internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
+{
+    private readonly GeoRequest _request = GeoRequest.Of(http);
+
+    /// <summary>The query parameters.</summary>
+    public static ImmutableArray<ImportOption> Options { get; } =
+    [
+        .. ImportOptions.All,
+        new(
+            "onError",
+            "continue, the default: report rows that fail, and write the others; stop: write nothing if a row cannot be read, and end "
+                + "after the first batch in which the table refuses a row",
+            "continue", "stop"),
+    ];
+
+    private bool StopsAtFailure => _request.Query["onError"] == "stop";
+
+    /// <summary>Executes the request.</summary>
+    public async Task<IResult> RunAsync()
+    {
+        try
+        {
+            var options = new ImportOptions(OptionOf);
+            if (_request.Query["onError"] is not (null or "continue" or "stop"))
+            {
+                return new GeoProblem(Refusal.Malformed("onError", "bad-parameter", "'onError' must be continue or stop."));
+            }
+
+            var found = await store.GetTableAsync(name, ReadBound.Strong, _request.Options, http.RequestAborted);
+            if ((found.IsOk ? null : await RefuseNewTableAsync(found, options)) is { } refused)
+            {
+                return refused;
+            }
+
+            await using var upload = new Upload(http);
+            return await upload.ReceiveAsync() ?? await RunAsync(upload, found, options);
+        }
+        catch (FileRefusedException refusal)
+        {
+            return new GeoProblem(ToError(refusal));
+        }
+    }
+
+    private static GeoError ToError(FileRefusedException refusal)
+    {
+        if (refusal.Line is not { } line)
+        {
+            return Refusal.Malformed(refusal.Option, refusal.Code, refusal.Message);
+        }
+
+        (string Name, string? Value)[] facts =
+        [
+            ("line", $"{line}"), ("column", refusal.Column), ("option", refusal.Option),
+            ("reading1", refusal.Readings.ElementAtOrDefault(0)), ("reading2", refusal.Readings.ElementAtOrDefault(1)),
+        ];
+        return Refusal.Wrong("body", refusal.Code, $"{refusal.Message}. Nothing was written.") with
+        {
+            Facts = facts.Where(static fact => fact.Value is not null)
+                .ToImmutableSortedDictionary(static fact => fact.Name, static fact => fact.Value!, StringComparer.Ordinal),
+        };
+    }
+
+    // The store fills in the region of a row, like a default.
+    private static FileTable ToFileTable(TableInfo table) => new(
+        table.Spec.Name,
+        [
+            .. table.Spec.Columns.Select(column => new FileColumn(
+                column.Name, column.Type, column.Nullable && !table.IsKey(column.Name),
+                column.Default is not null || column.DefaultFunction is not null
+                    || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column)),
+        ],
+        [.. table.Spec.PrimaryKey.Select(table.IndexOf)]);
+
+    // The media type is not used for the format: programs send text/csv for any delimiter, and curl sends the type of a form.
+    private string? OptionOf(string option) => _request.Query[option]
+        ?? (option == "encoding" && MediaTypeHeaderValue.TryParse(http.Request.ContentType, out var type) && type.Charset.HasValue
+            ? HeaderUtilities.RemoveQuotes(type.Charset).Value
+            : null);
+
+    // Runs before the body is received, so that a large upload is not in vain.
+    private async Task<GeoProblem?> RefuseNewTableAsync(GeoResult<TableInfo> missing, ImportOptions options)
+    {
+        if (missing.Error!.Kind != GeoErrorKind.NotFound || !(options.Creates || options.IsDryRun))
+        {
+            return new(missing.Error, missing.Meta);
+        }
+
+        if (options.Creates && ApiKeyAuthentication.Refusal(http, EndpointRight.Admin) is { } forbidden)
+        {
+            RefusedChanges.Log(http, "createTable", $"{name.Database}/{name.Table}");
+            return forbidden;
+        }
+
+        var database = await store.GetDatabaseAsync(name.Database, _request.Options, http.RequestAborted);
+        return database.IsOk ? null : new(database.Error, database.Meta);
+    }
+
+    private async Task<IResult> RunAsync(Upload upload, GeoResult<TableInfo> table, ImportOptions options)
+    {
+        // Reading a whole file can take minutes, so it gets a thread of its own.
+        var (known, cancellation) = (table.Value, http.RequestAborted);
+        var (file, wrong) = await Task.Factory.StartNew(
+            () => Open(upload.Content, known, options, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        if (wrong.Error is not null)
+        {
+            var error = ImportRun.AtLine(Refusal.Wrong("body", ImportReport.UnreadableCode, wrong.Error), wrong.Line);
+            return new GeoProblem(error with { Detail = $"{error.Detail}. Nothing was written." });
+        }
+
+        if (!table.IsOk && options.Creates && (table = await CreateAsync(file.Table)) is { IsOk: false })
+        {
+            return new GeoProblem(table.Error!, table.Meta);
+        }
+
+        var report = new ImportReport(http, file, known is not null ? "existing" : table.IsOk ? "created" : "proposed", table.Meta);
+        if (options.IsDryRun)
+        {
+            return await report.PreviewAsync();
+        }
+
+        var identity = $"{_request.Options.IdempotencyKey ?? Guid.NewGuid().ToString()} {table.Value!.Id} {upload.Hash} "
+            + string.Join('&', ImportOptions.All.Select(option => OptionOf(option.Name)));
+        var run = new ImportRun(http, store, name, report, identity);
+        return await run.WriteAsync(file, Enum.Parse<WriteKind>(options.Mode, ignoreCase: true), StopsAtFailure) is { } stop
+            ? await report.StopAsync(stop)
+            : await report.EndAsync();
+    }
+
+    // Returns the file, and its first wrong row if that stops the import.
+    private (RowFile File, FileRow Wrong) Open(Stream content, TableInfo? table, ImportOptions options, CancellationToken cancellation)
+    {
+        var file = table is null
+            ? RowFile.OpenForNewTable(content, name.Table, options, cancellation)
+            : RowFile.Open(content, ToFileTable(table), options, cancellation);
+        var wrong = StopsAtFailure
+            ? file.Read().FirstOrDefault(row => row.Error is not null || cancellation.IsCancellationRequested)
+            : default;
+        cancellation.ThrowIfCancellationRequested();
+        return (file, wrong);
+    }
+
+    private Task<GeoResult<TableInfo>> CreateAsync(FileTable table)
+    {
+        var spec = new TableSpec(
+            name.Table, [.. table.Columns.Select(static column => new ColumnSpec(column.Name, column.Type, column.IsNullable))],
+            [.. table.Key.Select(at => table.Columns[at].Name)], new TableLocality.Regional());
+        var key = $"import-{Guid.NewGuid():N}";
+        return new Retries(http).RunAsync(
+            (options, cancellation) => store.CreateTableAsync(name.Database, spec, options with { IdempotencyKey = key }, cancellation));
+    }
+}

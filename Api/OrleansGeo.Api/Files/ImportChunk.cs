@@ -1,0 +1,97 @@
+using OrleansGeo.Files;
+using OrleansGeo.Primitives;
+
+namespace OrleansGeo.Api.Files;
+
+/// <summary>
+/// Consecutive rows of a file, with their writes. The writes are in rounds, and no round has a key twice. In one batch, the repetition of
+/// a write that had failed could replace a later row with the same key.
+/// </summary>
+internal sealed class ImportChunk(long number)
+{
+    private const int CharsMax = 1024 * 1024;
+
+    private readonly Dictionary<Key, int> _counts = [];
+    private long _chars;
+
+    /// <summary>The number of chunks before this one.</summary>
+    public long Number => number;
+
+    /// <summary>The rows in the order of the file, including those that cannot be read.</summary>
+    public List<FileRow> Rows { get; } = [];
+
+    /// <summary>The writes of each round, with their positions in <see cref="Rows"/>.</summary>
+    public List<List<(int At, RowWrite Write)>> Rounds { get; } = [];
+
+    /// <summary>Divides rows into chunks. The same rows always give the same chunks.</summary>
+    public static IEnumerable<ImportChunk> Of(RowFile file, WriteKind kind)
+    {
+        var chunk = new ImportChunk(0);
+        foreach (var row in file.Read())
+        {
+            chunk.Add(row, file.Table, kind);
+            if (chunk.Rows.Count == GeoLimits.BatchWritesMax || chunk._chars >= CharsMax)
+            {
+                yield return chunk;
+                chunk = new(chunk.Number + 1);
+            }
+        }
+
+        if (chunk.Rows.Count > 0)
+        {
+            yield return chunk;
+        }
+    }
+
+    /// <summary>Returns whether both chunks write a row.</summary>
+    public bool Overlaps(ImportChunk other) => _counts.Keys.Any(other._counts.ContainsKey);
+
+    private void Add(FileRow row, FileTable table, WriteKind kind)
+    {
+        Rows.Add(row);
+        if (row.Error is not null)
+        {
+            return;
+        }
+
+        var key = new Datum[table.Key.Length];
+        var values = ImmutableArray.CreateBuilder<KeyValuePair<string, Datum>>(row.Values.Length);
+        foreach (var (position, value) in row.Values)
+        {
+            if (table.Key.IndexOf(position) is >= 0 and var at)
+            {
+                key[at] = value;
+            }
+            else
+            {
+                values.Add(new(table.Columns[position].Name, value));
+            }
+
+            _chars += value.Type switch
+            {
+                DatumType.String => value.AsString().Length,
+                DatumType.Json => value.AsJson().Length,
+                DatumType.Bytes => value.AsBytes().Length,
+                _ => sizeof(long),
+            };
+        }
+
+        // Generated keys are all different.
+        var round = 0;
+        if (!Array.Exists(key, static value => value.IsNull))
+        {
+            var encoded = new Key(KeyEncoding.EncodeTuple(key));
+            round = _counts.GetValueOrDefault(encoded);
+            _counts[encoded] = round + 1;
+        }
+
+        // The order of increments does not matter.
+        round = kind == WriteKind.Increment ? 0 : round;
+        if (round == Rounds.Count)
+        {
+            Rounds.Add([]);
+        }
+
+        Rounds[round].Add((Rows.Count - 1, new(kind, [.. key], values.DrainToImmutable(), Precondition.None)));
+    }
+}

@@ -1,0 +1,167 @@
+using System.Buffers;
+using System.Text.Json;
+using OrleansGeo.Api.Answers;
+using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Requests;
+using OrleansGeo.Api.Resources;
+using OrleansGeo.Api.Views;
+using OrleansGeo.Files;
+using OrleansGeo.Primitives;
+
+namespace OrleansGeo.Api.Files;
+
+/// <summary>
+/// Counts the results of an import, and makes its response. As JSON, the response lists the first failures. As NDJSON, it has every failure
+/// and the progress as soon as they are known.
+/// </summary>
+internal sealed class ImportReport(HttpContext http, RowFile file, string tableState, ResponseMeta meta)
+{
+    /// <summary>The maximum number of failures in a JSON response.</summary>
+    public const int FailuresMax = 1_000;
+
+    /// <summary>The code of a row that cannot be read.</summary>
+    public const string UnreadableCode = "unreadable-row";
+
+    private const int PreviewRowsMax = 10;
+    private const int PreviewBytesMax = 1024 * 1024;
+    private const int ProgressRows = 10_000;
+
+    private readonly bool _isStream = AcceptHeader.Names(http.Request.Headers.Accept, FileEndpoints.Ndjson);
+    private readonly List<ImportFailureView> _failures = [];
+    private ResponseMeta _meta = meta;
+    private HlcTimestamp _newest;
+    private long _created;
+    private long _checked;
+
+    public long Written { get; private set; }
+
+    public long Failed { get; private set; }
+
+    public void AddWritten(GeoResult<WriteResult> result)
+    {
+        Written++;
+        _created += result.Value!.Created ? 1 : 0;
+
+        // The session of the newest write covers all others.
+        if (result.Value.Version > _newest)
+        {
+            (_newest, _meta) = (result.Value.Version, result.Meta);
+        }
+    }
+
+    public Task AddFailureAsync(FileRow row) => AddFailureAsync(new ImportFailureView(row.Line, row.Column, UnreadableCode, row.Error!));
+
+    public Task AddFailureAsync(ImportFailureView failure)
+    {
+        if (++Failed <= FailuresMax && !_isStream)
+        {
+            _failures.Add(failure);
+        }
+
+        return SendAsync(new(Failure: failure));
+    }
+
+    public Task ShowProgressAsync(long line) => SendAsync(new(Progress: new(line, Written, Failed)));
+
+    /// <summary>Reads all rows without writing them, and returns the response.</summary>
+    public async Task<IResult> PreviewAsync()
+    {
+        var (preview, bytes) = (ImmutableArray.CreateBuilder<JsonElement>(), 0);
+        foreach (var row in file.Read())
+        {
+            if (row.Error is not null)
+            {
+                await AddFailureAsync(row);
+            }
+            else if (_checked++ < PreviewRowsMax && bytes < PreviewBytesMax)
+            {
+                preview.Add(ToJson(writer => WriteRow(writer, row)));
+                bytes += preview[^1].GetRawText().Length;
+            }
+
+            if ((_checked + Failed) % ProgressRows == 0)
+            {
+                // The node's own work runs on the same threads.
+                http.RequestAborted.ThrowIfCancellationRequested();
+                await ShowProgressAsync(row.Line);
+                await Task.Yield();
+            }
+        }
+
+        return await EndAsync(preview.ToImmutable());
+    }
+
+    /// <summary>Returns the response to an import that has reached the end of its file.</summary>
+    public async Task<IResult> EndAsync(ImmutableArray<JsonElement>? preview = null)
+    {
+        var columns = file.Table.Columns;
+        var view = new ImportView(
+            Written + Failed + _checked, Written, _created, Failed, [.. _failures], [.. file.Notes],
+            new(file.Format.ToString().ToLowerInvariant(), file.Encoding, file.Delimiter?.ToString(), file.HeaderLine),
+            new(
+                tableState, [.. columns.Select((one, at) => new ImportColumnView(one.Name, SchemaWords.Of(one.Type), file.SourceOf(at)))],
+                [.. file.Table.Key.Select(at => columns[at].Name)]),
+            preview);
+        await SendAsync(new(Report: view));
+        return _isStream
+            ? Results.Empty
+            : new JsonAnswer<ImportView>(StatusCodes.Status200OK, view, GeoJsonContext.Default.ImportView, _meta);
+    }
+
+    /// <summary>Returns the response to an import that has stopped.</summary>
+    public async Task<IResult> StopAsync(GeoError error)
+    {
+        var problem = new GeoProblem(error, _meta);
+        if (!http.Response.HasStarted)
+        {
+            return problem;
+        }
+
+        await SendAsync(new(Problem: ToJson(writer => problem.Write(writer, trace: null))));
+        return Results.Empty;
+    }
+
+    private static JsonElement ToJson(Action<Utf8JsonWriter> write)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(buffer, JsonBuffer.WriterOptions))
+        {
+            write(writer);
+        }
+
+        return JsonElement.Parse(buffer.WrittenSpan, new() { MaxDepth = DatumJson.DepthMax + 1 });
+    }
+
+    private void WriteRow(Utf8JsonWriter writer, FileRow row)
+    {
+        writer.WriteStartObject();
+        foreach (var (position, value) in row.Values.OrderBy(static one => one.Position))
+        {
+            writer.WritePropertyName(file.Table.Columns[position].Name);
+            RowJson.WriteValue(writer, value, Int64Header.WantsStrings(http));
+        }
+
+        writer.WriteEndObject();
+    }
+
+    private async Task SendAsync(ImportLineView line)
+    {
+        if (!_isStream)
+        {
+            return;
+        }
+
+        if (!http.Response.HasStarted)
+        {
+            http.Response.ContentType = FileEndpoints.Ndjson;
+            await http.Response.StartAsync(http.RequestAborted);
+        }
+
+        await using (var writer = new Utf8JsonWriter(http.Response.BodyWriter, JsonBuffer.WriterOptions))
+        {
+            JsonSerializer.Serialize(writer, line, GeoJsonContext.Default.ImportLineView);
+        }
+
+        await http.Response.BodyWriter.WriteAsync("\n"u8.ToArray(), http.RequestAborted);
+    }
+}

@@ -1,0 +1,112 @@
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.RequestDecompression;
+using OrleansGeo.Api.Access.Callers;
+using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Requests;
+using OrleansGeo.Primitives;
+using ZstdSharp;
+
+namespace OrleansGeo.Api.Files;
+
+/// <summary>
+/// The body of an import. It is received completely before a row is written: its end can change what its beginning means, and an upload
+/// that breaks off must write nothing. A large body is kept on disk.
+/// </summary>
+internal sealed class Upload(HttpContext http) : IAsyncDisposable
+{
+    private const int InMemoryBytesMax = 1024 * 1024;
+    private const int PieceBytes = 64 * 1024;
+    private const long CheckedBytes = 4 * 1024 * 1024;
+
+    private readonly ImportFolder _folder = http.RequestServices.GetService<ImportFolder>() ?? new(Path.GetTempPath());
+    private long _length;
+    private long _checkedLength = InMemoryBytesMax;
+
+    /// <summary>The decompressed bytes.</summary>
+    public Stream Content { get; private set; } = new MemoryStream();
+
+    /// <summary>The SHA-256 hash of the content.</summary>
+    public string Hash { get; private set; } = "";
+
+    /// <summary>Receives the body. Returns null, or the reason why it cannot be kept.</summary>
+    public async Task<GeoProblem?> ReceiveAsync()
+    {
+        if (http.Request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) == true)
+        {
+            return Unsupported(
+                "Content-Type", "unsupported-media-type",
+                "The body must be the file itself, not a form. With curl, use --data-binary @FILE.");
+        }
+
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+        {
+            limit.MaxRequestBodySize = null;
+        }
+
+        var encoding = http.Request.Headers.ContentEncoding.ToString();
+        if (encoding.Length == 0 || encoding.Equals("identity", StringComparison.OrdinalIgnoreCase))
+        {
+            return await CopyAsync(http.Request.Body);
+        }
+
+        await using var plain = http.RequestServices.GetRequiredService<IRequestDecompressionProvider>().GetDecompressionStream(http);
+        try
+        {
+            return plain is not null ? await CopyAsync(plain) : Unsupported(
+                "Content-Encoding", "unsupported-encoding",
+                $"The body has the unsupported encoding {DatumText.Quote(encoding)}; send it without an encoding, or "
+                + $"use {JsonBody.Encodings}.");
+        }
+        catch (Exception why) when (why is InvalidDataException or InvalidOperationException or ZstdException or EndOfStreamException)
+        {
+            return new(Refusal.Malformed("body", "bad-encoding", $"The body cannot be decoded as {encoding}, its Content-Encoding."));
+        }
+    }
+
+    public ValueTask DisposeAsync() => Content.DisposeAsync();
+
+    private static GeoProblem Unsupported(string header, string code, string detail) =>
+        new(ProblemKinds.OfStatus(StatusCodes.Status415UnsupportedMediaType), Refusal.Malformed(header, code, detail));
+
+    private async Task<GeoProblem?> CopyAsync(Stream body)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var piece = new byte[PieceBytes];
+        while (await body.ReadAtLeastAsync(piece, piece.Length, throwOnEndOfStream: false, http.RequestAborted) is > 0 and var count)
+        {
+            await FileTransfer.PaceAsync(http, count);
+            _length += count;
+            if (_length > _checkedLength && !await MakeRoomAsync())
+            {
+                return new(new GeoError(
+                    GeoErrorKind.StorageFull, "no-room-for-file",
+                    "The node has too little free disk space to hold the file; nothing was written. Send it in parts, "
+                    + "or use geo import.", "body"));
+            }
+
+            hash.AppendData(piece, 0, count);
+            await Content.WriteAsync(piece.AsMemory(0, count), http.RequestAborted);
+        }
+
+        Hash = Convert.ToHexString(hash.GetHashAndReset());
+        return _length > 0 ? null : new(Refusal.Malformed("body", "body-expected", "The body is empty; send the file as the body."));
+    }
+
+    private async Task<bool> MakeRoomAsync()
+    {
+        _checkedLength += CheckedBytes;
+        if (!_folder.HasRoomFor(Math.Max(CheckedBytes, (http.Request.ContentLength ?? 0) - _length)))
+        {
+            return false;
+        }
+
+        if (Content is MemoryStream memory)
+        {
+            Content = _folder.CreateFile();
+            await Content.WriteAsync(memory.GetBuffer().AsMemory(0, (int)memory.Length), http.RequestAborted);
+        }
+
+        return true;
+    }
+}

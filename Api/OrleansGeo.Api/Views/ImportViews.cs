@@ -1,0 +1,41 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace OrleansGeo.Api.Views;
+
+/// <summary>The result of an import.</summary>
+/// <param name="Rows">The number of rows of the file, including those that failed.</param>
+/// <param name="Written">The number of rows that were written.</param>
+/// <param name="Created">The number of those whose key was new.</param>
+/// <param name="Failed">The number of rows that failed.</param>
+/// <param name="Failures">The first rows that failed.</param>
+/// <param name="Notes">Sentences about what was left out or kept.</param>
+/// <param name="File">How the file was read.</param>
+/// <param name="Table">The table, and where its columns are in the file.</param>
+/// <param name="Preview">In a dry run, the first rows as they would be written.</param>
+public sealed record ImportView(
+    long Rows, long Written, long Created, long Failed, ImmutableArray<ImportFailureView> Failures, ImmutableArray<string> Notes,
+    ImportFileView File, ImportTableView Table,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImmutableArray<JsonElement>? Preview = null);
+
+/// <summary>A row that failed. The column is null if no single one is the cause.</summary>
+public sealed record ImportFailureView(long Line, string? Column, string Code, string Detail);
+
+/// <summary>The format of a file. JSON has no delimiter and no header.</summary>
+public sealed record ImportFileView(string Format, string Encoding, string? Delimiter, long? Header);
+
+/// <summary>The table of an import. Its state is existing, created, or proposed.</summary>
+public sealed record ImportTableView(string State, ImmutableArray<ImportColumnView> Columns, ImmutableArray<string> PrimaryKey);
+
+/// <summary>A column of the table. The source is its name in the file; null if the file lacks it.</summary>
+public sealed record ImportColumnView(string Name, string Type, string? Source);
+
+/// <summary>The progress of an import: all rows up to the line are written or have failed.</summary>
+public sealed record ImportProgressView(long Line, long Written, long Failed);
+
+/// <summary>A line of the NDJSON response to an import. It has one member. The last line has the report or a problem.</summary>
+public sealed record ImportLineView(
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImportFailureView? Failure = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImportProgressView? Progress = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImportView? Report = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JsonElement? Problem = null);

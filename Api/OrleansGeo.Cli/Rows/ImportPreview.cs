@@ -1,0 +1,42 @@
+using OrleansGeo.Cli.Printing;
+using OrleansGeo.Files;
+
+namespace OrleansGeo.Cli.Rows;
+
+/// <summary>Prints how a file is understood: its format, its columns and its first rows.</summary>
+internal static class ImportPreview
+{
+    private const int RowsMax = 10;
+
+    public static void Print(TextWriter output, RowFile file, IEnumerable<FileRow> rows)
+    {
+        var delimiter = file.Delimiter is { } between ? $", delimiter {ImportOptions.WordOf(between)}" : "";
+        var header = file.HeaderLine is { } line ? $", header in line {line}" : "";
+        output.WriteLine($"{file.Format.ToString().ToLowerInvariant()}, {file.Encoding}{delimiter}{header}");
+        output.WriteLine();
+        var columns = new TextTable("column", "type", "key", "in the file");
+        foreach (var (at, column) in file.Table.Columns.Index())
+        {
+            columns.Add(
+                column.Name, ImportOptions.WordOf(column.Type), file.Table.Key.Contains(at) ? "yes" : "",
+                Cell.Printable(file.SourceOf(at) ?? ""));
+        }
+
+        columns.WriteTo(output);
+        output.WriteLine();
+        var first = new TextTable([.. file.Table.Columns.Select(static column => column.Name)]);
+        foreach (var row in rows.Where(static row => row.Error is null).Take(RowsMax))
+        {
+            var cells = new string[file.Table.Columns.Length];
+            Array.Fill(cells, "");
+            foreach (var (position, value) in row.Values)
+            {
+                cells[position] = Cell.Printable(value.ToString());
+            }
+
+            first.Add(cells);
+        }
+
+        first.WriteTo(output);
+    }
+}

@@ -1,0 +1,40 @@
+namespace OrleansGeo.Files;
+
+/// <summary>The formats of files with rows.</summary>
+public enum FileFormat
+{
+    /// <summary>Values with a delimiter between them (RFC 4180).</summary>
+    Csv,
+
+    /// <summary>The same with tabs.</summary>
+    Tsv,
+
+    /// <summary>One JSON object on each line.</summary>
+    Ndjson,
+
+    /// <summary>A JSON array of objects.</summary>
+    Json,
+}
+
+/// <summary>A column of a table.</summary>
+/// <param name="Name">The name.</param>
+/// <param name="Type">The type.</param>
+/// <param name="IsNullable">Whether the column can be null.</param>
+/// <param name="HasDefault">Whether the store fills in a value that a row lacks.</param>
+public sealed record FileColumn(string Name, DatumType Type, bool IsNullable = true, bool HasDefault = false);
+
+/// <summary>The table that a file is read for.</summary>
+/// <param name="Name">The name, for messages.</param>
+/// <param name="Columns">The columns.</param>
+/// <param name="Key">The positions of the key columns.</param>
+public sealed record FileTable(string Name, ImmutableArray<FileColumn> Columns, ImmutableArray<int> Key);
+
+/// <summary>The value for the column at a position of the table.</summary>
+public readonly record struct FileValue(int Position, Datum Value);
+
+/// <summary>A row of a file, or the reason why a line is not one.</summary>
+/// <param name="Line">The number of the line at which the row begins.</param>
+/// <param name="Values">The columns that the row has.</param>
+/// <param name="Error">Why the row cannot be read; null if it can.</param>
+/// <param name="Column">The column that caused the error, if a single one did.</param>
+public readonly record struct FileRow(long Line, ImmutableArray<FileValue> Values, string? Error = null, string? Column = null);

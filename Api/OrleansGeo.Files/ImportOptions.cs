@@ -1,0 +1,158 @@
+using System.Globalization;
+using System.Text;
+using OrleansGeo.Files.Text;
+using OrleansGeo.Files.Values;
+
+namespace OrleansGeo.Files;
+
+/// <summary>An option that says how to read a file.</summary>
+/// <param name="Name">The name as a query parameter.</param>
+/// <param name="Description">The meaning, for users.</param>
+/// <param name="Words">The allowed values; empty if there is no fixed list.</param>
+public sealed record ImportOption(string Name, string Description, params ImmutableArray<string> Words)
+{
+    /// <summary>True if the option is only on or off.</summary>
+    public bool IsSwitch => Words is ["false", "true"];
+}
+
+/// <summary>The options that say how to read a file. The REST interface and the command line have the same ones.</summary>
+public sealed class ImportOptions
+{
+    private readonly Func<string, string?> _given;
+    private readonly Func<string, string, string> _spell;
+
+    /// <summary>Reads the options. Throws <see cref="FileRefusedException"/> if one is wrong.</summary>
+    /// <param name="given">Returns the value of an option by its name; null if it is not given.</param>
+    /// <param name="spell">Returns an option with a value as the user writes it, for messages; by default <c>name=value</c>.</param>
+    public ImportOptions(Func<string, string?> given, Func<string, string, string>? spell = null)
+    {
+        (_given, _spell) = (given, spell ?? (static (name, value) => $"{name}={value}"));
+        if (All.FirstOrDefault(one => !one.Words.IsEmpty && given(one.Name) is { } word && !one.Words.Contains(word)) is { } wrong)
+        {
+            throw Wrong(wrong.Name, $"use one of {string.Join(", ", wrong.Words)}");
+        }
+
+        Format = given("format") is { } format ? Enum.Parse<FileFormat>(format, ignoreCase: true) : null;
+        Encoding = given("encoding") is { } encoding
+            ? TextFile.FindEncoding(encoding) ?? throw Wrong("encoding", "use a name such as utf-8, utf-16 or windows-1252")
+            : null;
+        Delimiter = ReadDelimiter() ?? (Format == FileFormat.Tsv ? '\t' : null);
+        Header = given("header") is not { } header ? null
+            : int.TryParse(header, NumberStyles.None, CultureInfo.InvariantCulture, out var line) && line > 0 ? line
+            : throw Wrong("header", "use the number of a line; the first line is 1");
+        TimeZone = given("timeZone") is { } zone
+            ? TimeText.FindZone(zone) ?? throw Wrong("timeZone", "use UTC, an offset such as +01:00, or a name such as Europe/Berlin")
+            : null;
+        Types = [.. List("types").Select(ReadType)];
+    }
+
+    /// <summary>All options.</summary>
+    public static ImmutableArray<ImportOption> All { get; } =
+    [
+        new(
+            "mode",
+            "put: insert or replace rows; insert: only new rows; merge: change the given columns of existing rows; increment: add a "
+                + "number to one column. The default is put, or insert together with create",
+            "put", "insert", "merge", "increment"),
+        new("create", "create the table from the columns of the file, unless it exists", "false", "true"),
+        new("dryRun", "write no rows, but show how the file is understood", "false", "true"),
+        new("primaryKey", "the key columns of a new table, separated by commas; by default the column id, or else the first column"),
+        new("types", "the types of columns of a new table, such as zip:string,price:decimal; by default found from the values"),
+        new("format", "the format of the file; by default found from its content", "csv", "tsv", "ndjson", "json"),
+        new("encoding", "the encoding of a file without a byte order mark, such as windows-1250"),
+        new("delimiter", "the character between values, or one of comma, semicolon, tab and pipe"),
+        new("header", "the number of the line with the column names; the lines above it are left out"),
+        new("names", "the column names, separated by commas, for a file without a header or instead of it; - leaves a column out"),
+        new("ignoreUnknown", "leave out the columns of the file that the table does not have", "false", "true"),
+        new("decimal", "the decimal mark of numbers", "point", "comma"),
+        new("dateOrder", "the order of day and month in dates such as 01/02/2024", "dmy", "mdy"),
+        new("timeZone", "the time zone of timestamps that have none: UTC, an offset such as +01:00, or a name such as Europe/Berlin"),
+        new("null", "the words that stand for null when they have no quotes, separated by commas, such as NA,NULL"),
+        new("comment", "the text that begins lines which are left out, such as #"),
+        new("totals", "whether a last row that begins with the word Total is a row of the table", "skip", "keep"),
+        new("trim", "remove spaces around texts that have no quotes", "false", "true"),
+        new("shortRows", "accept lines with too few values; the missing values are empty", "false", "true"),
+        new("noQuotes", "read quotes as ordinary characters", "false", "true"),
+    ];
+
+    /// <summary>The kind of the writes: put, insert, merge or increment.</summary>
+    /// <remarks>The key of a new table is a guess. Inserts report rows with the same key, where puts would replace them.</remarks>
+    public string Mode => _given("mode") ?? (Creates ? "insert" : "put");
+
+    /// <summary>True if a missing table is created.</summary>
+    public bool Creates => IsOn("create");
+
+    /// <summary>True if no rows are written.</summary>
+    public bool IsDryRun => IsOn("dryRun");
+
+    internal FileFormat? Format { get; }
+
+    internal Encoding? Encoding { get; }
+
+    internal char? Delimiter { get; }
+
+    internal int? Header { get; }
+
+    internal TimeZoneInfo? TimeZone { get; }
+
+    internal ImmutableArray<(string Name, DatumType Type)> Types { get; }
+
+    internal ImmutableArray<string> PrimaryKey => List("primaryKey");
+
+    internal ImmutableArray<string> Names => List("names");
+
+    internal ImmutableArray<string> Nulls => List("null");
+
+    internal string? Comment => _given("comment") is { Length: > 0 } comment ? comment : null;
+
+    internal string? Totals => _given("totals");
+
+    internal Reading Decimal => _given("decimal") switch { "point" => Reading.First, "comma" => Reading.Second, _ => Reading.None };
+
+    internal Reading DateOrder => _given("dateOrder") switch { "dmy" => Reading.First, "mdy" => Reading.Second, _ => Reading.None };
+
+    internal bool IgnoresUnknown => IsOn("ignoreUnknown");
+
+    internal bool Trims => IsOn("trim");
+
+    internal bool AllowsShortRows => IsOn("shortRows");
+
+    internal bool HasQuotes => !IsOn("noQuotes");
+
+    /// <summary>Returns the word for a delimiter, or the character itself if it has none.</summary>
+    public static string WordOf(char delimiter) =>
+        delimiter switch { ',' => "comma", ';' => "semicolon", '\t' => "tab", '|' => "pipe", _ => $"{delimiter}" };
+
+    /// <summary>Returns the word for a type.</summary>
+    public static string WordOf(DatumType type) => type.ToString().ToLowerInvariant();
+
+    internal string Spell(string name, string value = "true") => _spell(name, value);
+
+    internal FileRefusedException Wrong(string name, string advice) =>
+        FileRefusedException.WrongOption(name, $"{Spell(name, DatumText.Quote(_given(name)))} is not possible: {advice}");
+
+    private bool IsOn(string name) => _given(name) == "true";
+
+    private ImmutableArray<string> List(string name) =>
+        _given(name) is { } text ? [.. text.Split(',', StringSplitOptions.TrimEntries)] : [];
+
+    private char? ReadDelimiter() => _given("delimiter") switch
+    {
+        null => null,
+        "comma" => ',',
+        "semicolon" => ';',
+        "tab" or "\\t" => '\t',
+        "pipe" => '|',
+        [var one] when one is not ('"' or '\r' or '\n' or ' ' or '\0') => one,
+        _ => throw Wrong("delimiter", "use one character other than a quote or a space, or comma, semicolon, tab or pipe"),
+    };
+
+    private (string, DatumType) ReadType(string text)
+    {
+        var types = Enum.GetValues<DatumType>()[1..];
+        return text.Split(':') is [var name, var word]
+            && Array.Find(types, type => WordOf(type) == word) is not DatumType.None and var found
+            ? (name, found)
+            : throw Wrong("types", $"use NAME:TYPE with the types {string.Join(", ", types.Select(WordOf))}");
+    }
+}

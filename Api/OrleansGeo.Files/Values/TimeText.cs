@@ -1,0 +1,109 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace OrleansGeo.Files.Values;
+
+/// <summary>A date, and perhaps a time and an offset, each in the form of RFC 3339.</summary>
+/// <param name="Date">The date with the day first, and with the month first.</param>
+/// <param name="Time">The time of day; null if the text has none.</param>
+/// <param name="Offset">The offset from UTC; null if the text has none.</param>
+/// <param name="HasPoints">True for a date such as 01.02.2024. Where dates have points, the day is first.</param>
+internal sealed record TimeParts(Readings Date, string? Time, string? Offset, bool HasPoints);
+
+/// <summary>Reads dates and times as people write them. Years have four digits, because the century of a shorter year is a guess.</summary>
+internal static partial class TimeText
+{
+    public const string Midnight = "00:00:00";
+
+    private const int CharsMax = 80;
+    private static readonly string[] s_months = CultureInfo.InvariantCulture.DateTimeFormat.MonthNames;
+
+    /// <summary>Returns the parts of a text; null if it is not a date.</summary>
+    public static TimeParts? Read(string text)
+    {
+        if (text.Length > CharsMax || DateAndTime().Match(text) is not { Success: true, Groups: var parts })
+        {
+            return null;
+        }
+
+        var year = Number(parts["year"]);
+        var (first, second) = parts["first"].Success
+            ? (Number(parts["first"]), Number(parts["second"]))
+            : (Number(parts["day"]), parts["name"].Success ? MonthOf(parts["name"].Value) : Number(parts["month"]));
+        var dayFirst = DateOf(year, second, first);
+        var date = new Readings(dayFirst, parts["first"].Success ? DateOf(year, first, second) : dayFirst);
+        var time = parts["hour"].Success ? TimeOf(parts) : null;
+        var offset = parts["sign"].Success ? $"{parts["sign"]}{Number(parts["hours"]):D2}:{Number(parts["minutes"]):D2}"
+            : parts["utc"].Success ? "Z"
+            : null;
+        return date.Possible == Reading.None || (parts["hour"].Success && time is null)
+            ? null
+            : new(date, time, offset, parts["separator"].Value == ".");
+    }
+
+    /// <summary>
+    /// Returns a time zone by its name or offset; null if there is none. In a query, a plus sign may have become a space.
+    /// </summary>
+    public static TimeZoneInfo? FindZone(string name)
+    {
+        if (name is ['+' or '-' or ' ', .. var rest]
+            && TimeSpan.TryParseExact(rest, @"hh\:mm", CultureInfo.InvariantCulture, out var offset))
+        {
+            return offset.TotalHours > 14 ? null : TimeZoneInfo.CreateCustomTimeZone(name, name[0] == '-' ? -offset : offset, name, name);
+        }
+
+        return ZoneName().IsMatch(name) && TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;
+    }
+
+    /// <summary>Returns the offsets that a zone has at a local time: none if its clocks skip the time, and two if they repeat it.</summary>
+    public static string[] OffsetsOf(TimeZoneInfo zone, string date, string time)
+    {
+        var local = DateTime.ParseExact($"{date} {time[..Midnight.Length]}", "yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+        TimeSpan[] offsets = zone.IsInvalidTime(local) ? []
+            : zone.IsAmbiguousTime(local) ? zone.GetAmbiguousTimeOffsets(local)
+            : [zone.GetUtcOffset(local)];
+        return Array.ConvertAll(offsets, static offset => $"{(offset < TimeSpan.Zero ? '-' : '+')}{offset:hh\\:mm}");
+    }
+
+    private static int Number(Group digits) => digits.Success ? int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture) : 0;
+
+    private static int MonthOf(string name) =>
+        1 + Array.FindIndex(s_months, month => month.StartsWith(name, StringComparison.OrdinalIgnoreCase));
+
+    private static string? DateOf(int year, int month, int day) =>
+        year >= 1 && month is >= 1 and <= 12 && day >= 1 && day <= DateTime.DaysInMonth(year, month)
+            ? $"{year:D4}-{month:D2}-{day:D2}"
+            : null;
+
+    private static string? TimeOf(GroupCollection parts)
+    {
+        var (hour, minute, second) = (Number(parts["hour"]), Number(parts["minute"]), Number(parts["seconds"]));
+        if (parts["half"].Success)
+        {
+            hour = hour is < 1 or > 12 ? 24 : (hour % 12) + (parts["half"].Value is "p" or "P" ? 12 : 0);
+        }
+
+        var fraction = parts["fraction"].Value.TrimEnd('0');
+        return hour > 23 || minute > 59 || second > 59
+            ? null
+            : $"{hour:D2}:{minute:D2}:{second:D2}{(fraction.Length == 0 ? "" : ".")}{fraction}";
+    }
+
+    [GeneratedRegex("""
+        ^\s* (?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,?\s+)?
+        (?: (?<year>[0-9]{4}) (?<between>[-/.]) (?<month>[0-9]{1,2}) \k<between> (?<day>[0-9]{1,2})
+          | (?<year>[0-9]{4}) 年 (?<month>[0-9]{1,2}) 月 (?<day>[0-9]{1,2}) 日
+          | (?<year>(?:19|20)[0-9]{2}) (?<month>[0-9]{2}) (?<day>[0-9]{2})
+          | (?<first>[0-9]{1,2}) (?<separator>[-/.]) \s? (?<second>[0-9]{1,2}) \k<separator> \s? (?<year>[0-9]{4})
+          | (?<day>[0-9]{1,2}) (?:st|nd|rd|th|\.)? [-\s] (?<name>[a-z]{3,9}) \.? ,? [-\s] (?<year>[0-9]{4})
+          | (?<name>[a-z]{3,9}) \.? \s (?<day>[0-9]{1,2}) (?:st|nd|rd|th)? ,? \s (?<year>[0-9]{4}) )
+        (?: (?:T|,?\s+) (?<hour>[0-9]{1,2}) : (?<minute>[0-9]{2}) (?: : (?<seconds>[0-9]{2}) (?:[.,](?<fraction>[0-9]{1,9}))? )?
+          (?: \s? (?<half>[ap]) m )? \s? (?<utc>Z|UTC|GMT)? (?: (?<sign>[-+]) (?<hours>[0-9]{2}) (?: :? (?<minutes>[0-9]{2}) )? )? )?
+        \s*$
+        """, RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant)]
+    private static partial Regex DateAndTime();
+
+    // The system reads a zone from the file of this name.
+    [GeneratedRegex("^[A-Za-z][A-Za-z0-9_+/-]{0,63}$")]
+    private static partial Regex ZoneName();
+}

@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using OrleansGeo.Files.Records;
+
+namespace OrleansGeo.Files.Values;
+
+/// <summary>
+/// Finds the type for a column of a new table from all its values. A type is chosen only if it loses nothing: 007, +49, NA and numbers with
+/// too many digits make the column a string. JSON files have types of their own, so their strings stay strings.
+/// </summary>
+internal sealed partial class TypeGuess
+{
+    // In the order of preference.
+    private static readonly DatumType[] s_types =
+    [
+        DatumType.Bool, DatumType.Int64, DatumType.Float64, DatumType.Decimal, DatumType.Uuid, DatumType.Date, DatumType.DateTime,
+        DatumType.Timestamp, DatumType.String, DatumType.Json,
+    ];
+
+    private int _possible = -1;
+
+    /// <summary>Returns the type. A key drops the zeros at the end of a decimal, so that 1.10 and 1.1 would be one row.</summary>
+    public DatumType TypeFor(bool isKey)
+    {
+        var possible = isKey && Has(_possible, DatumType.String) ? _possible & ~Bit(DatumType.Decimal) : _possible;
+        return _possible == -1 ? DatumType.String : Array.Find(s_types, type => Has(possible, type));
+    }
+
+    public void Observe(Cell cell)
+    {
+        if (cell.Kind == CellKind.Json && !cell.IsNull)
+        {
+            _possible &= TypesOf(cell.Json) | Bit(DatumType.Json);
+        }
+        else if (cell.Text is { Length: > 0 } text && _possible != Bit(DatumType.String))
+        {
+            _possible &= TypesOf(text.Trim()) | Bit(DatumType.String);
+        }
+    }
+
+    private static int Bit(DatumType type) => 1 << (int)type;
+
+    private static bool Has(int types, DatumType type) => (types & Bit(type)) != 0;
+
+    private static int Fits(DatumType type, string text) => DatumText.TryParse(type, text, out _, out _) ? Bit(type) : 0;
+
+    private static int TypesOf(JsonElement value)
+    {
+        if (value.ValueKind != JsonValueKind.Number)
+        {
+            return value.ValueKind switch
+            {
+                JsonValueKind.String => Bit(DatumType.String),
+                JsonValueKind.True or JsonValueKind.False => Bit(DatumType.Bool),
+                _ => 0,
+            };
+        }
+
+        var text = value.GetRawText();
+        var isExact = value.TryGetDouble(out var number) && DatumNumber.TryParse(text, out var written)
+            && DatumNumber.TryParse(number.ToString(CultureInfo.InvariantCulture), out var stored) && stored == written;
+        return (value.TryGetInt64(out _) ? Bit(DatumType.Int64) : 0) | (isExact ? Bit(DatumType.Float64) : 0)
+            | Fits(DatumType.Decimal, text);
+    }
+
+    private static int TypesOf(string text)
+    {
+        if (Quantity().IsMatch(text))
+        {
+            // If the number has two readings, the column must hold both.
+            var readings = NumberText.Read(text);
+            var plain = readings.First ?? readings.Second;
+            return plain is null ? 0
+                : readings.IsAmbiguous || plain.AsSpan().ContainsAny(".eE") ? Fits(DatumType.Decimal, plain)
+                : Fits(DatumType.Int64, plain) != 0 ? Bit(DatumType.Int64) | Bit(DatumType.Decimal)
+                : 0;
+        }
+
+        return text.ToUpperInvariant() is "TRUE" or "FALSE" ? Bit(DatumType.Bool)
+            : text.Length == 36 && !text.Any(char.IsAsciiLetterUpper) && Fits(DatumType.Uuid, text) != 0 ? Bit(DatumType.Uuid)
+            : TimeText.Read(text) switch
+            {
+                null => 0,
+                { Offset: not null } => Bit(DatumType.Timestamp),
+                { Time: not null } => Bit(DatumType.DateTime),
+                _ => Bit(DatumType.Date) | Bit(DatumType.DateTime),
+            };
+    }
+
+    // Numbers that are hardly anything else. Not 007, 12E3, 192.168.100.200 or 555 123 456, which may be codes.
+    [GeneratedRegex("""
+        ^(?!-0$) [-\u2212]?
+        (?: (?:0|[1-9][0-9]*) (?:[.,][0-9]+)? (?:[eE][-+][0-9]+)?
+          | [0-9][.,][0-9]+[eE][0-9]+
+          | [1-9][0-9]{0,2} (?: (?:,[0-9]{3})+ (?:\.[0-9]+)? | (?:\.[0-9]{3})+ ,[0-9]+ | (?:[\u00A0\u202F][0-9]{3})+ (?:[.,][0-9]+)? ) )$
+        """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Quantity();
+}

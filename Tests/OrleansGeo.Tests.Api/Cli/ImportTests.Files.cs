@@ -1,0 +1,101 @@
+using System.Net.Http.Json;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using OrleansGeo.Cli;
+
+namespace OrleansGeo.Tests.Api.Cli;
+
+// New tables, options, public data, and the REST endpoints with a real server and engine.
+public sealed partial class ImportTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("countries")]
+    [InlineData("currencies")]
+    [InlineData("scripts")]
+    [InlineData("time zones")]
+    public async Task Public_data_goes_in_by_its_documented_command_and_comes_out_the_same(string data)
+    {
+        var page = await File.ReadAllLinesAsync(Path.Combine(Folder(), "..", "..", "..", "docs", "import-export.md"), Cancellation);
+        var database = $"atlas-{data[..3]}";
+        var command = page.Single(line => line.StartsWith($"| {data} |", StringComparison.Ordinal)).Split('`')[1]
+            .Replace("atlas", database).Replace("'", "").Split(' ')[1..];
+        var (table, path) = (command[1], command[2]);
+        Assert.SkipUnless(File.Exists(path), $"{path} is not installed");
+        await CreateAsync(database);
+        await _geo.OkAsync(command);
+
+        var text = await File.ReadAllTextAsync(path, Cancellation);
+        var expected = path.EndsWith(".json", StringComparison.Ordinal)
+            ? JsonNode.Parse(text)!.AsObject().Single().Value!.AsArray().Select(static row => Show(row!))
+            : text.Split('\n').Where(static line => line is [not '#', ..]).Select(static line => Show(new JsonObject(
+                "countries place id note".Split(' ')
+                    .Zip(line.Split('\t'), static (name, value) => KeyValuePair.Create(name, (JsonNode?)value)))));
+        var exported = JsonNode.Parse(await _geo.OkAsync("export", table, "--format", "json-array"))!.AsArray();
+        Assert.True(exported.Count > 100);
+        Assert.Equal(expected.Order(StringComparer.Ordinal), exported.Select(static row => Show(row!)).Order(StringComparer.Ordinal));
+
+        static string Show(JsonNode row) => string.Join(' ', row.AsObject().Where(static member => member.Value is not null)
+            .Select(static member => $"{member.Key}={member.Value!.ToJsonString()}").Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Ambiguous_file_names_the_flag_and_a_dry_run_shows_the_result()
+    {
+        await CreateAsync("dry");
+        var file = _geo.File("t.csv", "Id;Day\na;01/02/2024\n");
+        Assert.Contains(
+            "line 2, column Day: \"01/02/2024\" can be 2024-02-01 or 2024-01-02; choose with --date-order dmy or --date-order mdy",
+            await _geo.FailAsync(ExitCodes.Usage, "import", "dry.t", file, "--create"), StringComparison.Ordinal);
+        Assert.Matches(
+            "delimiter semicolon(.|\n)*Day +date +Day(.|\n)*a +2024-01-02",
+            await _geo.OkAsync("import", "dry.t", file, "--dry-run", "--date-order", "mdy"));
+        await _geo.FailAsync(ExitCodes.Failed, "table", "show", "dry.t");
+        await _geo.OkAsync("import", "dry.t", file, "--dry-run", "--create", "--date-order", "mdy");
+        Assert.Equal("Id\tDay\n", await _geo.OkAsync("export", "dry.t", "--format", "tsv"));
+    }
+
+    [Fact]
+    public async Task Endpoint_takes_a_file_above_the_limit_of_other_bodies()
+    {
+        await CreateAsync("large", ["t", "id:string", "n:int64"]);
+        var padding = string.Concat(Enumerable.Repeat(new string(' ', 100_000) + "\n", 320));
+        Assert.Equal(2, await PostAsync("large/tables/t/rows:import", $"{{\"id\":\"a\"}}\n{padding}{{\"id\":\"b\"}}\n"));
+    }
+
+    [Fact]
+    public async Task Repeated_import_generates_each_key_once_in_the_region_of_its_row()
+    {
+        await _geo.OkAsync("db", "create", "homes", "us-east1", "us-west1");
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = demo.Host.Url };
+        using var created = await client.PostAsJsonAsync("/v1/databases/homes/tables", JsonElement.Parse("""
+            {"name":"t","primaryKey":["id"],"locality":{"type":"regional-by-row","column":"region"},"columns":[
+              {"name":"id","type":"uuid","default":"gen_random_uuid()"},{"name":"region","type":"string","nullable":false},
+              {"name":"n","type":"int64"}]}
+            """), Cancellation);
+        Assert.True(created.IsSuccessStatusCode, await created.Content.ReadAsStringAsync(Cancellation));
+        const string Text = "region,n\nus-west1,1\n,2\nmars,3\n";
+        Assert.Equal(2, await PostAsync("homes/tables/t/rows:import?mode=insert", Text));
+        Assert.Equal(2, await PostAsync("homes/tables/t/rows:import?mode=insert", Text));
+        var exported = await client.GetStringAsync("/v1/databases/homes/tables/t/rows:export?format=csv&columns=n,region", Cancellation);
+        Assert.Equal(["", "1,us-west1", "2,us-east1", "n,region"], exported.Split('\n').Order(StringComparer.Ordinal));
+    }
+
+    private static string Folder([CallerFilePath] string path = "") => Path.GetDirectoryName(path)!;
+
+    // Returns the number of written rows.
+    private async Task<int> PostAsync(string path, string text)
+    {
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = demo.Host.Url };
+        client.DefaultRequestHeaders.Add("Idempotency-Key", "file");
+        client.DefaultRequestHeaders.Add("Geo-Region", "us-east1");
+        using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(text));
+        using var response = await client.PostAsync($"/v1/databases/{path}", content, Cancellation);
+        var report = await response.Content.ReadAsStringAsync(Cancellation);
+        Assert.True(response.IsSuccessStatusCode, report);
+        return JsonElement.Parse(report).GetProperty("written").GetInt32();
+    }
+}
