@@ -36,14 +36,21 @@ internal sealed class ChangePageBuilder(ChangeCursor start, bool withBefore)
     {
         var (after, before) = (change.After, change.Before);
         Invariant.Holds(TableKeys.TryDecodeRow((after ?? before)!.Key.Span, out _, out _, out var key));
+        _bytes += change.Position.Row.Length + (after?.Value!.Length ?? 0) + (before?.Value!.Length ?? 0);
+        if (Cursor.Resolved is null && layout.Expiry?.IsExpired(after!, Cursor.UpTo) is true)
+        {
+            return;
+        }
+
+        var wasExpired = before is not null && layout.Expiry?.IsExpired(before, change.Position.Version) is true;
         var kind = Cursor.Resolved is null ? ChangeKind.Initial
-            : after is null ? ChangeKind.Delete
-            : before is null ? ChangeKind.Insert
+            : after is null ? (wasExpired ? ChangeKind.Expire : ChangeKind.Delete)
+            : before is null || wasExpired ? ChangeKind.Insert
             : ChangeKind.Update;
+        before = kind == ChangeKind.Insert ? null : before;
         _changes.Add(new(
             table, kind, ImmutableCollectionsMarshal.AsImmutableArray(key), change.Position.Version,
             RowOf(layout, key, after), withBefore ? RowOf(layout, key, before) : null, cursor.Format(_buffer)));
-        _bytes += change.Position.Row.Length + (after?.Value!.Length ?? 0) + (before?.Value!.Length ?? 0);
     }
 
     private static Row? RowOf(RowLayout layout, Datum[] key, FoundValue? stored)

@@ -75,7 +75,7 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
             await _geo.OkAsync("row", "put", "expiry.t", a, b, $"until={year}-01-01T00:00:00Z");
         }
 
-        await _geo.OkAsync("table", "delete-rows", "expiry.t", "--prefix", "x", "--where", "b>1", "--wait");
+        await _geo.OkAsync("table", "delete-rows", "expiry.t", "--prefix", "x", "--where", "(b>1 or until is null)", "--wait");
         Assert.Matches(@"^a +b\s+x +1\s+xx +2\s*$", await _geo.OkAsync("scan", "expiry.t", "--columns", "a,b"));
         await _geo.FailAsync(ExitCodes.Usage, "table", "delete-rows", "expiry.t");
         await _geo.FailAsync(ExitCodes.Usage, "table", "expiry", "expiry.t", "--after", "10");

@@ -209,6 +209,8 @@ public sealed class ExpiryTests
             Table, [ScenarioHost.Key("alive"), ScenarioHost.Key("old")], ReadBound.Strong, Patient, default)))
             .Items.Select(row => row is not null));
         yield return _ => Assert.Equal(["alive"], story.Scan(All, 4));
+        yield return _ => Assert.Equal(
+            1, Ok(story.Host.Ask(4, store => store.CountRowsAsync(Table, All, ReadBound.Strong, Patient, default))).Rows);
         yield return version => Assert.Equal(
             ["alive"], story.Scan(All with { Descending = true, Limit = 1 }, 1, new ReadBound.At(version)));
         if (isIndexed)
