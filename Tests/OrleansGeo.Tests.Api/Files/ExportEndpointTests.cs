@@ -64,6 +64,21 @@ public sealed class ExportEndpointTests
     }
 
     [Fact]
+    public async Task Column_that_is_replaced_during_an_export_is_not_exported_as_null()
+    {
+        var lookups = 0;
+        await using var api = await FileApi.StartAsync(nameof(IGeoStore.GetTableAsync), (store, args) => FindAsync(store, args));
+        (await api.SendAsync("GET", Export)).IsProblem(503, "table-changed", null);
+
+        // Each lookup finds the last column with another id.
+        async Task<GeoResult<TableInfo>> FindAsync(IGeoStore store, object?[] args)
+        {
+            var found = await store.GetTableAsync((TableRef)args[0]!, ReadBound.Strong, RequestOptions.Default, default);
+            return found with { Value = found.Value! with { ColumnIds = found.Value.ColumnIds.SetItem(2, 100 + lookups++) } };
+        }
+    }
+
+    [Fact]
     public async Task Files_use_the_bytes_per_second_of_their_key()
     {
         using var keys = new KeyFile();
