@@ -129,7 +129,7 @@ public sealed class BackendHealth : IAsyncDisposable
     {
         try
         {
-            return await check(backend.Node.Store, new(s_timeout), CancellationToken.None).WaitAsync(s_timeout);
+            return await check(backend.Node.Store, s_readiness, CancellationToken.None).WaitAsync(s_timeout);
         }
         catch (TimeoutException)
         {
