@@ -191,8 +191,8 @@ public sealed class PacedLoop(DemoClient client, OutageNode node, string path, s
         var lost = 0;
         foreach (var (row, number) in writes ? _written : [])
         {
-            var reply = await client.InsistAsync(HttpMethod.Get, node.Address, PathOf(row), null, stop);
-            lost += reply.Json.GetProperty("n").GetInt64() >= number ? 0 : 1;
+            var reply = await client.FindAsync(node.Address, PathOf(row), stop);
+            lost += reply?.Json.GetProperty("n").GetInt64() >= number ? 0 : 1;
         }
 
         return lost;
