@@ -114,7 +114,7 @@ public sealed class OutgoingStream : IFrameReceiver
         }
 
         // A request can take long, but the peer confirms immediately.
-        if (_probe.IsCompleted && (Interlocked.Exchange(ref _hasSent, false) || !_waiting.IsEmpty))
+        if (_probe.IsCompleted && (Interlocked.Exchange(ref _hasSent, false) || !IsIdle))
         {
             _probe = ConfirmAsync();
         }
