@@ -68,7 +68,8 @@ public sealed class ChangeFeed<TRow> : IAsyncEnumerable<RowChange<TRow>>
         {
             try
             {
-                await _table.CheckAsync(cancellation);
+                // With a cursor, the table may have been dropped, and its last changes are still to be read.
+                await (request.Start is ChangeStart.After ? Task.CompletedTask : _table.CheckAsync(cancellation));
                 var read = await _client.Requests.RunAsync(
                     (store, options, token) => store.ReadChangesAsync(request, options, token),
                     new(_client.Options.Timeout, null, null), cancellation);

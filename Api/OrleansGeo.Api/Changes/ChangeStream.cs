@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
@@ -14,7 +15,7 @@ namespace OrleansGeo.Api.Changes;
 /// <param name="store">The store.</param>
 /// <param name="feed">The request of the first page.</param>
 /// <param name="options">The options of each request to the store.</param>
-/// <param name="first">The first page.</param>
+/// <param name="first">The first page; or an error that is to be sent as an event, if the request has a cursor.</param>
 /// <param name="until">The stream ends when this timestamp is resolved; null if it does not end.</param>
 internal sealed class ChangeStream(
     IGeoStore store, ChangeRequest feed, RequestOptions options, GeoResult<ChangePage> first, HlcTimestamp? until) : IResult
@@ -50,12 +51,19 @@ internal sealed class ChangeStream(
         try
         {
             await response.StartAsync(httpContext.RequestAborted);
-            await SendPagesAsync(httpContext, events);
+            await (first.IsOk ? SendPagesAsync(httpContext, events) : SendFirstErrorAsync(httpContext, events));
         }
         catch (Exception ended) when (ended is OperationCanceledException or TimeoutException)
         {
             httpContext.Abort();
         }
+    }
+
+    private Task SendFirstErrorAsync(HttpContext http, ChangeEvents events)
+    {
+        var cursor = ((ChangeStart.After)feed.Start).Cursor;
+        events.WriteProblem(http.Response.BodyWriter, new(first.Error!), cursor, Activity.Current?.Id ?? http.TraceIdentifier);
+        return http.Response.BodyWriter.FlushAsync(http.RequestAborted).AsTask();
     }
 
     private async Task SendPagesAsync(HttpContext http, ChangeEvents events)
@@ -109,7 +117,9 @@ internal sealed class ChangeStream(
                 await FlushAsync(http, time);
             }
 
-            http.Response.BodyWriter.Write(bytes.AsSpan(sent, Math.Min(PartBytes, bytes.Length - sent)));
+            var length = Math.Min(PartBytes, bytes.Length - sent);
+            await FileTransfer.PaceAsync(http, length);
+            http.Response.BodyWriter.Write(bytes.AsSpan(sent, length));
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Changes;
 using OrleansGeo.Api.OpenApi;
@@ -53,17 +54,26 @@ public static class ChangeEndpoints
         if (request.Query["until"] == "now")
         {
             var now = await store.ReadChangesAsync(feed with { Start = ChangeStart.Now }, request.Options, http.RequestAborted);
-            if (!now.IsOk)
+
+            // A cursor can still read the last changes of a dropped table. Its feed then ends by itself.
+            if (!now.IsOk && (start is not ChangeStart.After || now.Error.Kind != GeoErrorKind.NotFound))
             {
                 return new GeoProblem(now.Error, now.Meta);
             }
 
-            until = now.Value.Resolved;
+            until = now.Value?.Resolved;
         }
 
         var first = await store.ReadChangesAsync(feed, request.Options, http.RequestAborted);
-        return first.IsOk ? new ChangeStream(store, feed, request.Options, first, until) : new GeoProblem(first.Error, first.Meta);
+        return first.IsOk || MustReconnect(http, first.Error)
+            ? new ChangeStream(store, feed, request.Options, first, until)
+            : new GeoProblem(first.Error, first.Meta);
     }
+
+    // A browser gives up after any status but 200, and connects again after a stream has ended.
+    private static bool MustReconnect(HttpContext http, GeoError error) =>
+        ProblemKinds.Of(error.Kind).Status is 429 or >= 500 && AcceptHeader.Names(http.Request.Headers.Accept, ChangeEvents.ServerSentType)
+        && http.Request.Headers[LastEventId].ToString() is { Length: > 0 } cursor && Base64Url.IsValid(cursor);
 
     private static GeoError? Read(
         HttpContext http, QueryParameters query, out ChangeStart start, out bool withBefore, out HlcTimestamp? until)

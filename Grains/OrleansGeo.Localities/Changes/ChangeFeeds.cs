@@ -40,12 +40,30 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             return await BeginAsync(scope, feed, request.Start);
         }
 
+        // The cursor may be that of a table which was created again, and which this node does not know yet.
+        if (given is { } other && other.Feed != feed.Id)
+        {
+            error = await core.RefreshSystemAsync(scope);
+            (feed, error) = error is null ? await FindAsync(scope, request, given) : (null, error);
+            if (feed is null)
+            {
+                return scope.Fail<ChangePage>(error!);
+            }
+        }
+
         if (given is not { } cursor || cursor.Feed != feed.Id)
         {
             return scope.Fail<ChangePage>(new(
                 GeoErrorKind.Invalid, "bad-cursor",
                 "the cursor is damaged, or belongs to the feed of another table, database or cluster; a table that was dropped and created "
                 + "again has another feed", "cursor"));
+        }
+
+        if (IsFarAhead(cursor.UpTo))
+        {
+            return scope.Fail<ChangePage>(new(
+                GeoErrorKind.TooFresh, "cursor-ahead", $"the cursor is ahead of this node's clock, which is at {core.Host.Clock}", "cursor",
+                RetryAfterMs: 1_000));
         }
 
         var page = _pages.Get(cursor, request.WithBefore, () => ReadPageAsync(feed, cursor, request.WithBefore));
@@ -67,8 +85,9 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             return (database is null ? null : FeedOf(0), error);
         }
 
-        if (cursor is { } reader && DroppedAfter(request.Database, reader).FirstOrDefault(
-            table => DroppedTables.PlainName(table.Spec.Name) == name && FeedOf(table.Id).Id == reader.Feed) is { } dropped)
+        // A dropped table has no name any more.
+        if (cursor is { } reader
+            && DroppedAfter(request.Database, reader).FirstOrDefault(table => FeedOf(table.Id).Id == reader.Feed) is { } dropped)
         {
             return (FeedOf(dropped.Id), null);
         }
@@ -83,7 +102,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     private async Task<GeoResult<ChangePage>> BeginAsync(RequestState scope, Feed feed, ChangeStart start)
     {
         var (at, error) = start is ChangeStart.Since since ? (since.Timestamp, null) : await LatestAsync(scope, feed);
-        if (error is null && at.WallMillis - core.Host.Clock.WallMillis > AheadMsMax)
+        if (error is null && IsFarAhead(at))
         {
             error = new(
                 GeoErrorKind.Invalid, "timestamp-in-future", $"{at} is ahead of this node's clock, which is at {core.Host.Clock}", "start");
@@ -99,11 +118,19 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         return scope.Ok(page.End(), $"at;ts={at}", at);
     }
 
+    private bool IsFarAhead(HlcTimestamp at) => at.WallMillis - core.Host.Clock.WallMillis > AheadMsMax;
+
     // A timestamp at or above every acknowledged write.
     private async Task<(HlcTimestamp At, GeoError? Error)> LatestAsync(RequestState scope, Feed feed)
     {
         var latest = core.Host.Clock;
-        var error = await core.RefreshSystemAsync(scope) ?? await SpansByRange.AskAsync(
+        var error = await core.RefreshSystemAsync(scope);
+        foreach (var table in TablesOf(feed))
+        {
+            scope.AddTable(table);
+        }
+
+        error ??= await SpansByRange.AskAsync(
             core, scope, SpansOf(feed), static span => new RangeOperation.LatestTimestamp(span),
             end => latest = HlcTimestamp.Later(latest, (end.Outcome as RangeOutcome.Found)?.ReadAt ?? latest));
         core.Host.TryObserve(latest);
@@ -115,7 +142,8 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     {
         if (cursor.IsBetweenWindows ? WindowEnd() <= cursor.UpTo : cursor.UpTo > core.Host.Clock)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(Math.Ceiling(TimeToNextWindow().TotalMilliseconds)), core.Host.Time);
+            var pause = cursor.IsBetweenWindows ? TimeToNextWindow() : s_windowTime;
+            await Task.Delay(TimeSpan.FromMilliseconds(Math.Ceiling(pause.TotalMilliseconds)), core.Host.Time);
         }
 
         var scope = new RequestState(core.Host, new(s_pageTimeout), HlcTimestamp.Zero, CancellationToken.None);

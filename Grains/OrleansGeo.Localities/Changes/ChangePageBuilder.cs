@@ -53,20 +53,6 @@ internal sealed class ChangePageBuilder(ChangeCursor start, bool withBefore)
             RowOf(layout, key, after), withBefore ? RowOf(layout, key, before) : null, cursor.Format(_buffer)));
     }
 
-    private static Row? RowOf(RowLayout layout, Datum[] key, FoundValue? stored)
-    {
-        if (stored is null)
-        {
-            return null;
-        }
-
-        var values = layout.Decode(key, stored.Key, stored.Value);
-        var row = new KeyValuePair<string, Datum>[values.Length];
-        for (var i = 0; i < row.Length; i++)
-        {
-            row[i] = new(layout.Column(i).Name, values[i]);
-        }
-
-        return new(row);
-    }
+    private static Row? RowOf(RowLayout layout, Datum[] key, FoundValue? stored) =>
+        stored is null ? null : layout.ToRow(layout.Decode(key, stored.Key, stored.Value), withNulls: true);
 }

@@ -226,13 +226,13 @@ public sealed class RowLayout
         return false;
     }
 
-    /// <summary>Creates a row from its columns by position, without nulls. Values follow again under former names.</summary>
-    public Row ToRow(ReadOnlySpan<Datum> row)
+    /// <summary>Creates a row from its columns by position, by default without nulls. Values follow again under former names.</summary>
+    public Row ToRow(ReadOnlySpan<Datum> row, bool withNulls = false)
     {
         var values = new List<KeyValuePair<string, Datum>>(row.Length);
         for (var i = 0; i < row.Length; i++)
         {
-            if (!row[i].IsNull)
+            if (withNulls || !row[i].IsNull)
             {
                 values.Add(new(Column(i).Name, _widened.Length == 0 ? row[i] : AsReturned(i, row[i])));
             }
@@ -240,7 +240,7 @@ public sealed class RowLayout
 
         foreach (var (name, position) in _formerNames)
         {
-            if (!row[position].IsNull)
+            if (withNulls || !row[position].IsNull)
             {
                 values.Add(new(name, AsReturned(position, row[position])));
             }

@@ -18,7 +18,7 @@ internal sealed partial class RangeReplica
 
     // A search of so many versions takes the node about a millisecond.
     private const int VersionsPerSearch = 4_000;
-    private const long RecentWritesIdleMicros = 60_000_000;
+    private const long RecentWritesIdleMicros = RecentWrites.KeptMs * 1_000;
     private RecentWrites? _recent;
 
     // The span is the part of the scan in this range.

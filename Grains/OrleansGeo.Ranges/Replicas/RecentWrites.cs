@@ -1,7 +1,7 @@
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The keys that a replica has written in the last seconds, by timestamp. Storage is ordered by key, so without them a change feed would
+/// The keys that a replica has written recently, by timestamp. Storage is ordered by key, so without them a change feed would
 /// read the whole range several times a second. A replica keeps them only while a feed reads it.
 /// <para>
 /// They are complete for the keys of <see cref="Covered"/> and the timestamps above <see cref="Floor"/>. The replica adds every version
@@ -14,10 +14,13 @@ internal sealed class RecentWrites(HlcTimestamp floor)
     /// <summary>Test builds only: the keys count as complete for timestamps whose keys were dropped.</summary>
     public const string BugIgnoresFloor = "changes.ignores-dropped-keys";
 
-    /// <summary>How long a key is kept. A reader that is further behind searches storage.</summary>
-    public const long KeptMs = 10_000;
+    /// <summary>How long a key is kept. It must exceed the time of a search of a whole table, or a feed would never catch up.</summary>
+    public const long KeptMs = 120_000;
 
-    private const long BytesMax = 16 << 20;
+    private const long BytesMax = 4 << 20;
+
+    // Every page sorts the keys of its window. With more of them, a search of storage blocks the node for a shorter time.
+    private const int SortedMax = 10_000;
 
     // The memory of an entry in addition to its key.
     private const int OverheadBytes = 80;
@@ -52,10 +55,16 @@ internal sealed class RecentWrites(HlcTimestamp floor)
         : searched.Start > Covered.End ? Covered
         : new(searched.Start < Covered.Start ? searched.Start : Covered.Start, searched.End > Covered.End ? searched.End : Covered.End);
 
-    /// <summary>Returns the keys of a span that have versions between two timestamps, in order; null if they are not all known.</summary>
-    public IEnumerable<Key>? Find(KeySpan span, HlcTimestamp after, HlcTimestamp upTo) =>
-        (after >= Floor || PlantedBug.Is(BugIgnoresFloor)) && Covered.Contains(span)
-            ? _writes.GetViewBetween((after.Next, Key.Min), (upTo, Key.Max)).Select(static write => write.Key).Where(span.Contains)
-                .Distinct().Order()
-            : null;
+    /// <summary>Returns the keys of a span with versions between two timestamps, in order; null if storage must be searched.</summary>
+    public IEnumerable<Key>? Find(KeySpan span, HlcTimestamp after, HlcTimestamp upTo)
+    {
+        if ((after < Floor && !PlantedBug.Is(BugIgnoresFloor)) || !Covered.Contains(span))
+        {
+            return null;
+        }
+
+        var window = _writes.GetViewBetween((after.Next, Key.Min), (upTo, Key.Max));
+        List<Key> keys = [.. window.Take(SortedMax + 1).Select(static one => one.Key)];
+        return keys.Count > SortedMax ? null : keys.Where(span.Contains).Distinct().Order();
+    }
 }

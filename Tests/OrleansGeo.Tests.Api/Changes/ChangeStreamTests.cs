@@ -45,6 +45,15 @@ public sealed class ChangeStreamTests
     }
 
     [Fact]
+    public async Task A_browser_that_reconnects_during_an_outage_gets_a_stream()
+    {
+        await using var api = await ApiFixture.StartAsync();
+        api.Store.Feed = static _ => (null, new(GeoErrorKind.QuorumUnavailable, "quorum-unavailable", "No quorum."));
+        (await api.SendAsync("GET", Path, null as string, ("Accept", "text/event-stream"), ("Last-Event-ID", "page"))).Is(200);
+        (await api.SendAsync("GET", Path, null as string, s_lines, ("Last-Event-ID", "page"))).Is(503);
+    }
+
+    [Fact]
     public async Task Streams_accept_the_media_type_that_browsers_ask_for()
     {
         await using var api = await ApiFixture.StartAsync();

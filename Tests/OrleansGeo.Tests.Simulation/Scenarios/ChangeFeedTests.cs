@@ -83,14 +83,51 @@ public sealed class ChangeFeedTests
         Start();
         var slow = Begin(1, ChangeStart.Now);
         var fast = slow;
-        for (var i = 0; i < 3; i++)
+        CatchUp(1, ref fast);
+
+        // The keys are so long that those of the first batch are dropped from memory.
+        for (var batch = 0; batch < 2; batch++)
         {
-            Ok(_host.Write(1, s_table, $"k{i}", "1"));
-            Assert.Single(CatchUp(1, ref fast));
-            _host.RunFor(RecentWrites.KeptMs + 1_000);
+            WriteAll(Enumerable.Range(0, 600).Select(i => $"{batch}{i:D3}".PadRight(4_000)));
+            Assert.Equal(600, CatchUp(1, ref fast).Count);
         }
 
-        Assert.Equal(["Insert k0 1", "Insert k1 1", "Insert k2 1"], CatchUp(1, ref slow).Select(Describe));
+        Assert.Equal(1_200, CatchUp(1, ref slow).Count);
+    }
+
+    [Fact]
+    public void Feeds_follow_a_table_that_is_altered_renamed_and_dropped()
+    {
+        Start();
+        var cursor = Begin(4, ChangeStart.Now);
+        Alter(new TableAlteration.RenameColumn("v", "value"));
+        Alter(new TableAlteration.Rename("renamed"));
+        _host.RunFor(3_000);
+        var whole = new ChangeRequest("geo", null, ChangeStart.Now);
+        var all = Ok(_host.Ask(7, store => store.ReadChangesAsync(whole, s_patient, default))).Cursor;
+        Ok(_host.Write(1, s_table, "a", "last"));
+        Ok(_host.Ask(1, store => store.DropTableAsync(new("geo", "renamed"), s_patient, default)));
+        _host.RunFor(4_000);
+        var last = Ok(Read(4, new ChangeStart.After(cursor)));
+        Assert.Equal(["Insert a last"], last.Changes.Select(Describe));
+        Assert.Equal("last", last.Changes[0].Row!["value"].AsString());
+        Assert.Equal("table-not-found", Read(4, new ChangeStart.After(last.Cursor)).Error?.Code);
+        var page = Ok(_host.Ask(7, store => store.ReadChangesAsync(whole with { Start = new ChangeStart.After(all) }, s_patient, default)));
+        Assert.Equal("renamed", Assert.Single(page.Changes).Table);
+
+        void Alter(TableAlteration change) => Ok(_host.Ask(1, store => store.AlterTableAsync(s_table, change, s_patient, default)));
+    }
+
+    [Fact]
+    public void A_cursor_from_the_future_waits_or_is_refused()
+    {
+        Start();
+        var cursor = ChangeCursor.Parse(Begin(1, ChangeStart.Rows))!.Value;
+        var soon = (cursor with { UpTo = cursor.UpTo.AddMillis(30_000) }).Format(new());
+        var (page, ms) = _host.Measure(() => Ok(Read(1, new ChangeStart.After(soon))));
+        Assert.Equal((soon, true), (page.Cursor, ms >= 200));
+        var never = ChangeCursor.At(cursor.Feed, HlcTimestamp.Max).Format(new());
+        Assert.Equal("cursor-ahead", Read(1, new ChangeStart.After(never)).Error?.Code);
     }
 
     [Fact]
@@ -182,10 +219,7 @@ public sealed class ChangeFeedTests
         Start();
         for (var batch = 0; batch < 5; batch++)
         {
-            var writes = Enumerable.Range(0, 1_000)
-                .Select(i => new TransactionWrite(s_table.Table, ScenarioHost.Put($"{batch}{i:D3}", "")));
-            var transaction = new TransactionRequest(TransactionIsolation.Serializable, [], [], [.. writes]);
-            Ok(_host.Ask(1, store => store.TransactAsync("geo", transaction, s_patient, default)));
+            WriteAll(Enumerable.Range(0, 1_000).Select(i => $"{batch}{i:D3}"));
         }
 
         var cursor = Begin(1, ChangeStart.Rows);
@@ -200,6 +234,14 @@ public sealed class ChangeFeedTests
     private static string Describe(CommittedChange change) => $"{change.Kind} {change.Key[0].AsString()} {change.Row?["v"].AsString()}";
 
     private void Start(Func<NodeOptions, NodeOptions>? tune = null) => _host = new(19, tune, syncMicros: 200);
+
+    private void WriteAll(IEnumerable<string> keys)
+    {
+        var transaction = new TransactionRequest(
+            TransactionIsolation.Serializable, [], [],
+            [.. keys.Select(key => new TransactionWrite(s_table.Table, ScenarioHost.Put(key, "")))]);
+        Ok(_host.Ask(1, store => store.TransactAsync("geo", transaction, s_patient, default)));
+    }
 
     private GeoResult<ChangePage> Read(int node, ChangeStart start, string? table = null) => _host.Ask(
         node, store => store.ReadChangesAsync(new("geo", table ?? s_table.Table, start, WithBefore: true), s_patient, default));
