@@ -150,6 +150,24 @@ public sealed class AlterationTests(EngineApi engine) : IClassFixture<EngineApi>
         (await SendAsync("POST", "/undrop")).IsProblem(404, "dropped-table-not-found", "table");
     }
 
+    [Fact]
+    public async Task Former_names_are_limited_and_the_oldest_request_survives_many_changes()
+    {
+        await CreateAsync();
+        var written = await OkAsync("PATCH", "/rows/a", """{"note":"first"}""", "once");
+        await OkAsync("DELETE", "/columns/note");
+        var column = "n";
+        for (var i = 0; i < GeoLimits.FormerNamesMax; i++, column += "n")
+        {
+            await OkAsync("PATCH", $"/columns/{column}", $$"""{"default":{{i}}}""");
+            await OkAsync("PATCH", $"/columns/{column}", $$"""{"name":"{{column}}n"}""");
+        }
+
+        (await SendAsync("PATCH", $"/columns/{column}", """{"name":"more"}""")).IsProblem(422, "too-many-former-names", "name");
+        await OkAsync("PATCH", $"/columns/{column}", """{"name":"n"}""");
+        Assert.Equal(written.ETag, (await OkAsync("PATCH", "/rows/a", """{"note":"first"}""", "once")).ETag);
+    }
+
     [Theory]
     [InlineData("n", "{}", 422, "one-change")]
     [InlineData("n", """{"name":null}""", 422, "one-change")]
