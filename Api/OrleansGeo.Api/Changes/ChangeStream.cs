@@ -59,11 +59,11 @@ internal sealed class ChangeStream(
         }
     }
 
-    private Task SendFirstErrorAsync(HttpContext http, ChangeEvents events)
+    private async Task SendFirstErrorAsync(HttpContext http, ChangeEvents events)
     {
         var cursor = ((ChangeStart.After)feed.Start).Cursor;
         events.WriteProblem(http.Response.BodyWriter, new(first.Error!), cursor, Activity.Current?.Id ?? http.TraceIdentifier);
-        return http.Response.BodyWriter.FlushAsync(http.RequestAborted).AsTask();
+        await http.Response.BodyWriter.FlushAsync(http.RequestAborted);
     }
 
     private async Task SendPagesAsync(HttpContext http, ChangeEvents events)
