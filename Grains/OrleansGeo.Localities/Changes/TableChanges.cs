@@ -63,10 +63,10 @@ internal static class TableChanges
             return new([], null, failed);
         }
 
-        var ends = pages.Select((page, i) => EndOf(page, spans[i].Start.Length));
-        var next = PlantedBug.Is(BugIgnoresSlowPartition) ? ends.Max() : ends.Min();
+        var next = pages.Select((page, i) => EndOf(page, spans[i].Start.Length)).Min();
+        var last = PlantedBug.Is(BugIgnoresSlowPartition) ? null : next;
         var changes = Merge(pages.SelectMany((page, i) => ChangesOf(page.Versions, spans[i].Start.Length, window.After))
-            .Where(change => next is not { } end || change.Position.CompareTo(end) <= 0), isSorted: pages.Length == 1);
+            .Where(change => last is not { } end || change.Position.CompareTo(end) <= 0), isSorted: pages.Length == 1);
         return new(changes, next ?? (isWithinRow ? new(from.Row.Successor, HlcTimestamp.Zero) : null), null);
     }
 

@@ -134,7 +134,7 @@ public sealed class ChangeFeedTests
     [ShowsPlantedBug(RangeReplica.BugKeepsRecentWrites)]
     public void A_replica_that_caught_up_by_a_snapshot_serves_the_changes_in_it()
     {
-        Start(options => options with { LogKeepBytes = 1 << 10, SplitBytes = 8 << 10 });
+        Start(options => options with { LogKeepBytes = 1 << 10 });
         var node = _host.RangeOf(s_table).Configuration.Members().First(member => ScenarioHost.RegionOf(member) == "europe-west1");
         var cursor = Begin(node.Value, ChangeStart.Now);
         CatchUp(node.Value, ref cursor);
@@ -142,12 +142,13 @@ public sealed class ChangeFeedTests
         _host.RunFor(3_000);
         for (var i = 0; i < 100; i++)
         {
-            Ok(_host.Write(1, s_table, "a", new('x', 200)));
+            Ok(_host.Write(1, s_table, $"k{i}", new('x', 200)));
         }
 
         _host.RunFor(3_000);
+        var snapshots = _host.NodeOf(node).Counters.SnapshotsApplied;
         _host.Cluster.Network.HealAll();
-        _host.RunUntil(() => _host.NodeOf(node).Counters.SnapshotsApplied > 0, 30_000, "no snapshot was sent");
+        _host.RunUntil(() => _host.NodeOf(node).Counters.SnapshotsApplied > snapshots, 30_000, "no snapshot was sent");
         _host.RunFor(3_000);
         Assert.Equal(100, CatchUp(node.Value, ref cursor).Count);
     }

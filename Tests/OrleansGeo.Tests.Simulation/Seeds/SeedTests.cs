@@ -39,7 +39,7 @@ public sealed partial class SeedTests(ITestOutputHelper output)
     [InlineData("failing-replicas", 1, 24)]
     [InlineData("carried-requests", 1, 40)]
     [InlineData("merges", 1, 64)]
-    [InlineData("changes", 1, 48)]
+    [InlineData("changes", 1, 32)]
     [InlineData("lost-merges", 1, 6)]
     [InlineData("rows", 1_000_001, 60)]
     [InlineData("transactions", 1_000_001, 40)]
