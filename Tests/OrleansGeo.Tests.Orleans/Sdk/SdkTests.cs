@@ -30,6 +30,8 @@ public sealed class SdkTests
         {
             var names = await client.Database("geo").Table<City>("city").Scan().Select(city => city.Name).ToListAsync(Cancellation);
             Assert.Equal(["0", "1", "2", "3"], names);
+            var changes = client.Database("geo").Table<City>("city").Changes(new ChangeStart.Since(new(1))).Take(4);
+            Assert.Equal(names, (await changes.Select(change => change.Value!.Name).ToListAsync(Cancellation)).Order());
         }
     }
 
