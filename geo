@@ -33,6 +33,7 @@ usage: ./geo <command>
   demo [options]           an Orleans cluster of nine silos in three regions in one process, with REST on port 7100
        --http-port P         first port: the load balancer listens on P, node k on P+k
        --data DIR            keep the data in RocksDB in DIR; the default is in memory
+       --backups DIR         keep backups in DIR; by default they end with the demo
        --keep-versions-seconds N  how long old versions of rows can be read (default 25 hours)
        --time-until-dead-seconds N  seconds without contact before a node's replicas are rebuilt elsewhere (default 30)
        --load iso            load all ISO 3166 countries and subdivisions, and verify each row

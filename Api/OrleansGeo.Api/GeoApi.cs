@@ -67,6 +67,7 @@ public static class GeoApi
         DatabaseEndpoints.Map(requests);
         PlacementEndpoints.Map(requests);
         OperationEndpoints.Map(requests);
+        BackupEndpoints.Map(requests);
         EventEndpoints.Map(requests);
         TableEndpoints.Map(requests);
         AlterationEndpoints.Map(requests);

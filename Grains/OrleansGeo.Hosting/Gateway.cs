@@ -77,6 +77,7 @@ public sealed partial class Gateway : INodeGateway
         _droppedRequests = new(_core, _catalog, commit, fences, _placement);
         _jobs.Add(new NullCheckJob(_core, fences, fixedReads));
         _quorumRecovery = new(_core, _catalog, commit);
+        _backups = new(_core, _catalog, commit, fences, fixedReads, _jobs);
         _droppedTables = new(_core, _catalog, commit, fences);
         _leftBehind = new(_core, _operations);
         _removal = new(_core, transactionReads, intentResolver);
@@ -234,6 +235,7 @@ public sealed partial class Gateway : INodeGateway
         _indexJob.Run();
         _jobs.Run();
         _quorumRecovery.Run();
+        _backups.Scheduler.Run();
         _droppedTables.Run();
         _operationCleanup.Run();
     }

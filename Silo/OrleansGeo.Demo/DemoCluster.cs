@@ -18,6 +18,7 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly DemoOptions _options;
+    private readonly DemoBackups _backups;
     private readonly Action<string> _tell;
     private readonly DemoSilos _silos;
     private readonly DemoData? _data;
@@ -34,6 +35,8 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
         var folder = options.Data is null ? null : Path.GetFullPath(options.Data);
         _data = folder is null ? null : new(folder);
         var identity = _data?.Open(records) ?? DemoIdentity.New();
+        _backups = new(options.Backups);
+        _backups.Create(records.Select(static node => node.Region));
         var metrics = records.ToDictionary(
             static node => node.Id, static node => new NodeMetrics(node.Name, node.Region, node.Zone, scope: new()));
         _silos = new(
@@ -48,7 +51,7 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
         Watch = new(Console, TimeProvider.System);
     }
 
-    private static NodeOptions OptionsOf(NodeRecord node, DemoOptions options)
+    private NodeOptions OptionsOf(NodeRecord node, DemoOptions options)
     {
         var own = new NodeOptions
         {
@@ -57,6 +60,7 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
             Zone = node.Zone,
             SnapshotChunkBytes = GeoNodeOptions.SnapshotChunkBytes,
             TimeUntilDeadMicros = (long)options.TimeUntilDead.TotalMicroseconds,
+            BackupLocations = _backups.LocationsOf(node),
         };
         return options.KeepVersions is { } kept ? own with { VersionRetentionMs = (long)kept.TotalMilliseconds } : own;
     }
@@ -168,6 +172,7 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
 
         Watch.Dispose();
         _silos.Dispose();
+        _backups.Dispose();
         _changeLock.Dispose();
     }
 

@@ -32,11 +32,8 @@ public static class DemoCommand
                 result.AddError($"--http-port must be between 1 and {PortMax}, because the demo uses ten consecutive ports.");
             }
         });
-        var data = new Option<string?>("--data")
-        {
-            Description = "keep the data in RocksDB in DIR; the default is in memory",
-            HelpName = "DIR",
-        };
+        var data = Folder("--data", "keep the data in RocksDB in DIR; the default is in memory");
+        var backups = Folder("--backups", "keep backups in DIR; by default they end with the demo");
         var keep = Seconds(
             "--keep-versions-seconds",
             "seconds for which old versions of rows are kept and can be read (default 25 hours)");
@@ -64,7 +61,7 @@ public static class DemoCommand
         var otlp = OtlpEndpoint();
         var command = new Command("demo", "an Orleans cluster of nine silos in three regions in one process, with REST")
         {
-            port, data, keep, dead, load, script, region, bind, insecure, otlp,
+            port, data, backups, keep, dead, load, script, region, bind, insecure, otlp,
         };
         command.Validators.Add(result =>
         {
@@ -77,6 +74,7 @@ public static class DemoCommand
         {
             HttpPort = parsed.GetValue(port),
             Data = parsed.GetValue(data),
+            Backups = parsed.GetValue(backups),
             KeepVersions = parsed.GetValue(keep) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
             TimeUntilDead = parsed.GetValue(dead) is { } silent ? TimeSpan.FromSeconds(silent) : new DemoOptions().TimeUntilDead,
             Load = parsed.GetValue(load),
@@ -87,6 +85,8 @@ public static class DemoCommand
         }));
         return command;
     }
+
+    private static Option<string?> Folder(string name, string description) => new(name) { Description = description, HelpName = "DIR" };
 
     private static Option<int?> Seconds(string name, string description)
     {

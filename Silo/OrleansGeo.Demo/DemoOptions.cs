@@ -17,6 +17,9 @@ public sealed record DemoOptions
     /// <summary>The data directory of the nodes; null to keep the data in memory.</summary>
     public string? Data { get; init; }
 
+    /// <summary>The directory of the backup locations; null for a temporary one that ends with the demo.</summary>
+    public string? Backups { get; init; }
+
     /// <summary>The region of the load balancer.</summary>
     public string FrontRegion { get; init; } = "us-east1";
 

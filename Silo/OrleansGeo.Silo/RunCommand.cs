@@ -18,10 +18,7 @@ internal static class RunCommand
         {
             Description = "allows an empty data directory. Never use it for a node that lost its data: its votes would be forgotten",
         };
-        var join = new Option<bool>("--join")
-        {
-            Description = "for a node that is not in the cluster file: if its data directory is empty, it asks the running cluster to join",
-        };
+        var join = Join();
         var advertised = Text("--advertise-http", "for a node that joins: address of its REST interface for others, as http://HOST:PORT");
         var file = Text("--cluster-file", "the file that 'geo-silo init' created; by default read from the databases of --clustering");
         var address = Text("--address", "address for other silos", defaults.Address);
@@ -35,14 +32,14 @@ internal static class RunCommand
         var logFormat = Text("--log-format", $"{SiloLogging.Text} for people, {SiloLogging.Json} for collectors", defaults.LogFormat);
         var logLevel = Text("--log-level", $"lowest level that is logged: {string.Join(", ", SiloLogging.Levels.Keys)}", defaults.LogLevel);
         var (audit, slow, memory, merge) = (AuditLog(), SlowRequests(defaults), Memory(), MergeAfter(defaults));
-        var (clustering, storage, service) = (Databases(), Storages(), ServiceId(defaults));
+        var (clustering, storage, service, backups) = (Databases(), Storages(), ServiceId(defaults), BackupLocations());
         var primary = Number(
             "--primary-silo-port", "on one machine without PostgreSQL: the silo port of the silo that stores the membership", null);
         var security = new SecurityOptions();
         var command = new Command("run", "runs a node in the foreground")
         {
             name, region, zone, data, first, join, advertised, file, address, siloPort, gatewayPort, httpAddress, httpPort, drain,
-            keep, dead, merge, space, memory, logFormat, logLevel, audit, slow, dashboard, clustering, storage, service, primary,
+            keep, dead, merge, space, memory, logFormat, logLevel, audit, slow, dashboard, clustering, storage, service, primary, backups,
         };
         security.AddTo(command);
         command.SetAction((parsed, _) => (run ?? SiloProcess.RunAsync)(new()
@@ -73,12 +70,18 @@ internal static class RunCommand
             Dashboard = parsed.GetValue(dashboard),
             Clustering = parsed.GetValue(clustering) ?? [],
             GrainStorage = parsed.GetValue(storage) ?? [],
+            BackupLocation = parsed.GetValue(backups) ?? [],
             ServiceId = parsed.GetValue(service)!,
             PrimarySiloPort = parsed.GetValue(primary),
             Security = security.Read(parsed),
         }));
         return command;
     }
+
+    private static Option<bool> Join() => new("--join")
+    {
+        Description = "for a node that is not in the cluster file: if its data directory is empty, it asks the running cluster to join",
+    };
 
     private static Option<int?> KeepVersions(SiloSettings defaults) => Number(
         "--keep-versions-hours",
@@ -130,6 +133,9 @@ internal static class RunCommand
     internal static Option<string[]> Storages() => Lines(
         "--grain-storage",
         $"a PostgreSQL database for the states of your own grains, with the storage name that the grains use: {ClusterDatabases.Form}");
+
+    private static Option<string[]> BackupLocations() => Lines(
+        "--backup-location", "a place for backups that nodes share: NAME=FOLDER, or NAME=s3://BUCKET/PREFIX?endpoint=URL&keys=FILE");
 
     private static Option<string[]> Lines(string name, string description) => new(name)
     {

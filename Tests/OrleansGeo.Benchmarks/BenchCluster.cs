@@ -1,3 +1,4 @@
+using OrleansGeo.BackupLocations;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
 using OrleansGeo.Storage;
@@ -12,6 +13,7 @@ namespace OrleansGeo.Benchmarks;
 internal abstract class BenchCluster : IAsyncDisposable
 {
     public const string Database = "bench";
+    public const string BackupLocation = "bench";
     public const int ValueBytes = 256;
     public static readonly TableRef Table = new(Database, "kv");
 
@@ -35,6 +37,9 @@ internal abstract class BenchCluster : IAsyncDisposable
 
     /// <summary>The stores of the nodes. Any thread may use them.</summary>
     public ImmutableArray<IGeoStore> Stores { get; protected set; }
+
+    /// <summary>The folder of <see cref="BackupLocation"/>, which does not exist at first.</summary>
+    public string BackupFolder => Path.Combine(Folder, "backups");
 
     protected static ImmutableArray<NodeRecord> Nodes { get; } =
         [.. "abc".Select((zone, i) => new NodeRecord(new(i + 1), $"n{i + 1}", Region, $"{Region}-{zone}", null))];
@@ -83,6 +88,7 @@ internal abstract class BenchCluster : IAsyncDisposable
             Zone = node.Zone,
             SplitBytes = long.MaxValue / 4,
             SplitReadsPerSecond = long.MaxValue,
+            BackupLocations = BackupLocationSettings.Open([$"{BackupLocation}={BackupFolder}"]),
         };
         return _keepVersionsSeconds is { } seconds ? options with { VersionRetentionMs = seconds * 1_000L } : options;
     }

@@ -6,9 +6,10 @@ namespace OrleansGeo.Benchmarks;
 internal sealed record BenchOptions
 {
     private const string Usage = """
-        usage: bench kv|bank|idle|scale|feeds [options]
+        usage: bench kv|bank|idle|scale|feeds|backup [options]
           kv     durable replicated puts/s and strong gets/s, three nodes, through the gateway and through REST
           bank   transactions: transfers between accounts, one-row transactions beside puts, all clients on one account
+          backup the speed of backup, verify and restore of 1 GiB (--rows, --value-bytes), and the latency of puts beside a backup
           idle   the cost of unused ranges
           scale  puts, gets, takeover and start with many ranges, and with more data than the caches hold
           feeds  puts while readers follow the change feed of the table
@@ -60,6 +61,7 @@ internal sealed record BenchOptions
     public static BenchOptions? Parse(string[] args, TextWriter error)
     {
         var options = args.Length == 0 || args[0] == "kv" ? new BenchOptions { Name = "kv" }
+            : args[0] == "backup" ? new BenchOptions { Name = "backup", Ranges = [16], Clients = [1, 64], Rows = 1_050_000 }
             : args[0] == "bank" ? new BenchOptions { Name = "bank", Ranges = [64] }
             : args[0] == "feeds" ? new BenchOptions { Name = "feeds", Ranges = [8], Clients = [1, 64], Rows = 20_000 }
             : args[0] == "idle" ? new BenchOptions { Name = "idle", Ranges = [10_000], Seconds = 10 }

@@ -10,6 +10,7 @@ try
 {
     await (options.Name switch
     {
+        "backup" => BackupBench.RunAsync(options),
         "idle" => IdleBench.RunAsync(options),
         "scale" => ScaleBench.RunAsync(options),
         "feeds" => FeedBench.RunAsync(options),

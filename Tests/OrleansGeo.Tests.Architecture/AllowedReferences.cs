@@ -57,6 +57,7 @@ public static class AllowedReferences
         ["Ranges"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Storage"],
         ["Localities"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol"],
         ["Schema"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities"],
+        ["BackupLocations"] = ["Primitives", "Abstractions", "Protocol", "Storage"],
         ["Hosting"] =
         [
             "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Ranges", "Localities", "Schema", "Storage",
@@ -70,12 +71,12 @@ public static class AllowedReferences
         ["GrainInterfaces"] = ["Primitives", "Abstractions"],
         ["Tables"] = ["Primitives", "Abstractions"],
         ["Sdk"] = ["Primitives", "Abstractions", "GrainInterfaces", "Tables", "Security"],
-        ["Grains"] = ["Primitives", "Abstractions", "GrainInterfaces", "Protocol", "Ranges", "Hosting", "Storage"],
+        ["Grains"] = ["Primitives", "Abstractions", "GrainInterfaces", "Protocol", "Ranges", "Hosting", "Storage", "BackupLocations"],
         ["Clustering"] = ["Primitives", "Membership"],
         ["Demo"] =
         [
             "Primitives", "Abstractions", "Storage", "Protocol", "Ranges", "Hosting", "Grains", "Membership", "Clustering", "Api",
-            "WebConsole",
+            "WebConsole", "BackupLocations",
         ],
         ["Silo"] =
         [

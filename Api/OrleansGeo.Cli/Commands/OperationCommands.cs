@@ -34,7 +34,8 @@ internal static class OperationCommands
     public static Option<bool> Wait() => new("--wait") { Description = "wait until the operation has ended" };
 
     /// <summary>Sends a change that starts an operation, and shows the operation.</summary>
-    public static async Task BeginAsync(CliSession session, RestRequest change, Option<bool> wait)
+    public static async Task BeginAsync(
+        CliSession session, RestRequest change, Option<bool> wait, string hint = "The change is in force. To wait for its data")
     {
         if (change.Json == "{}")
         {
@@ -46,7 +47,7 @@ internal static class OperationCommands
             var begun = await session.AnswerAsync(change, root => Print(session.Output, root));
             if (begun is not null && !session.IsJson && begun.Root.Text("state") == "running")
             {
-                session.Say($"The change is in force. To wait for its data: geo ops wait {begun.Root.Text("id")}");
+                session.Say($"{hint}: geo ops wait {begun.Root.Text("id")}");
             }
         }
         else if (await session.AnswerAsync(change, static _ => { }, isQuiet: true) is { } reply)
@@ -80,7 +81,7 @@ internal static class OperationCommands
                 session.Show(reply, root => Print(session.Output, root));
                 if (operation.Text("state") == "failed")
                 {
-                    var reason = operation.Has("index") ? operation.GetProperty("index").Text("failure") : "";
+                    var reason = operation.Has("index") ? operation.GetProperty("index").Text("failure") : operation.Text("failure");
                     throw new CommandFailedException(ExitCodes.Failed, $"the operation failed: {reason}");
                 }
 
@@ -155,6 +156,7 @@ internal static class OperationCommands
             }
         }
 
+        Add("failure", operation.Has("index") ? "" : operation.Text("failure"));
         if (operation.Has("index"))
         {
             var index = operation.GetProperty("index");
@@ -181,5 +183,6 @@ internal static class OperationCommands
 
     private static string Progress(JsonElement operation) => operation.Has("index")
         ? $"{operation.GetProperty("index").Text("examined")} rows"
-        : $"{operation.Text("rangesDone")} of {operation.Text("ranges")} ranges";
+        : $"{operation.Text("rangesDone")} of {operation.Text("ranges")} ranges"
+            + (operation.Has("examined") ? $", {operation.Text("examined")} rows" : "");
 }

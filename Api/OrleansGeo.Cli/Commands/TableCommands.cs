@@ -36,6 +36,7 @@ internal static class TableCommands
             AddIndex(cli),
             DropIndex(cli),
             VerifyIndex(cli),
+            BackupCommands.CopyTable(cli),
         ]);
     }
 

@@ -27,6 +27,13 @@ internal static class ChangeNames
         WorkOnIndex work => ("verifyIndex", $"{work.Subject}/{work.Work.Name}"),
         SetExpiry set => (set.Expiry is null ? "removeExpiry" : "setExpiry", set.Subject),
         DeleteRows delete => ("deleteRows", delete.Subject),
+        BackUp backUp => ("createBackup", $"{backUp.Spec.Source.Database}/{NameOf(backUp.Spec.Backup)}"),
+        VerifyBackup verify => ("verifyBackup", NameOf(verify.Backup)),
+        DeleteBackup delete => ("deleteBackup", NameOf(delete.Backup)),
+        RestoreBackup restore => ("restoreBackup", $"{restore.Spec.Database}/{NameOf(restore.Spec.Backup)}"),
+        CopyTable copy => ("copyTable", $"{copy.Subject}/{copy.Name}"),
+        SetBackupSchedule set => ("setBackupSchedule", set.Schedule.Name),
+        DropBackupSchedule drop => ("dropBackupSchedule", drop.Schedule),
         SplitRange split => ("splitRange", split.Range.ToString(CultureInfo.InvariantCulture)),
         TransferLeader transfer => ("transferLeader", string.Create(CultureInfo.InvariantCulture, $"{transfer.Range}/{transfer.Node}")),
         ChangeNode { Action: NodeLifecycleAction.Drain } change => (change.IsWanted ? "drainNode" : "undrainNode", change.Node),
@@ -49,6 +56,8 @@ internal static class ChangeNames
         TableAlteration.DropFormerName drop => ("dropFormerTableName", $"{table}/{drop.Name}"),
         _ => ("renameTable", table),
     };
+
+    private static string NameOf(BackupRef backup) => $"{backup.Location}/{backup.Name}";
 
     private static (string Operation, string Target) Of(string database, DatabaseChange change) => change switch
     {

@@ -20,6 +20,11 @@ internal static class StoreRights
         CreateDatabase or DropDatabase => new(RightLevel.Admin, null),
         SplitRange or TransferLeader or ChangeNode or SteerOperation => new(RightLevel.Admin, null),
 
+        // Locations belong to the cluster, and a backup in them can have the rows of any database.
+        BackUp or VerifyBackup or DeleteBackup or RestoreBackup or SetBackupSchedule or DropBackupSchedule => new(RightLevel.Admin, null),
+        ListBackups or ListBackupSchedules => new(RightLevel.Read, null),
+        CopyTable copy => new(RightLevel.Admin, copy.Table.Database),
+
         GetDatabase get => new(RightLevel.Read, get.Database),
         ListTables list => new(RightLevel.Read, list.Database),
         GetTable get => new(RightLevel.Read, get.Table.Database),

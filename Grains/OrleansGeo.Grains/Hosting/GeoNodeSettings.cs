@@ -1,3 +1,5 @@
+using OrleansGeo.BackupLocations;
+
 namespace OrleansGeo.Grains;
 
 /// <summary>Settings of the node on a silo. Each has the name and the meaning of its option of <c>geo-silo run</c>.</summary>
@@ -78,6 +80,9 @@ public record GeoNodeSettings
     /// </summary>
     public int? MemoryMb { get; set; }
 
+    /// <summary>The places for backups, each as <c>NAME=FOLDER</c> or <c>NAME=s3://BUCKET/PREFIX?endpoint=URL&amp;keys=FILE</c>.</summary>
+    public IReadOnlyList<string> BackupLocation { get; set; } = [];
+
     /// <summary>True if the preflight found no data of a node in the directory.</summary>
     internal bool IsFolderEmpty { get; set; }
 
@@ -123,6 +128,11 @@ public record GeoNodeSettings
             {
                 yield return $"{NameOf(setting)} is {value}; it must be between {min} and {max}.";
             }
+        }
+
+        foreach (var wrong in BackupLocationSettings.Wrong(BackupLocation))
+        {
+            yield return $"{NameOf(nameof(BackupLocation))}: {wrong}.";
         }
 
         if (AdvertiseHttp is { } url && !(Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"))

@@ -9,6 +9,7 @@ using Orleans.Hosting;
 using Orleans.Runtime;
 using Orleans.Runtime.Hosting;
 using Orleans.Runtime.MembershipService.SiloMetadata;
+using OrleansGeo.BackupLocations;
 using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Requests;
@@ -76,6 +77,7 @@ public static class GeoSiloBuilderExtensions
             TimeUntilDeadMicros = settings.TimeUntilDeadSeconds * 1_000_000L,
             MergeAfterMicros = settings.MergeAfterSeconds * 1_000_000L,
             FreeDiskBytesMin = (long)settings.MinFreeDiskMb << 20,
+            BackupLocations = BackupLocationSettings.Open(settings.BackupLocation),
         };
         silo.Configure<SiloOptions>(options => options.SiloName = node.Name);
         var drain = TimeSpan.FromSeconds(settings.DrainSeconds);

@@ -50,6 +50,9 @@ public interface IGatewayHost
     /// <summary>The maximum size of all reads and writes of open transactions on this node, in bytes.</summary>
     long OpenTransactionBytesMax { get; }
 
+    /// <summary>The backup location with a name in the settings of this node; null if there is none.</summary>
+    IBackupLocation? BackupLocation(string name) => null;
+
     /// <summary>The current reading of this node's clock, without advancing it.</summary>
     HlcTimestamp Clock { get; }
 

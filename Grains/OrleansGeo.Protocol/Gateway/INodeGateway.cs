@@ -8,4 +8,7 @@ public interface INodeGateway : IGeoStore
 
     /// <summary>Removes expired rows from the ranges that this node leads, in the background. Every node calls this regularly.</summary>
     void RemoveExpiredRows();
+
+    /// <summary>Executes a task of a backup or restore, and returns the encoded result.</summary>
+    Task<byte[]> WorkOnBackupAsync(ImmutableArray<byte> task);
 }

@@ -148,6 +148,12 @@ public abstract partial record RangeOperation
     /// </summary>
     public sealed record AskGateway(ImmutableArray<byte> Request) : RangeOperation;
 
+    /// <summary>
+    /// A task of a backup or restore for the receiving node, whatever replicas it has. The answer is a
+    /// <see cref="RangeOutcome.GatewayAnswered"/>. A copy that arrives late does no harm.
+    /// </summary>
+    public sealed record BackupWork(ImmutableArray<byte> Request) : RangeOperation;
+
     /// <summary>Records that a request with an idempotency key was refused, unless another outcome is recorded already.</summary>
     public sealed record RefuseRequest(Key Anchor, RequestName Request, RangeOutcome.Refused Refusal) : RangeOperation;
 }

@@ -54,6 +54,10 @@ public sealed record SystemView(
     public ImmutableSortedDictionary<string, OperationRecord> Operations { get; init; } =
         ImmutableSortedDictionary<string, OperationRecord>.Empty.WithComparers(StringComparer.Ordinal);
 
+    /// <summary>The encoded schedules of backups, by name.</summary>
+    public ImmutableSortedDictionary<string, FoundValue> BackupSchedules { get; init; } =
+        ImmutableSortedDictionary<string, FoundValue>.Empty.WithComparers(StringComparer.Ordinal);
+
     /// <summary>Ranges that lost their quorum permanently and were recovered, by the id of the lost range.</summary>
     public ImmutableSortedDictionary<RangeId, QuorumRecoveryRecord> QuorumRecoveries { get; init; } =
         ImmutableSortedDictionary<RangeId, QuorumRecoveryRecord>.Empty;
@@ -111,7 +115,7 @@ public sealed record SystemView(
 /// the next id to assign · 'o' operation id · 'w' node id: its requested lifecycle change · 'm' node name: the node that joined under it ·
 /// 'l' the highest node id assigned by a join · 'x' id of a lost range: its recovery · 'y' id of a lost range, node id: the writes that the
 /// node still has of it · 'z' table id: a dropped table · 'v' the last recovery of the system range.
-/// 'a' database name 0x00 former name of a table: the id of the table.
+/// 'a' database name 0x00 former name of a table: the id of the table · 'b' name: a schedule of backups.
 /// </summary>
 public static class SystemKeys
 {
@@ -166,6 +170,9 @@ public static class SystemKeys
 
     /// <summary>An operation's record.</summary>
     public static Key Operation(string operation) => WithText('o', operation);
+
+    /// <summary>A schedule of backups.</summary>
+    public static Key BackupSchedule(string name) => WithText('b', name);
 
     /// <summary>Every entry of the range directory.</summary>
     public static KeySpan Ranges { get; } = new(new([0x10, (byte)'r']), new([0x10, (byte)'r' + 1]));

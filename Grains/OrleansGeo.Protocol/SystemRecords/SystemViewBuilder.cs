@@ -97,6 +97,8 @@ public sealed class SystemViewBuilder
                 return ApplyTable(view, Encoding.UTF8.GetString(rest), change);
             case 'a':
                 return ApplyFormerName(view, Encoding.UTF8.GetString(rest), change);
+            case 'b':
+                return ApplySchedule(view, Encoding.UTF8.GetString(rest), change);
             case 'o':
                 var operation = Encoding.UTF8.GetString(rest);
                 return view with
@@ -117,6 +119,12 @@ public sealed class SystemViewBuilder
                 return view;
         }
     }
+
+    private static SystemView ApplySchedule(SystemView view, string name, SystemChange change) => view with
+    {
+        BackupSchedules = change.Value is null ? view.BackupSchedules.Remove(name)
+            : view.BackupSchedules.SetItem(name, new(change.Key, change.Version, change.Value)),
+    };
 
     private static SystemView ApplyTable(SystemView view, string name, SystemChange change)
     {

@@ -91,6 +91,7 @@ public static class NodeTraces
         RangeOperation.UpdateTransactionRecord => "conclude",
         RangeOperation.Finish => "finish",
         RangeOperation.RefuseRequest => "refuse-request",
+        RangeOperation.BackupWork => "backup-work",
         RangeOperation.Fence => "fence",
         RangeOperation.Freeze => "freeze",
         RangeOperation.FindSurvivors => "find-survivors",

@@ -52,6 +52,10 @@ public static partial class EnvelopeCodecOperations
                 writer.WriteByte(21);
                 writer.WriteBytes(ask.Request.AsSpan());
                 break;
+            case RangeOperation.BackupWork work:
+                writer.WriteByte(64);
+                writer.WriteBytes(work.Request.AsSpan());
+                break;
             case RangeOperation.Finish finish:
                 writer.WriteByte(22);
                 writer.WriteList(finish.Commits, WriteRecordUpdate);
@@ -82,6 +86,7 @@ public static partial class EnvelopeCodecOperations
         20 => new RangeOperation.TransactionalScan(
             reader.ReadSpan(), reader.ReadTimestamp(), reader.ReadTimestamp(), reader.ReadBool(), reader.ReadInt32(), reader.ReadInt32()),
         21 => new RangeOperation.AskGateway(ReadBlob(ref reader)),
+        64 => new RangeOperation.BackupWork(ReadBlob(ref reader)),
         22 => new RangeOperation.Finish(
             reader.ReadList(ReadRecordUpdate),
             reader.ReadList(static (ref r) => Resolution.Read(ref r)),

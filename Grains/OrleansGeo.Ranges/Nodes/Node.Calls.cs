@@ -51,6 +51,8 @@ public sealed partial class Node : IGatewayHost
 
     Prng IGatewayHost.Prng => Prng;
 
+    IBackupLocation? IGatewayHost.BackupLocation(string name) => Options.BackupLocations.GetValueOrDefault(name);
+
     public Task<CallResult> CallAsync(
         NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, CancellationToken cancellation) =>
         CallAsync(to, range, operation, timeout, NodeTraces.Ambient, cancellation);
@@ -300,7 +302,11 @@ public sealed partial class Node : IGatewayHost
         }
         else if (operation is RangeOperation.AskGateway ask)
         {
-            _ = AnswerAsync(caller, ask);
+            _ = AnswerAsync(caller, gateway => StoreWire.AnswerAsync(gateway, StoreArea.Write, [.. ask.Request], CancellationToken.None));
+        }
+        else if (operation is RangeOperation.BackupWork work)
+        {
+            _ = AnswerAsync(caller, gateway => gateway.WorkOnBackupAsync(work.Request));
         }
         else if (_replicas.TryGetValue(range, out var replica) && !replica.Stopped)
         {
@@ -313,15 +319,12 @@ public sealed partial class Node : IGatewayHost
     }
 
     // This can take long. The encoded request has its own timeout.
-    private async Task AnswerAsync(Caller caller, RangeOperation.AskGateway ask)
+    private async Task AnswerAsync(Caller caller, Func<INodeGateway, Task<byte[]>> ask)
     {
         RangeOutcome outcome;
         try
         {
-            outcome = Gateway is null
-                ? new RangeOutcome.NoReplica()
-                : new RangeOutcome.GatewayAnswered(
-                    [.. await StoreWire.AnswerAsync(Gateway, StoreArea.Write, [.. ask.Request], CancellationToken.None)]);
+            outcome = Gateway is null ? new RangeOutcome.NoReplica() : new RangeOutcome.GatewayAnswered([.. await ask(Gateway)]);
         }
         catch (CodecException unreadable)
         {

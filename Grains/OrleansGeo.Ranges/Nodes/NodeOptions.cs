@@ -113,6 +113,10 @@ public sealed record NodeOptions
     /// <summary>The most bytes of snapshots that a node sends in a second, so that moving ranges leaves room for serving them.</summary>
     public long SnapshotBytesPerSecond { get; init; } = 64L << 20;
 
+    /// <summary>The places to which this node may write backups, by name.</summary>
+    public ImmutableSortedDictionary<string, IBackupLocation> BackupLocations { get; init; } =
+        ImmutableSortedDictionary<string, IBackupLocation>.Empty;
+
     /// <summary>Stops a replica that would apply a request twice. For simulations: it costs a lookup for each write.</summary>
     public bool VerifiesRecords { get; init; }
 }

@@ -258,7 +258,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     }
 
     // The partition of the home region has the id of the table. So its rows stay where they are if the table changes its locality later.
-    private static TableInfo NewTable(long id, DatabaseSpec database, TableSpec spec)
+    internal static TableInfo NewTable(long id, DatabaseSpec database, TableSpec spec)
     {
         var home = (spec.Locality as TableLocality.Regional)?.Region ?? database.PrimaryRegion;
         var table = new TableInfo(

@@ -72,9 +72,10 @@ public sealed class StoreWireTests
             StoreSamples.ErrorWithoutAnswer(operation, new(1)).Kind == GeoErrorKind.OutcomeUnknown);
         Assert.Equal(
             [
-                "AlterTable", "ChangeDatabase", "ChangeNode", "ChangeTable", "CreateDatabase", "CreateTable", "DeleteRows", "DropDatabase",
-                "DropTable", "ForbidNull", "MoveTable", "PurgeTable", "SetExpiry", "SplitRange", "SteerOperation", "Transact",
-                "TransferLeader", "UndropTable", "WorkOnIndex", "WriteRow", "WriteRows",
+                "AlterTable", "BackUp", "ChangeDatabase", "ChangeNode", "ChangeTable", "CopyTable", "CreateDatabase", "CreateTable",
+                "DeleteBackup", "DeleteRows", "DropBackupSchedule", "DropDatabase", "DropTable", "ForbidNull", "MoveTable", "PurgeTable",
+                "RestoreBackup", "SetBackupSchedule", "SetExpiry", "SplitRange", "SteerOperation", "Transact", "TransferLeader",
+                "UndropTable", "VerifyBackup", "WorkOnIndex", "WriteRow", "WriteRows",
             ],
             unknown.Select(static operation => operation.Name[..^"Async".Length]));
     }

@@ -1,0 +1,89 @@
+using System.Text.Json;
+using OrleansGeo.Primitives;
+
+namespace OrleansGeo.Api.Requests;
+
+/// <summary>Reads backups, restores and schedules from JSON. It checks the structure. The store checks names and locations.</summary>
+internal static class BackupReader
+{
+    public static BackupSpec Backup(string location, JsonMembers members) =>
+        new(new(location, Required(members, "name")), Source(members))
+        {
+            At = Moment(members),
+            Base = members.Text("base"),
+        };
+
+    public static RestoreSpec Restore(BackupRef backup, JsonMembers members)
+    {
+        var spec = new RestoreSpec(backup, Required(members, "database"))
+        {
+            Tables = Names(members, "tables"),
+            Regions = Names(members, "regions"),
+        };
+        RefuseNoTables(members, spec.Tables.IsEmpty);
+        return spec;
+    }
+
+    public static (string Name, HlcTimestamp? At) Copy(JsonMembers members) => (Required(members, "name"), Moment(members));
+
+    public static BackupSchedule Schedule(string name, JsonMembers members) => new(
+        name, Required(members, "cron"), Required(members, "location"), Source(members),
+        Number(members, "keep", required: true) ?? 0, Number(members, "fullEvery", required: false) ?? 1);
+
+    private static BackupSource Source(JsonMembers members)
+    {
+        var database = Required(members, "database");
+        var source = new BackupSource(database) { Tables = members.Texts("tables"), RegionLocations = Names(members, "regionLocations") };
+        RefuseNoTables(members, source.Tables.IsEmpty);
+        return source;
+    }
+
+    // For the store, no tables means all tables. A script that sends an empty list means something else.
+    private static void RefuseNoTables(JsonMembers members, bool isEmpty) => members.Refuse(
+        isEmpty && members.Has("tables") ? Refusal.Wrong("tables", "empty-list", "'tables' is empty; leave it out for all tables.") : null);
+
+    private static string Required(JsonMembers members, string name) => members.Text(name, required: true) ?? "";
+
+    private static HlcTimestamp? Moment(JsonMembers members)
+    {
+        if (members.Text("at") is not { } text)
+        {
+            return null;
+        }
+
+        members.Refuse(ConsistencyHeader.TryTimestamp(text, out var at) ? null : Refusal.Wrong(
+            "at", "bad-timestamp", $"'at' must be a version or an RFC 3339 time, not {DatumText.Quote(text)}."));
+        return at;
+    }
+
+    private static int? Number(JsonMembers members, string name, bool required)
+    {
+        if (members.Element(name, required) is not { } value)
+        {
+            return null;
+        }
+
+        var number = 0;
+        members.Refuse(value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out number)
+            ? null : Refusal.Wrong(name, "wrong-type", $"'{name}' must be a whole number."));
+        return number;
+    }
+
+    private static ImmutableSortedDictionary<string, string> Names(JsonMembers members, string name)
+    {
+        var names = ImmutableSortedDictionary<string, string>.Empty;
+        if (members.Element(name) is not { } value)
+        {
+            return names;
+        }
+
+        var pairs = new JsonMembers(value, name);
+        foreach (var key in pairs.Error is null ? value.EnumerateObject().Select(static pair => pair.Name) : [])
+        {
+            names = names.SetItem(key, Required(pairs, key));
+        }
+
+        members.Refuse(pairs.Finish());
+        return names;
+    }
+}

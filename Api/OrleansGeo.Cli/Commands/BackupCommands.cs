@@ -1,0 +1,198 @@
+using System.CommandLine;
+using System.Text.Json;
+using OrleansGeo.Cli.Printing;
+using OrleansGeo.Cli.Requests;
+
+namespace OrleansGeo.Cli.Commands;
+
+/// <summary>Commands for backups, their schedules, and copies of tables.</summary>
+internal static class BackupCommands
+{
+    // A node reads the location before it answers, which can take longer than a request to the cluster alone.
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Creates <c>geo backup</c>.</summary>
+    public static Command Make(CommandFactory cli)
+    {
+        var location = Location();
+        return CommandFactory.Group("backup", "backups, restores and schedules",
+            Create(cli),
+            cli.New("list", "list the backups in a location, newest first", session => session.AnswerAsync(
+                RestRequest.Get(RestPath.Of("backups", session.Get(location))).Within(s_timeout),
+                root => PrintBackups(session.Output, root)), location),
+            OnBackup(
+                cli, "verify", "read all files of a backup and compare their checksums", static path => RestRequest.Post($"{path}/verify")),
+            Restore(cli),
+            OnBackup(cli, "delete", "delete a backup", RestRequest.Delete),
+            Schedules(cli));
+    }
+
+    /// <summary>Creates <c>geo table copy</c>.</summary>
+    public static Command CopyTable(CommandFactory cli)
+    {
+        var (table, at, wait) = (cli.Table(), At(), OperationCommands.Wait());
+        var name = new Argument<string>("NAME") { Description = "name of the new table, in the same database" };
+        return cli.New("copy", "copy a table, as it was at a moment, into a new table", session =>
+        {
+            var json = JsonText.Object(body =>
+            {
+                body.WriteString("name", session.Get(name));
+                body.Optional("at", session.Get(at));
+            });
+            return BeginAsync(session, RestRequest.Post(session.Get(table).Path("copy"), json), wait);
+        }, table, name, at, wait);
+    }
+
+    private static Command Create(CommandFactory cli)
+    {
+        var (database, backup, at, wait) = (cli.Database(), Backup(), At(), OperationCommands.Wait());
+        var (tables, regions) = (Tables(), RegionLocations());
+        var based = new Option<string?>("--base") { Description = "write only the changes since this backup", HelpName = "NAME" };
+        return cli.New("create", "write a backup of a database as of one moment", session =>
+        {
+            var json = JsonText.Object(body =>
+            {
+                body.WriteString("database", session.Get(database));
+                body.WriteString("name", session.Get(backup)[1]);
+                body.Optional("tables", session.Get(tables));
+                body.Optional("at", session.Get(at));
+                body.Optional("base", session.Get(based));
+                WritePairs(body, "regionLocations", session, regions);
+            });
+            return BeginAsync(session, RestRequest.Post(RestPath.Of("backups", session.Get(backup)[0]), json), wait);
+        }, database, backup, tables, at, based, regions, wait);
+    }
+
+    private static Command Restore(CommandFactory cli)
+    {
+        var (backup, database, wait) = (Backup(), cli.Database(), OperationCommands.Wait());
+        var tables = Several("--table", "restore only this table, optionally under a new name", "TABLE[=NAME]");
+        var regions = Several("--region", "replace a region of the backup by another", "OLD=NEW");
+        return cli.New("restore", "restore a backup as a new database, or as new tables of a database", session =>
+        {
+            var json = JsonText.Object(body =>
+            {
+                body.WriteString("database", session.Get(database));
+                WritePairs(body, "tables", session, tables, isValueOptional: true);
+                WritePairs(body, "regions", session, regions);
+            });
+            return BeginAsync(session, RestRequest.Post(RestPath.Of(["backups", .. session.Get(backup), "restore"]), json), wait);
+        }, backup, database, tables, regions, wait);
+    }
+
+    private static Command OnBackup(CommandFactory cli, string verb, string description, Func<string, RestRequest> request)
+    {
+        var (backup, wait) = (Backup(), OperationCommands.Wait());
+        return cli.New(
+            verb, description, session => BeginAsync(session, request(RestPath.Of(["backups", .. session.Get(backup)])), wait),
+                backup, wait);
+    }
+
+    private static Command Schedules(CommandFactory cli)
+    {
+        var (name, dropped, database, location) = (Schedule(), Schedule(), cli.Database(), Location());
+        var (tables, regions) = (Tables(), RegionLocations());
+        var cron = new Option<string>("--cron") { Description = "when to run, in UTC, such as '30 2 * * *'", Required = true };
+        var keep = CommandFactory.Number("--keep", "how many of the newest backups to keep");
+        var fullEvery = CommandFactory.Number("--full-every", "of so many backups, one is full and the others are incremental (default 1)");
+        keep.Required = true;
+        return CommandFactory.Group("schedule", "schedules, which write backups and delete old ones",
+            cli.New("set", "create or replace a schedule", session =>
+            {
+                var json = JsonText.Object(body =>
+                {
+                    body.WriteString("cron", session.Get(cron));
+                    body.WriteString("database", session.Get(database));
+                    body.WriteString("location", session.Get(location));
+                    body.WriteNumber("keep", session.Get(keep)!.Value);
+                    body.WriteNumber("fullEvery", session.Get(fullEvery) ?? 1);
+                    body.Optional("tables", session.Get(tables));
+                    WritePairs(body, "regionLocations", session, regions);
+                });
+                return session.AnswerAsync(
+                    RestRequest.Put(RestPath.Of("backup-schedules", session.Get(name)), json).Within(s_timeout),
+                    root => PrintSchedules(session.Output, [root]));
+            }, name, database, location, cron, keep, fullEvery, tables, regions),
+            cli.New("list", "list the schedules and their last results", static session => session.AnswerAsync(
+                RestRequest.Get(RestPath.Of("backup-schedules")), root => PrintSchedules(session.Output, root.Items("schedules")))),
+            cli.New("drop", "remove a schedule; its backups stay", session => session.AnswerAsync(
+                RestRequest.Delete(RestPath.Of("backup-schedules", session.Get(dropped))), static _ => { }), dropped));
+    }
+
+    private static Task BeginAsync(CliSession session, RestRequest request, Option<bool> wait) =>
+        OperationCommands.BeginAsync(session, request.Within(s_timeout), wait, "The operation has begun. To wait for its end");
+
+    private static Argument<string> Location() => new("LOCATION") { Description = "name of a backup location of the nodes" };
+
+    private static Argument<string> Schedule() => new("SCHEDULE") { Description = "name of the schedule" };
+
+    private static Argument<string[]> Backup() => new("BACKUP")
+    {
+        Description = "the backup as LOCATION/NAME, such as local/monday",
+        Arity = ArgumentArity.ExactlyOne,
+        CustomParser = static result =>
+        {
+            var parts = result.Tokens[0].Value.Split('/');
+            if (parts is not [[_, ..], [_, ..]])
+            {
+                result.AddError($"a backup has the form LOCATION/NAME, such as local/monday; '{result.Tokens[0].Value}' has not.");
+            }
+
+            return parts;
+        },
+    };
+
+    private static Option<string?> At() => new("--at") { Description = "the moment, as a version or an RFC 3339 time", HelpName = "TIME" };
+
+    private static Option<string[]> Tables() => Several("--table", "back up only this table", "TABLE");
+
+    private static Option<string[]> RegionLocations() =>
+        Several("--region-location", "write the rows of a region to another location", "REGION=LOCATION");
+
+    private static Option<string[]> Several(string name, string description, string form) =>
+        new(name) { Description = $"{description}; can be given several times", HelpName = form };
+
+    private static void WritePairs(
+        Utf8JsonWriter body, string member, CliSession session, Option<string[]> option, bool isValueOptional = false)
+    {
+        if (session.Get(option) is not [_, ..] pairs)
+        {
+            return;
+        }
+
+        body.WriteStartObject(member);
+        foreach (var parts in pairs.Select(static pair => pair.Split('=', 2)))
+        {
+            body.WriteString(parts[0], parts.Length == 2 || isValueOptional
+                ? parts[^1] : throw CommandFailedException.Usage($"{option.Name} must have the form {option.HelpName}, not '{parts[0]}'"));
+        }
+
+        body.WriteEndObject();
+    }
+
+    private static void PrintBackups(TextWriter output, JsonElement root)
+    {
+        var table = new TextTable("name", "database", "time", "state", "rows", "bytes", "needs");
+        foreach (var backup in root.Items("backups"))
+        {
+            table.Add(
+                backup.Text("name"), backup.Text("database"), backup.Text("time"), backup.IsTrue("complete") ? "complete" : "incomplete",
+                backup.Text("rows"), backup.Text("bytes"), backup.Text("needs"));
+        }
+
+        table.WriteTo(output);
+    }
+
+    private static void PrintSchedules(TextWriter output, IEnumerable<JsonElement> schedules)
+    {
+        var table = new TextTable("name", "database", "location", "cron", "keep", "next", "last backup", "failure");
+        foreach (var one in schedules)
+        {
+            table.Add(
+                one.Text("name"), one.Text("database"), one.Text("location"), one.Text("cron"), one.Text("keep"), one.Text("next"),
+                one.Text("lastBackup"), one.Text("failure"));
+        }
+
+        table.WriteTo(output);
+    }
+}

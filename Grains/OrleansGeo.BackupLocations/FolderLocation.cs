@@ -1,0 +1,104 @@
+using OrleansGeo.Storage;
+using OrleansGeo.Storage.RocksDb;
+
+namespace OrleansGeo.BackupLocations;
+
+/// <summary>
+/// Stores backups in a folder. The folder itself is never created: if a network file system is not mounted, backups must not fill the disk
+/// below it.
+/// </summary>
+public sealed class FolderLocation(string root) : IBackupLocation
+{
+    private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
+
+    public Task WriteAsync(string path, byte[] content) => RunAsync(path, file =>
+    {
+        var folder = Path.GetDirectoryName(file)!;
+        DurableFolder.Create(folder);
+
+        // Two nodes may write the same file at once, so each uses a name of its own until the content is complete.
+        var partial = $"{file}.{Guid.NewGuid():N}.partial";
+        try
+        {
+            using (var handle = File.OpenHandle(partial, FileMode.CreateNew, FileAccess.Write))
+            {
+                RandomAccess.Write(handle, content, 0);
+                RandomAccess.FlushToDisk(handle);
+            }
+
+            File.Move(partial, file, overwrite: true);
+        }
+        catch (IOException)
+        {
+            File.Delete(partial);
+            throw;
+        }
+
+        DurableFolder.SyncEntries(folder);
+        return true;
+    });
+
+    public Task<byte[]?> ReadAsync(string path) => RunAsync(path, static file =>
+    {
+        try
+        {
+            return File.ReadAllBytes(file);
+        }
+        catch (IOException missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+    });
+
+    public Task<IReadOnlyList<string>> ListAsync(string folder) => RunAsync<IReadOnlyList<string>>(
+        folder, static full => Directory.Exists(full) ? [.. new DirectoryInfo(full).GetFileSystemInfos().Select(entry => entry.Name)] : []);
+
+    public Task DeleteAsync(string path) => RunAsync(path, file =>
+    {
+        if (File.Exists(file))
+        {
+            File.Delete(file);
+        }
+
+        for (var folder = Path.GetDirectoryName(file)!; folder != _root && TryDeleteEmpty(folder);)
+        {
+            folder = Path.GetDirectoryName(folder)!;
+        }
+
+        return true;
+    });
+
+    public Task<T> ComputeAsync<T>(Func<T> work) => Task.Run(work);
+
+    private static bool TryDeleteEmpty(string folder)
+    {
+        try
+        {
+            Directory.Delete(folder);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false; // It has files, or is gone already.
+        }
+    }
+
+    private Task<T> RunAsync<T>(string path, Func<string, T> work) => Task.Run(() =>
+    {
+        if (Path.IsPathRooted(path) || path.Split('/', '\\').Contains(".."))
+        {
+            throw new BackupLocationException($"the path {path} is outside the location", isPermanent: true);
+        }
+
+        try
+        {
+            return Directory.Exists(_root)
+                ? work(Path.Combine(_root, path))
+                : throw new BackupLocationException($"the folder {_root} does not exist", isPermanent: true);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or StorageUnavailableException)
+        {
+            throw new BackupLocationException(failure.Message, (failure.InnerException ?? failure) is UnauthorizedAccessException);
+        }
+    });
+}

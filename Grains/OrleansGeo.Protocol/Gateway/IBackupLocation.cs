@@ -1,0 +1,32 @@
+namespace OrleansGeo.Protocol;
+
+/// <summary>
+/// A place for the files of backups, which the host gives to a node. Paths are relative and separated by '/'. No method blocks its caller,
+/// and several may run at once. Their tasks fail with <see cref="BackupLocationException"/> only.
+/// </summary>
+public interface IBackupLocation
+{
+    /// <summary>Creates or replaces a file, with its folders. Readers see all of it or nothing. It is durable when the task ends.</summary>
+    Task WriteAsync(string path, byte[] content);
+
+    /// <summary>Returns the content of a file; null if there is no such file.</summary>
+    Task<byte[]?> ReadAsync(string path);
+
+    /// <summary>Returns the names of the files and folders in a folder; none if it does not exist. The empty path is the root.</summary>
+    Task<IReadOnlyList<string>> ListAsync(string folder);
+
+    /// <summary>Deletes a file if it exists, and the folders that this leaves empty.</summary>
+    Task DeleteAsync(string path);
+
+    /// <summary>Runs pure work on the content of a file, such as its checksum, outside the scheduler of the node.</summary>
+    Task<T> ComputeAsync<T>(Func<T> work);
+}
+
+/// <summary>A backup location cannot be used. The message is for users, and contains no credentials.</summary>
+/// <param name="message">The reason.</param>
+/// <param name="isPermanent">True if a retry will not help, as after a refusal of access.</param>
+public sealed class BackupLocationException(string message, bool isPermanent) : Exception(message)
+{
+    /// <summary>True if a retry will not help.</summary>
+    public bool IsPermanent => isPermanent;
+}

@@ -1,0 +1,120 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>A database and its tables at one moment.</summary>
+internal sealed record SchemaAtMoment(HlcTimestamp At, DatabaseRecord Database, ImmutableArray<TableInfo> Tables);
+
+/// <summary>Finds what a backup or restore begins with: the schema at a moment, and the backups in a location.</summary>
+internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
+{
+    /// <summary>Test builds only: the clock of the called node is the moment, although other nodes may have written later.</summary>
+    public const string BugTrustsClock = "backups.trusts-clock";
+
+    /// <summary>
+    /// Reads the schema at a given moment, or at one that includes all acknowledged writes to some tables. The view must be up to date.
+    /// </summary>
+    public async Task<(SchemaAtMoment? Schema, GeoError? Error)> ChooseMomentAsync(
+        RequestState scope, string database, ImmutableArray<string> tables, HlcTimestamp? given)
+    {
+        if (given is { } moment)
+        {
+            return moment <= core.Host.Clock ? await ReadSchemaAsync(scope, database, moment) : (null, new(
+                GeoErrorKind.Invalid, "timestamp-in-future", $"{moment} is ahead of this node's clock, which is at {core.Host.Clock}",
+                    "at"));
+        }
+
+        var spans = new List<KeySpan>();
+        foreach (var ((owner, name), table) in core.View.Tables)
+        {
+            if (owner == database && !BackupNames.IsUnfinished(name) && (tables.IsEmpty || tables.Contains(name)))
+            {
+                scope.AddTable(table.Info);
+                spans.AddRange(IndexSpans.Rows(table.Info, null));
+            }
+        }
+
+        var (at, unread) = (core.Host.NextTimestamp(), (GeoError?)null);
+        var error = await SpansByRange.AskAsync(
+            core, scope, PlantedBug.Is(BugTrustsClock) ? [] : spans, static span => new RangeOperation.LatestTimestamp(span), end =>
+            {
+                at = HlcTimestamp.Later(at, (end.Outcome as RangeOutcome.Found)?.ReadAt ?? at);
+                unread ??= end.Outcome is RangeOutcome.Found ? null : CatalogReader.Unexpected(end.Outcome);
+            });
+        core.Host.TryObserve(at);
+        return (error ?? unread) is { } failed ? (null, failed) : await ReadSchemaAsync(scope, database, at);
+    }
+
+    /// <summary>
+    /// Reads the schema at a moment. A node's clock is beyond every record that it uses, so this schema describes all rows of that moment.
+    /// </summary>
+    public async Task<(SchemaAtMoment? Schema, GeoError? Error)> ReadSchemaAsync(RequestState scope, string database, HlcTimestamp at)
+    {
+        var key = SystemKeys.Database(database);
+        var end = await core.AskAsync(scope, key, new RangeOperation.Get([key], at));
+        if (end.Outcome is not RangeOutcome.Found { Values: [var owner] })
+        {
+            return (null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+        }
+
+        if (owner.Value is null)
+        {
+            return (null, CatalogReader.NoDatabase(database) with { Detail = $"there was no database {database} at {at}" });
+        }
+
+        var tables = ImmutableArray.CreateBuilder<TableInfo>();
+        for (KeySpan? rest = SystemKeys.TablesOf(database); rest is { } todo;)
+        {
+            end = await core.AskAsync(
+                scope, todo.Start, new RangeOperation.Scan(todo, at, false, GeoLimits.PageRowsMax, GeoLimits.PageBytesMax));
+            if (end.Outcome is not RangeOutcome.Scanned scanned)
+            {
+                return (null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+            }
+
+            tables.AddRange(scanned.Rows.Select(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info)
+                .Where(static table => !BackupNames.IsUnfinished(table.Spec.Name)));
+            rest = scanned.Resume;
+        }
+
+        return (new(at, SystemRecords.DecodeDatabase(owner.Value, owner.Version), tables.ToImmutable()), null);
+    }
+
+    /// <summary>Returns the folders of a location, or those of one name together with their manifests.</summary>
+    public async Task<(ImmutableArray<StoredBackup> Backups, GeoError? Error)> FindAsync(RequestState scope, string location, string? name)
+    {
+        if (name is not null && BackupNames.Check(name, "backup") is { } invalid)
+        {
+            return ([], invalid);
+        }
+
+        var result = await tasks.SendAsync(new BackupTask.Find(name) { Location = location }, scope: scope);
+        return (result.Backups, result.Problem switch
+        {
+            TaskProblem.None => null,
+            TaskProblem.NoLocation => new(
+                GeoErrorKind.NotFound, "location-not-found",
+                    $"{result.Reason}; nodes get their locations with --backup-location", "location"),
+            TaskProblem.Delayed => new(GeoErrorKind.DeadlineExceeded, "location-unavailable", result.Reason!, RetryAfterMs: 1000),
+            _ => new(GeoErrorKind.Unprocessable, "location-unusable", result.Reason!, "location"),
+        });
+    }
+
+    /// <summary>Returns the manifest of a complete backup. If several have its name, that in a given folder, or else the newest.</summary>
+    public async Task<(BackupManifest? Manifest, GeoError? Error)> ReadManifestAsync(
+        RequestState scope, BackupRef backup, string? folder = null)
+    {
+        var (found, error) = await FindAsync(scope, backup.Location, backup.Name);
+        found = found.RemoveAll(stored => folder is not null && stored.Folder != folder);
+        return error is not null ? (null, error)
+            : found.LastOrDefault(static stored => stored.Manifest is not null) is { } complete ? (complete.Manifest, null)
+            : found.IsEmpty ? (null, NoBackup(backup))
+            : (null, new(GeoErrorKind.Unprocessable, "backup-incomplete",
+                $"the backup {backup.Name} cannot be used: {found[^1].Damage}", "backup"));
+    }
+
+    public static GeoError NoBackup(BackupRef backup) =>
+        new(GeoErrorKind.NotFound, "backup-not-found", $"there is no backup {backup.Name} in the location {backup.Location}", "backup");
+
+    public static GeoError NoTable(string table, SchemaAtMoment schema) => new(
+        GeoErrorKind.NotFound, "table-not-found",
+        $"there was no table {DatumText.Quote(table)} in the database {schema.Database.Spec.Name} at {schema.At}", "table");
+}

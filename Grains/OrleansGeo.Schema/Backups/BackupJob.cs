@@ -1,0 +1,133 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>The state of a backup that is being written.</summary>
+/// <param name="Location">The location of its manifest.</param>
+/// <param name="Header">Its header.</param>
+/// <param name="Parts">Its own parts.</param>
+/// <param name="HasHeaders">True once the header is in all its locations.</param>
+internal sealed record BackupState(string Location, BackupHeader Header, ImmutableArray<ExportedPart> Parts, bool HasHeaders = false);
+
+/// <summary>A part of a backup, and the keys that it covers. Their bounds are those of ranges, which all regions know.</summary>
+/// <param name="Table">The id of its table.</param>
+/// <param name="Part">Its entry in the manifest, without files.</param>
+/// <param name="Start">The first key.</param>
+/// <param name="End">The key after the last.</param>
+/// <param name="Progress">Its files so far.</param>
+/// <param name="Since">The moment of the backup on which it is based; null if it has all rows.</param>
+internal sealed record ExportedPart(
+    long Table, BackupPart Part, byte[] Start, byte[] End, PartProgress Progress, HlcTimestamp? Since = null);
+
+/// <summary>
+/// Writes backups: first the header, then the parts, then the manifest. The manifest follows from the recorded state and from the catalog
+/// at the moment of the backup, so every node that writes it writes the same bytes.
+/// </summary>
+internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCatalog catalog, BackupDeletion deletion) : IOperationJob
+{
+    public const string Name = "backup";
+
+    public string Kind => Name;
+
+    public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
+    {
+        var (job, state) = (operation.Job!, BackupSteps.StateOf<BackupState>(operation));
+        if (BackupSteps.MustUndo(operation))
+        {
+            // A location that cannot be used must not keep the operation open. What remains there is listed as incomplete.
+            while (await deletion.DeleteSomeAsync(state.Location, new(state.Header.Folder, state.Header)) is
+                { Problem: TaskProblem.None, Progress.IsDone: false })
+            {
+                // Each call deletes more files.
+            }
+
+            return new(job) { IsLast = true };
+        }
+
+        return !state.HasHeaders ? await WriteHeadersAsync(job, state)
+            : state.Parts.Any(static part => !part.Progress.IsDone) ? await ExportAsync(job, state)
+            : await WriteManifestAsync(scope, job, state);
+    }
+
+    private async Task<JobStep> WriteHeadersAsync(JobState job, BackupState state)
+    {
+        // After this time, followers have closed the moment of the backup.
+        var closed = Task.Delay(TimeSpan.FromMilliseconds(2 * core.Host.ClosedTargetMs), core.Host.Time);
+        foreach (var location in state.Header.Locations.Prepend(state.Location))
+        {
+            var result = await tasks.SendAsync(new BackupTask.WriteHeader(state.Header) { Location = location });
+            if (result.Problem == TaskProblem.None)
+            {
+                var checks = await tasks.SendToAllAsync(new BackupTask.CheckHeader(state.Header.Folder) { Location = location });
+                result = Array.Find(checks, static check => check.Problem == TaskProblem.Failed) ?? result;
+            }
+
+            if (result.Problem != TaskProblem.None)
+            {
+                return BackupSteps.After(job, state, result);
+            }
+        }
+
+        await closed;
+        return BackupSteps.After(job, state with { HasHeaders = true });
+    }
+
+    private async Task<JobStep> ExportAsync(JobState job, BackupState state)
+    {
+        var chosen = TaskSender.Choose(state.Parts.Select(static part => part.Progress.IsDone ? null : part.Part.Home));
+        var results = await Task.WhenAll(chosen.Select(position => ExportAsync(state, state.Parts[position])));
+        var parts = state.Parts.ToArray();
+        var tooOld = new HashSet<long>();
+        foreach (var (i, position) in chosen.Index())
+        {
+            parts[position] = parts[position] with { Progress = results[i].Progress };
+            if (results[i].Problem == TaskProblem.TooOld && parts[position].Since is not null)
+            {
+                tooOld.Add(parts[position].Table);
+                results[i] = new(results[i].Progress);
+            }
+        }
+
+        // A table whose changes are no longer kept is written in full.
+        parts = Array.ConvertAll(parts, part =>
+            tooOld.Contains(part.Table) ? part with { Since = null, Progress = new(), Part = part.Part with { Layer = 0 } } : part);
+        return BackupSteps.After(
+            BackupSteps.Counted(job, parts.Select(static part => part.Progress)), state with { Parts = [.. parts] }, results);
+    }
+
+    private Task<TaskResult> ExportAsync(BackupState state, ExportedPart part) => tasks.SendAsync(
+        new BackupTask.Export(part.Part.Folder, part.Start, part.End, state.Header.At, part.Since)
+        {
+            Location = part.Part.Location ?? state.Location,
+            Progress = part.Progress,
+        },
+        part.Part.Home,
+        core.Router.Find(core.View, new(part.Start)) is { } range ? core.Host.LeaderHint(range.Id) : NodeId.None);
+
+    private async Task<JobStep> WriteManifestAsync(RequestState scope, JobState job, BackupState state)
+    {
+        var (schema, error) = await catalog.ReadSchemaAsync(scope, state.Header.Database, state.Header.At);
+        BackupManifest? based = null;
+        if (error is null && state.Header.Needs is [.., var folder])
+        {
+            (based, error) = await catalog.ReadManifestAsync(scope, new(state.Location, folder.Split('/')[0]), folder);
+        }
+
+        if (error is not null)
+        {
+            return BackupSteps.After(job, error);
+        }
+
+        var earlier = based?.Tables.ToDictionary(static table => table.DecodeTable().Id, static table => table.Parts);
+        var own = state.Parts.ToLookup(static part => part.Table);
+        var tables = schema!.Tables.Where(table => own.Contains(table.Id)).Select(table => ManifestTable.Of(table,
+        [
+            .. own[table.Id].First().Since is null ? [] : earlier![table.Id],
+            .. own[table.Id].Where(static part => part.Progress.File is not null).Select(static part =>
+                part.Part with { LastFile = part.Progress.File, Rows = part.Progress.Rows, Bytes = part.Progress.Bytes }),
+        ]));
+        var database = schema.Database;
+        var manifest = new BackupManifest(
+            state.Header, database.Spec.Regions, SystemRecords.Encode(database.Id, database.Spec), [.. tables]);
+        var result = await tasks.SendAsync(new BackupTask.WriteManifest(manifest) { Location = state.Location });
+        return BackupSteps.After(job, state, result) with { IsLast = result.Problem == TaskProblem.None };
+    }
+}

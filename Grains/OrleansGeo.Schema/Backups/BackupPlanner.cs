@@ -1,0 +1,113 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>Plans a backup: checks the request, chooses the moment, and divides the rows into parts. The view must be up to date.</summary>
+internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
+{
+    /// <summary>The most parts in a manifest. The record of an operation lists them all, and is written after each step.</summary>
+    public const int PartsMax = 1_000;
+
+    // Several nodes work on a partition with several ranges.
+    private const int PartsPerPartition = 4;
+
+    public async Task<(JobState? Job, GeoError? Error)> PlanAsync(RequestState scope, BackupSpec spec, string id, string? schedule)
+    {
+        var ((location, name), source) = (spec.Backup, spec.Source);
+        if (!core.View.Databases.TryGetValue(source.Database, out var database))
+        {
+            return (null, CatalogReader.NoDatabase(source.Database));
+        }
+
+        var error = BackupNames.Check(name, "name") ?? CheckRegions(source, database.Spec) ?? await CheckFreeAsync(scope, spec.Backup);
+        (var based, error) = error is null && spec.Base is not null
+            ? await catalog.ReadManifestAsync(scope, new(location, spec.Base))
+            : (null, error);
+        (var schema, error) = error is null
+            ? await catalog.ChooseMomentAsync(scope, source.Database, source.Tables, spec.At)
+            : (null, error);
+        if (schema is null || (error = CheckTables(source, schema) ?? CheckBase(location, based, schema)) is not null)
+        {
+            return (null, error);
+        }
+
+        TableInfo[] tables = [.. schema.Tables.Where(table => source.Tables.IsEmpty || source.Tables.Contains(table.Spec.Name))];
+        var header = new BackupHeader(
+            BackupHeader.CurrentFormat, name, BackupNames.IdOf(schema.At, id), core.View.ClusterId, source.Database, schema.At, [], [],
+                schedule);
+        ImmutableArray<ExportedPart> parts = [.. tables.SelectMany(table => PartsOf(table, database.Spec, spec, header.Folder))];
+        if (CheckParts(parts, source) is { } refused)
+        {
+            return (null, refused);
+        }
+
+        if (based is not null && CanBeBase(based, parts.Length))
+        {
+            header = header with { Needs = based.Backup.Needs.Add(based.Backup.Folder) };
+            var known = based.Tables.Select(static table => table.DecodeTable().Id).ToHashSet();
+            parts = [.. parts.Select(part => !known.Contains(part.Table) ? part
+                : part with { Since = based.Backup.At, Part = part.Part with { Layer = header.Needs.Length } })];
+        }
+
+        header = header with { Locations = [.. parts.Select(static part => part.Part.Location).OfType<string>().Distinct()] };
+        var what = $"back up {source.Database} as of {schema.At} to {location}/{name}"
+            + (header.Needs.IsEmpty ? "" : $", based on {spec.Base}");
+        return (new(BackupJob.Name, what, BackupJson.Encode(new BackupState(location, header, parts))) { Ranges = parts.Length }, null);
+    }
+
+    private static GeoError? CheckRegions(BackupSource source, DatabaseSpec database) =>
+        source.RegionLocations.Keys.FirstOrDefault(region => !database.Regions.Contains(region)) is not { } unknown ? null : new(
+            GeoErrorKind.Unprocessable, "region-not-in-database",
+            $"{DatumText.Quote(unknown)} is not a region of the database: {string.Join(", ", database.Regions)}", "regionLocations");
+
+    private static GeoError? CheckTables(BackupSource source, SchemaAtMoment schema) =>
+        source.Tables.FirstOrDefault(name => schema.Tables.All(table => table.Spec.Name != name)) is { } unknown
+            ? BackupCatalog.NoTable(unknown, schema) : null;
+
+    private static GeoError? CheckParts(ImmutableArray<ExportedPart> parts, BackupSource source) =>
+        parts.Select(static part => part.Part.Home)
+            .FirstOrDefault(home => !home.Within.IsEmpty && !source.RegionLocations.ContainsKey(home.Region)) is { } bound
+            ? new(
+                GeoErrorKind.Unprocessable, "region-location-needed",
+                $"the rows of {bound.Region} must stay in {string.Join(", ", bound.Within)}: name a location there for that region",
+                "regionLocations")
+        : parts.Length > PartsMax ? new(
+            GeoErrorKind.Unprocessable, "too-many-parts",
+            $"the backup would have {parts.Length} parts, and the limit is {PartsMax}: back up fewer tables at a time", "tables")
+        : null;
+
+    private async Task<GeoError?> CheckFreeAsync(RequestState scope, BackupRef backup)
+    {
+        var (found, error) = await catalog.FindAsync(scope, backup.Location, backup.Name);
+        return error ?? (found.All(static stored => stored.Header is null) && !BackupUses.IsWritten(core.View, backup) ? null : new(
+            GeoErrorKind.AlreadyExists, "backup-exists", $"the location {backup.Location} has a backup {backup.Name} already", "name"));
+    }
+
+    private GeoError? CheckBase(string location, BackupManifest? based, SchemaAtMoment schema) =>
+        based is null ? null
+        : based.Backup.Cluster != core.View.ClusterId || based.DecodeDatabase().Id != schema.Database.Id || based.Backup.At >= schema.At
+            ? new(GeoErrorKind.Unprocessable, "unsuitable-base", $"{based.Backup.Name} is not an earlier backup of this database", "base")
+        : BackupUses.CheckNotDeleted(core.View, location, based.Backup);
+
+    // A recovery from a lost quorum can lose rows without leaving deletions, so the changes since an earlier backup are not known.
+    private bool CanBeBase(BackupManifest based, int parts) =>
+        based.Tables.Sum(static table => table.Parts.Length) + parts <= PartsMax
+        && !core.View.QuorumRecoveries.Values.Any(recovery => recovery.At >= based.Backup.At);
+
+    // The rows are where the current records place them, also if the moment is earlier.
+    private IEnumerable<ExportedPart> PartsOf(TableInfo table, DatabaseSpec database, BackupSpec spec, string folder)
+    {
+        foreach (var partition in table.Partitions)
+        {
+            var home = RowHome.Of(database, core.View.TableOf(partition.Id)?.Info ?? table, partition.Id);
+            var location = spec.Source.RegionLocations.GetValueOrDefault(home.Region);
+            var part = new BackupPart(partition.Id, home, folder, 0, location == spec.Backup.Location ? null : location);
+            var (rows, ranges) = (TableKeys.Span(partition.Id, TableKeys.PrimaryIndex), new List<RangeDescriptor>());
+            Key[] starts = core.Router.TryCover(core.View, rows, ranges)
+                ? [.. ranges.Chunk(((ranges.Count - 1) / PartsPerPartition) + 1).Select(some => some[0].Span.Intersect(rows).Start)]
+                : [rows.Start];
+            foreach (var (i, start) in starts.Index())
+            {
+                yield return new(table.Id, part, start.Array, (i + 1 < starts.Length ? starts[i + 1] : rows.End).Array, new());
+            }
+        }
+    }
+}

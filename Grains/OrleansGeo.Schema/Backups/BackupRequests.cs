@@ -1,0 +1,115 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>The record of a new operation, and the writes that are executed together with it.</summary>
+internal sealed record PlannedOperation(string Database, JobState Job)
+{
+    public string? Table { get; init; }
+
+    public ImmutableArray<KeyWrite> Writes { get; init; } = [];
+
+    /// <summary>The number of ids that the writes use.</summary>
+    public long Ids { get; init; }
+}
+
+/// <summary>Plans an operation, given its id and the next free id of the catalog.</summary>
+internal delegate Task<(PlannedOperation? Planned, GeoError? Error)> OperationPlanner(string id, long nextId);
+
+/// <summary>
+/// Begins the operations on backups. Each is checked while its request runs, so that most mistakes are errors of the request. Every begin
+/// writes the counter of ids, so it is decided again if another one came first: no backup is deleted while an operation begins to use it.
+/// </summary>
+internal sealed class BackupRequests(GatewayServices core, CatalogReader reader, CatalogCommit commit, BackupCatalog catalog)
+{
+    private readonly BackupPlanner _backups = new(core, catalog);
+    private readonly RestorePlanner _restores = new(core, catalog);
+
+    public Task<CatalogEnd> BackUpAsync(RequestState scope, BackupSpec spec) =>
+        BeginAsync(scope, spec.Source.Database, BackupJson.Encode(spec), PlannerOf(scope, spec, schedule: null));
+
+    public Task<CatalogEnd> VerifyAsync(RequestState scope, BackupRef backup) =>
+        BeginAsync(scope, string.Empty, RequestIds.Hash($"verify {backup}"), async (_, _) =>
+        {
+            var (manifest, error) = await catalog.ReadManifestAsync(scope, backup);
+            error ??= BackupUses.CheckNotDeleted(core.View, backup.Location, manifest!.Backup);
+            return error is null
+                ? (new(manifest!.Backup.Database, BackupVerification.Begin(backup.Location, manifest)), null)
+                : (null, error);
+        });
+
+    public Task<CatalogEnd> DeleteAsync(RequestState scope, BackupRef backup) =>
+        BeginAsync(scope, string.Empty, RequestIds.Hash($"delete {backup}"), (_, _) => PlanDeleteAsync(scope, backup));
+
+    public Task<CatalogEnd> RestoreAsync(RequestState scope, RestoreSpec spec) =>
+        BeginAsync(scope, spec.Database, BackupJson.Encode(spec), (id, nextId) => _restores.PlanRestoreAsync(scope, spec, id, nextId));
+
+    public Task<CatalogEnd> CopyAsync(RequestState scope, TableRef table, string name, HlcTimestamp? at) => BeginAsync(
+        scope, table.Database, RequestIds.Hash($"copy {table} {name} {at}"),
+        (id, nextId) => _restores.PlanCopyAsync(scope, table, (name, at), id, nextId));
+
+    public async Task<GeoResult<Listing<BackupInfo>>> ListAsync(RequestState scope, string location)
+    {
+        var (found, error) = await catalog.FindAsync(scope, location, null);
+        return error is not null ? scope.Fail<Listing<BackupInfo>>(error) : scope.Ok(new Listing<BackupInfo>(
+            [.. found.Select(static stored => stored.Info).OfType<BackupInfo>().OrderByDescending(static info => info.At)]));
+    }
+
+    /// <summary>Returns the planner of a backup.</summary>
+    public OperationPlanner PlannerOf(RequestState scope, BackupSpec spec, string? schedule) => async (id, _) =>
+    {
+        var (job, error) = await _backups.PlanAsync(scope, spec, id, schedule);
+        return (job is null ? null : new(spec.Source.Database, job), error);
+    };
+
+    /// <summary>
+    /// Returns the writes that begin an operation. There is neither a plan nor an error if the planner has nothing to do.
+    /// </summary>
+    public async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, string id, OperationPlanner plan)
+    {
+        var (found, error) = await reader.ReadAsync(scope, SystemKeys.NextId);
+        if ((error ?? await core.RefreshSystemAsync(scope) ?? PlacementChanges.TooMany(core)) is { } refused)
+        {
+            return (null, refused);
+        }
+
+        // An earlier decision may have used older versions of the tables.
+        scope.Tables = null;
+        var nextId = CatalogChanges.NextId(found!.Values[0]);
+        (var planned, error) = await plan(id, nextId);
+        return planned is null ? (null, error) : (new(
+        [
+            PlacementChanges.Begin(
+                new(id, planned.Database, planned.Table, OperationState.Running, core.Host.Clock, null) { Job = planned.Job }),
+            CatalogChanges.Counter(found.Values[0], nextId + planned.Ids),
+            .. planned.Writes,
+        ]), null);
+    }
+
+    private Task<CatalogEnd> BeginAsync(RequestState scope, string database, ImmutableArray<byte> content, OperationPlanner plan)
+    {
+        var key = scope.Options.IdempotencyKey;
+        var id = PlacementChanges.NewId(core, database, key);
+        var body = RequestIds.Hash(Convert.ToHexStringLower(content.AsSpan()));
+        return commit.RunAsync(scope, new(database, SystemKeys.Operation(id), key, body), () => PlanAsync(scope, id, plan));
+    }
+
+    private async Task<(PlannedOperation? Planned, GeoError? Error)> PlanDeleteAsync(RequestState scope, BackupRef backup)
+    {
+        var (all, error) = await catalog.FindAsync(scope, backup.Location, null);
+        var named = all.RemoveAll(stored => !stored.Folder.StartsWith($"{backup.Name}/", StringComparison.Ordinal));
+        if (error is not null || named.IsEmpty)
+        {
+            return (null, error ?? BackupCatalog.NoBackup(backup));
+        }
+
+        var needed = BackupUses.Needed(core.View, backup.Location, all, all.Except(named));
+        if (named.Any(stored => needed.Contains(stored.Folder)))
+        {
+            var later = all.FirstOrDefault(stored => stored.Info?.Needs.Contains(backup.Name) == true)?.Info!.Name;
+            var reason = later is null ? "an operation uses it; wait for that, or cancel it" : $"{later} is based on it; delete that first";
+            return (null, new(GeoErrorKind.Unprocessable, "backup-in-use", $"the backup {backup.Name} is needed: {reason}", "backup"));
+        }
+
+        var job = BackupDeletion.Begin(backup.Location, named, $"delete the backup {backup.Location}/{backup.Name}");
+        return (new(named[0].Header?.Database ?? string.Empty, job), null);
+    }
+}

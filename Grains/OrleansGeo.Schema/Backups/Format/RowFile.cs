@@ -1,0 +1,55 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// A file with rows of a backup, as docs/backup.md describes it. Its name is its checksum, and it contains the checksum of the file before
+/// it. So one checksum covers a whole part, and a node that writes late can only add a file that nothing refers to. Pure.
+/// </summary>
+/// <param name="Previous">The checksum of the previous file of its part; null for the first.</param>
+/// <param name="Next">The key at which the next file begins.</param>
+/// <param name="Rows">The rows in key order, as ranges store them. A row without a value was deleted.</param>
+internal sealed record RowFile(string? Previous, Key Next, IReadOnlyList<FoundValue> Rows)
+{
+    private const byte Version = 1;
+
+    // The lengths of key and value, the version of the row, and the flag for deletions.
+    private const int BytesPerRowMax = 16;
+
+    private static ReadOnlySpan<byte> Magic => "GEOROWS"u8;
+
+    /// <summary>Returns at most how many bytes a row takes.</summary>
+    public static int SizeOf(FoundValue row) => row.Key.Length + (row.Value?.Length ?? 0) + BytesPerRowMax;
+
+    public byte[] Encode()
+    {
+        var writer = new CodecWriter(Rows.Sum(SizeOf) + Next.Length + 128);
+        writer.WriteRaw(Magic);
+        writer.WriteByte(Version);
+        writer.WriteOptional(Previous);
+        writer.WriteKey(Next);
+        writer.WriteList(Rows, static (writer, row) =>
+        {
+            writer.WriteKey(row.Key);
+            writer.WriteTimestamp(row.Version);
+            writer.WriteOptional(row.Value);
+        });
+        return writer.ToArray();
+    }
+
+    /// <summary>Reads a file.</summary>
+    /// <exception cref="CodecException">The bytes are not such a file.</exception>
+    public static RowFile Decode(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new CodecReader(bytes);
+        if (!reader.ReadRaw(Magic.Length).SequenceEqual(Magic))
+        {
+            throw new CodecException("it is not a file of rows");
+        }
+
+        reader.ReadVersion("a file of rows", Version);
+        var file = new RowFile(
+            reader.ReadOptionalString(), reader.ReadKey(),
+            reader.ReadList(static (ref reader) => new FoundValue(reader.ReadKey(), reader.ReadTimestamp(), reader.ReadOptionalBytes())));
+        reader.ExpectEnd("a file of rows");
+        return file;
+    }
+}

@@ -1,0 +1,173 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>The state of a restore or copy.</summary>
+/// <param name="At">The moment that the tables will show.</param>
+/// <param name="Tables">The names that the new tables get when they are complete.</param>
+/// <param name="Parts">The parts of the current pass and of later ones.</param>
+/// <param name="Location">The location of the backup; null for a copy.</param>
+/// <param name="Folder">The folder of the backup; null for a copy.</param>
+/// <param name="NewDatabase">The id of the database if the restore has created it.</param>
+internal sealed record RestoreState(
+    HlcTimestamp At, ImmutableArray<string> Tables, ImmutableArray<RestoredPart> Parts, string? Location = null,
+    string? Folder = null, long? NewDatabase = null);
+
+/// <summary>Work on one partition of a new table: rows from files, rows from another partition, or else index entries.</summary>
+/// <param name="Table">The position of the table.</param>
+/// <param name="Partition">The partition.</param>
+/// <param name="Pass">It begins when all parts of lower passes are done.</param>
+/// <param name="Progress">How far it is.</param>
+/// <param name="Kinds">The entries of the files that are applied.</param>
+/// <param name="Location">The location of the files; null for that of the backup.</param>
+/// <param name="Folder">The folder of the files.</param>
+/// <param name="Original">The other partition.</param>
+internal sealed record RestoredPart(
+    int Table, long Partition, int Pass, PartProgress Progress, RowKinds Kinds = RowKinds.All, string? Location = null,
+    string? Folder = null, long? Original = null);
+
+/// <summary>
+/// Fills new tables, from a backup or from another table. Until all are complete, they have names that users cannot give.
+/// <para>
+/// The work is divided into passes: each layer of the backup, then the index entries. The writes of one pass may be repeated in any order.
+/// After each pass the tables get a new schema version, and nothing continues until their ranges refuse the old one. So a task that runs
+/// late overwrites neither a later pass, nor what users write afterwards.
+/// </para>
+/// </summary>
+internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender tasks, SchemaFences fences) : IOperationJob
+{
+    public const string Restore = "restore";
+    public const string Copy = "copy-table";
+
+    /// <summary>Test builds only: ranges accept the writes of earlier passes, so a task that runs late overwrites newer rows.</summary>
+    public const string BugWritesLate = "backups.writes-late";
+
+    public string Kind => kind;
+
+    /// <summary>Rewrites the record of a database, so that a concurrent change of the database sees the change of its tables.</summary>
+    public static KeyWrite Touch(DatabaseRecord database) => new(
+        WriteKind.Put, SystemKeys.Database(database.Spec.Name), SystemRecords.Encode(database.Id, database.Spec),
+        Precondition.VersionIs(database.Version));
+
+    public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
+    {
+        // The operation is from this view, so the schema versions of the tables are those of its pass.
+        var (view, job, state) = (core.View, operation.Job!, BackupSteps.StateOf<RestoreState>(operation));
+        TableRecord[] tables =
+        [
+            .. state.Tables.Select((_, i) => view.Tables.GetValueOrDefault((operation.Database, BackupNames.Unfinished(operation.Id, i))))
+                .OfType<TableRecord>(),
+        ];
+        var database = view.Databases.GetValueOrDefault(operation.Database);
+        if (BackupSteps.MustUndo(operation))
+        {
+            return new(job) { IsLast = true, Writes = database is null ? [] : Undo(view, database, state, tables) };
+        }
+
+        if (database is null || tables.Length < state.Tables.Length)
+        {
+            return new(job with { Failure = "a table was dropped or renamed while it was being restored" });
+        }
+
+        var raised = await Task.WhenAll(tables.Select(table => fences.RaiseAsync(scope.Fork(), table.Info)));
+        if (Array.Find(raised, static error => error is not null) is { } late)
+        {
+            return new(job with { Waits = late.Detail }) { IsWaiting = true };
+        }
+
+        return state.Parts.IsEmpty
+            ? await PublishAsync(job, state, database, tables)
+            : await RunPassAsync(job, state, database.Spec, tables);
+    }
+
+    private static KeyWrite Remove(TableRecord table) =>
+        new(WriteKind.Delete, SystemKeys.Table(table.Info.Database, table.Info.Spec.Name), default, Precondition.VersionIs(table.Version));
+
+    private static ImmutableArray<KeyWrite> Undo(SystemView view, DatabaseRecord database, RestoreState state, TableRecord[] tables)
+    {
+        var isOwn = state.NewDatabase == database.Id
+            && view.Tables.Keys.Count(name => name.Database == database.Spec.Name) == tables.Length;
+        return
+        [
+            isOwn ? Touch(database) with { Kind = WriteKind.Delete, Value = default } : Touch(database),
+            .. tables.Select(Remove),
+            .. tables.Select(static table =>
+                new KeyWrite(WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(table.Info), Precondition.Absent)),
+        ];
+    }
+
+    private static BackupTask TaskOf(RestoreState state, RestoredPart part, TableInfo table)
+    {
+        var target = new RestoreTarget(SystemRecords.Encode(table), part.Partition, state.At);
+        BackupTask task = part switch
+        {
+            { Folder: { } folder } => new BackupTask.Load(folder, part.Kinds, target) { Location = part.Location ?? state.Location },
+            { Original: { } original } => new BackupTask.Copy(original, target),
+            _ => new BackupTask.FillIndexes(target),
+        };
+        return task with { Progress = part.Progress };
+    }
+
+    private async Task<JobStep> RunPassAsync(JobState job, RestoreState state, DatabaseSpec database, TableRecord[] tables)
+    {
+        var (parts, pass) = (state.Parts.ToArray(), state.Parts.Min(static part => part.Pass));
+        RowHome?[] homes =
+        [
+            .. parts.Select(part =>
+                part.Pass == pass && !part.Progress.IsDone ? RowHome.Of(database, tables[part.Table].Info, part.Partition) : null),
+        ];
+        var chosen = TaskSender.Choose(homes);
+        if (chosen.Length == 0)
+        {
+            return BackupSteps.After(job, state with { Parts = state.Parts.RemoveAll(part => part.Pass == pass) }) with
+            {
+                Writes = [.. tables.Select(static table => IndexRequests.Write(table, table.Info with
+                {
+                    SchemaVersion = table.Info.SchemaVersion + 1,
+                    MinSchemaVersion = PlantedBug.Is(BugWritesLate) ? 0 : table.Info.SchemaVersion + 1,
+                }))],
+            };
+        }
+
+        var results = await Task.WhenAll(
+            chosen.Select(i => tasks.SendAsync(TaskOf(state, parts[i], tables[parts[i].Table].Info), homes[i])));
+        foreach (var (position, result) in chosen.Zip(results))
+        {
+            var part = parts[position];
+            var rows = part is { Folder: null, Original: null } ? 0 : result.Progress.Rows - part.Progress.Rows;
+            job = job with { Examined = job.Examined + rows, RangesDone = job.RangesDone + (result.Progress.IsDone ? 1 : 0) };
+            parts[position] = part with { Progress = result.Progress };
+        }
+
+        return BackupSteps.After(job, state with { Parts = [.. parts] }, results);
+    }
+
+    private async Task<JobStep> PublishAsync(JobState job, RestoreState state, DatabaseRecord database, TableRecord[] tables)
+    {
+        if (state.Tables.FirstOrDefault(name => core.View.FindTable(new(database.Spec.Name, name)) is not null) is { } taken)
+        {
+            var waits = $"another table was named {taken} in the meantime: drop or rename it, or cancel this operation";
+            return new(job with { Waits = waits }) { IsWaiting = true };
+        }
+
+        // The leaders of the ranges have just answered, so this clock is beyond all their writes. After the pause, followers have closed
+        // that time, and the freshest stale reads see all rows.
+        var complete = core.Host.Clock;
+        await Task.Delay(TimeSpan.FromMilliseconds(2 * core.Host.ClosedTargetMs), core.Host.Time);
+        var named = tables.Zip(state.Tables, (table, name) => table.Info with
+        {
+            Spec = table.Info.Spec with { Name = name },
+            IndexStates = [.. table.Info.IndexStates.Select(index => index with { ReadableFrom = complete })],
+        });
+        return new(job)
+        {
+            IsLast = true,
+            Writes =
+            [
+                Touch(database),
+                .. tables.Select(Remove),
+                .. named.Select(static table =>
+                    new KeyWrite(WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table),
+                        Precondition.Absent)),
+            ],
+        };
+    }
+}

@@ -1,0 +1,189 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Plans restores and copies of tables: the records of the new tables and their ranges, and the passes in which their rows are written. The
+/// view must be up to date.
+/// </summary>
+internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog)
+{
+    /// <summary>Test builds only: the deletions and rows of a layer are written together, although regions become one.</summary>
+    public const string BugMixesDeletions = "backups.mixes-deletions";
+
+    private const int IndexPass = int.MaxValue;
+    private readonly PlacementPlanner _placement = new(core);
+
+    // Returns the parts that write the rows of a partition of the original. The pattern names their target.
+    private delegate IEnumerable<RestoredPart> PartsOf(TablePartition original, RestoredPart pattern, bool isShared);
+
+    public async Task<(PlannedOperation? Planned, GeoError? Error)> PlanRestoreAsync(
+        RequestState scope, RestoreSpec spec, string id, long nextId)
+    {
+        var (manifest, error) = await catalog.ReadManifestAsync(scope, spec.Backup);
+        if (manifest is null || (error = Check(spec, manifest)) is not null)
+        {
+            return (null, error);
+        }
+
+        var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
+        var existing = core.View.Databases.GetValueOrDefault(spec.Database);
+        var database = existing ?? new(nextId, regions.Map(before) with { Name = spec.Database }, HlcTimestamp.Zero);
+        if (existing is null
+            && CatalogRules.Check(database.Spec, core.View.Nodes.Values.Select(static node => node.Region).ToHashSet()) is { } invalid)
+        {
+            return (null, invalid with { Detail = $"{invalid.Detail}; map the regions of the backup, or create the database first" });
+        }
+
+        var plan = new Plan(id, database, existing is null, nextId, regions, before.Regions);
+        foreach (var table in manifest.Tables.Where(table => spec.Tables.IsEmpty || spec.Tables.ContainsKey(table.Name)))
+        {
+            var original = WithRows(
+                table.DecodeTable(), partition => table.Parts.Any(part => part.Partition == partition && part.Rows > 0));
+            var name = spec.Tables.GetValueOrDefault(table.Name, table.Name);
+            error ??= await AddAsync(scope, plan, original, name, (partition, pattern, isShared) =>
+                table.Parts.Where(part => part.Partition == partition.Id).SelectMany(part => Passes(part, pattern, isShared)));
+        }
+
+        var what = $"restore the backup {spec.Backup.Location}/{spec.Backup.Name} into {spec.Database}";
+        return error is null
+            ? (plan.Finish(RestoreJob.Restore, what, manifest.Backup.At, spec.Backup.Location, manifest.Backup.Folder), null)
+            : (null, error);
+    }
+
+    public async Task<(PlannedOperation? Planned, GeoError? Error)> PlanCopyAsync(
+        RequestState scope, TableRef name, (string Name, HlcTimestamp? At) copy, string id, long nextId)
+    {
+        if (!core.View.Databases.TryGetValue(name.Database, out var database))
+        {
+            return (null, CatalogReader.NoDatabase(name.Database));
+        }
+
+        var (schema, error) = await catalog.ChooseMomentAsync(scope, name.Database, [name.Table], copy.At);
+        if (schema is null)
+        {
+            return (null, error);
+        }
+
+        // The table may have had another name at that moment.
+        var current = core.View.Tables.GetValueOrDefault((name.Database, name.Table))?.Info.Id;
+        if ((schema.Tables.FirstOrDefault(table => table.Id == current)
+            ?? schema.Tables.FirstOrDefault(table => table.Spec.Name == name.Table))
+            is not { } original)
+        {
+            return (null, BackupCatalog.NoTable(name.Table, schema));
+        }
+
+        var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions);
+        error = await AddAsync(scope, plan, WithRows(original, static _ => true), copy.Name, (partition, pattern, _) =>
+            [pattern with { Original = partition.Id }]);
+        var what = $"copy {name.Table} as of {schema.At} to {copy.Name}";
+        return error is null ? (plan.Finish(RestoreJob.Copy, what, schema.At) with { Table = name.Table }, null) : (null, error);
+    }
+
+    // A partition without a region was emptied when its table stopped being regional by row.
+    private static TableInfo WithRows(TableInfo table, Func<long, bool> mayHaveRows) =>
+        table with { Partitions = table.Partitions.RemoveAll(partition => partition.Region.Length == 0 || !mayHaveRows(partition.Id)) };
+
+    // A row that moved is deleted in one partition and written in another. If these become one, the deletion must come first.
+    private static IEnumerable<RestoredPart> Passes(BackupPart part, RestoredPart pattern, bool isShared)
+    {
+        var all = pattern with { Pass = 2 * part.Layer, Location = part.Location, Folder = part.Folder, Progress = new(part.LastFile) };
+        return part.Layer == 0 || !isShared || PlantedBug.Is(BugMixesDeletions) ? [all]
+            : [all with { Pass = all.Pass - 1, Kinds = RowKinds.Deletions }, all with { Kinds = RowKinds.Rows }];
+    }
+
+    private GeoError? Check(RestoreSpec spec, BackupManifest manifest)
+    {
+        var database = manifest.DecodeDatabase().Spec;
+        var tables = manifest.Tables.Select(static table => table.Name);
+        var regions = database.Regions.Append(database.WitnessRegion)
+            .Concat(manifest.Tables.SelectMany(static table => table.DecodeTable().Partitions)
+                .Select(static partition => partition.Region));
+        return CatalogRules.CheckName(spec.Database, "database", upperCase: false)
+            ?? BackupUses.CheckNotDeleted(core.View, spec.Backup.Location, manifest.Backup)
+            ?? (spec.Tables.Keys.Except(tables).FirstOrDefault() is { } table ? Missing("table", table, tables)
+            : spec.Regions.Keys.Except(regions).FirstOrDefault() is { } region ? Missing("region", region, database.Regions)
+            : null);
+
+        static GeoError Missing(string kind, string name, IEnumerable<string> known) => new(
+            GeoErrorKind.Unprocessable, $"{kind}-not-in-backup",
+            $"the backup has no {kind} {DatumText.Quote(name)}; it has {string.Join(", ", known)}", $"{kind}s");
+    }
+
+    private async Task<GeoError?> AddAsync(RequestState scope, Plan plan, TableInfo original, string name, PartsOf partsOf)
+    {
+        var database = plan.Database.Spec;
+        if (core.View.FindTable(new(database.Name, name)) is not null || plan.Tables.Contains(name))
+        {
+            return new(
+                GeoErrorKind.AlreadyExists, "table-exists", $"the table {name} exists already in the database {database.Name}", "name");
+        }
+
+        if (RestoredTables.Check(original, name, database, plan.Regions, plan.RegionsBefore) is { } refused)
+        {
+            return refused;
+        }
+
+        var position = plan.Tables.Count;
+        var table = RestoredTables.Create(original, BackupNames.Unfinished(plan.Id, position), database, plan.Regions, ref plan.NextId);
+        plan.Tables.Add(name);
+        plan.Writes.Add(
+            new(WriteKind.Put, SystemKeys.Table(database.Name, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));
+        var sources = original.Partitions.ToLookup(partition => RestoredTables.PartitionFor(table, partition, plan.Regions));
+        foreach (var partition in table.Partitions)
+        {
+            var (placed, unplaced) = await _placement.PlaceNewAsync(
+                scope, Placement.RangeNeeds.Of(database, table, partition.Id)!, "regions");
+            if (placed is null)
+            {
+                return unplaced;
+            }
+
+            var range = CatalogChanges.NewRange(new(plan.NextId++), table, partition, placed);
+            plan.Writes.Add(new(WriteKind.Put, SystemKeys.Range(range.Id), range.Encode(), Precondition.Absent));
+            var pattern = new RestoredPart(position, partition.Id, 0, new());
+            plan.Parts.AddRange(sources[partition.Id].SelectMany(source => partsOf(source, pattern, sources[partition.Id].Count() > 1)));
+            if (!table.Spec.Indexes.IsEmpty && sources.Contains(partition.Id))
+            {
+                plan.Parts.Add(pattern with { Pass = IndexPass });
+            }
+        }
+
+        return null;
+    }
+
+    private sealed class Plan(
+        string id, DatabaseRecord database, bool isNewDatabase, long firstId, RegionMapping regions, ImmutableArray<string> regionsBefore)
+    {
+        private readonly long _firstId = firstId;
+        private long _nextId = firstId + (isNewDatabase ? 1 : 0);
+
+        public ref long NextId => ref _nextId;
+
+        public string Id => id;
+
+        public DatabaseRecord Database => database;
+
+        public RegionMapping Regions => regions;
+
+        public ImmutableArray<string> RegionsBefore => regionsBefore;
+
+        public List<string> Tables { get; } = [];
+
+        public List<RestoredPart> Parts { get; } = [];
+
+        public List<KeyWrite> Writes { get; } = [];
+
+        public PlannedOperation Finish(string kind, string what, HlcTimestamp at, string? location = null, string? folder = null)
+        {
+            var state = new RestoreState(at, [.. Tables], [.. Parts], location, folder, IsNew ? database.Id : null);
+            var owner = RestoreJob.Touch(database);
+            return new(database.Spec.Name, new(kind, what, BackupJson.Encode(state)) { Ranges = Parts.Count })
+            {
+                Writes = [IsNew ? owner with { Precondition = Precondition.Absent } : owner, .. Writes],
+                Ids = _nextId - _firstId,
+            };
+        }
+
+        private bool IsNew { get; } = isNewDatabase;
+    }
+}

@@ -1,0 +1,84 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>Computes the record of a restored table from that of the original. Pure.</summary>
+internal static class RestoredTables
+{
+    /// <summary>Returns null when the rows of the original fit a table with a name in a database.</summary>
+    /// <param name="original">The original, with only those partitions that may have rows.</param>
+    /// <param name="name">The new name.</param>
+    /// <param name="database">The new database.</param>
+    /// <param name="regions">The mapping of regions.</param>
+    /// <param name="before">The regions of the original database. Rows of a region that it had dropped stay without a home.</param>
+    public static GeoError? Check(
+        TableInfo original, string name, DatabaseSpec database, RegionMapping regions, ImmutableArray<string> before)
+    {
+        var spec = SpecOf(original, name, database, regions);
+        var error = CatalogRules.Check(spec, database, out _) ?? CheckRows(original, spec, database, regions, before);
+        return error is null ? null : error with { Detail = $"the table {original.Spec.Name} cannot be restored: {error.Detail}" };
+    }
+
+    /// <summary>Returns the record of the new table. Columns keep their ids and added defaults, so that stored rows stay valid.</summary>
+    public static TableInfo Create(TableInfo original, string name, DatabaseSpec database, RegionMapping regions, ref long nextId)
+    {
+        var spec = SpecOf(original, name, database, regions);
+        var empty = CatalogChanges.NewTable(nextId, database, spec);
+        var next = nextId + empty.Partitions.Length;
+        var dropped = spec.Locality is not TableLocality.RegionalByRow ? []
+            : original.Partitions.Select(partition => regions.Map(partition.Region)).Except(database.Regions);
+        var table = original with
+        {
+            Id = empty.Id,
+            Database = database.Name,
+            Spec = spec,
+            HomeRegion = empty.HomeRegion,
+            EffectiveGoal = empty.EffectiveGoal,
+            Partitions = [.. empty.Partitions, .. dropped.Select(region => new TablePartition(next++, region) { TakesRows = false })],
+            IndexStates = [.. spec.Indexes.Select(_ => new IndexState(next++, IndexPhase.Ready))],
+            MinSchemaVersion = 0,
+            Becomes = null,
+            Earlier = [],
+            FormerNames = [],
+            ColumnHistories = [.. original.ColumnHistories.Select(static history => history with { NullCheck = null })],
+        };
+        nextId = next;
+        return table;
+    }
+
+    /// <summary>Returns the partition of the new table for the rows of a partition of the original.</summary>
+    public static long PartitionFor(TableInfo table, TablePartition original, RegionMapping regions) =>
+        table.Spec.Locality is TableLocality.RegionalByRow ? table.PartitionIn(regions.Map(original.Region))!.Id : table.Id;
+
+    // An index that was being added or dropped may not fit the rows, for example if it is unique.
+    private static TableSpec SpecOf(TableInfo original, string name, DatabaseSpec database, RegionMapping regions) =>
+        regions.Map(original.Spec) with
+        {
+            Name = name,
+            Survive = RegionMapping.CanSurviveRegion(database) ? original.Spec.Survive : null,
+            Indexes = [.. original.Spec.Indexes.Where((_, i) => original.IndexStates[i].Phase == IndexPhase.Ready)],
+        };
+
+    private static GeoError? CheckRows(
+        TableInfo original, TableSpec spec, DatabaseSpec database, RegionMapping regions, ImmutableArray<string> before)
+    {
+        if (spec.Locality is not TableLocality.RegionalByRow { Column: var column })
+        {
+            return null;
+        }
+
+        string[] homes = [.. original.Partitions.Select(static partition => partition.Region)];
+        if (Array.Find(homes, home => before.Contains(home) && !database.Regions.Contains(regions.Map(home))) is { } missing)
+        {
+            return new(
+                GeoErrorKind.Unprocessable, "region-not-in-database",
+                $"it has rows in {missing}; map that region to one of {string.Join(", ", database.Regions)}", "regions");
+        }
+
+        var isUniqueWithRegion = spec.PrimaryKey.Contains(column)
+            || spec.Indexes.Any(index => index.Unique && index.Columns.Contains(column));
+        return isUniqueWithRegion && homes.DistinctBy(regions.Map).Count() < homes.Length
+            ? new(
+                GeoErrorKind.Unprocessable, "region-in-key",
+                $"{column} is part of its key or of a unique index, so two regions with rows cannot become one", "regions")
+            : null;
+    }
+}

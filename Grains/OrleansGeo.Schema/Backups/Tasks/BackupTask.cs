@@ -1,0 +1,117 @@
+using System.Text.Json.Serialization;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// A piece of work that a job gives to a node with the location, in the region of the rows. Every task may be repeated, and may run late.
+/// Closed.
+/// </summary>
+[JsonDerivedType(typeof(Find), "find")]
+[JsonDerivedType(typeof(WriteHeader), "write-header")]
+[JsonDerivedType(typeof(CheckHeader), "check-header")]
+[JsonDerivedType(typeof(WriteManifest), "write-manifest")]
+[JsonDerivedType(typeof(Delete), "delete")]
+[JsonDerivedType(typeof(Export), "export")]
+[JsonDerivedType(typeof(Verify), "verify")]
+[JsonDerivedType(typeof(Load), "load")]
+[JsonDerivedType(typeof(Copy), "copy")]
+[JsonDerivedType(typeof(FillIndexes), "fill-indexes")]
+internal abstract record BackupTask
+{
+    /// <summary>The location that the node must have; null if the task needs none.</summary>
+    public string? Location { get; init; }
+
+    /// <summary>Where an earlier task for the same part has stopped.</summary>
+    public PartProgress Progress { get; init; } = new();
+
+    /// <summary>Describes all backups, or those with a name together with their manifests.</summary>
+    public sealed record Find(string? Name = null) : BackupTask;
+
+    public sealed record WriteHeader(BackupHeader Header) : BackupTask;
+
+    /// <summary>Fails unless the node sees the header that another node has written.</summary>
+    public sealed record CheckHeader(string Folder) : BackupTask;
+
+    public sealed record WriteManifest(BackupManifest Manifest) : BackupTask;
+
+    /// <summary>Deletes the manifest in a folder, or all its files.</summary>
+    public sealed record Delete(string Folder, bool IsManifestOnly) : BackupTask;
+
+    /// <summary>Writes the rows of a span at a timestamp to files; only the changed ones if an earlier timestamp is given.</summary>
+    public sealed record Export(string Folder, byte[] Start, byte[] End, HlcTimestamp At, HlcTimestamp? Since = null) : BackupTask;
+
+    /// <summary>Reads the files of a part, from the last to the first.</summary>
+    public sealed record Verify(string Folder) : BackupTask;
+
+    /// <summary>Does the same, and writes their rows.</summary>
+    public sealed record Load(string Folder, RowKinds Kinds, RestoreTarget Target) : BackupTask;
+
+    /// <summary>Writes the rows that another partition had at the moment of the target.</summary>
+    public sealed record Copy(long Partition, RestoreTarget Target) : BackupTask;
+
+    /// <summary>Writes the index entries of all rows of a partition, which no longer change.</summary>
+    public sealed record FillIndexes(RestoreTarget Target) : BackupTask;
+}
+
+/// <summary>A partition that is being restored.</summary>
+/// <param name="Table">The record of its table. Its ranges refuse the writes of the task once the table has a newer one.</param>
+/// <param name="Partition">The id of the partition.</param>
+/// <param name="At">The moment that it will show.</param>
+internal sealed record RestoreTarget(byte[] Table, long Partition, HlcTimestamp At);
+
+/// <summary>The entries of a file that are applied.</summary>
+[Flags]
+internal enum RowKinds
+{
+    None = 0,
+    Rows = 1,
+    Deletions = 2,
+    All = Rows | Deletions,
+}
+
+/// <summary>How far the work on a part is.</summary>
+/// <param name="File">The checksum of the last file that was written, or of the next one to read.</param>
+/// <param name="Key">The next key of a task without files. It shows no more of a row than the boundary of a range does.</param>
+/// <param name="Rows">The number of rows so far.</param>
+/// <param name="Bytes">The size of the files that were written.</param>
+/// <param name="IsDone">True when nothing is left.</param>
+internal sealed record PartProgress(string? File = null, byte[]? Key = null, long Rows = 0, long Bytes = 0, bool IsDone = false);
+
+/// <summary>Why a task stopped early.</summary>
+internal enum TaskProblem
+{
+    None = 0,
+
+    /// <summary>It may succeed later.</summary>
+    Delayed = 1,
+
+    /// <summary>It cannot succeed.</summary>
+    Failed = 2,
+
+    /// <summary>The node does not have the location.</summary>
+    NoLocation = 3,
+
+    /// <summary>The versions that it needs are no longer kept.</summary>
+    TooOld = 4,
+}
+
+/// <summary>The result of a task. Its progress is valid even if there is a problem.</summary>
+internal sealed record TaskResult(PartProgress Progress, TaskProblem Problem = TaskProblem.None, string? Reason = null)
+{
+    /// <summary>The result of <see cref="BackupTask.Find"/>.</summary>
+    public ImmutableArray<StoredBackup> Backups { get; init; } = [];
+}
+
+/// <summary>Ends a task with a problem. It never leaves <see cref="BackupWorker"/>.</summary>
+internal sealed class BackupTaskException(TaskProblem problem, string message) : Exception(message)
+{
+    public TaskProblem Problem => problem;
+
+    /// <summary>Creates the exception for a call to a range that did not have the wanted outcome.</summary>
+    public static BackupTaskException Of(CallEnd end) => (end.Error ?? CatalogReader.Unexpected(end.Outcome)) switch
+    {
+        { Kind: GeoErrorKind.TooOld } error => new(TaskProblem.TooOld, error.Detail),
+        { Code: RangeRequestSender.TableDropped } error => new(TaskProblem.Failed, error.Detail),
+        var error => new(TaskProblem.Delayed, error.Detail),
+    };
+}

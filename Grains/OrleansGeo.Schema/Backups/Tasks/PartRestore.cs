@@ -1,0 +1,73 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Reads a part from files or from another table, and writes its rows or their index entries into a table being restored.
+/// </summary>
+internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
+{
+    public static Task VerifyAsync(TaskRun run, BackupFolder folder) =>
+        ReadFilesAsync(run, folder, static file => Task.FromResult(file.Rows.Count));
+
+    public Task LoadAsync(TaskRun run, BackupFolder folder, BackupTask.Load task)
+    {
+        var writer = new PartitionWriter(core, run.Scope, task.Target);
+        return ReadFilesAsync(run, folder, async file =>
+        {
+            var rows = file.Rows.Where(row => task.Kinds.HasFlag(row.Value is null ? RowKinds.Deletions : RowKinds.Rows));
+            var writes = await folder.Location.ComputeAsync(() => rows.Select(writer.RowOf).ToArray());
+            await writer.WriteAsync(writes);
+            return writes.Length;
+        });
+    }
+
+    public Task CopyAsync(TaskRun run, BackupTask.Copy task)
+    {
+        var writer = new PartitionWriter(core, run.Scope, task.Target);
+        return ReadRowsAsync(run, task.Partition, task.Target.At, rows => writer.WriteAsync([.. rows.Select(writer.RowOf)]));
+    }
+
+    public Task FillIndexesAsync(TaskRun run, RestoreTarget target)
+    {
+        var writer = new PartitionWriter(core, run.Scope, target);
+        return ReadRowsAsync(run, target.Partition, null, rows => writer.WriteAsync([.. rows.SelectMany(writer.EntriesOf)]));
+    }
+
+    // No key is in two files of a part, so their order does not matter.
+    private static async Task ReadFilesAsync(TaskRun run, BackupFolder folder, Func<RowFile, Task<int>> use)
+    {
+        while (run.Progress.File is { } checksum && !run.ShouldReport)
+        {
+            var file = await folder.ReadRowsAsync(checksum);
+            run.Progress = new(file.Previous, Rows: run.Progress.Rows + await use(file));
+        }
+
+        run.Progress = run.Progress with { IsDone = run.Progress.File is null };
+    }
+
+    // The progress is a short key between the last two rows, because all regions store it. So the last row is used again.
+    private async Task ReadRowsAsync(TaskRun run, long partition, HlcTimestamp? at, Func<IReadOnlyList<FoundValue>, Task> use)
+    {
+        var (start, all) = (run.Progress, TableKeys.Span(partition, TableKeys.PrimaryIndex));
+        var (span, count, last) = (start.Key is null ? all : all with { Start = new(start.Key) }, start.Rows, (Key?)null);
+        while (!run.ShouldReport || run.Progress == start)
+        {
+            var page = await scans.ReadAsync(run.Scope, span, at);
+            await use(page.Rows);
+            count += page.Rows.Count;
+            if (page.Rest is not { } rest)
+            {
+                run.Progress = new(Rows: count, IsDone: true);
+                return;
+            }
+
+            if (page.Rows is [.., var newest])
+            {
+                var before = page.Rows is [.., var second, _] ? second.Key : last;
+                run.Progress = before is { } key ? new(Key: TableKeys.Between(key, newest.Key).Array, Rows: count - 1) : run.Progress;
+                last = newest.Key;
+            }
+
+            span = rest;
+        }
+    }
+}

@@ -1,0 +1,98 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Writes rows and index entries into a partition that is being restored, many in one log entry and without transactions. Every write names
+/// the schema version of its task. So the ranges refuse the writes of a task that runs late, after the restore has moved on.
+/// </summary>
+internal sealed class PartitionWriter
+{
+    private const int BatchWrites = 1_000;
+    private const int BatchBytes = 256 * 1024;
+    private const int ParallelBatches = 4;
+
+    private readonly GatewayServices _core;
+    private readonly RequestState _scope;
+    private readonly RowLayout _layout;
+    private readonly long _partition;
+    private readonly Key _prefix;
+    private readonly HlcTimestamp _at;
+
+    public PartitionWriter(GatewayServices core, RequestState scope, RestoreTarget target)
+    {
+        (_core, _scope, _partition, _prefix, _at) = (core, scope, target.Partition, TableKeys.Prefix(target.Partition), target.At);
+        _layout = RowLayout.Of(SystemRecords.DecodeTable(target.Table, HlcTimestamp.Zero).Info);
+        (scope.Tables ??= new()).Add(_layout.Table);
+        scope.ReliesOnSchema = true;
+    }
+
+    /// <summary>
+    /// Returns the write for a row of the original table. Its value stays as it is, because columns keep their ids. An expired row counts
+    /// as deleted, because its new version could bring it back. Pure.
+    /// </summary>
+    public KeyWrite RowOf(FoundValue row) =>
+        new(WriteKind.Put, KeyOf(row.Key), (_layout.Expiry?.Visible(row, _at) ?? row).Value, Precondition.None);
+
+    /// <summary>Returns the writes for the index entries of a restored row. Pure.</summary>
+    public IEnumerable<KeyWrite> EntriesOf(FoundValue row) => _layout.Indexes.Select(index => index.EntryOf(row))
+        .Select(static entry => new KeyWrite(WriteKind.Put, entry.Key, entry.Value, Precondition.None));
+
+    /// <summary>Executes writes in batches, several at a time.</summary>
+    /// <exception cref="BackupTaskException">Some of the writes may be missing.</exception>
+    public async Task WriteAsync(KeyWrite[] writes)
+    {
+        var next = 0;
+        await Task.WhenAll(Enumerable.Range(0, ParallelBatches).Select(async _ =>
+        {
+            while (next < writes.Length)
+            {
+                var first = next;
+                for (var bytes = 0; next < writes.Length && next - first < BatchWrites && bytes < BatchBytes; next++)
+                {
+                    bytes += writes[next].Key.Length + writes[next].Value.Length;
+                }
+
+                await WriteBatchAsync(writes[first..next]);
+            }
+        }));
+    }
+
+    private Key KeyOf(Key original)
+    {
+        if (_layout.Regions is not { IsInKey: true } regions)
+        {
+            return new([.. _prefix.Span, .. original.Span[TableKeys.Prefix(TableKeys.TableOf(original.Span)).Length..]]);
+        }
+
+        var region = Datum.FromString(_layout.Table.HomeOf(_partition)!);
+        var key = RowMapper.KeyOf(original).SetItem(Array.IndexOf(_layout.KeyPositions, regions.Position), region);
+        return TableKeys.Row(_partition, TableKeys.PrimaryIndex, key.AsSpan());
+    }
+
+    private async Task WriteBatchAsync(KeyWrite[] batch)
+    {
+        var keys = Array.ConvertAll(batch, static write => write.Key);
+        for (var round = 0; ; round++)
+        {
+            CallEnd? failed = null;
+            var error = await KeysByRange.AskAsync(
+                _core, _scope, keys, Write, (_, end) => failed = end.Outcome is RangeOutcome.Written ? failed : end);
+            if (error is null && failed is null)
+            {
+                return;
+            }
+
+            if (error is not { Kind: GeoErrorKind.Overloaded } || _scope.IsOver)
+            {
+                throw BackupTaskException.Of(failed ?? new(null, error));
+            }
+
+            await _core.BackOffAsync(_scope, round);
+        }
+
+        RangeOperation Write(KeyPart part)
+        {
+            var name = RowWrites.Unnamed(_core);
+            return new RangeOperation.Write(part.Of(batch), name.Id, name.BodyHash, name.RetainMs, false);
+        }
+    }
+}

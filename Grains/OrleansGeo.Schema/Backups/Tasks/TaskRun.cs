@@ -1,0 +1,20 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>The state of a task while a node executes it.</summary>
+internal sealed class TaskRun(IGatewayHost host, PartProgress progress)
+{
+    // Less than the time for which the job waits, so that the job learns why the task is delayed.
+    private static readonly TimeSpan s_timeout = TaskSender.Timeout - TimeSpan.FromSeconds(4);
+
+    // After a failure, at most this much work is repeated.
+    private static readonly TimeSpan s_workTime = TimeSpan.FromSeconds(2);
+    private readonly long _began = host.Time.GetTimestamp();
+
+    public RequestState Scope { get; } = new(host, new(s_timeout), HlcTimestamp.Zero, CancellationToken.None);
+
+    /// <summary>The work that is complete.</summary>
+    public PartProgress Progress { get; set; } = progress;
+
+    /// <summary>Whether it is time to report the progress.</summary>
+    public bool ShouldReport => host.Time.GetElapsedTime(_began) > s_workTime;
+}

@@ -1,0 +1,70 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Gives tasks to nodes. A task with rows goes to a node in their home region if possible, and never to a node in a region that the rows
+/// must not enter. Only a node knows which locations it has, so nodes are asked until one has the location.
+/// </summary>
+internal sealed class TaskSender(GatewayServices core)
+{
+    /// <summary>Test builds only: tasks with rows run on the node of the job.</summary>
+    public const string BugIgnoresHome = "backups.ignores-home";
+
+    private const int TasksPerRegion = 4;
+    private int _turn;
+
+    /// <summary>How long a job waits for a task.</summary>
+    public static TimeSpan Timeout { get; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>Returns the positions of the parts to work on now, given the home of each part that is ready and null for others.</summary>
+    public static int[] Choose(IEnumerable<RowHome?> homes) =>
+    [
+        .. homes.Index().Where(static part => part.Item is not null).GroupBy(static part => part.Item!.Region)
+            .SelectMany(static region => region.Take(TasksPerRegion)).Select(static part => part.Index).Order(),
+    ];
+
+    /// <summary>Executes a task on one node.</summary>
+    /// <param name="task">The task.</param>
+    /// <param name="home">The home of its rows; null if it has none.</param>
+    /// <param name="avoid">A node to ask last, because it leads the range of the rows.</param>
+    /// <param name="scope">The request of a user who waits for the task; null for a job.</param>
+    public async Task<TaskResult> SendAsync(BackupTask task, RowHome? home = null, NodeId avoid = default, RequestState? scope = null)
+    {
+        // A backup may be verified by a cluster in other regions. Then the locations of its nodes decide.
+        var (self, turn, nodes) = (core.Host.Self, _turn++, core.View.Nodes.Values.ToArray());
+        home = PlantedBug.Is(BugIgnoresHome) ? null : home;
+        var within = home?.Within.Where(region => nodes.Any(node => node.Region == region)).ToArray() ?? [];
+        NodeRecord[] allowed = [.. nodes.Where(node => within.Length == 0 || within.Contains(node.Region))];
+        NodeRecord[] live =
+        [
+            .. allowed.Where(node => core.Host.IsLive(node.Id)).OrderBy(node => node.Region != (home?.Region ?? self.Region))
+                .ThenBy(node => home is null ? node.Id != self.Id : node.Id == avoid)
+                .ThenBy(node => (uint)(node.Id.Value + turn) * 2654435761u),
+        ];
+        foreach (var node in live)
+        {
+            var result = await CallAsync(node, task, scope?.Remaining ?? Timeout);
+            if (result.Problem != TaskProblem.NoLocation)
+            {
+                return result;
+            }
+        }
+
+        var where = within.Length == 0 ? string.Empty : $" in {string.Join(", ", within)}";
+        return live.Length < allowed.Length && scope is null
+            ? new(task.Progress, TaskProblem.Delayed, $"no live node{where} can do the next step")
+            : new(task.Progress, TaskProblem.NoLocation, $"no live node{where} has the backup location {DatumText.Quote(task.Location!)}");
+    }
+
+    /// <summary>Executes a task on all live nodes.</summary>
+    public Task<TaskResult[]> SendToAllAsync(BackupTask task) =>
+        Task.WhenAll(core.View.Nodes.Values.Where(node => core.Host.IsLive(node.Id)).Select(node => CallAsync(node, task, Timeout / 4)));
+
+    private async Task<TaskResult> CallAsync(NodeRecord node, BackupTask task, TimeSpan timeout)
+    {
+        var work = new RangeOperation.BackupWork(BackupJson.Encode(task));
+        var call = timeout > TimeSpan.Zero ? await core.Host.CallAsync(node.Id, SystemKeys.RangeId, work, timeout, default) : default;
+        return call.Outcome is RangeOutcome.GatewayAnswered answered
+            ? BackupJson.Decode<TaskResult>(answered.Answer.AsSpan())
+            : new(task.Progress, TaskProblem.Delayed, $"{node.Name} did not answer in time");
+    }
+}

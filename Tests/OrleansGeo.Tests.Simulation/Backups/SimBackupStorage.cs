@@ -1,0 +1,58 @@
+using OrleansGeo.Simulation;
+
+namespace OrleansGeo.Tests.Simulation.Backups;
+
+/// <summary>
+/// The files of one backup location in virtual time. A call takes effect after a random delay, even if its node has crashed since. A call
+/// that fails may have taken effect.
+/// </summary>
+internal sealed class SimBackupStorage(SimWorld world, Prng prng)
+{
+    public SortedDictionary<string, byte[]> Files { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The nodes that have read or written files of rows.</summary>
+    public SortedSet<string> NodesWithRows { get; } = new(StringComparer.Ordinal);
+
+    public long DelayMsMax { get; set; } = 20;
+
+    public double FailureRate { get; set; }
+
+    public IEnumerable<string> RowFiles => Files.Keys.Where(static path => path.EndsWith(".rows", StringComparison.Ordinal));
+
+    public IBackupLocation For(string node) => new Location(this, node);
+
+    private Task<T> CallAsync<T>(string node, string path, Func<T> effect)
+    {
+        if (path.EndsWith(".rows", StringComparison.Ordinal))
+        {
+            NodesWithRows.Add(node);
+        }
+
+        var done = new TaskCompletionSource<T>();
+        var fails = prng.Chance(FailureRate);
+        world.After(prng.Between(1, DelayMsMax * 1000), "backup storage", () =>
+        {
+            var result = fails && prng.Chance(0.5) ? default! : effect();
+            _ = fails ? done.TrySetException(new BackupLocationException("a simulated fault", false)) : done.TrySetResult(result);
+        });
+        return done.Task;
+    }
+
+    private sealed class Location(SimBackupStorage storage, string node) : IBackupLocation
+    {
+        public Task WriteAsync(string path, byte[] content) => storage.CallAsync(node, path, () => storage.Files[path] = content);
+
+        public Task<byte[]?> ReadAsync(string path) => storage.CallAsync(node, path, () => storage.Files.GetValueOrDefault(path));
+
+        public Task<IReadOnlyList<string>> ListAsync(string folder) => storage.CallAsync<IReadOnlyList<string>>(node, folder, () =>
+        {
+            var prefix = folder.Length == 0 ? folder : folder + "/";
+            var below = storage.Files.Keys.Where(path => path.StartsWith(prefix, StringComparison.Ordinal));
+            return [.. below.Select(path => path[prefix.Length..].Split('/')[0]).Distinct()];
+        });
+
+        public Task DeleteAsync(string path) => storage.CallAsync(node, string.Empty, () => storage.Files.Remove(path));
+
+        public Task<T> ComputeAsync<T>(Func<T> work) => Task.FromResult(work());
+    }
+}
