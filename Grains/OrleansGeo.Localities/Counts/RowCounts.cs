@@ -42,7 +42,7 @@ internal sealed class RowCounts(GatewayServices core, CatalogReader catalog, Tab
             first ??= page.Meta;
             count = new(count.Rows + page.Value.Rows.Length, page.Value.Next);
         }
-        while (count.Next is not null && !scope.IsOver && scope.Remaining > scope.Options.Timeout / 2);
+        while (count.Next is not null && !scope.IsOver && scope.Remaining > scope.Options.Timeout / 2 && !RowRemoval.IsBatchFull(scope));
         return scope.Ok(count with { Next = Seal(count) }, first.Consistency, first.ReadTimestamp, first.StalenessMs);
     }
 

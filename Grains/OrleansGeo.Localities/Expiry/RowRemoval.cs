@@ -12,6 +12,9 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
     /// <summary>The maximum number of rows that one transaction deletes.</summary>
     public const int BatchRows = 200;
 
+    /// <summary>True when a request has so many rows to remove before its answer that it should read no further.</summary>
+    public static bool IsBatchFull(RequestState scope) => scope.RowsToRemove is { Count: >= BatchRows };
+
     /// <summary>Removes those of some rows that are expired. The error is null when none of them is left.</summary>
     public Task<(int Removed, GeoError? Error)> RemoveExpiredAsync(RequestState scope, TableInfo table, IEnumerable<Key> places) =>
         RemoveAsync(scope, table, places, RowLayout.Of(table).Expiry!.IsExpired);
@@ -52,8 +55,10 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
     /// <param name="places">The stored keys at which the rows may be. Those of one row follow each other.</param>
     /// <param name="isWanted">Whether to delete a stored row that was read at a timestamp.</param>
     /// <param name="placesPerRow">The number of stored keys for each row.</param>
+    /// <param name="confirm">Called between the read and the deletion of rows. It returns an error if they must stay.</param>
     public async Task<(int Removed, GeoError? Error)> RemoveAsync(
-        RequestState scope, TableInfo table, IEnumerable<Key> places, Func<FoundValue, HlcTimestamp, bool> isWanted, int placesPerRow = 1)
+        RequestState scope, TableInfo table, IEnumerable<Key> places, Func<FoundValue, HlcTimestamp, bool> isWanted, int placesPerRow = 1,
+        Func<RequestState, Task<GeoError?>>? confirm = null)
     {
         var removed = 0;
         foreach (var batch in places.Distinct().Chunk(BatchRows * placesPerRow))
@@ -61,7 +66,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
             var part = scope.ForkWrite();
             part.ReliesOnSchema = true;
             part.AddTable(table);
-            var (count, error) = await part.FinishAsync(RemoveBatchAsync(part, table, [.. batch.Order()], isWanted));
+            var (count, error) = await part.FinishAsync(RemoveBatchAsync(part, table, [.. batch.Order()], isWanted, confirm));
             scope.Join([part]);
             removed += count;
             if (error is not null)
@@ -75,7 +80,8 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
     }
 
     private async Task<(int Removed, GeoError? Error)> RemoveBatchAsync(
-        RequestState scope, TableInfo table, Key[] places, Func<FoundValue, HlcTimestamp, bool> isWanted)
+        RequestState scope, TableInfo table, Key[] places, Func<FoundValue, HlcTimestamp, bool> isWanted,
+        Func<RequestState, Task<GeoError?>>? confirm)
     {
         var removed = 0;
         for (var round = 0; !scope.IsOver; round++)
@@ -84,6 +90,11 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
             if (found is null)
             {
                 return (removed, unread);
+            }
+
+            if (confirm is not null && await confirm(scope) is { } stopped)
+            {
+                return (removed, stopped);
             }
 
             var hasConflict = false;

@@ -82,6 +82,12 @@ internal sealed class ScanPageBuilder
     /// <summary>Returns true when the page has to end, however few rows it has; null if only its limits end it.</summary>
     public Func<bool>? IsTimeUp { get; set; }
 
+    /// <summary>The page also takes expired rows that are still stored. Only for a scan without an index.</summary>
+    public bool IncludesExpired { get; set; }
+
+    /// <summary>Called with each stored row, or entry of the index, that the page takes.</summary>
+    public Action<FoundValue>? OnTaken { get; set; }
+
     public bool IsFull => _isFull || _rows.Count >= _scan.Limit || _examined >= ExaminedRowsMax || IsTimeUp?.Invoke() is true;
 
     // Most rows may fail the conditions or be expired, so ask for more rows than the page needs.
@@ -158,13 +164,45 @@ internal sealed class ScanPageBuilder
         return rows;
     }
 
+    /// <summary>
+    /// Shortens the answer of a range, so that a strong scan of a global table has about one batch of expired rows to remove before it
+    /// answers. Returns the rows that stay, and the part of the span after them.
+    /// </summary>
+    /// <param name="strong">The request, if the scan is strong; else null.</param>
+    /// <param name="answer">The rows, or entries of the index, and the part of the span that was not read.</param>
+    /// <param name="span">The span.</param>
+    /// <param name="at">The timestamp at which they were read.</param>
+    /// <param name="indexedRows">The rows that were read for <see cref="ToLookUp"/>; null if they were not read yet.</param>
+    public (ImmutableArray<FoundValue> Rows, KeySpan? Resume) UpToRemovalLimit(
+        RequestState? strong, (ImmutableArray<FoundValue> Rows, KeySpan? Resume) answer, KeySpan span, HlcTimestamp at,
+        Dictionary<Key, FoundValue>? indexedRows = null)
+    {
+        if (strong is null || _layout.Expiry is not { } expiry || _table.Spec.Locality is not TableLocality.Global || IncludesExpired)
+        {
+            return answer;
+        }
+
+        var room = RowRemoval.BatchRows - (strong.RowsToRemove?.Count ?? 0);
+        for (var i = 0; i < answer.Rows.Length - 1; i++)
+        {
+            var one = answer.Rows[i];
+            var row = _index is null ? one : indexedRows?.GetValueOrDefault(_index.RowOf(one.Key, _index.Decode(one.Key, one.Value)));
+            if (row is not null && expiry.IsExpired(row, at) && --room <= 0)
+            {
+                return (answer.Rows[..(i + 1)], Descending ? new KeySpan(span.Start, one.Key) : new KeySpan(one.Key.Successor, span.End));
+            }
+        }
+
+        return answer;
+    }
+
     /// <summary>Returns the answer of a range without the rows that are expired at its timestamp. Index entries stay.</summary>
     /// <param name="strong">The request, if the scan is strong; else null.</param>
     /// <param name="rows">The rows, or entries of the index.</param>
     /// <param name="at">The timestamp at which they were read.</param>
     public ImmutableArray<FoundValue> WithoutExpired(RequestState? strong, ImmutableArray<FoundValue> rows, HlcTimestamp at)
     {
-        if (_layout.Expiry is null || _index is not null)
+        if (_layout.Expiry is null || _index is not null || IncludesExpired)
         {
             return rows;
         }
@@ -211,6 +249,7 @@ internal sealed class ScanPageBuilder
             }
 
             _rows.Add(new(key, version, _layout.ToRow(columns)));
+            OnTaken?.Invoke(row);
             if (_rows.Count >= _scan.Limit)
             {
                 return rows[^1].Key == row.Key ? resume

@@ -194,9 +194,11 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             }
 
             var strong = pin.Consistency == "strong" || isNextStrongPage ? scope : null;
-            rest = page.Take(
-                page.WithoutExpired(strong, scanned.Rows, pin.At), scanned.Resume, todo, page.WithoutExpired(strong, rows.Rows, pin.At));
-            if (page.IsFull)
+            var (found, resume) = page.UpToRemovalLimit(strong, (scanned.Rows, scanned.Resume), todo, pin.At, rows.Rows);
+            var indexed = found.Length == scanned.Rows.Length
+                ? rows.Rows : rows.Rows.IntersectBy(page.ToLookUp(found).Keys, static row => row.Key).ToDictionary();
+            rest = page.Take(page.WithoutExpired(strong, found, pin.At), resume, todo, page.WithoutExpired(strong, indexed, pin.At));
+            if (page.IsFull || RowRemoval.IsBatchFull(scope))
             {
                 break;
             }

@@ -70,7 +70,10 @@ internal sealed record EarlierRequest(RegionalByRowRequest Request, Key Anchor, 
         var now = map(table)?.AnchorIn(region);
         foreach (var (then, leftAt) in table.Earlier)
         {
-            if (map(then) is { } request && request.AnchorIn(region) is var anchor && anchor != now)
+            // Without partitions, the anchor is the key of the row. No change of a column gives a valid request another key.
+            var isSame = now is not null
+                && (table.Spec.Locality, then.Spec.Locality) is (not TableLocality.RegionalByRow, not TableLocality.RegionalByRow);
+            if (!isSame && map(then) is { } request && request.AnchorIn(region) is var anchor && anchor != now)
             {
                 var same = all.FindIndex(one => one.Anchor == anchor);
                 var fenceVersion = leftAt == HlcTimestamp.Zero ? table.MinSchemaVersion : same < 0 ? 0 : all[same].FenceVersion;

@@ -222,7 +222,8 @@ internal sealed class RegionalByRowRequest
     /// <param name="origin">The inputs of the request besides its content.</param>
     /// <param name="isContended">
     /// Others changed the rows before an earlier attempt could write them, and may do so again. So if it is enough that a row is still in
-    /// its place, the ranges decide the rest when they write. The result then has to be read afterwards.
+    /// its place, the ranges decide the rest when they write. The result then has to be read afterwards. This does not hold for a row
+    /// that can expire, because another write may change when it does.
     /// </param>
     public RegionalByRowPlan Decide(IReadOnlyDictionary<Key, FoundValue> found, RequestOrigin origin, bool isContended = false)
     {
@@ -253,7 +254,7 @@ internal sealed class RegionalByRowRequest
         foreach (var row in Rows.Where(row => !_written.Contains(row.Name)))
         {
             var here = row.FoundIn(found);
-            if (plan.IsContended && here is not null)
+            if (plan.IsContended && here is not null && row.Table.Spec.Expiry is null)
             {
                 AddConditions(plan, row, here);
             }
@@ -348,7 +349,7 @@ internal sealed class RegionalByRowRequest
         }
 
         var target = after is null ? here!.Key : PlaceOf(row, _regional[position], here, after, origin.Home);
-        if (plan.IsContended && here?.Key == target && _regional[position] is not { DependsOnRow: true }
+        if (plan.IsContended && here?.Key == target && _regional[position] is not { DependsOnRow: true } && row.Table.Spec.Expiry is null
             && !RowLayout.Of(row.Table).IsIndexTouchedBy(_request.Writes[position].Write))
         {
             plan.Writes.Add(write with { Key = target });

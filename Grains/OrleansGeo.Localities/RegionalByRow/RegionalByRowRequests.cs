@@ -148,7 +148,7 @@ internal sealed partial class RegionalByRowRequests(
             return unremoved is null ? null : new(null, null, unremoved);
         }
 
-        var plan = request.Decide(found, origin, isContended: !isFirst && !hasExpiry);
+        var plan = request.Decide(found, origin, isContended: !isFirst);
         if (plan.Refusal is { Reason: RefusalReason.NotUnique })
         {
             var (now, unread) = await ReadTogetherAsync(scope, found, at);
@@ -195,7 +195,11 @@ internal sealed partial class RegionalByRowRequests(
         RequestState scope, RegionalByRowRequest request, RequestOrigin origin, bool isFirst)
     {
         var isStrict = request.IsRead && request.IsStrict && isFirst;
-        var from = HlcTimestamp.Later(core.Host.Clock, scope.Session);
+
+        // A read of a global table stays in its region only at wall time. The expiry of its rows must not cost it that.
+        var now = request.IsRead && scope.Tables is { HasExpiry: true }
+            ? core.TimeToRead(request.Rows.SelectMany(static row => row.Places)) : core.Host.Clock;
+        var from = HlcTimestamp.Later(now, scope.Session);
         var (found, readAt) = (new Dictionary<Key, FoundValue>(), from);
         RowLocations[] sought = [.. request.Rows.Where(row => row.HasSeveralPlaces && !request.IsNew(row, origin))];
         Key[] likely = [.. await rows.Regional.FindLikelyPlacesAsync(scope, sought)];

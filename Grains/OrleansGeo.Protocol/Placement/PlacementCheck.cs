@@ -23,9 +23,13 @@ public sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNode
     /// <summary>Describes which replicas are missing for the goal of a range; null when none is.</summary>
     public string? MissingFor(RangeDescriptor range) => Check(range).Missing;
 
-    /// <summary>Returns what the records require of a range; null for system data and for tables that are gone.</summary>
+    /// <summary>
+    /// Returns what the records require of a range; null for system data and for tables that are gone. Also null for a dropped table that
+    /// has lost its home: its ranges stay where they are until they are removed.
+    /// </summary>
     internal static RangeNeeds? NeedsOf(SystemView view, RangeDescriptor range) =>
         view.TableOf(range.PartitionId) is { Info: var table } && view.Databases.TryGetValue(table.Database, out var database)
+        && (!view.Dropped.ContainsKey(table.Id) || DroppedTables.HasHome(view, table))
             ? RangeNeeds.Of(
                 database.Spec, view.Dropped.ContainsKey(table.Id) ? DroppedTables.FitTo(database.Spec, table) : table, range.PartitionId)
             : null;

@@ -206,14 +206,15 @@ public sealed class RowIndex
         for (var i = 0; i < values.Length; i++)
         {
             var column = _layout.Column(_columns[i]);
-            if (!values[i].IsNull && values[i].Type != column.Type)
+            if (!values[i].IsNull && !_layout.Accepts(_columns[i], values[i].Type))
             {
                 return new(
                     GeoErrorKind.Unprocessable, "wrong-type", $"the column {column.Name} holds {DatumText.Expected(column.Type)}", field);
             }
         }
 
-        prefix = TableKeys.Row(_layout.Table.Id, State.Id, [.. values.Select(InKey)]);
+        var widened = values.Select((value, i) => DatumWidening.To(_layout.Column(_columns[i]).Type, value));
+        prefix = TableKeys.Row(_layout.Table.Id, State.Id, [.. widened.Select(InKey)]);
         return prefix.Length > GeoLimits.KeyBytesMax
             ? new(GeoErrorKind.TooLarge, "key-too-large", $"the key has {prefix.Length} bytes; the limit is {GeoLimits.KeyBytesMax}",
                 field)

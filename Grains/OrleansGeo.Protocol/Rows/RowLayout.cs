@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
@@ -101,8 +102,23 @@ public sealed class RowLayout
     /// <summary>True when a column has several names.</summary>
     public bool HasFormerNames(int position) => _histories[position] is { FormerNames.IsEmpty: false };
 
-    /// <summary>Returns the name with which a column was created.</summary>
-    public string FirstNameOf(int position) => _histories[position]?.FirstName ?? Column(position).Name;
+    /// <summary>
+    /// Returns the text from which the generated values of a column are derived: the name with which it was created. Its id is added if an
+    /// older column was created with that name too.
+    /// </summary>
+    public string GeneratorNameOf(int position)
+    {
+        var name = FirstNameOf(position);
+        for (var older = 0; older < position; older++)
+        {
+            if (_histories[older]?.FirstName == name)
+            {
+                return string.Create(CultureInfo.InvariantCulture, $"{name}#{Table.ColumnIds[position]}");
+            }
+        }
+
+        return name;
+    }
 
     /// <summary>
     /// Returns the value of a column in a row that does not store it; not for key columns. If the column was added after the row was
@@ -249,6 +265,10 @@ public sealed class RowLayout
         return new(values);
     }
 
+    // Old clients can read 5.00 only as 5.
     private Datum AsReturned(int position, Datum value) =>
-        _histories[position] is { ReturnsFormerType: true, FormerType: { } former } ? DatumWidening.Back(former, value) : value;
+        _histories[position] is { ReturnsFormerType: true, FormerType: { } former }
+        && DatumWidening.Back(former, value.WithoutTrailingZeros()) is var narrow && narrow.Type == former ? narrow : value;
+
+    private string FirstNameOf(int position) => _histories[position]?.FirstName ?? Column(position).Name;
 }

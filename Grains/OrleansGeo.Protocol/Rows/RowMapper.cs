@@ -357,7 +357,7 @@ public static class RowMapper
     // A request that is repeated after a column was renamed must generate the same value.
     private static Datum DefaultOf(RowLayout layout, int position, ReadOnlySpan<byte> requestId) =>
         layout.Column(position).DefaultFunction is not null
-            ? Datum.FromUuid(GeneratedUuid(requestId, layout.FirstNameOf(position)))
+            ? Datum.FromUuid(GeneratedUuid(requestId, layout.GeneratorNameOf(position)))
             : layout.Column(position).Default ?? Datum.Null;
 
     private static GeoError GivenTwice(RowLayout layout, int position, string name) => layout.HasFormerNames(position)

@@ -33,20 +33,28 @@ public static class DroppedTables
 
     /// <summary>Returns the id in the name of a kept table; null for other names.</summary>
     public static long? IdIn(string name) =>
-        name.Split(Separator) is [_, var digits] && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
-            ? id : null;
+        name.IndexOf(Separator, StringComparison.Ordinal) is >= 0 and var at
+        && long.TryParse(name.AsSpan(at + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : null;
 
     /// <summary>Returns a kept table by its name; null if there is none.</summary>
     public static TableRecord? Find(SystemView view, TableRef name) =>
         IdIn(name.Table) is { } id && view.Dropped.TryGetValue(id, out var table) && table.Info.Database == name.Database
             && table.Info.Spec.Name == name.Table && MayBeKept(view, table.Info) ? table : null;
 
+    /// <summary>Returns the kept tables of a database, the last dropped first.</summary>
+    public static IEnumerable<TableRecord> KeptIn(SystemView view, string database) => view.Dropped.Values
+        .Where(table => table.Info.Database == database && MayBeKept(view, table.Info))
+        .OrderByDescending(static table => table.Version);
+
+    /// <summary>True when a dropped table is kept until its time is over.</summary>
+    public static bool MayBeKept(SystemView view, TableInfo table) => IsKeptName(table.Spec.Name) && HasHome(view, table);
+
     /// <summary>
-    /// True when a dropped table is kept until its time is over. It is not if its database was dropped, even if a newer one has the name.
-    /// Neither is it if a region was dropped to which its rows are bound, because they would have to move to another region.
+    /// True when a dropped table still has a place for its rows. It has none if its database was dropped, even if a newer one has the name.
+    /// Neither has it if a region was dropped to which its rows are bound, because they would have to move to another region.
     /// </summary>
-    public static bool MayBeKept(SystemView view, TableInfo table) =>
-        IsKeptName(table.Spec.Name) && view.Databases.TryGetValue(table.Database, out var database) && database.Id < table.Id
+    public static bool HasHome(SystemView view, TableInfo table) =>
+        view.Databases.TryGetValue(table.Database, out var database) && database.Id < table.Id
         && (table.Becomes ?? table.Spec.Locality) switch
         {
             TableLocality.Regional { Region: { } home } => database.Spec.Regions.Contains(home),

@@ -11,7 +11,7 @@ internal sealed class DroppedTableRequests(
     {
         var (record, error) = await catalog.DatabaseAsync(scope, database);
         return record is null ? scope.Fail<Listing<DroppedTable>>(error!) : scope.Ok(new Listing<DroppedTable>([
-            .. KeptIn(database).Select(table => new DroppedTable(
+            .. DroppedTables.KeptIn(core.View, database).Select(table => new DroppedTable(
                 DroppedTables.PlainName(table.Info.Spec.Name), table.Info, table.Version,
                 table.Version.AddMillis(core.Host.VersionRetentionMs))),
         ]));
@@ -41,10 +41,6 @@ internal sealed class DroppedTableRequests(
         return end.Error is { } failed ? scope.Fail<TableInfo>(failed) : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
     }
 
-    private IEnumerable<TableRecord> KeptIn(string database) => core.View.Dropped.Values
-        .Where(table => table.Info.Database == database && DroppedTables.MayBeKept(core.View, table.Info))
-        .OrderByDescending(static table => table.Version);
-
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanUndropAsync(RequestState scope, TableRef dropped, TableRef target)
     {
         var (found, error) = await catalog.ReadAsync(
@@ -56,7 +52,7 @@ internal sealed class DroppedTableRequests(
         }
 
         var (database, counter) = (found!.Values[2], found.Values[3]);
-        var kept = KeptIn(dropped.Database).FirstOrDefault(
+        var kept = DroppedTables.KeptIn(core.View, dropped.Database).FirstOrDefault(
             table => table.Info.Spec.Name == dropped.Table || DroppedTables.PlainName(table.Info.Spec.Name) == dropped.Table);
         if (database.Value is null || kept is null)
         {
@@ -78,17 +74,34 @@ internal sealed class DroppedTableRequests(
         var table = WithoutUnfinishedWork(kept.Info);
         var version = Math.Max(table.SchemaVersion, enforced);
         table = table with { Spec = table.Spec with { Name = target.Table }, SchemaVersion = version, MinSchemaVersion = version + 1 };
-        return await placement.PlanReturnAsync(
-            scope, table, database, counter,
-            new(WriteKind.Delete, SystemKeys.Dropped(table.Id), default, Precondition.VersionIs(kept.Version)));
+        var removal = new KeyWrite(WriteKind.Delete, SystemKeys.Dropped(table.Id), default, Precondition.VersionIs(kept.Version));
+        return await placement.PlanReturnAsync(scope, table, database, counter, [removal, .. DropLeavingIndexes(table)]);
     }
 
     // The operations that were building or dropping an index, or checking a column, ended with the drop of the table.
-    private static TableInfo WithoutUnfinishedWork(TableInfo table) => table.IndexStates
-        .Where(static index => index.Phase != IndexPhase.Ready)
-        .Aggregate(
-            table with { ColumnHistories = [.. table.ColumnHistories.Select(static history => history with { NullCheck = null })] },
-            static (rest, index) => IndexSteps.Removed(rest, index.Id));
+    private static TableInfo WithoutUnfinishedWork(TableInfo table) => table with
+    {
+        ColumnHistories = [.. table.ColumnHistories.Select(static history => history with { NullCheck = null })],
+        IndexStates = [.. table.IndexStates.Select(static one => one.Phase == IndexPhase.Ready ? one : new(one.Id, IndexPhase.Leaving))],
+    };
+
+    // An unfinished index has entries, so a new operation drops it. Its earlier operation may still be open, for example if it is paused.
+    private IEnumerable<KeyWrite> DropLeavingIndexes(TableInfo table)
+    {
+        foreach (var (index, state) in table.Spec.Indexes.Zip(table.IndexStates).Where(static one => one.Second.Phase != IndexPhase.Ready))
+        {
+            foreach (var open in core.View.Operations.Values.Where(one => !one.HasEnded && one.Index?.IndexId == state.Id))
+            {
+                yield return OperationQueries.Write(open with { State = OperationState.Cancelled, Ended = core.Host.Clock });
+            }
+
+            var id = PlacementChanges.NewId(core, table.Database, null);
+            yield return PlacementChanges.Begin(new(id, table.Database, table.Spec.Name, OperationState.Running, core.Host.Clock, null)
+            {
+                Index = new(new IndexWork.Drop(index.Name), state.Id, IsWanted: false),
+            });
+        }
+    }
 
     private static GeoError NotKept(TableRef name) => new(
         GeoErrorKind.NotFound, "dropped-table-not-found",

@@ -160,6 +160,11 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
                 return (null, found.Values[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
             }
 
+            if (purge && await CheckPurgeAsync(scope, name, found.Values[0].Version) is { } ambiguous)
+            {
+                return (null, ambiguous);
+            }
+
             // The ranges are removed after the transactions that began in them have finished: see DroppedTableCleanup.
             var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version).Info;
             var dropped = purge ? table : DroppedTables.Kept(table);
@@ -174,6 +179,22 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         return end.Error is { } failed
             ? scope.Fail<TableInfo>(failed)
             : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
+    }
+
+    // A purge cannot be undone, so its name must have one meaning. A view that has the table also has the earlier drops of its name.
+    private async Task<GeoError?> CheckPurgeAsync(RequestState scope, TableRef name, HlcTimestamp version)
+    {
+        if (core.View.FindTable(name)?.Version != version && await core.RefreshSystemAsync(scope) is { } late)
+        {
+            return late;
+        }
+
+        var kept = DroppedTables.KeptIn(core.View, name.Database).Select(static table => table.Info.Spec.Name)
+            .FirstOrDefault(one => DroppedTables.PlainName(one) == name.Table);
+        return kept is null ? null : new(
+            GeoErrorKind.Conflict, "ambiguous-table",
+            $"{name.Table} names a table in use and a dropped one: purge {kept} to remove the dropped table, or first drop the one in use",
+            "table", Facts: ImmutableSortedDictionary<string, string>.Empty.Add("readAs", kept));
     }
 
     /// <summary>Allocates an id from the counter of the cluster.</summary>

@@ -5,7 +5,7 @@ namespace OrleansGeo.Schema;
 /// <summary>
 /// Deletes the rows with a prefix that satisfy conditions, in key order. A strong scan finds them, in all partitions at one timestamp, so a
 /// row that moves to another region is not missed. <see cref="RowRemoval"/> then tests each row again, and deletes it only if it is
-/// unchanged. So repeating a step does no harm.
+/// unchanged. So repeating a step does no harm. Expired rows are deleted too, because a change of the rule could make them visible again.
 /// </summary>
 internal sealed class RowDeletionJob(
     GatewayServices core, CatalogReader catalog, CatalogCommit commit, TableScans scans, RowRemoval removal) : IOperationJob
@@ -131,6 +131,7 @@ internal sealed class RowDeletionJob(
     {
         TryPlan(table, rows, out var page, out _);
         page.IsTimeUp = () => throttle.IsOver;
+        page.IncludesExpired = true;
         var found = await scans.FirstStrongPageAsync(scope, page, span);
         if (!found.IsOk)
         {
@@ -150,7 +151,8 @@ internal sealed class RowDeletionJob(
             }
 
             var (count, error) = await removal.RemoveAsync(
-                scope, table, some.SelectMany(static row => row.Places), IsWanted, table.Partitions.Length);
+                scope, table, some.SelectMany(static row => row.Places), IsWanted, table.Partitions.Length,
+                part => ConfirmAsync(part, operation));
             deleted += count;
             if (error is not null)
             {
@@ -163,8 +165,17 @@ internal sealed class RowDeletionJob(
         return (deleted, found.Value.Next is { } token ? PageToken.TryOpen(core.Host.TokenSecret.Span, token)!.Rest.Start : span.End, null);
 
         bool IsWanted(FoundValue row, HlcTimestamp at) => PlantedBug.Is(BugNoRecheck)
-            || (layout.Expiry?.IsExpired(row, at) != true
-                && filter.Matches(layout.Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value)));
+            || filter.Matches(layout.Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value));
+    }
+
+    // This node's view may be old, and a read of rows may be delayed. If the record is unchanged after the rows were read, none of them was
+    // written after the operation stopped.
+    private async Task<GeoError?> ConfirmAsync(RequestState scope, OperationRecord operation)
+    {
+        var (found, error) = await catalog.ReadAsync(scope, SystemKeys.Operation(operation.Id));
+        return found is null ? error
+            : found.Values[0].Version == operation.Version ? null
+            : new(GeoErrorKind.Conflict, "operation-changed", "the operation was stopped, or another node has continued it");
     }
 
     // False once the operation was paused or cancelled, or another leader has continued it.

@@ -66,9 +66,9 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     /// <param name="table">The table under its new name.</param>
     /// <param name="owner">The record of its database.</param>
     /// <param name="counter">The counter of ids.</param>
-    /// <param name="removal">The write that removes the record of the dropped table.</param>
+    /// <param name="others">Further writes, such as the one that removes the record of the dropped table.</param>
     public async Task<(CatalogPlan? Plan, GeoError? Error)> PlanReturnAsync(
-        RequestState scope, TableInfo table, FoundValue owner, FoundValue counter, KeyWrite removal)
+        RequestState scope, TableInfo table, FoundValue owner, FoundValue counter, IEnumerable<KeyWrite> others)
     {
         var (plan, database) = (new Plan(counter), SystemRecords.DecodeDatabase(owner.Value, owner.Version).Spec);
         var moved = TableLocalityChanges.Follow(DroppedTables.FitTo(database, table), database, ref plan.NextId);
@@ -77,7 +77,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             return (null, unplaced);
         }
 
-        plan.Writes.AddRange(removal, CatalogChanges.Touch(owner.Key, owner));
+        plan.Writes.AddRange(others.Append(CatalogChanges.Touch(owner.Key, owner)));
         return (plan.Finish(), null);
     }
 

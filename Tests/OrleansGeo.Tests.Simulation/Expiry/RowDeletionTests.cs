@@ -104,6 +104,36 @@ public sealed class RowDeletionTests
         Assert.Equal(["a"], story.Scan(All));
     }
 
+    [Fact]
+    public void A_delayed_batch_keeps_a_row_that_was_written_after_the_pause()
+    {
+        var story = new ExpiryStory("by-row", isIndexed: false, expiry: null);
+        var worker = story.Host.Nodes.First(node => story.Host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is { HasLease: true });
+        var far = ScenarioHost.RegionOf(worker) == "europe-west1" ? 4 : 7;
+        Ok(story.Write(Marked(0, true), far));
+        var (isDelayed, lost) = (true, 0);
+        story.Host.Cluster.Net.Loses = (envelope, message) => isDelayed && envelope.From == worker
+            && message is RangeRequest { Operation.Unwrapped: RangeOperation.TransactionalGet } && ++lost > 0;
+        var begun = Delete(story, RowSelection.All);
+        story.Host.RunUntil(() => lost > 0, 10_000, "no batch begins");
+        Ok(story.Host.Ask(1, store => store.SteerOperationAsync(begun.Id, OperationCommand.Pause, Patient, default)));
+        Ok(story.Write(Marked(0, false), far));
+        isDelayed = false;
+        story.Host.RunFor(12_000);
+        Assert.Equal([KeyOf(0)], story.Scan(All));
+    }
+
+    [Fact]
+    public void Matching_rows_that_are_expired_do_not_come_back()
+    {
+        var story = new ExpiryStory("regional", isIndexed: false, AtUntil);
+        story.WriteAll([Row("a", "x", story.NowMs), Row("b", "y", story.NowMs)]);
+        var done = story.EndOf(Delete(story, new([], [new("v", ScanOperator.Equal, Datum.FromString("x"))])));
+        story.SetExpiry(null);
+        Assert.Equal(["b"], story.Scan(All));
+        Assert.Equal(1, done.Examined);
+    }
+
     private static string KeyOf(int number) => $"r{number:D4}";
 
     private static RowWrite Marked(int number, bool isMarked) => new(

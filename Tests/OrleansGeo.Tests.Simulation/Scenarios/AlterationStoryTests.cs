@@ -94,6 +94,48 @@ public sealed class AlterationStoryTests
         Assert.Equal("unknown-column", _story.Transact(5, request, "new").Error?.Code);
     }
 
+    [Fact]
+    public void A_widened_column_returns_a_whole_decimal_in_its_former_type()
+    {
+        Alter(s_table, new TableAlteration.WidenColumn("v", DatumType.Decimal));
+        Assert.Equal((DatumType.Int64, 5L), (Stored(5.00m).Type, Stored(5.00m).AsInt64()));
+        Assert.Equal(2, Stored(5.50m).AsDecimal().Scale);
+
+        Datum Stored(decimal value)
+        {
+            var put = new RowWrite(WriteKind.Put, ScenarioHost.Key("k"), [new("v", Datum.FromDecimal(value))], Precondition.None);
+            Ok(Host.Ask(1, store => store.WriteRowAsync(s_table, put, s_patient, default)));
+            return Ok(Host.Read(1, s_table, "k")).Row["v"];
+        }
+    }
+
+    [Fact]
+    public void An_index_of_a_widened_column_takes_bounds_of_the_former_type()
+    {
+        Alter(s_table, new TableAlteration.WidenColumn("v", DatumType.Decimal));
+        EndOf(Ok(Host.Ask(1, store => store.WorkOnIndexAsync(s_table, new IndexWork.Add(new("by-v", ["v"])), s_patient, default))));
+        Ok(_story.Put(1, s_table, "five", 5));
+        var scan = new ScanRequest([], null, null, [], false, 10, null) { Index = "by-v" };
+        Assert.All([scan with { Prefix = [Datum.FromInt64(5)] }, scan with { From = [Datum.FromInt64(1)] }], one => Assert.Equal(
+            "five",
+            Assert.Single(Ok(Host.Ask(1, store => store.ScanAsync(s_table, one, ReadBound.Strong, s_patient, default))).Rows)
+                .Key[0].AsString()));
+    }
+
+    [Fact]
+    public void A_new_column_with_a_former_name_gets_its_own_generated_values()
+    {
+        var (table, id) = (s_table with { Table = "ids" }, new ColumnSpec("id", DatumType.Uuid, DefaultFunction: "gen_random_uuid()"));
+        var spec = new TableSpec(table.Table, [new("k", DatumType.String), id], ["k"], new TableLocality.Regional());
+        Ok(Host.Ask(1, store => store.CreateTableAsync(table.Database, spec, s_patient, default)));
+        Alter(table, new TableAlteration.RenameColumn("id", "old"));
+        Alter(table, new TableAlteration.DropFormerColumnName("id"));
+        Ok(Host.Ask(1, store => store.ChangeTableAsync(table, new([id]), s_patient, default)));
+        var put = new RowWrite(WriteKind.Put, ScenarioHost.Key("k"), [], Precondition.None);
+        var row = Ok(Host.Ask(1, store => store.WriteRowAsync(table, put, s_patient, default))).Row!;
+        Assert.NotEqual(row["old"].AsUuid(), row["id"].AsUuid());
+    }
+
     private static RowWrite Clear(string key) => new(WriteKind.Merge, ScenarioHost.Key(key), [new("v", Datum.Null)], Precondition.None);
 
     private void Alter(TableRef table, TableAlteration alteration) =>

@@ -1,5 +1,6 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Expiry;
 using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -101,15 +102,65 @@ public sealed class DroppedTableTests
     }
 
     [Fact]
-    public void A_table_comes_back_without_the_index_that_was_being_built()
+    public void An_index_that_was_being_built_is_dropped_after_the_table_is_back()
     {
-        _story.Lose(static passing =>
-            passing.Operation is RangeOperation.Fence or RangeOperation.Versioned { Operation: RangeOperation.Fence });
-        Ok(Host.Ask(1, store => store.WorkOnIndexAsync(TransactionStory.Near, new IndexWork.Add(new("by-v", ["v"])), s_patient, default)));
+        LoseFences();
+        IndexWork work = new IndexWork.Add(new("by-v", ["v"]));
+        var build = Ok(Host.Ask(1, store => store.WorkOnIndexAsync(TransactionStory.Near, work, s_patient, default)));
+        Ok(Host.Ask(1, store => store.SteerOperationAsync(build.Id, OperationCommand.Pause, s_patient, default)));
         var kept = Drop(TransactionStory.Near);
         _story.LoseNothing();
-        Assert.Empty(Ok(Undrop(kept)).Spec.Indexes);
+        Ok(Undrop(kept));
+        Host.RunUntil(() => View.FindTable(TransactionStory.Near)!.Info.Spec.Indexes.IsEmpty, 30_000, "the index was not dropped");
+        Assert.Equal(OperationState.Cancelled, View.Operations[build.Id].State);
     }
+
+    [Fact]
+    public void An_unfinished_index_leaves_no_entries_after_the_table_is_back()
+    {
+        var story = new ExpiryStory("by-row", isIndexed: true, expiry: null);
+        var (host, table, work) = (story.Host, ExpiryStory.Table, new IndexWork.Drop(ExpiryStory.ByValue.Name));
+        Ok(story.Write(ExpiryStory.Row("a", "x", null)));
+        var begun = Ok(host.Ask(1, store => store.WorkOnIndexAsync(table, work, s_patient, default)));
+        Ok(host.Ask(1, store => store.SteerOperationAsync(begun.Id, OperationCommand.Pause, s_patient, default)));
+        Assert.Equal(2, story.CountStored());
+        Ok(host.Ask(1, store => store.DropTableAsync(table, s_patient, default)));
+        Ok(host.Ask(1, store => store.UndropTableAsync(table, null, s_patient, default)));
+        host.RunUntil(() => story.CountStored() == 1, 30_000, "the entry is still stored");
+    }
+
+    [Fact]
+    public void A_purge_is_refused_when_a_dropped_table_has_the_same_name()
+    {
+        var kept = Drop(TransactionStory.Near);
+        _story.Create(TransactionStory.Near, SurvivalGoal.Zone, null);
+        var refused = Host.Ask(7, store => store.PurgeTableAsync(TransactionStory.Near, s_patient, default)).Error;
+        Assert.Equal((GeoErrorKind.Conflict, "ambiguous-table"), (refused?.Kind, refused?.Code));
+        Assert.Contains(kept.Table, refused!.Detail, StringComparison.Ordinal);
+        Ok(Host.Ask(7, store => store.PurgeTableAsync(kept, s_patient, default)));
+        Ok(Host.Ask(7, store => store.PurgeTableAsync(TransactionStory.Near, s_patient, default)));
+    }
+
+    [Fact]
+    public void A_dropped_table_stays_in_its_region_after_the_region_is_dropped()
+    {
+        Ok(Host.Ask(1, store => store.PurgeTableAsync(ScenarioHost.Regional, s_patient, default)));
+        Drop(TransactionStory.Wide);
+        var west = s_byRow with { Table = "west" };
+        _story.Create(west, SurvivalGoal.Zone, "us-west1");
+        var range = Host.RangeOf(west);
+        Drop(west);
+
+        // This delays the removal of the range, because the leader of the system range is in another region.
+        LoseFences();
+        Ok(Host.Ask(1, store => store.ChangeDatabaseAsync("geo", new DatabaseChange.DropRegion("us-west1"), s_patient, default)));
+        Host.RunFor(20_000);
+        Assert.Equal<NodeId>(range.Configuration.Voters, View.RangesByStart[range.Span.Start].Configuration.Voters);
+        _story.LoseNothing();
+        Host.RunUntil(() => !View.RangesByStart.ContainsKey(range.Span.Start), 30_000, "the table was not removed");
+    }
+
+    private void LoseFences() => _story.Lose(static passing => passing.Operation?.Unwrapped is RangeOperation.Fence);
 
     private TableRef Drop(TableRef table) =>
         table with { Table = $"{table.Table}@{Ok(Host.Ask(1, store => store.DropTableAsync(table, s_patient, default))).Id}" };

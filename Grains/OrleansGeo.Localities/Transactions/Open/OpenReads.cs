@@ -85,8 +85,12 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     public async Task<(KeySpan? Left, GeoError? Error)> ScanAsync(
         RequestState scope, OpenTransaction transaction, ScanPageBuilder page, KeySpan span)
     {
+        // The transaction depends only on the life of rows that it sees. One of them may have expired while other partitions were read.
+        var hasExpired = false;
+        page.OnTaken = transaction.Tables.HasExpiry
+            ? row => hasExpired |= !transaction.Writes.ContainsKey(row.Key) && NoteExpiry(transaction, row) : null;
         KeySpan? rest = span;
-        while (rest is { IsEmpty: false } todo && !page.IsFull)
+        while (rest is { IsEmpty: false } todo && !page.IsFull && !hasExpired && !RowRemoval.IsBatchFull(scope))
         {
             // Read one partition after the other: each answer may move the transaction's timestamp up, which refreshes the earlier reads.
             var parts = new List<(ImmutableArray<FoundValue> Rows, KeySpan? Resume)>();
@@ -115,7 +119,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             rest = page.Take(rows, left, todo, behind.Keys.ToDictionary(key => key, key => transaction.Seen(there[key])));
         }
 
-        return (rest, null);
+        return (rest, hasExpired ? OpenTransactionErrors.RowExpired() : null);
     }
 
     private async Task<(ImmutableArray<FoundValue> Rows, KeySpan? Resume, GeoError? Error)> ScanRangeAsync(
@@ -145,7 +149,8 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
                 return ([], todo, end.Error ?? CatalogReader.Unexpected(end.Outcome));
             }
 
-            var covered = read.Resume is not { } left ? todo
+            var (rows, resume) = page.UpToRemovalLimit(scope, (read.Rows, read.Resume), todo, read.ReadAt);
+            var covered = resume is not { } left ? todo
                 : page.Descending ? new(left.End, todo.End)
                 : new KeySpan(todo.Start, left.Start);
             if (upTo != HlcTimestamp.Max && !range!.Span.Contains(covered) && !PlantedBug.Is("merges.scan-ignores-new-keys"))
@@ -167,14 +172,9 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
                 continue;
             }
 
-            foreach (var row in transaction.Tables.HasExpiry ? read.Rows : [])
-            {
-                NoteExpiry(transaction, row);
-            }
-
             transaction.NoteRead(read.Held, read.Clock);
             transaction.AddSpan(covered);
-            return (transaction.Overlay(page.WithoutExpired(scope, read.Rows, read.ReadAt), covered, page.Descending), read.Resume, null);
+            return (transaction.Overlay(page.WithoutExpired(scope, rows, read.ReadAt), covered, page.Descending), resume, null);
         }
     }
 
