@@ -57,6 +57,11 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
             return new GeoProblem(error!, found.Meta);
         }
 
+        if (ConditionParser.CheckAmbiguity(query["where"], found.Value, "where") is { } ambiguous)
+        {
+            return new GeoProblem(ambiguous, found.Meta);
+        }
+
         scan = scan with { Limit = PageRows };
         var first = await store.ScanAsync(name, scan, _request.Bound, _request.Options, http.RequestAborted);
         if (!first.IsOk)

@@ -24,6 +24,7 @@ public ref struct ConditionParser
     private GeoError? _error;
     private bool _isPlainList = true;
     private bool _hasKeywordInLiteral;
+    private string? _literalWithParenthesis;
     private int _comparisons;
     private int _depth;
 
@@ -48,13 +49,19 @@ public ref struct ConditionParser
             conditions = parser.ReadText();
         }
 
-        error = parser._error;
-        return conditions;
+        // Such a parenthesis may have closed a group, so it is also the likely cause of any other error.
+        error = parser is { _isPlainList: false, _literalWithParenthesis: { } literal }
+            ? Refusal.Malformed(
+                field, "bad-condition",
+                $"'{field}' has a parenthesis in a text without quotes, at {DatumText.Quote(literal)}. Put the text in single quotes, "
+                + "as in city='Halle (Saale)'.")
+            : parser._error;
+        return error is null ? conditions : [];
     }
 
     /// <summary>
-    /// Returns an error for a plain list with a keyword in a literal without quotes, such as <c>city=Oslo or city=Rome</c>. Requests that
-    /// do not return the rows refuse such a text, because their caller would not notice the mistake.
+    /// Returns an error for a plain list with a keyword in a literal without quotes, such as <c>city=Oslo or city=Rome</c>. Exports, and
+    /// requests that do not return the rows, refuse such a text, because their caller would not notice the mistake.
     /// </summary>
     public static GeoError? CheckAmbiguity(string? text, TableInfo table, string field)
     {
@@ -273,6 +280,7 @@ public ref struct ConditionParser
 
         var bare = _rest[length..] is [] or [',', ..] ? _rest[..length] : _rest[..length].TrimEnd(' ');
         _rest = _rest[length..];
+        _literalWithParenthesis ??= bare.ContainsAny('(', ')') ? bare.ToString() : null;
         literal.Text = "";
         return !bare.IsEmpty && PercentText.TryDecode(bare, plusIsSpace: false, out literal.Text);
     }

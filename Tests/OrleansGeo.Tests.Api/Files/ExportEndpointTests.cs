@@ -28,6 +28,7 @@ public sealed class ExportEndpointTests
         await using var api = await ApiFixture.StartAsync();
         (await api.SendAsync("GET", $"{Export}?format=xlsx")).IsProblem(400, "bad-parameter", "format");
         (await api.SendAsync("GET", $"{Export}?limit=5")).IsProblem(400, "unknown-parameter", "limit");
+        (await api.SendAsync("GET", $"{Export}?where=v=Oslo%20or%20v=Rome")).IsProblem(400, "ambiguous-condition", "where");
         (await api.SendAsync("GET", $"{Export}?columns=none")).Is(422);
         (await api.SendAsync("GET", $"{FileApi.Tables}/none/rows:export")).Is(404);
     }

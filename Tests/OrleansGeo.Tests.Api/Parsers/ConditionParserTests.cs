@@ -32,6 +32,26 @@ public sealed class ConditionParserTests
     [InlineData("s==a'b", "s='=a''b'")]
     public void Plain_lists_keep_their_meaning(string text, string expected) => Assert.Equal(expected, Rewrite(text));
 
+    [Theory]
+    [InlineData("(s!=Halle (Saale) and s!=Rome)")]
+    [InlineData("(s!=Halle (Saale) and s!=Rome")]
+    [InlineData("s=Halle (Saale),n is null")]
+    [InlineData("n=1 or s=a)")]
+    public void Parenthesis_needs_quotes_outside_plain_lists(string text) =>
+        Assert.Contains("single quotes", Assert.Throws<RefusedException>(() => Rewrite(text)).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("s!=Halle (Saale),s!=)", "s!='Halle (Saale)',s!=')'")]
+    [InlineData("(s!='Halle (Saale)' or s=%28)", "(s!='Halle (Saale)' or s='(')")]
+    public void Parenthesis_is_text_in_quotes_and_in_plain_lists(string text, string expected) => Assert.Equal(expected, Rewrite(text));
+
+    [Fact]
+    public void Wrong_plain_list_with_a_parenthesis_keeps_its_error()
+    {
+        ConditionParser.Parse("s=Halle (Saale),n=x", s_table, "where", out var error);
+        Assert.Equal("wrong-type", error?.Code);
+    }
+
     private static string Any(Prng prng, int depth) => depth == 0 || prng.Chance(0.3)
         ? s_comparisons[prng.Below(s_comparisons.Length)]
         : $"({Any(prng, depth - 1)}{prng.Below(3) switch { 0 => ",", 1 => " or ", _ => " and " }}{Any(prng, depth - 1)})";
