@@ -378,7 +378,9 @@ is_older() {
   [[ $(find "$@" "$root"/Directory.* "$root/global.json" \( -name bin -o -name obj \) -prune -o -type f -newer "$dll" -print -quit) ]]
 }
 
-run_client() { run_current Api/OrleansGeo.Cli/OrleansGeo.Cli.csproj Api/OrleansGeo.Cli Grains/OrleansGeo.Primitives -- "$@"; }
+run_client() {
+  run_current Api/OrleansGeo.Cli/OrleansGeo.Cli.csproj Api/OrleansGeo.Cli Api/OrleansGeo.Files Grains/OrleansGeo.Primitives -- "$@"
+}
 
 run_demo_program() {
   run_current Silo/OrleansGeo.Demo/OrleansGeo.Demo.csproj Api Grains GrainInterfaces Silo eng -- "$@"
