@@ -30,13 +30,15 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         foreach (var row in rows)
         {
             ColumnValue[] values = [.. row.Values.Select(one => new ColumnValue(schema.Columns[one.Position], one.Value))];
-            writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(values, schema, operation));
-            lines.Add(checked((int)row.Line));
-            if (KeyOf(values, schema) is { } key)
+            if (KeyOf(values, schema) is { } key && !keys.Add(key) && operation != "increment")
             {
+                // In one batch, the repetition of a write that had failed could replace a later row with the same key.
+                yield return End();
                 keys.Add(key);
             }
 
+            writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(values, schema, operation));
+            lines.Add(checked((int)row.Line));
             if (lines.Count == WritesMax || writes.Length > CharactersMax)
             {
                 yield return End();

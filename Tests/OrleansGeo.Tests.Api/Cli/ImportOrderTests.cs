@@ -50,6 +50,22 @@ public sealed class ImportOrderTests
         Assert.Equal(1, most);
     }
 
+    [Theory]
+    [InlineData("put", 2)]
+    [InlineData("increment", 1)]
+    public async Task Repeated_key_begins_a_new_batch_if_the_order_matters(string mode, int batches)
+    {
+        var sent = 0;
+        await using var node = await StartAsync(() =>
+        {
+            Interlocked.Increment(ref sent);
+            return Task.FromResult("""{"results":[]}""");
+        });
+        using var geo = new Geo(node.Url);
+        await geo.OkAsync("import", "shop.t", geo.File("t.csv", "id,n\na,1\nb,1\na,2\nb,2\n"), "--mode", mode);
+        Assert.Equal(batches, sent);
+    }
+
     [Fact]
     public async Task Advice_after_a_wrong_line_leaves_out_the_batches_that_were_written_meanwhile()
     {
