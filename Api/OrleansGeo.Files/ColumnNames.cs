@@ -14,25 +14,38 @@ internal sealed class ColumnNames(FileTable table)
     private const string Accented = "àáâãäåąçćčďèéêëěęìíîïłñńňòóôõöøőřśšşťùúûüůűýÿźżž";
     private const string Unaccented = "aaaaaaacccdeeeeeeiiiilnnnooooooorssstuuuuuuyyzzz";
 
-    private readonly Dictionary<string, int> _exact =
-        table.Columns.Index().ToDictionary(static one => one.Item.Name, static one => one.Index);
-    private readonly ILookup<string, int> _loose =
-        table.Columns.Index().ToLookup(static one => KeyOf(one.Item.Name), static one => one.Index);
+    private readonly ILookup<string, int> _exact = Index(table, static column => [column.Name, .. column.FormerNames]);
+    private readonly ILookup<string, int> _loose = Index(table, static column => [KeyOf(column.Name)]);
+    private readonly ILookup<string, int> _looseFormer = Index(table, static column => column.FormerNames.Select(KeyOf).Distinct());
 
     /// <summary>Returns the position of the column with this name; -1 if there is none, or if several are equally close.</summary>
-    public int Find(string name, int field)
+    public int Find(string name)
     {
-        if (name.Length is 0 or > CharsMax)
+        if (name.Length > CharsMax || ToValid(name) is not { } valid)
         {
             return -1;
         }
 
-        var valid = ToValid(name, field);
-        return _exact.TryGetValue(valid, out var position) ? position : _loose[KeyOf(valid)].ToArray() is [var only] ? only : -1;
+        var key = KeyOf(valid);
+        var found = _exact.Contains(valid) ? _exact[valid] : _loose.Contains(key) ? _loose[key] : _looseFormer[key];
+        return found.ToArray() is [var only] ? only : -1;
     }
 
+    /// <summary>
+    /// Returns the position of the column that was proposed for a field. Only for the table that was proposed from the same file: in
+    /// another file, the field with this number can have any meaning.
+    /// </summary>
+    public int FindProposed(string name, int field) => name.Length is 0 or > CharsMax ? -1 : Find(Propose(name, field));
+
     /// <summary>Returns a name that a column can have. A name in another script is replaced by the number of its field.</summary>
-    public static string ToValid(string name, int field)
+    public static string Propose(string name, int field) => ToValid(name) ?? $"column_{field + 1}";
+
+    private static ILookup<string, int> Index(FileTable table, Func<FileColumn, IEnumerable<string>> keys) => table.Columns.Index()
+        .SelectMany(one => keys(one.Item), static (one, key) => (Key: key, one.Index))
+        .ToLookup(static one => one.Key, static one => one.Index, StringComparer.Ordinal);
+
+    // Returns null for a name in another script, and for one that has only signs.
+    private static string? ToValid(string name)
     {
         var valid = new StringBuilder();
         var isGap = false;
@@ -48,7 +61,7 @@ internal sealed class ColumnNames(FileTable table)
             }
             else if (char.IsLetterOrDigit(plain))
             {
-                return $"column_{field + 1}";
+                return null;
             }
             else
             {
@@ -57,8 +70,8 @@ internal sealed class ColumnNames(FileTable table)
             }
         }
 
-        valid.Insert(0, valid.Length == 0 ? $"column_{field + 1}" : char.IsAsciiDigit(valid[0]) ? "column_" : "");
-        return valid.ToString(0, Math.Min(valid.Length, NameCharsMax));
+        valid.Insert(0, valid.Length > 0 && char.IsAsciiDigit(valid[0]) ? "column_" : "");
+        return valid.Length == 0 ? null : valid.ToString(0, Math.Min(valid.Length, NameCharsMax));
     }
 
     private static string KeyOf(string valid) => string.Concat(valid.Where(char.IsAsciiLetterOrDigit)).ToUpperInvariant();

@@ -21,7 +21,11 @@ public enum FileFormat
 /// <param name="Type">The type.</param>
 /// <param name="IsNullable">Whether the column can be null.</param>
 /// <param name="HasDefault">Whether the store fills in a value that a row lacks.</param>
-public sealed record FileColumn(string Name, DatumType Type, bool IsNullable = true, bool HasDefault = false);
+public sealed record FileColumn(string Name, DatumType Type, bool IsNullable = true, bool HasDefault = false)
+{
+    /// <summary>The names that the column had before it was renamed. Files can still use them.</summary>
+    public ImmutableArray<string> FormerNames { get; init; } = [];
+}
 
 /// <summary>The table that a file is read for.</summary>
 /// <param name="Name">The name, for messages.</param>

@@ -18,13 +18,14 @@ public sealed class RowFile
     private readonly ColumnNames _names;
     private readonly ColumnReader[] _readers;
     private readonly string _mode;
+    private readonly bool _isProposed;
     private readonly List<int> _positions = [];
     private readonly List<string> _notes = [];
 
-    private RowFile(TextFile text, RecordSource source, FileTable table, ImportOptions options)
+    private RowFile(TextFile text, RecordSource source, FileTable table, bool isProposed, ImportOptions options)
     {
         (_source, _options, _names, _mode, Table) = (source, options, new(table), options.Mode, table);
-        Encoding = text.Encoding.WebName;
+        (_isProposed, Encoding) = (isProposed, text.Encoding.WebName);
         _readers = [.. table.Columns.Select(column => new ColumnReader(column, options, isPointUsual: Delimiter is null or ','))];
     }
 
@@ -77,7 +78,7 @@ public sealed class RowFile
 
         RowFile OpenFor(FileTable target)
         {
-            var opened = new RowFile(text, source, target, options);
+            var opened = new RowFile(text, source, target, isProposed: table is null, options);
             opened.CheckHeader();
             opened.Survey(cancellation);
             return opened;
@@ -89,7 +90,9 @@ public sealed class RowFile
         while (_positions.Count <= field)
         {
             var name = _source.Names[_positions.Count];
-            var position = name == "-" && !_options.Names.IsEmpty ? LeftOut : _names.Find(name, _positions.Count);
+            var position = name == "-" && !_options.Names.IsEmpty ? LeftOut
+                : _isProposed ? _names.FindProposed(name, _positions.Count)
+                : _names.Find(name);
             _positions.Add(position == Unknown && _options.IgnoresUnknown ? LeftOut : position);
         }
 
@@ -113,10 +116,13 @@ public sealed class RowFile
             var position = PositionOf(field);
             if (position == Unknown && _source.Names[field].Length > 0)
             {
-                throw FileRefusedException.Unreadable(line, DescribeUnknown(field), "unknown-column");
+                var advice = _options.Names.IsEmpty
+                    ? $"; to give other names, use {_options.Spell("names", "NAME,NAME")} with {_options.Spell("header", $"{line}")}"
+                    : "";
+                throw FileRefusedException.Unreadable(line, DescribeUnknown(field) + advice, "unknown-column");
             }
 
-            if (position >= 0 && _positions.IndexOf(position) < field)
+            if (position >= 0 && _positions.IndexOf(position) < field && Table.Columns[position].FormerNames.IsEmpty)
             {
                 throw FileRefusedException.Unreadable(line, $"the header names the column {Table.Columns[position].Name} twice");
             }
@@ -210,6 +216,7 @@ public sealed class RowFile
 
         var values = ImmutableArray.CreateBuilder<FileValue>(record.Cells.Length);
         Span<bool> isGiven = stackalloc bool[Table.Columns.Length];
+        Span<bool> isSeen = stackalloc bool[Table.Columns.Length];
         foreach (var cell in record.Cells)
         {
             var position = PositionOf(cell.Field);
@@ -224,10 +231,22 @@ public sealed class RowFile
             }
 
             var column = Table.Columns[position];
-            if (!_readers[position].TryRead(cell, out var value, out var why) || isGiven[position])
+            if (!_readers[position].TryRead(cell, out var value, out var why))
             {
-                return new(record.Line, [], $"{column.Name}: {(isGiven[position] ? "the row has this column twice" : why)}", column.Name);
+                return new(record.Line, [], $"{column.Name}: {why}", column.Name);
             }
+
+            if (isSeen[position])
+            {
+                if (DescribeRepetition(values, position, value) is { } repeated)
+                {
+                    return new(record.Line, [], $"{column.Name}: {repeated}", column.Name);
+                }
+
+                continue;
+            }
+
+            isSeen[position] = true;
 
             // A column that cannot be null gets its default for an empty cell.
             if (!value.IsNull || column.IsNullable)
@@ -244,6 +263,12 @@ public sealed class RowFile
 
         return Check(new(record.Line, values.DrainToImmutable()), isGiven);
     }
+
+    // Returns null if the repetition is harmless: the rows of a scan have the value of a renamed column under each of its names.
+    private string? DescribeRepetition(IEnumerable<FileValue> earlier, int position, Datum value) =>
+        Table.Columns[position].FormerNames.IsEmpty ? "the row has this column twice"
+        : earlier.FirstOrDefault(one => one.Position == position, new(position, Datum.Null)).Value == value ? null
+        : "the row has different values under the names of this column";
 
     private FileRow Check(FileRow row, ReadOnlySpan<bool> isGiven)
     {

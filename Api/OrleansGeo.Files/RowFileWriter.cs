@@ -80,7 +80,8 @@ public sealed class RowFileWriter : IDisposable
             {
                 var text = DatumText.Format(row[i]);
                 var needsQuotes = text.Length == 0 || text.AsSpan().ContainsAny(special) || text.AsSpan().Trim().Length < text.Length
-                    || (i == 0 && text == _names[0]) || (row.Length == 1 && text.Contains('\t', StringComparison.Ordinal));
+                    || (i == 0 && (text == _names[0] || text[0] == '\uFEFF'))
+                    || (row.Length == 1 && text.Contains('\t', StringComparison.Ordinal));
                 Append(needsQuotes ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text);
             }
 

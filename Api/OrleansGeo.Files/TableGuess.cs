@@ -22,7 +22,7 @@ internal static class TableGuess
         }
 
         var fields = source.Names.Index().Where(static one => one.Item is not ("-" or ""))
-            .Select(static one => (Field: one.Index, Name: ColumnNames.ToValid(one.Item, one.Index)))
+            .Select(static one => (Field: one.Index, Name: ColumnNames.Propose(one.Item, one.Index)))
             .DistinctBy(static one => one.Name).ToArray();
         if (fields.Length == 0)
         {
@@ -31,14 +31,14 @@ internal static class TableGuess
 
         var names = new ColumnNames(new(name, [.. fields.Select(static one => new FileColumn(one.Name, DatumType.String))], []));
         ImmutableArray<int> key = options.PrimaryKey.IsEmpty
-            ? [Math.Max(0, names.Find("id", -1))]
+            ? [Math.Max(0, names.Find("id"))]
             : [.. options.PrimaryKey.Select(column => Find("primaryKey", column)).Distinct()];
         var given = options.Types.ToLookup(one => Find("types", one.Name), static one => one.Type);
         return new(name, [.. fields.Select((one, at) => new FileColumn(one.Name, TypeOf(one.Field, at), !key.Contains(at)))], key);
 
         DatumType TypeOf(int field, int at) => given[at].LastOrDefault(guesses.GetValueOrDefault(field, new()).TypeFor(key.Contains(at)));
 
-        int Find(string option, string column) => names.Find(column, source.Names.IndexOf(column)) is >= 0 and var at
+        int Find(string option, string column) => names.FindProposed(column, source.Names.IndexOf(column)) is >= 0 and var at
             ? at
             : throw options.Wrong(option, $"the file has the columns {string.Join(", ", fields.Select(static one => one.Name))}");
     }
@@ -51,7 +51,7 @@ internal static class TableGuess
     {
         var (table, names) = (file.Table, new ColumnNames(file.Table));
         var whole = Enumerable.Range(0, table.Columns.Length).Where(at => table.Columns[at].Type == DatumType.Decimal)
-            .Except(options.Types.Select(one => names.Find(one.Name, -1))).ToHashSet();
+            .Where(at => !options.Types.Any(one => names.Find(one.Name) == at || one.Name == file.SourceOf(at))).ToHashSet();
         foreach (var (at, value) in file.Read().TakeWhile(_ => whole.Count > 0).SelectMany(static row => row.Values))
         {
             cancellation.ThrowIfCancellationRequested();

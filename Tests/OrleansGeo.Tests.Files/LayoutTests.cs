@@ -40,6 +40,7 @@ public sealed class LayoutTests
     [InlineData("id,note\na,\nb,\"\"\n", "", "a|null / b|")]
     [InlineData("id,note\na,5\" disk\nb,3\" disk\n", "", "a|5\" disk / b|3\" disk")]
     [InlineData("id,note\na, x \n", "", "a| x ")]
+    [InlineData("id,note\n\"\uFEFFa\",x\n", "", "\uFEFFa|x")]
     [InlineData("id,note\na, x \nb,\" y \"\n", "trim=true", "a|x / b| y ")]
     [InlineData("id,note\n#1,NA\n", "", "#1|NA")]
     [InlineData("id,note\n#1,NA\nb,NA\nc,\"NA\"", "comment=#&null=NA,NULL", "b|null / c|NA")]
@@ -60,6 +61,27 @@ public sealed class LayoutTests
         Assert.Equal(rows, Sample.Open(text, options: options).Show());
 
     [Theory]
+    [InlineData("id;\na;\nb;\n")]
+    [InlineData("id\t\na\t\nb\t\n")]
+    [InlineData("id,\na,\nb,\n")]
+    [InlineData("id;;\na;;\nb;;\n")]
+    public void Delimiter_after_the_only_column_is_not_part_of_its_values(string text)
+    {
+        Assert.Equal("a / b", Sample.Open(text).Show());
+        Assert.Equal("a / b", Sample.Open(text, null).Show());
+        Assert.Equal("a / b", Sample.Open(text, options: "names=id&header=1").Show());
+    }
+
+    [Fact]
+    public async Task Many_line_feeds_after_a_brace_are_read_in_linear_time()
+    {
+        // In quadratic time, this takes minutes.
+        var cancellation = TestContext.Current.CancellationToken;
+        var reading = Task.Run(static () => Sample.Open("{" + new string('\n', 260_000)).Show(), cancellation);
+        Assert.StartsWith("line 1: ", await reading.WaitAsync(TimeSpan.FromSeconds(20), cancellation), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("First Name,ZIP-Code,Größe (cm)")]
     [InlineData("firstName,zip code,grosse_cm")]
     public void Names_match_whatever_their_case_and_spaces(string header) =>
@@ -74,6 +96,8 @@ public sealed class LayoutTests
     [InlineData("id,n\n,kg\nz,9", 2, "id: the value is missing")]
     [InlineData("id,n\n,1\nz,9", 2, "id: the value is missing")]
     [InlineData("id,note\na,b\nid,note\nz,9", 3, "repeats the header")]
+    [InlineData("\uFEFFid,note\na,b\n\uFEFFid,note\nz,9", 3, "byte order mark")]
+    [InlineData("\uFEFF\"id\",\"note\"\na,b\n\uFEFF\"id\",\"note\"\nz,9", 3, "byte order mark")]
     [InlineData("id,n\na,n/a\nz,9", 2, "use null=n/a")]
     [InlineData("{\"id\":\"a\"}\n\n{\"id\":\"b\",\"m\":1}\n{\"id\":\"z\"}", 3, "no column \"m\"")]
     [InlineData("{\"id\":\"a\"}\r\n{\"id\":5}\r\n{\"id\":\"z\"}", 2, "id: expected a string")]

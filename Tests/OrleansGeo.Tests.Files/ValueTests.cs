@@ -83,6 +83,13 @@ public sealed class ValueTests
         Assert.Equal("2024-02-01T17:30:00Z", Read("timestamp", "2024-02-01 12:00", "timeZone=-05:30"));
     }
 
+    [Theory]
+    [InlineData("date", "01/02/2024", "dateOrder")]
+    [InlineData("timestamp", "2024-02-01 12:00", "timeZone")]
+    [InlineData("decimal", "1.234", "decimal")]
+    public void Spaces_after_a_value_do_not_hide_its_ambiguity(string type, string value, string option) =>
+        Assert.Equal(option, Sample.Refusal(FileOf(value + new string(' ', 1_000)), $"id:int64,v:{type}").Option);
+
     [Fact]
     public void Local_times_that_clocks_skip_or_repeat_fail()
     {

@@ -73,10 +73,13 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
     private static FileTable ToFileTable(TableInfo table) => new(
         table.Spec.Name,
         [
-            .. table.Spec.Columns.Select(column => new FileColumn(
+            .. table.Spec.Columns.Select((column, at) => new FileColumn(
                 column.Name, column.Type, column.Nullable && !table.IsKey(column.Name),
                 column.Default is not null || column.DefaultFunction is not null
-                    || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column)),
+                    || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column)
+            {
+                FormerNames = table.HistoryOf(at)?.FormerNames ?? [],
+            }),
         ],
         [.. table.Spec.PrimaryKey.Select(table.IndexOf)]);
 

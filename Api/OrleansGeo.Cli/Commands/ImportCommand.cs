@@ -81,8 +81,9 @@ internal static class ImportCommand
     private static async Task<TableSchema?> FindAsync(CliSession session, TableName name)
     {
         var tables = await session.SendAsync(RestRequest.Get(RestPath.Of("databases", name.Database, "tables")));
-        return tables.Root.Items("tables").Where(table => table.Text("name") == name.Table).Select(table => new TableSchema(name, table))
-            .FirstOrDefault();
+        return tables.Root.Items("tables")
+            .Where(table => table.Text("name") == name.Table || table.Items("formerNames").Any(former => former.ValueEquals(name.Table)))
+            .Select(table => new TableSchema(name, table)).FirstOrDefault();
     }
 
     // Returns null if the request was only printed.

@@ -33,7 +33,10 @@ internal sealed class TableSchema
             name.ToString(),
             [
                 .. Columns.Zip(table.Items("columns"), (column, json) =>
-                    new FileColumn(column.Name, column.Type, column.IsNullable, json.Has("default") || column.Name == region)),
+                    new FileColumn(column.Name, column.Type, column.IsNullable, json.Has("default") || column.Name == region)
+                    {
+                        FormerNames = [.. json.Items("formerNames").Select(static former => former.GetString()!)],
+                    }),
             ],
             [.. Key.Select(column => Columns.IndexOf(column))]);
     }
@@ -54,8 +57,9 @@ internal sealed class TableSchema
     public static async Task<TableSchema> ReadAsync(CliSession session, TableName name) =>
         new(name, (await session.SendAsync(RestRequest.Get(name.Path()))).Root);
 
-    /// <summary>Returns a column; null if the table has none of this name.</summary>
-    public Column? Find(string name) => _byName.GetValueOrDefault(name);
+    /// <summary>Returns a column by its name or a former one; null if the table has none.</summary>
+    public Column? Find(string name) => _byName.GetValueOrDefault(name)
+        ?? Columns.Where((_, at) => ForFiles.Columns[at].FormerNames.Contains(name)).FirstOrDefault();
 
     /// <summary>Reads the key at the start of the arguments of a command.</summary>
     public ImmutableArray<Datum> ReadKey(IReadOnlyList<string> words)

@@ -35,7 +35,8 @@ internal sealed partial class CsvLayoutFinder(string head, FileTable? table, Imp
 
         if (!options.Names.IsEmpty)
         {
-            var sample = Best(samples, one => one.Records.Count(record => record.Cells.Length == options.Names.Length)) ?? samples[0];
+            var sample = (options is { Header: not null, Names.Length: 1 } ? FindWithEmptyName(samples) : null)
+                ?? Best(samples, one => one.Records.Count(record => record.Cells.Length == options.Names.Length)) ?? samples[0];
             return options.Header is null ? new(sample.Dialect, null, FirstLine) : Layout(sample, 0);
         }
 
@@ -46,19 +47,22 @@ internal sealed partial class CsvLayoutFinder(string head, FileTable? table, Imp
 
     private CsvLayout FindByNames(Sample[] samples, FileTable known)
     {
+        // Names match without their signs, so "id;" names a column with any delimiter. The one that splits the line is the right one.
         var names = new ColumnNames(known);
         var (sample, at, found) = samples
             .SelectMany(sample => sample.Records.Take(options.Header is null ? RecordsMax : 1).Select((record, at) => (
                 Sample: sample, At: at,
-                Found: record.Cells.Select(cell => names.Find(cell.Text ?? "", cell.Field))
+                Found: record.Cells.Select(cell => names.Find(cell.Text ?? ""))
                     .Where(static at => at >= 0).Distinct().Count())))
-            .OrderByDescending(static one => one.Found).ThenBy(static one => one.Sample.Records[one.At].Line).FirstOrDefault();
+            .OrderByDescending(static one => one.Found).ThenBy(static one => one.Sample.Records[one.At].Line)
+            .ThenByDescending(static one => one.Sample.Records[one.At].Cells.Length).FirstOrDefault();
         if (found == 0)
         {
             throw samples[0] is { Records: [], Error: { } error } ? error : FileRefusedException.Unreadable(
                 FirstLine,
                 $"no line names columns of {known.Name} ({string.Join(", ", known.Columns.Select(static column => column.Name))}). "
-                + $"For a file without a header, or with other names, use {options.Spell("names", "NAME,NAME")}", "no-header");
+                + $"For a file without a header, use {options.Spell("names", "NAME,NAME")}; if it has a header with other names, "
+                + $"add {options.Spell("header", $"{FirstLine}")}", "no-header");
         }
 
         var header = sample.Records[at];
@@ -77,10 +81,11 @@ internal sealed partial class CsvLayoutFinder(string head, FileTable? table, Imp
 
         var chosen = Best(
             clear, sample => sample.Records.Count(one => one.Cells.Length == sample.Records[FindFullRecord(sample)].Cells.Length));
+        var narrow = FindWithEmptyName(samples) ?? samples[0];
         var at = chosen is not null ? FindFullRecord(chosen)
-            : options.Header is null ? samples[0].Records.FindIndex(static record => !IsComment(record))
+            : options.Header is null ? narrow.Records.FindIndex(static record => !IsComment(record))
             : 0;
-        chosen ??= samples[0];
+        chosen ??= narrow;
         if (at < 0 || at >= chosen.Records.Count || chosen.Records[at].Error is not null)
         {
             throw chosen.Error ?? FileRefusedException.Unreadable(FirstLine, "no line has column names", "no-header");
@@ -181,6 +186,10 @@ internal sealed partial class CsvLayoutFinder(string head, FileTable? table, Imp
 
         return sample;
     }
+
+    // A file with one column shows its delimiter only if its lines end with one.
+    private static Sample? FindWithEmptyName(Sample[] samples) => Array.Find(samples, static sample =>
+        sample.Records.Find(static record => !IsComment(record)).Cells is [_, .., { Text: null }]);
 
     private static bool LooksLikeValue(string text) =>
         NumberText.Read(text).Possible != Values.Reading.None || TimeText.Read(text) is not null;

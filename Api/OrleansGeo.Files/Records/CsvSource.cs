@@ -66,6 +66,12 @@ internal sealed class CsvSource : RecordSource
             return new(line, [], "the line repeats the header");
         }
 
+        // The mark hides quotes, so the line cannot be compared with the header. An export puts quotes around such a text.
+        if (cells is [{ Kind: CellKind.Plain, Text: ['\uFEFF', ..] }, ..])
+        {
+            return new(line, [], "the line begins with a byte order mark, so another file begins here; import each file separately");
+        }
+
         // Further empty values are not harmless: a delimiter without quotes in a text moves an empty last value there.
         if (count > _width || (count < Names.Count && !_options.AllowsShortRows))
         {

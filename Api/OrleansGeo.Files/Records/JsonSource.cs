@@ -33,7 +33,7 @@ internal sealed partial class JsonSource : RecordSource
 
         var wrapper = Wrapper().Match(head);
         var isWrapped = wrapper.Success && options.Format != FileFormat.Ndjson
-            && (table is null || new ColumnNames(table).Find(wrapper.Groups["name"].Value, -1) < 0);
+            && (table is null || new ColumnNames(table).Find(wrapper.Groups["name"].Value) < 0);
         (_shape, _start) = isWrapped ? (Shape.WrappedArray, wrapper.Length)
             : head.AsSpan().TrimStart() is ['[', ..] ? (Shape.Array, head.IndexOf('[', StringComparison.Ordinal) + 1)
             : (IndentedObject().IsMatch(head) ? Shape.Objects : Shape.Lines, 0);
@@ -140,6 +140,6 @@ internal sealed partial class JsonSource : RecordSource
     [GeneratedRegex("""^\s*\{\s*"(?<name>[^"\\]*)"\s*:\s*\[(?=\s*\{)""")]
     private static partial Regex Wrapper();
 
-    [GeneratedRegex("""^\s*\{[^\r\n]*(?<=[{\[,])[ \t]*[\r\n]+\s*["}]""")]
+    [GeneratedRegex("""^\s*\{[^\r\n]*(?<=[{\[,])[ \t]*[\r\n]\s*["}]""")]
     private static partial Regex IndentedObject();
 }

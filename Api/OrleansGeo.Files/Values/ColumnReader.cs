@@ -38,6 +38,8 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
     /// <summary>Notes what a text shows about the convention of the column. Returns its readings.</summary>
     public Readings Observe(long line, string text)
     {
+        // TryRead converts the text without its spaces.
+        text = IsTime || IsNumber ? text.Trim() : text;
         var time = IsTime && !IsRfc3339(text) ? TimeText.Read(text) : null;
         var readings = IsNumber ? NumberText.Read(text) : time?.Date ?? default;
         if (time is { Offset: null } && column.Type == DatumType.Timestamp && options.TimeZone is null)

@@ -112,6 +112,21 @@ public sealed partial class ImportTests(DemoFixture demo) : IClassFixture<DemoFi
         Assert.Equal("{\"id\":\"a\"}\n", await _geo.OkAsync("export", "piped.t"));
     }
 
+    [Fact]
+    public async Task Former_names_of_a_column_and_a_table_stay_usable()
+    {
+        await CreateAsync("renamed", ["t", "id:string", "qty:int64"]);
+        await _geo.OkAsync("table", "change-column", "renamed.t", "qty", "--name", "amount");
+        await _geo.OkAsync("table", "rename", "renamed.t", "u");
+        await _geo.OkAsync("import", "renamed.t", _geo.File("old.csv", "id,qty\na,1\n"), "--create");
+        await _geo.OkAsync("import", "renamed.u", _geo.File("scan.jsonl", """{"id":"b","amount":2,"qty":2}"""));
+        using var content = new StringContent("""{"id":"c","amount":3,"qty":3}""");
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = demo.Host.Url };
+        using var reply = await client.PostAsync("/v1/databases/renamed/tables/u/rows:import", content, Cancellation);
+        await _geo.OkAsync("row", "put", "renamed.u", "d", "qty=4");
+        Assert.Equal("id,amount\na,1\nb,2\nc,3\nd,4\n", await _geo.OkAsync("export", "renamed.u", "--format", "csv"));
+    }
+
     private static int Number(Group text) => int.Parse(text.Value, NumberStyles.AllowThousands, CultureInfo.InvariantCulture);
 
     private static void StopAt(string text, string words, CancellationTokenSource stop)
