@@ -214,7 +214,8 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
     private IEnumerable<TableInfo> TablesOf(Feed feed) => feed.Table != 0
         ? core.View.TableOf(feed.Table) is { } table ? [table.Info] : []
-        : core.View.Tables.Values.Select(static table => table.Info).Where(table => table.Database == feed.Database);
+        : core.View.Tables.Values.Select(static table => table.Info)
+            .Where(table => table.Database == feed.Database && !UnfinishedTables.IsName(table.Spec.Name));
 
     // The dropped tables whose last changes a reader does not have yet.
     private IEnumerable<TableInfo> DroppedAfter(string database, ChangeCursor cursor) => core.View.Dropped.Values

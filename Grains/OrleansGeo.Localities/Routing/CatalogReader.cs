@@ -9,16 +9,8 @@ internal sealed class CatalogReader(GatewayServices core)
     /// <summary>
     /// Returns a table, or the reason why there is none. From then on, the request depends on the table's schema version.
     /// </summary>
-    public ValueTask<(TableRecord? Table, GeoError? Error)> TableAsync(RequestState scope, TableRef name, bool localOnly)
-    {
-        if (core.View.FindTable(name) is not { } known)
-        {
-            return localOnly ? new((null, NoTable(name))) : AskForTableAsync(scope, name);
-        }
-
-        scope.AddTable(known.Info);
-        return new((known, null));
-    }
+    public ValueTask<(TableRecord? Table, GeoError? Error)> TableAsync(RequestState scope, TableRef name, bool localOnly) =>
+        UnfinishedTables.Check(name) is { } unfinished ? new((null, unfinished)) : FindAsync(scope, name, localOnly);
 
     /// <summary>Does the same for a request that only reads. It may also name a dropped table that is kept.</summary>
     public ValueTask<(TableRecord? Table, GeoError? Error)> TableToReadAsync(RequestState scope, TableRef name, bool localOnly)
@@ -31,6 +23,10 @@ internal sealed class CatalogReader(GatewayServices core)
         scope.AddTable(dropped.Info);
         return new((dropped, null));
     }
+
+    /// <summary>Does the same for a request that uses no rows. It may also name a table that is being restored.</summary>
+    public ValueTask<(TableRecord? Table, GeoError? Error)> TableToDescribeAsync(RequestState scope, TableRef name, bool localOnly) =>
+        UnfinishedTables.IsName(name.Table) ? FindAsync(scope, name, localOnly) : TableToReadAsync(scope, name, localOnly);
 
     /// <summary>Returns a database, or the reason why there is none.</summary>
     public ValueTask<(DatabaseRecord? Database, GeoError? Error)> DatabaseAsync(RequestState scope, string name) =>
@@ -86,6 +82,17 @@ internal sealed class CatalogReader(GatewayServices core)
             GeoErrorKind.Conflict, "unexpected-answer", $"the range answered {outcome?.GetType().Name ?? "nothing"}; retry",
             RetryAfterMs: 100),
     };
+
+    private ValueTask<(TableRecord? Table, GeoError? Error)> FindAsync(RequestState scope, TableRef name, bool localOnly)
+    {
+        if (core.View.FindTable(name) is not { } known)
+        {
+            return localOnly ? new((null, NoTable(name))) : AskForTableAsync(scope, name);
+        }
+
+        scope.AddTable(known.Info);
+        return new((known, null));
+    }
 
     private async ValueTask<(TableRecord? Table, GeoError? Error)> AskForTableAsync(RequestState scope, TableRef name)
     {

@@ -110,6 +110,11 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
     private async Task<(TableRecord? Table, ImmutableArray<FoundValue> Found, GeoError? Error)> ReadAsync(
         RequestState scope, TableRef name, params Key[] others)
     {
+        if (UnfinishedTables.Check(name) is { } unfinished)
+        {
+            return (null, [], unfinished);
+        }
+
         var (found, error) = await catalog.ReadAsync(
             scope, [SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database), .. others]);
         return found is null ? (null, [], error)

@@ -25,7 +25,7 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
         var spans = new List<KeySpan>();
         foreach (var ((owner, name), table) in core.View.Tables)
         {
-            if (owner == database && !BackupNames.IsUnfinished(name) && (tables.IsEmpty || tables.Contains(name)))
+            if (owner == database && !UnfinishedTables.IsName(name) && (tables.IsEmpty || tables.Contains(name)))
             {
                 scope.AddTable(table.Info);
                 spans.AddRange(IndexSpans.Rows(table.Info, null));
@@ -71,7 +71,7 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
             }
 
             tables.AddRange(scanned.Rows.Select(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info)
-                .Where(static table => !BackupNames.IsUnfinished(table.Spec.Name)));
+                .Where(static table => !UnfinishedTables.IsName(table.Spec.Name)));
             rest = scanned.Resume;
         }
 

@@ -42,6 +42,11 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
             return new(job) { IsLast = true };
         }
 
+        if (RebuiltRanges.Check(core.View, state.Parts.Select(static part => part.Part.Partition), state.Header.At) is { } rebuilt)
+        {
+            return new(job with { Failure = rebuilt });
+        }
+
         return !state.HasHeaders ? await WriteHeadersAsync(job, state)
             : state.Parts.Any(static part => !part.Progress.IsDone) ? await ExportAsync(job, state)
             : await WriteManifestAsync(scope, job, state);
@@ -53,7 +58,8 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
         var closed = Task.Delay(TimeSpan.FromMilliseconds(2 * core.Host.ClosedTargetMs), core.Host.Time);
         foreach (var location in state.Header.Locations.Prepend(state.Location))
         {
-            var result = await tasks.SendAsync(new BackupTask.WriteHeader(state.Header) { Location = location });
+            var header = state.Header with { PartOf = location == state.Location ? null : state.Location };
+            var result = await tasks.SendAsync(new BackupTask.WriteHeader(header) { Location = location });
             if (result.Problem == TaskProblem.None)
             {
                 var checks = await tasks.SendToAllAsync(new BackupTask.CheckHeader(state.Header.Folder) { Location = location });

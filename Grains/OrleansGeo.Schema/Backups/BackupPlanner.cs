@@ -42,7 +42,11 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
         if (based is not null && CanBeBase(based, parts.Length))
         {
             header = header with { Needs = based.Backup.Needs.Add(based.Backup.Folder) };
-            var known = based.Tables.Select(static table => table.DecodeTable().Id).ToHashSet();
+
+            // A restore reads all files of a partition in its last home, where the location of an earlier home may be missing.
+            var homes = parts.ToLookup(static part => part.Part.Partition, static part => part.Part.Home);
+            var known = based.Tables.Where(table => table.Parts.All(part => homes[part.Partition].All(part.Home.IsSame)))
+                .Select(static table => table.DecodeTable().Id).ToHashSet();
             parts = [.. parts.Select(part => !known.Contains(part.Table) ? part
                 : part with { Since = based.Backup.At, Part = part.Part with { Layer = header.Needs.Length } })];
         }
@@ -85,7 +89,7 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
         based is null ? null
         : based.Backup.Cluster != core.View.ClusterId || based.DecodeDatabase().Id != schema.Database.Id || based.Backup.At >= schema.At
             ? new(GeoErrorKind.Unprocessable, "unsuitable-base", $"{based.Backup.Name} is not an earlier backup of this database", "base")
-        : BackupUses.CheckNotDeleted(core.View, location, based.Backup);
+        : BackupUses.CheckUsable(core.View, location, based.Backup);
 
     // A recovery from a lost quorum can lose rows without leaving deletions, so the changes since an earlier backup are not known.
     private bool CanBeBase(BackupManifest based, int parts) =>

@@ -30,7 +30,7 @@ internal sealed class BackupRequests(GatewayServices core, CatalogReader reader,
         BeginAsync(scope, string.Empty, RequestIds.Hash($"verify {backup}"), async (_, _) =>
         {
             var (manifest, error) = await catalog.ReadManifestAsync(scope, backup);
-            error ??= BackupUses.CheckNotDeleted(core.View, backup.Location, manifest!.Backup);
+            error ??= BackupUses.CheckUsable(core.View, backup.Location, manifest!.Backup);
             return error is null
                 ? (new(manifest!.Backup.Database, BackupVerification.Begin(backup.Location, manifest)), null)
                 : (null, error);
@@ -101,6 +101,13 @@ internal sealed class BackupRequests(GatewayServices core, CatalogReader reader,
             return (null, error ?? BackupCatalog.NoBackup(backup));
         }
 
+        if (named.All(static stored => stored.Header?.PartOf is not null))
+        {
+            return (null, new(
+                GeoErrorKind.Unprocessable, "backup-in-use", $"the backup {backup.Name} cannot be deleted: {named[0].Damage}", "backup"));
+        }
+
+        named = named.RemoveAll(static stored => stored.Header?.PartOf is not null);
         var needed = BackupUses.Needed(core.View, backup.Location, all, all.Except(named));
         if (named.Any(stored => needed.Contains(stored.Folder)))
         {

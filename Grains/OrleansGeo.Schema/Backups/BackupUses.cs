@@ -7,12 +7,15 @@ internal static class BackupUses
     public static bool IsWritten(SystemView view, BackupRef backup) => StatesOf<BackupState>(view, BackupJob.Name)
         .Any(state => state.Location == backup.Location && state.Header.Name == backup.Name);
 
-    /// <summary>Returns null unless an operation deletes a backup.</summary>
-    public static GeoError? CheckNotDeleted(SystemView view, string location, BackupHeader backup) =>
+    /// <summary>Returns null unless an operation deletes a backup, or still writes it and so would delete it if cancelled.</summary>
+    public static GeoError? CheckUsable(SystemView view, string location, BackupHeader backup) =>
         StatesOf<DeleteState>(view, BackupDeletion.Name)
             .Any(state => state.Location == location && state.Backups.Any(deleted => deleted.Folder == backup.Folder))
             ? BackupCatalog.NoBackup(new(location, backup.Name)) with { Detail = $"the backup {backup.Name} is being deleted" }
-            : null;
+        : IsWritten(view, new(location, backup.Name)) ? new(
+            GeoErrorKind.Unprocessable, "backup-incomplete", $"the backup {backup.Name} cannot be used until its operation has ended",
+            "backup")
+        : null;
 
     /// <summary>Returns the folders that must stay: those that operations use, and those that they or some other backups need.</summary>
     public static HashSet<string> Needed(SystemView view, string location, ImmutableArray<StoredBackup> all, IEnumerable<StoredBackup> kept)

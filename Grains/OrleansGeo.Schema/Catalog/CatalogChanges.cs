@@ -131,7 +131,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             }
 
             var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version).Info;
-            return CatalogRules.Check(change, table) is { } invalid
+            return (UnfinishedTables.Check(name) ?? CatalogRules.Check(change, table)) is { } invalid
                 ? (null, invalid)
                 : (new([new(
                     WriteKind.Put, anchor, SystemRecords.Encode(Changed(table, added)), Precondition.VersionIs(found.Values[0].Version))]),
@@ -167,7 +167,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
 
             // The ranges are removed after the transactions that began in them have finished: see DroppedTableCleanup.
             var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version).Info;
-            var dropped = purge ? table : DroppedTables.Kept(table);
+            var dropped = purge || UnfinishedTables.IsName(name.Table) ? table : DroppedTables.Kept(table);
             return (new(
             [
                 new(WriteKind.Delete, anchor, ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(found.Values[0].Version)),

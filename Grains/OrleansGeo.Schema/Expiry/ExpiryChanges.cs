@@ -71,6 +71,11 @@ internal sealed class ExpiryChanges(GatewayServices core, CatalogReader catalog,
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, TableExpiry? expiry)
     {
+        if (UnfinishedTables.Check(name) is { } unfinished)
+        {
+            return (null, unfinished);
+        }
+
         var key = SystemKeys.Table(name.Database, name.Table);
         var (found, error) = await catalog.ReadAsync(scope, key, SystemKeys.Database(name.Database));
         if (found is null)

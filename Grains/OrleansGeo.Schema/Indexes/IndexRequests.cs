@@ -28,6 +28,11 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, IndexWork work, string id)
     {
+        if (UnfinishedTables.Check(name) is { } unfinished)
+        {
+            return (null, unfinished);
+        }
+
         var key = SystemKeys.Table(name.Database, name.Table);
         var (found, error) = await catalog.ReadAsync(scope, key, SystemKeys.Database(name.Database), SystemKeys.NextId);
 

@@ -155,9 +155,9 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(
         RequestState scope, TableRef name, TableMove move, Func<TableSpec, KeyWrite> operation, TableMove? reverted = null)
     {
-        if (TooMany(reverted is not null) is { } full)
+        if ((UnfinishedTables.Check(name) ?? TooMany(reverted is not null)) is { } early)
         {
-            return (null, full);
+            return (null, early);
         }
 
         var (found, error) = await catalog.ReadAsync(

@@ -17,6 +17,12 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
 
     public double FailureRate { get; set; }
 
+    /// <summary>An additional delay for the calls with a path.</summary>
+    public Func<string, long> ExtraDelayMs { get; set; } = static _ => 0;
+
+    /// <summary>The name of files whose writes take effect and then fail.</summary>
+    public string? Unconfirmed { get; set; }
+
     public IEnumerable<string> RowFiles => Files.Keys.Where(static path => path.EndsWith(".rows", StringComparison.Ordinal));
 
     public IBackupLocation For(string node) => new Location(this, node);
@@ -30,7 +36,7 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
 
         var done = new TaskCompletionSource<T>();
         var fails = prng.Chance(FailureRate);
-        world.After(prng.Between(1, DelayMsMax * 1000), "backup storage", () =>
+        world.After(prng.Between(1, DelayMsMax * 1000) + (ExtraDelayMs(path) * 1000), "backup storage", () =>
         {
             var result = fails && prng.Chance(0.5) ? default! : effect();
             _ = fails ? done.TrySetException(new BackupLocationException("a simulated fault", false)) : done.TrySetResult(result);
@@ -40,7 +46,14 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
 
     private sealed class Location(SimBackupStorage storage, string node) : IBackupLocation
     {
-        public Task WriteAsync(string path, byte[] content) => storage.CallAsync(node, path, () => storage.Files[path] = content);
+        public async Task WriteAsync(string path, byte[] content)
+        {
+            await storage.CallAsync(node, path, () => storage.Files[path] = content);
+            if (Path.GetFileName(path) == storage.Unconfirmed)
+            {
+                throw new BackupLocationException("a simulated fault", false);
+            }
+        }
 
         public Task<byte[]?> ReadAsync(string path) => storage.CallAsync(node, path, () => storage.Files.GetValueOrDefault(path));
 

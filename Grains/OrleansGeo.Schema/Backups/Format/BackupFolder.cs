@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace OrleansGeo.Schema;
 
@@ -7,7 +8,7 @@ namespace OrleansGeo.Schema;
 /// Reads and writes the files of one backup in one location. The header is written first and deleted last, and the manifest the other way
 /// round. A backup is complete only with both, so a manifest that arrives after a deletion does not bring the backup back.
 /// </summary>
-internal sealed class BackupFolder(IBackupLocation location, string folder)
+internal sealed partial class BackupFolder(IBackupLocation location, string folder)
 {
     /// <summary>Test builds only: files are used without comparing their checksums.</summary>
     public const string BugTrustsFiles = "backups.trusts-files";
@@ -35,7 +36,7 @@ internal sealed class BackupFolder(IBackupLocation location, string folder)
     public async Task<StoredBackup> ReadAsync()
     {
         var files = await Task.WhenAll(new[] { HeaderFile, ManifestFile, ChecksumFile }.Select(file => location.ReadAsync(PathOf(file))));
-        return Describe(folder, files[0], files[1], files[2]);
+        return await location.ComputeAsync(() => Describe(folder, files[0], files[1], files[2]));
     }
 
     /// <summary>Writes a file of rows. Returns its checksum and size.</summary>
@@ -63,10 +64,10 @@ internal sealed class BackupFolder(IBackupLocation location, string folder)
 
     public Task DeleteManifestAsync() => location.DeleteAsync(PathOf(ManifestFile));
 
-    /// <summary>Deletes some files. Returns true when none is left.</summary>
+    /// <summary>Deletes some files of the backup, and no others. Returns true when none is left.</summary>
     public async Task<bool> DeleteSomeAsync()
     {
-        string[] files = [.. (await location.ListAsync(folder)).Where(static file => file != HeaderFile)];
+        string[] files = [.. (await location.ListAsync(folder)).Where(static file => file != HeaderFile && OwnFile().IsMatch(file))];
         foreach (var some in files.Take(DeletesPerCall).Chunk(ParallelDeletes))
         {
             await Task.WhenAll(some.Select(file => location.DeleteAsync(PathOf(file))));
@@ -92,7 +93,9 @@ internal sealed class BackupFolder(IBackupLocation location, string folder)
             }
 
             var header = Checked(BackupJson.Parse<BackupHeader>(headerFile), folder);
-            stored = new(folder, header, InfoOf(header), Damage: "it has no manifest, because it is being written or was never finished");
+            stored = header.PartOf is { } main
+                ? new(folder, header, Damage: $"this location has only the rows of some regions; use the backup in the location {main}")
+                : new(folder, header, InfoOf(header), Damage: "it has no manifest, because it is being written or was never finished");
             return manifestFile is null ? stored
                 : !ChecksumLine(manifestFile).AsSpan().SequenceEqual(checksumFile)
                     ? stored with { Damage = $"{folder}/{ManifestFile} is damaged: its checksum differs from {ChecksumFile}" }
@@ -130,6 +133,10 @@ internal sealed class BackupFolder(IBackupLocation location, string folder)
     private static BackupInfo InfoOf(BackupHeader header) => new(
         header.Name, header.Database, header.At, false, [], [.. header.Needs.Select(static needed => needed.Split('/')[0])], 0, 0,
         header.Schedule);
+
+    // A write to a folder that was interrupted leaves a file with the ending ".partial".
+    [GeneratedRegex(@"^(backup\.json|manifest\.(json|sha256)|[0-9a-f]{64}\.rows)(\.[0-9a-f]{32}\.partial)?\z")]
+    private static partial Regex OwnFile();
 
     // The format of sha256sum.
     private static byte[] ChecksumLine(byte[] manifest) => Encoding.ASCII.GetBytes($"{ChecksumOf(manifest)}  {ManifestFile}\n");

@@ -12,9 +12,10 @@ namespace OrleansGeo.Schema;
 /// <param name="Locations">The other locations with files of this backup.</param>
 /// <param name="Needs">The folders of the backups on which it is based, oldest first.</param>
 /// <param name="Schedule">The schedule that made it, or null.</param>
+/// <param name="PartOf">In a location that has only the rows of some regions, the location of the backup itself; otherwise null.</param>
 internal sealed record BackupHeader(
     int Format, string Name, string Id, string Cluster, string Database, HlcTimestamp At, ImmutableArray<string> Locations,
-    ImmutableArray<string> Needs, string? Schedule = null)
+    ImmutableArray<string> Needs, string? Schedule = null, string? PartOf = null)
 {
     public const int CurrentFormat = 1;
 
@@ -78,12 +79,14 @@ internal sealed record RowHome(string Region, ImmutableArray<string> Within)
             : database.Placement == PlacementPolicy.Restricted ? [region]
             : Domicile.GroupOf(database, region)?.Regions ?? []);
     }
+
+    public bool IsSame(RowHome other) => Region == other.Region && Within.ToHashSet().SetEquals(other.Within);
 }
 
 /// <summary>The content of one folder in a location.</summary>
 /// <param name="Folder">The folder.</param>
 /// <param name="Header">Its header; null if it is missing or damaged.</param>
-/// <param name="Info">Its description for users; null without a header.</param>
+/// <param name="Info">Its description for users; null without a header, and for a part of a backup in another location.</param>
 /// <param name="Manifest">Its manifest, if it is complete and the manifest was asked for.</param>
 /// <param name="Damage">Why it is not complete; null if it is.</param>
 internal sealed record StoredBackup(

@@ -7,6 +7,9 @@ internal sealed class RegionMapping(ImmutableSortedDictionary<string, string> re
 
     public string Map(string region) => regions.GetValueOrDefault(region, region);
 
+    /// <summary>True if the user has said where the rows of a region go, even if that is the same region.</summary>
+    public bool Names(string region) => regions.ContainsKey(region);
+
     /// <summary>True if a database has enough regions to survive the loss of one.</summary>
     public static bool CanSurviveRegion(DatabaseSpec spec) => spec.Regions.Length >= 3 || spec.WitnessRegion is not null;
 

@@ -7,9 +7,10 @@ namespace OrleansGeo.Schema;
 /// <param name="Location">The location of the backup; null for a copy.</param>
 /// <param name="Folder">The folder of the backup; null for a copy.</param>
 /// <param name="NewDatabase">The id of the database if the restore has created it.</param>
+/// <param name="Originals">The partitions that a copy reads; null for a restore.</param>
 internal sealed record RestoreState(
     HlcTimestamp At, ImmutableArray<string> Tables, ImmutableArray<RestoredPart> Parts, string? Location = null,
-    string? Folder = null, long? NewDatabase = null);
+    string? Folder = null, long? NewDatabase = null, long[]? Originals = null);
 
 /// <summary>Work on one partition of a new table: rows from files, rows from another partition, or else index entries.</summary>
 /// <param name="Table">The position of the table.</param>
@@ -53,7 +54,7 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         var (view, job, state) = (core.View, operation.Job!, BackupSteps.StateOf<RestoreState>(operation));
         TableRecord[] tables =
         [
-            .. state.Tables.Select((_, i) => view.Tables.GetValueOrDefault((operation.Database, BackupNames.Unfinished(operation.Id, i))))
+            .. state.Tables.Select((_, i) => view.Tables.GetValueOrDefault((operation.Database, UnfinishedTables.Name(operation.Id, i))))
                 .OfType<TableRecord>(),
         ];
         var database = view.Databases.GetValueOrDefault(operation.Database);
@@ -64,7 +65,13 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
 
         if (database is null || tables.Length < state.Tables.Length)
         {
-            return new(job with { Failure = "a table was dropped or renamed while it was being restored" });
+            return new(job with { Failure = "a table was dropped while it was being restored" });
+        }
+
+        var written = tables.SelectMany(static table => table.Info.Partitions).Select(static partition => partition.Id);
+        if ((RebuiltRanges.Check(view, state.Originals ?? [], state.At) ?? RebuiltRanges.Check(view, written, operation.Begun)) is { } lost)
+        {
+            return new(job with { Failure = lost });
         }
 
         var raised = await Task.WhenAll(tables.Select(table => fences.RaiseAsync(scope.Fork(), table.Info)));

@@ -39,7 +39,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             var original = WithRows(
                 table.DecodeTable(), partition => table.Parts.Any(part => part.Partition == partition && part.Rows > 0));
             var name = spec.Tables.GetValueOrDefault(table.Name, table.Name);
-            error ??= await AddAsync(scope, plan, original, name, (partition, pattern, isShared) =>
+            error ??= await AddAsync(scope, plan, original, name, table.Parts, (partition, pattern, isShared) =>
                 table.Parts.Where(part => part.Partition == partition.Id).SelectMany(part => Passes(part, pattern, isShared)));
         }
 
@@ -73,7 +73,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions);
-        error = await AddAsync(scope, plan, WithRows(original, static _ => true), copy.Name, (partition, pattern, _) =>
+        error = await AddAsync(scope, plan, WithRows(original, static _ => true), copy.Name, [], (partition, pattern, _) =>
             [pattern with { Original = partition.Id }]);
         var what = $"copy {name.Table} as of {schema.At} to {copy.Name}";
         return error is null ? (plan.Finish(RestoreJob.Copy, what, schema.At) with { Table = name.Table }, null) : (null, error);
@@ -99,7 +99,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             .Concat(manifest.Tables.SelectMany(static table => table.DecodeTable().Partitions)
                 .Select(static partition => partition.Region));
         return CatalogRules.CheckName(spec.Database, "database", upperCase: false)
-            ?? BackupUses.CheckNotDeleted(core.View, spec.Backup.Location, manifest.Backup)
+            ?? BackupUses.CheckUsable(core.View, spec.Backup.Location, manifest.Backup)
             ?? (spec.Tables.Keys.Except(tables).FirstOrDefault() is { } table ? Missing("table", table, tables)
             : spec.Regions.Keys.Except(regions).FirstOrDefault() is { } region ? Missing("region", region, database.Regions)
             : null);
@@ -109,7 +109,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             $"the backup has no {kind} {DatumText.Quote(name)}; it has {string.Join(", ", known)}", $"{kind}s");
     }
 
-    private async Task<GeoError?> AddAsync(RequestState scope, Plan plan, TableInfo original, string name, PartsOf partsOf)
+    private async Task<GeoError?> AddAsync(
+        RequestState scope, Plan plan, TableInfo original, string name, ImmutableArray<BackupPart> stored, PartsOf partsOf)
     {
         var database = plan.Database.Spec;
         if (core.View.FindTable(new(database.Name, name)) is not null || plan.Tables.Contains(name))
@@ -124,7 +125,12 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         var position = plan.Tables.Count;
-        var table = RestoredTables.Create(original, BackupNames.Unfinished(plan.Id, position), database, plan.Regions, ref plan.NextId);
+        var table = RestoredTables.Create(original, UnfinishedTables.Name(plan.Id, position), database, plan.Regions, ref plan.NextId);
+        if (RestoredTables.CheckHomes(original, stored, table, database, plan.Regions) is { } leaving)
+        {
+            return leaving;
+        }
+
         plan.Tables.Add(name);
         plan.Writes.Add(
             new(WriteKind.Put, SystemKeys.Table(database.Name, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));
@@ -175,7 +181,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         public PlannedOperation Finish(string kind, string what, HlcTimestamp at, string? location = null, string? folder = null)
         {
-            var state = new RestoreState(at, [.. Tables], [.. Parts], location, folder, IsNew ? database.Id : null);
+            long[]? originals = folder is null ? [.. Parts.Select(static part => part.Original).OfType<long>()] : null;
+            var state = new RestoreState(at, [.. Tables], [.. Parts], location, folder, IsNew ? database.Id : null, originals);
             var owner = RestoreJob.Touch(database);
             return new(database.Spec.Name, new(kind, what, BackupJson.Encode(state)) { Ranges = Parts.Count })
             {

@@ -17,6 +17,28 @@ internal static class RestoredTables
         return error is null ? null : error with { Detail = $"the table {original.Spec.Name} cannot be restored: {error.Detail}" };
     }
 
+    /// <summary>Returns null unless the new table lets rows leave the regions that they were bound to, without a mapping.</summary>
+    public static GeoError? CheckHomes(
+        TableInfo original, ImmutableArray<BackupPart> parts, TableInfo table, DatabaseSpec database, RegionMapping regions)
+    {
+        foreach (var partition in original.Partitions)
+        {
+            var within = RowHome.Of(database, table, PartitionFor(table, partition, regions)).Within;
+            var left = parts.Where(part => part.Partition == partition.Id).Select(static part => part.Home).FirstOrDefault(home =>
+                !home.Within.IsEmpty && !regions.Names(home.Region)
+                && (within.IsEmpty || within.Except(home.Within.Select(regions.Map)).Any()));
+            if (left is not null)
+            {
+                return new(
+                    GeoErrorKind.Unprocessable, "rows-leave-region",
+                    $"rows of the table {original.Spec.Name} must stay in {string.Join(", ", left.Within)}, and would not in the database "
+                    + $"{database.Name}; to allow that, map the region {left.Region}, if need be to itself", "regions");
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Returns the record of the new table. Columns keep their ids and added defaults, so that stored rows stay valid.</summary>
     public static TableInfo Create(TableInfo original, string name, DatabaseSpec database, RegionMapping regions, ref long nextId)
     {
@@ -50,12 +72,23 @@ internal static class RestoredTables
 
     // An index that was being added or dropped may not fit the rows, for example if it is unique.
     private static TableSpec SpecOf(TableInfo original, string name, DatabaseSpec database, RegionMapping regions) =>
-        regions.Map(original.Spec) with
+        WithoutLostDefault(regions.Map(original.Spec), database) with
         {
             Name = name,
             Survive = RegionMapping.CanSurviveRegion(database) ? original.Spec.Survive : null,
             Indexes = [.. original.Spec.Indexes.Where((_, i) => original.IndexStates[i].Phase == IndexPhase.Ready)],
         };
+
+    // The default of a region column stays in the record of a table when its region is dropped.
+    private static TableSpec WithoutLostDefault(TableSpec spec, DatabaseSpec database) => spec with
+    {
+        Columns =
+        [
+            .. spec.Columns.Select(column => column.Name == (spec.Locality as TableLocality.RegionalByRow)?.Column
+                && column.Default is { IsNull: false } region && !database.Regions.Contains(region.AsString())
+                    ? column with { Default = null } : column),
+        ],
+    };
 
     private static GeoError? CheckRows(
         TableInfo original, TableSpec spec, DatabaseSpec database, RegionMapping regions, ImmutableArray<string> before)

@@ -7,6 +7,9 @@ namespace OrleansGeo.Schema;
 internal sealed class BackupScheduler(GatewayServices core, CatalogCommit commit, BackupRequests requests, BackupCatalog catalog)
 {
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(20);
+
+    // A slow listing must leave time to begin a full backup.
+    private static readonly TimeSpan s_baseTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
     private bool _isBusy;
 
@@ -31,7 +34,7 @@ internal sealed class BackupScheduler(GatewayServices core, CatalogCommit commit
 
     // Newest first. Another cluster may use the same location and the same name of a schedule.
     private static IEnumerable<StoredBackup> OwnOf(SystemView view, BackupSchedule schedule, ImmutableArray<StoredBackup> all) => all
-        .Where(stored => stored.Header is { } header
+        .Where(stored => stored.Header is { PartOf: null } header
             && (header.Schedule, header.Cluster, header.Database) == (schedule.Name, view.ClusterId, schedule.Source.Database))
         .OrderByDescending(static stored => stored.Header!.At);
 
@@ -85,7 +88,7 @@ internal sealed class BackupScheduler(GatewayServices core, CatalogCommit commit
         var (plan, error) = await requests.PlanAsync(scope, id, async (_, nextId) =>
         {
             // After an error the backup is full, and its own plan reports the error.
-            var all = schedule.FullEvery > 1 ? (await catalog.FindAsync(scope, schedule.Location, null)).Backups : [];
+            var all = schedule.FullEvery > 1 ? (await catalog.FindAsync(scope.Fork(s_baseTimeout), schedule.Location, null)).Backups : [];
             var last = OwnOf(core.View, schedule, all).FirstOrDefault(static stored => stored.Damage is null)?.Header;
             var based = last?.Needs.Length + 1 < schedule.FullEvery ? last!.Name : null;
             var planned = await requests.PlannerOf(scope, spec with { Base = based }, schedule.Name)(id, nextId);

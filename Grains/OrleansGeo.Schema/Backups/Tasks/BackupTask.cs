@@ -75,7 +75,9 @@ internal enum RowKinds
 /// <param name="Rows">The number of rows so far.</param>
 /// <param name="Bytes">The size of the files that were written.</param>
 /// <param name="IsDone">True when nothing is left.</param>
-internal sealed record PartProgress(string? File = null, byte[]? Key = null, long Rows = 0, long Bytes = 0, bool IsDone = false);
+/// <param name="Offset">The number of rows of the next file that are written already.</param>
+internal sealed record PartProgress(
+    string? File = null, byte[]? Key = null, long Rows = 0, long Bytes = 0, bool IsDone = false, int Offset = 0);
 
 /// <summary>Why a task stopped early.</summary>
 internal enum TaskProblem

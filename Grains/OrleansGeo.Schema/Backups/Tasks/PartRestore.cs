@@ -6,17 +6,18 @@ namespace OrleansGeo.Schema;
 internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
 {
     public static Task VerifyAsync(TaskRun run, BackupFolder folder) =>
-        ReadFilesAsync(run, folder, static file => Task.FromResult(file.Rows.Count));
+        ReadFilesAsync(run, folder, static file => Task.FromResult((file.Rows.Count, true)));
 
     public Task LoadAsync(TaskRun run, BackupFolder folder, BackupTask.Load task)
     {
         var writer = new PartitionWriter(core, run.Scope, task.Target);
         return ReadFilesAsync(run, folder, async file =>
         {
-            var rows = file.Rows.Where(row => task.Kinds.HasFlag(row.Value is null ? RowKinds.Deletions : RowKinds.Rows));
+            var rows = file.Rows.Where(row => task.Kinds.HasFlag(row.Value is null ? RowKinds.Deletions : RowKinds.Rows))
+                .Skip(run.Progress.Offset);
             var writes = await folder.Location.ComputeAsync(() => rows.Select(writer.RowOf).ToArray());
-            await writer.WriteAsync(writes);
-            return writes.Length;
+            var written = await writer.WriteAsync(writes, () => run.MustReport);
+            return (written, written == writes.Length);
         });
     }
 
@@ -33,12 +34,13 @@ internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
     }
 
     // No key is in two files of a part, so their order does not matter.
-    private static async Task ReadFilesAsync(TaskRun run, BackupFolder folder, Func<RowFile, Task<int>> use)
+    private static async Task ReadFilesAsync(TaskRun run, BackupFolder folder, Func<RowFile, Task<(int Rows, bool IsAll)>> use)
     {
         while (run.Progress.File is { } checksum && !run.ShouldReport)
         {
             var file = await folder.ReadRowsAsync(checksum);
-            run.Progress = new(file.Previous, Rows: run.Progress.Rows + await use(file));
+            var (before, (rows, isAll)) = (run.Progress, await use(file));
+            run.Progress = new(isAll ? file.Previous : checksum, Rows: before.Rows + rows, Offset: isAll ? 0 : before.Offset + rows);
         }
 
         run.Progress = run.Progress with { IsDone = run.Progress.File is null };

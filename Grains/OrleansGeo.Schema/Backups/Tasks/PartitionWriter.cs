@@ -36,14 +36,16 @@ internal sealed class PartitionWriter
     public IEnumerable<KeyWrite> EntriesOf(FoundValue row) => _layout.Indexes.Select(index => index.EntryOf(row))
         .Select(static entry => new KeyWrite(WriteKind.Put, entry.Key, entry.Value, Precondition.None));
 
-    /// <summary>Executes writes in batches, several at a time.</summary>
+    /// <summary>Executes writes in batches, several at a time. Returns the number of those at the start that were executed.</summary>
+    /// <param name="writes">The writes.</param>
+    /// <param name="mustStop">Asked after each batch; null to execute all writes.</param>
     /// <exception cref="BackupTaskException">Some of the writes may be missing.</exception>
-    public async Task WriteAsync(KeyWrite[] writes)
+    public async Task<int> WriteAsync(KeyWrite[] writes, Func<bool>? mustStop = null)
     {
         var next = 0;
         await Task.WhenAll(Enumerable.Range(0, ParallelBatches).Select(async _ =>
         {
-            while (next < writes.Length)
+            for (var goesOn = true; goesOn && next < writes.Length; goesOn = mustStop?.Invoke() != true)
             {
                 var first = next;
                 for (var bytes = 0; next < writes.Length && next - first < BatchWrites && bytes < BatchBytes; next++)
@@ -54,6 +56,7 @@ internal sealed class PartitionWriter
                 await WriteBatchAsync(writes[first..next]);
             }
         }));
+        return next;
     }
 
     private Key KeyOf(Key original)

@@ -17,4 +17,7 @@ internal sealed class TaskRun(IGatewayHost host, PartProgress progress)
 
     /// <summary>Whether it is time to report the progress.</summary>
     public bool ShouldReport => host.Time.GetElapsedTime(_began) > s_workTime;
+
+    /// <summary>Whether half of the time is over, so that the task stops even within a file.</summary>
+    public bool MustReport => Scope.Remaining < s_timeout / 2;
 }

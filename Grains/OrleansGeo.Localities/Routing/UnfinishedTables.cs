@@ -1,0 +1,18 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>The names of tables that a restore or copy is still filling. Users can only describe and drop such a table. Pure.</summary>
+internal static class UnfinishedTables
+{
+    // Names that users give begin with a letter.
+    private const string Prefix = "_restoring-";
+
+    /// <summary>Returns the name that a table has until its restore is complete.</summary>
+    public static string Name(string operation, int position) => $"{Prefix}{operation}-{position + 1}";
+
+    public static bool IsName(string table) => table is ['_', ..] && table.StartsWith(Prefix, StringComparison.Ordinal);
+
+    /// <summary>Returns null when a request may use a table with this name.</summary>
+    public static GeoError? Check(TableRef name) => !IsName(name.Table) ? null : new(
+        GeoErrorKind.Unprocessable, "table-unfinished",
+        $"the name {name.Table} belongs to a restore or copy; the table can be used when it has its own name", "table");
+}
