@@ -77,6 +77,9 @@ public interface IGatewayHost
     /// <summary>The state of this node's replica of a range; null without a replica.</summary>
     LocalReplicaStatus? LocalReplica(RangeId range);
 
+    /// <summary>The number of log entries that this node has applied since its start.</summary>
+    long AppliedEntries { get; }
+
     /// <summary>The time for timeouts, delays and durations.</summary>
     TimeProvider Time { get; }
 

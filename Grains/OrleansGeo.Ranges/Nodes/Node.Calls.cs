@@ -49,6 +49,8 @@ public sealed partial class Node : IGatewayHost
 
     HlcTimestamp IGatewayHost.GlobalWriteTimestamp => GlobalReadLeases.NextWriteTimestamp();
 
+    long IGatewayHost.AppliedEntries => Counters.Applied;
+
     Prng IGatewayHost.Prng => Prng;
 
     IBackupLocation? IGatewayHost.BackupLocation(string name) => Options.BackupLocations.GetValueOrDefault(name);

@@ -90,6 +90,8 @@ public sealed class FakeCluster : IGatewayHost
 
     public TimeSpan SupportDuration => TimeSpan.FromMilliseconds(1500);
 
+    public long AppliedEntries => 0;
+
     public long ClosedTargetMs => 500;
 
     public long VersionRetentionMs => 25 * 3_600_000;

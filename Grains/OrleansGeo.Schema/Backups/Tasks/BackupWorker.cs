@@ -5,7 +5,7 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans)
 {
     private const int RunningMax = 32;
     private const int ParallelFolders = 16;
-    private readonly PartExport _export = new(scans);
+    private readonly PartExport _export = new(scans, new(core.Host));
     private readonly PartRestore _restore = new(core, scans);
     private int _running;
 

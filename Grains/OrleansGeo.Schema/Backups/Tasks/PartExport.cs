@@ -4,7 +4,7 @@ namespace OrleansGeo.Schema;
 /// Writes the files of a part. The next file is read from the ranges while the previous one is written. The key at which to continue is
 /// only in the last file, so that no key of a row leaves its region through the record of the operation.
 /// </summary>
-internal sealed class PartExport(FollowerScans scans)
+internal sealed class PartExport(FollowerScans scans, ExportThrottle throttle)
 {
     private const int FileBytes = 4 << 20;
 
@@ -43,6 +43,7 @@ internal sealed class PartExport(FollowerScans scans)
         var (rows, bytes) = (new List<FoundValue>(), 0);
         while (true)
         {
+            await throttle.RestAsync();
             var page = await (task.Since is { } since
                 ? scans.ReadChangesAsync(run.Scope, span, since, task.At)
                 : scans.ReadAsync(run.Scope, span, task.At));
