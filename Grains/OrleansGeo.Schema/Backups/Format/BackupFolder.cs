@@ -58,7 +58,7 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
         var path = PathOfRows(checksum);
         var bytes = await location.ReadAsync(path) ?? throw new BackupTaskException(TaskProblem.Failed, $"the file {path} is missing");
         return await location.ComputeAsync(() => ChecksumOf(bytes) == checksum || PlantedBug.Is(BugTrustsFiles)
-            ? RowFile.Decode(bytes)
+            ? DecodeRows(path, bytes)
             : throw new BackupTaskException(TaskProblem.Failed, $"the file {path} is damaged: its checksum differs from its name"));
     }
 
@@ -92,14 +92,14 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
                 return stored;
             }
 
-            var header = Checked(BackupJson.Parse<BackupHeader>(headerFile), folder);
+            var header = ManifestRules.Checked(BackupJson.Parse<BackupHeader>(headerFile), folder);
             stored = header.PartOf is { } main
                 ? new(folder, header, Damage: $"this location has only the rows of some regions; use the backup in the location {main}")
                 : new(folder, header, InfoOf(header), Damage: "it has no manifest, because it is being written or was never finished");
             return manifestFile is null ? stored
                 : !ChecksumLine(manifestFile).AsSpan().SequenceEqual(checksumFile)
                     ? stored with { Damage = $"{folder}/{ManifestFile} is damaged: its checksum differs from {ChecksumFile}" }
-                : Complete(BackupJson.Parse<BackupManifest>(manifestFile), folder);
+                : Complete(ManifestRules.Checked(BackupJson.Parse<BackupManifest>(manifestFile), folder), folder);
         }
         catch (CodecException unreadable)
         {
@@ -107,18 +107,9 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
         }
     }
 
-    private static BackupHeader Checked(BackupHeader header, string folder) =>
-        header.Format != BackupHeader.CurrentFormat ? throw new CodecException($"this version does not know the format {header.Format}")
-        : header.Folder != folder ? throw new CodecException($"they belong in the folder {header.Folder}")
-        : header.Needs.IsDefault || header.Locations.IsDefault || header.Needs.Concat(header.Locations).Any(static name => name is null)
-            ? throw new CodecException("a list is incomplete")
-        : header;
-
     private static StoredBackup Complete(BackupManifest manifest, string folder)
     {
-        // A record of a newer version is refused here, so that later steps can rely on the manifest.
-        var header = Checked(manifest.Backup, folder);
-        manifest.DecodeDatabase();
+        var header = manifest.Backup;
         BackupPart[] own = [.. manifest.Tables.SelectMany(static table => table.Parts).Where(part => part.Folder == folder)];
         var info = InfoOf(header) with
         {
@@ -128,6 +119,18 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
             Bytes = own.Sum(static part => part.Bytes),
         };
         return new(folder, header, info, manifest);
+    }
+
+    private static RowFile DecodeRows(string path, byte[] bytes)
+    {
+        try
+        {
+            return RowFile.Decode(bytes);
+        }
+        catch (CodecException unreadable)
+        {
+            throw new BackupTaskException(TaskProblem.Failed, $"the file {path} cannot be read: {unreadable.Message}");
+        }
     }
 
     private static BackupInfo InfoOf(BackupHeader header) => new(

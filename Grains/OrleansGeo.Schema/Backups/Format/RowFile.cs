@@ -50,6 +50,18 @@ internal sealed record RowFile(string? Previous, Key Next, IReadOnlyList<FoundVa
             reader.ReadOptionalString(), reader.ReadKey(),
             reader.ReadList(static (ref reader) => new FoundValue(reader.ReadKey(), reader.ReadTimestamp(), reader.ReadOptionalBytes())));
         reader.ExpectEnd("a file of rows");
-        return file;
+        return file.Previous is { } previous && !IsChecksum(previous) ? throw new CodecException("its previous file has an invalid name")
+            : !AreOfOnePartition(file.Rows) ? throw new CodecException("its keys are not those of the rows of one partition")
+            : file;
+    }
+
+    /// <summary>True if a text can be the checksum of a file.</summary>
+    public static bool IsChecksum(string text) => text.Length == 64 && text.All(char.IsAsciiHexDigitLower);
+
+    // A restore replaces only the id of the partition. Any other key would be written outside the rows of the new table.
+    private static bool AreOfOnePartition(IReadOnlyList<FoundValue> rows)
+    {
+        var prefix = TableKeys.IndexPrefix(rows is [var first, ..] ? TableKeys.TableOf(first.Key.Span) : 0, TableKeys.PrimaryIndex);
+        return rows.All(row => row.Key.Span.StartsWith(prefix.Span));
     }
 }
