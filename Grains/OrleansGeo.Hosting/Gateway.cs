@@ -32,7 +32,6 @@ public sealed partial class Gateway : INodeGateway
     private readonly OperationCleanup _operationCleanup;
     private readonly PartitionJob _partitionJob;
     private readonly IndexRequests _indexes;
-    private readonly IndexJob _indexJob;
     private readonly JobRunner _jobs;
     private readonly QuorumRecoveryJob _quorumRecovery;
     private readonly DroppedTableCleanup _droppedTables;
@@ -71,8 +70,9 @@ public sealed partial class Gateway : INodeGateway
         var fences = new SchemaFences(_core);
         _partitionJob = new(_core, _catalog, commit, fences, this);
         _indexes = new(_core, _catalog, commit);
-        _indexJob = new(_core, commit, fences, new(_core, transactionReads, intentResolver), new(_core, _reads, fixedReads));
         _jobs = new(_core, commit);
+        var indexJob = new IndexJob(_core, _jobs, fences, new(_core, transactionReads, intentResolver), new(_core, _reads, fixedReads));
+        _jobs.Add(IndexJob.Owns, indexJob.StepAsync);
         _alterations = new(_core, _catalog, commit, fences);
         _droppedRequests = new(_core, _catalog, commit, fences, _placement);
         _jobs.Add(new NullCheckJob(_core, fences, fixedReads));
@@ -232,7 +232,6 @@ public sealed partial class Gateway : INodeGateway
     public void RunJobs()
     {
         _partitionJob.Run();
-        _indexJob.Run();
         _jobs.Run();
         _quorumRecovery.Run();
         _backups.Scheduler.Run();

@@ -16,7 +16,15 @@ internal sealed class JobRunner(GatewayServices core, CatalogCommit commit)
     private readonly List<Turns> _kinds = [];
 
     /// <summary>Adds the job for a kind of operation.</summary>
-    public void Add(IOperationJob job) => _kinds.Add(new(job));
+    public void Add(IOperationJob job) => Add(
+        operation => operation.Job?.Kind == job.Kind,
+        async (scope, operation) =>
+            await job.StepAsync(scope, operation) is { } step && await RecordAsync(operation, step) && !step.IsWaiting);
+
+    /// <summary>Adds a job whose state is not a <see cref="JobState"/>. It records its steps with <see cref="WriteAsync"/>.</summary>
+    /// <param name="owns">True for the operations of the job.</param>
+    /// <param name="step">Executes and records the next step. Returns false if the operation cannot continue now.</param>
+    public void Add(Func<OperationRecord, bool> owns, Func<RequestState, OperationRecord, Task<bool>> step) => _kinds.Add(new(owns, step));
 
     /// <summary>Starts the next turn of each kind that has an open operation. Called regularly by the node.</summary>
     public void Run()
@@ -35,11 +43,31 @@ internal sealed class JobRunner(GatewayServices core, CatalogCommit commit)
     public static CatalogPlan PlanCancel(OperationRecord operation) =>
         new([OperationQueries.Write(operation with { State = OperationState.Cancelling })]);
 
+    /// <summary>
+    /// Executes the write of an operation's record, and any further writes of the catalog with it. Returns true once this node sees them.
+    /// </summary>
+    public async Task<bool> WriteAsync(params ImmutableArray<KeyWrite> writes)
+    {
+        // A new timeout, because the step may have used up its own.
+        var scope = NewScope();
+        if ((await commit.WriteOnceAsync(scope, writes)).Outcome is not RangeOutcome.Written written)
+        {
+            return false;
+        }
+
+        if (writes.Length > 1)
+        {
+            await commit.AwaitEverywhereAsync(scope.Fork(s_announceTimeout), written.Index);
+        }
+
+        return await core.AwaitViewAsync(scope, written.Index) is null;
+    }
+
     private static bool IsOpen(OperationRecord operation) => operation is { HasEnded: false, State: not OperationState.Paused };
 
     private OperationRecord? Next(Turns kind)
     {
-        var open = core.View.Operations.Values.Where(operation => IsOpen(operation) && operation.Job?.Kind == kind.Job.Kind);
+        var open = core.View.Operations.Values.Where(operation => IsOpen(operation) && kind.Owns(operation));
         return open.FirstOrDefault(operation => string.CompareOrdinal(operation.Id, kind.Last) > 0) ?? open.FirstOrDefault();
     }
 
@@ -50,8 +78,7 @@ internal sealed class JobRunner(GatewayServices core, CatalogCommit commit)
         {
             while (core.Host.Time.GetElapsedTime(began) < s_turnTime
                 && core.View.Operations.TryGetValue(id, out var operation) && IsOpen(operation)
-                && await kind.Job.StepAsync(NewScope(), operation) is { } step
-                && await RecordAsync(operation, step) && !step.IsWaiting)
+                && await kind.StepAsync(NewScope(), operation))
             {
                 // The record determines the next step.
             }
@@ -72,33 +99,14 @@ internal sealed class JobRunner(GatewayServices core, CatalogCommit commit)
                 : operation.State == OperationState.Cancelling ? OperationState.Cancelled
                 : OperationState.Done,
         };
-        if (step.Writes.IsEmpty && next.Encode().AsSpan().SequenceEqual(operation.Encode()))
-        {
-            return false;
-        }
-
-        // A new timeout, because the step may have used up its own.
-        var scope = NewScope();
-        var end = await commit.WriteOnceAsync(scope, [OperationQueries.Write(next), .. step.Writes]);
-        if (end.Outcome is not RangeOutcome.Written written)
-        {
-            return false;
-        }
-
-        if (!step.Writes.IsEmpty)
-        {
-            await commit.AwaitEverywhereAsync(scope.Fork(s_announceTimeout), written.Index);
-        }
-
-        return await core.AwaitViewAsync(scope, written.Index) is null;
+        var isUnchanged = step.Writes.IsEmpty && next.Encode().AsSpan().SequenceEqual(operation.Encode());
+        return !isUnchanged && await WriteAsync([OperationQueries.Write(next), .. step.Writes]);
     }
 
     private RequestState NewScope() => new(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
 
-    private sealed class Turns(IOperationJob job)
+    private sealed record Turns(Func<OperationRecord, bool> Owns, Func<RequestState, OperationRecord, Task<bool>> StepAsync)
     {
-        public IOperationJob Job => job;
-
         public string Last { get; set; } = string.Empty;
 
         public bool IsBusy { get; set; }
