@@ -22,9 +22,10 @@ internal sealed record ClusterDescription(string Image, string Host, ImmutableAr
 /// <param name="Pods">The address ranges of its pods.</param>
 /// <param name="Postgres">Its membership database, if it has one.</param>
 /// <param name="Nodes">The number and the size of the nodes in each zone.</param>
+/// <param name="Backups">The backup locations of its nodes: those of the cluster, then its own.</param>
 internal sealed record RegionDescription(
     string Name, string Context, ImmutableArray<ZoneDescription> Zones, ImmutableArray<string> Pods, PostgresDescription? Postgres,
-    NodeDescription Nodes);
+    NodeDescription Nodes, ImmutableArray<BackupDescription> Backups);
 
 /// <summary>A zone of a region.</summary>
 /// <param name="Name">The label of the zone, as in <c>topology.kubernetes.io/zone</c>.</param>
@@ -42,6 +43,29 @@ internal sealed record ZoneDescription(string Name, string Suffix)
 /// <param name="Storage">The size of a node's disk.</param>
 /// <param name="StorageClass">The storage class of a node's disk.</param>
 internal sealed record NodeDescription(int Count, string? Cpu, string? Memory, string? Storage, string? StorageClass);
+
+/// <summary>A backup location in S3-compatible storage.</summary>
+/// <param name="Name">The name by which requests use it.</param>
+/// <param name="Endpoint">The URL of the server.</param>
+/// <param name="Bucket">The bucket.</param>
+/// <param name="Prefix">The folder in the bucket; null for the whole bucket.</param>
+/// <param name="Region">The region for which requests are signed; null for the default of the nodes.</param>
+/// <param name="Secret">The Kubernetes secret with the keys. The user creates it, because the provider of the storage issues them.</param>
+internal sealed record BackupDescription(string Name, string Endpoint, string Bucket, string? Prefix, string? Region, string Secret)
+{
+    /// <summary>The file in the secret.</summary>
+    public const string KeysFile = "keys";
+
+    /// <summary>The folder of the pods that has the secret.</summary>
+    public string Folder => $"/etc/geo/backups/{Name}";
+
+    /// <summary>The port of the server.</summary>
+    public int Port => new Uri(Endpoint).Port;
+
+    /// <summary>The value of <c>--backup-location</c>. It contains no key.</summary>
+    public string Setting =>
+        $"{Name}=s3://{Bucket}/{Prefix}?endpoint={Endpoint}{(Region is null ? "" : $"&region={Region}")}&keys={Folder}/{KeysFile}";
+}
 
 /// <summary>A PostgreSQL database for the membership.</summary>
 /// <param name="Host">The host name of the server, which its certificate must have.</param>

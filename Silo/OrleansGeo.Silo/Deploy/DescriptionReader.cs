@@ -33,6 +33,17 @@ internal sealed partial class DescriptionReader
     private static readonly ValueRule s_authority = new(
         "the path of a file with a certificate in PEM", static text => !string.IsNullOrWhiteSpace(text));
 
+    private static readonly ValueRule s_endpoint = new(
+        "a URL without a path, such as https://s3.example",
+        static text => Endpoint().IsMatch(text) && Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Port > 0);
+
+    private static readonly ValueRule s_bucket = new(
+        "3 to 63 lower-case letters, digits, '.' and '-'", static text => Bucket().IsMatch(text) && !text.Contains(".."));
+
+    private static readonly ValueRule s_prefix = new(
+        "a folder such as backups/geo, with letters, digits, '_' and '-'", static text => Prefix().IsMatch(text));
+
+    private readonly Dictionary<string, BackupDescription> _backups = new(StringComparer.Ordinal);
     private readonly string _folder;
     private readonly YamlSource _source;
 
@@ -49,26 +60,27 @@ internal sealed partial class DescriptionReader
 
     private ClusterDescription Cluster(YamlNode root)
     {
-        var fields = _source.Map(root, "the description", ["image", "host", .. s_nodeFields, "regions"]);
+        var fields = _source.Map(root, "the description", ["image", "host", .. s_nodeFields, "backups", "regions"]);
         var image = fields.Text("image", s_image);
         var host = fields.Text("host", s_host);
         var defaults = Nodes(fields, new(1, null, null, null, null));
+        var backups = Backups(fields, []);
         if (fields["regions"] is not YamlSequenceNode { Children.Count: > 0 } list)
         {
             _source.Add(fields["regions"] ?? root, "regions must be a list of at least one region");
             return new(image, host, []);
         }
 
-        var regions = list.Select(node => Region(node, defaults)).ToImmutableArray();
+        var regions = list.Select(node => Region(node, defaults, backups)).ToImmutableArray();
         var description = new ClusterDescription(image, host, regions);
         CheckNames(list, regions);
         CheckDatabases(list, description);
         return description;
     }
 
-    private RegionDescription Region(YamlNode node, NodeDescription defaults)
+    private RegionDescription Region(YamlNode node, NodeDescription defaults, ImmutableArray<BackupDescription> backups)
     {
-        var fields = _source.Map(node, "a region", ["name", "context", "zones", "pods", "postgres", .. s_nodeFields]);
+        var fields = _source.Map(node, "a region", ["name", "context", "zones", "pods", "postgres", .. s_nodeFields, "backups"]);
         var name = fields.Text("name", s_label);
         var zones = fields.Texts("zones", s_label with { Text = $"a list of zones, with names of {s_label.Text}" });
         foreach (var (at, zone) in zones)
@@ -86,7 +98,34 @@ internal sealed partial class DescriptionReader
             [.. zones.Select(zone => new ZoneDescription(zone.Text, SuffixOf(name, zone.Text)))],
             [.. fields.Texts("pods", s_pods).Select(static range => range.Text)],
             fields["postgres"] is { } postgres ? Postgres(postgres) : null,
-            Nodes(fields, defaults));
+            Nodes(fields, defaults),
+            Backups(fields, backups));
+    }
+
+    // Several regions may list a location, but its name must mean the same storage on all nodes.
+    private ImmutableArray<BackupDescription> Backups(YamlFields owner, ImmutableArray<BackupDescription> backups)
+    {
+        if (owner["backups"] is { } other and not YamlSequenceNode)
+        {
+            _source.Add(other, "backups must be a list of locations");
+        }
+
+        foreach (var node in owner["backups"] as YamlSequenceNode ?? [])
+        {
+            var fields = _source.Map(node, "a backup location", "name", "endpoint", "bucket", "prefix", "region", "secret");
+            var name = fields.Text("name", s_label);
+            var backup = new BackupDescription(
+                name, fields.Text("endpoint", s_endpoint), fields.Text("bucket", s_bucket), fields.Text("prefix", s_prefix, null),
+                fields.Text("region", s_name, null), fields.Text("secret", s_label, $"geo-backup-{name}")!);
+            if (name.Length > 0 && !_backups.TryAdd(name, backup) && _backups[name] != backup)
+            {
+                _source.Add(node, $"there are two different backup locations with the name '{name}'");
+            }
+
+            backups = backups.Contains(backup) ? backups : backups.Add(backup);
+        }
+
+        return backups;
     }
 
     private static NodeDescription Nodes(YamlFields fields, NodeDescription defaults) => new(
@@ -176,6 +215,15 @@ internal sealed partial class DescriptionReader
 
     [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_-]{0,62}\\z")]
     private static partial Regex Name();
+
+    [GeneratedRegex("^https?://[A-Za-z0-9.-]{1,253}(:[0-9]{1,5})?/?\\z")]
+    private static partial Regex Endpoint();
+
+    [GeneratedRegex("^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]\\z")]
+    private static partial Regex Bucket();
+
+    [GeneratedRegex("^[A-Za-z0-9_-][A-Za-z0-9_/-]{0,255}\\z")]
+    private static partial Regex Prefix();
 
     [GeneratedRegex("^[1-9][0-9]{0,5}[GT]i\\z")]
     private static partial Regex Size();

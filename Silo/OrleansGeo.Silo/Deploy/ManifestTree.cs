@@ -63,7 +63,8 @@ internal sealed class ManifestTree(ClusterDescription description, ClusterFile c
         var (name, version) = isDigest
             ? (description.Image.Split('@')[0], $"digest: {description.Image.Split('@')[1]}")
             : (description.Image[..at], $"newTag: \"{description.Image[(at + 1)..]}\"");
-        var ports = databases.Select(static one => one.Database.Port).Distinct()
+        var ports = databases.Select(static one => one.Database.Port)
+            .Union(description.Regions.SelectMany(static region => region.Backups).Select(static backup => backup.Port))
             .Where(static port => port != PostgresDescription.DefaultPort)
             .Select(static port => $$"""
 
@@ -224,10 +225,36 @@ internal sealed class ManifestTree(ClusterDescription description, ClusterFile c
                   - op: add
                     path: /spec/template/spec/nodeSelector
                     value:
-                      topology.kubernetes.io/zone: "{zone.Name}"{patch}
+                      topology.kubernetes.io/zone: "{zone.Name}"{patch}{PatchForBackups(region.Backups)}
 
             """);
     }
+
+    // The secrets are optional, because a node must start without them. A backup then fails with the path of the missing file.
+    private static string PatchForBackups(ImmutableArray<BackupDescription> backups) => backups.IsEmpty ? "" : $"""
+
+              - op: add
+                path: /spec/template/spec/containers/0/env/-
+                value:
+                  name: GEO_BACKUP_LOCATION
+                  value: |-{string.Concat(backups.Select(static backup => $"\n            {backup.Setting}"))}
+        """ + string.Concat(backups.Select(static (backup, i) => $"""
+
+              - op: add
+                path: /spec/template/spec/containers/0/volumeMounts/-
+                value:
+                  name: backup-{i}
+                  mountPath: {backup.Folder}
+                  readOnly: true
+              - op: add
+                path: /spec/template/spec/volumes/-
+                value:
+                  name: backup-{i}
+                  secret:
+                    secretName: "{backup.Secret}"
+                    defaultMode: 0440
+                    optional: true
+        """));
 
     private static string List(IEnumerable<string> items) => string.Concat(items.Select(static item => $"  - {item}\n"));
 }

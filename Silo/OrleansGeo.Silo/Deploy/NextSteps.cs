@@ -24,7 +24,7 @@ internal static class NextSteps
             {Commands(Scripts(description, "sql"))}
             2. Create the namespace and the secrets in each region:
 
-            {Commands(Each(description.Regions, "apply -k secrets/kubernetes"))}
+            {Commands(Each(description.Regions, "apply -k secrets/kubernetes"))}{BackupSecrets(description)}
             3. Create the membership, from one region. The Job tries again until all databases answer;
                `kubectl --context {first} -n geo logs job/geo-init` shows what it waits for:
 
@@ -66,6 +66,18 @@ internal static class NextSteps
 
             """;
     }
+
+    private static string BackupSecrets(ClusterDescription description) => description.Regions.All(static one => one.Backups.IsEmpty)
+        ? ""
+        : $"""
+
+           Also create the secrets of the backup locations. First write each of these files, with the access key id in the first line and
+           the secret key in the second:
+
+        {Commands(description.Regions.SelectMany(static region => region.Backups, static (region, backup) =>
+            $"kubectl --context {region.Context} -n geo create secret generic {backup.Secret} "
+            + $"--from-file={BackupDescription.KeysFile}=secrets/keys/{backup.Secret}.s3").Distinct())}
+        """;
 
     private static string Joining(List<RegionDescription> regions) => regions.Count == 0 ? "" : $"""
 

@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using System.Security.Cryptography.X509Certificates;
 using OrleansGeo.Api.Access;
+using OrleansGeo.BackupLocations;
 using OrleansGeo.Grains;
 using OrleansGeo.Security;
 using OrleansGeo.Silo;
@@ -11,6 +12,14 @@ namespace OrleansGeo.Tests.Deployment.Kubernetes;
 /// <summary>The command 'geo-silo deploy'.</summary>
 public sealed class DeployCommandTests : IDisposable
 {
+    private const string WithBackups = DeployedTrees.Three + """
+            backups:
+              - {name: eu, endpoint: "http://store.example:9000", bucket: rows-eu, secret: store}
+        backups:
+          - {name: main, endpoint: "https://s3.example", bucket: company, prefix: backups/geo, region: us-east-2}
+
+        """;
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-deploy-");
 
     private string Out => Path.Combine(_folder.FullName, "out");
@@ -159,6 +168,50 @@ public sealed class DeployCommandTests : IDisposable
             () => Deploy(DeployedTrees.Three.Replace(old, changed, StringComparison.Ordinal)));
         Assert.Contains($"cluster.yaml:{expected}", refused.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Out));
+    }
+
+    [Theory]
+    [InlineData("first-start/us-east1", "main", "geo-backup-main")]
+    [InlineData("join/europe-west1", "main eu", "geo-backup-main store")]
+    public void Nodes_get_the_backup_locations_of_cluster_and_region(string overlay, string names, string secrets)
+    {
+        Deploy(WithBackups);
+        var (code, output, errors) = InstalledTool.Run("kubectl", ["kustomize", $"{Out}/k8s/{overlay}"], "no node was rendered");
+        Assert.True(code == 0, errors);
+        var resources = Manifests.Parse(output);
+        var pod = resources.Of("StatefulSet").Last().At("spec.template.spec")!;
+        var container = Assert.Single(pod.Items("containers"));
+        var settings = container.Items("env").Single(static one => one.Text("name") == "GEO_BACKUP_LOCATION").Text("value")!.Split('\n');
+        Assert.Contains("GEO_BACKUP_LOCATION", SiloOptions.Variables);
+        Assert.Empty(BackupLocationSettings.Wrong(settings));
+        Assert.Equal(names.Split(' '), settings.Select(static setting => setting.Split('=')[0]));
+        Assert.StartsWith("main=s3://company/backups/geo?endpoint=https://s3.example&region=us-east-2&keys=", settings[0]);
+        foreach (var (setting, secret) in settings.Zip(secrets.Split(' ')))
+        {
+            var mount = container.Items("volumeMounts").Single(one => setting.Split("&keys=")[1] == $"{one.Text("mountPath")}/keys");
+            var volume = pod.Items("volumes").Single(one => one.Text("name") == mount.Text("name"));
+            Assert.Equal((secret, "true"), (volume.Text("secret.secretName"), volume.Text("secret.optional")));
+            Assert.Contains(
+                $"--context {overlay.Split('/')[1]} -n geo create secret generic {secret} --from-file=keys=",
+                File.ReadAllText($"{Out}/README.md"));
+        }
+
+        var open = Assert.Single(resources.Of("NetworkPolicy")).Items("spec.egress")[1].Items("ports");
+        Assert.Equal(["443", "9000"], open.TakeLast(2).Select(static port => port.Text("port")));
+    }
+
+    [Theory]
+    [InlineData("name: eu,", "name: main,", "19:9: there are two different backup locations with the name 'main'")]
+    [InlineData(":9000", ":90000", "19:30: endpoint must be a URL without a path, ")]
+    [InlineData("s3.example", "s3.example/?keys=x", "21:28: endpoint must be a URL without a path, ")]
+    [InlineData("bucket: company", "bucket: s3://company", "21:58: bucket must be 3 to 63 ")]
+    [InlineData("backups/geo", "../geo", "21:75: prefix must be a folder such as ")]
+    [InlineData(" bucket: rows-eu,", "", "19:9: bucket is missing")]
+    [InlineData("  - {name: main", "  {name: main", "21:3: backups must be a list of locations")]
+    public void Wrong_backup_location_is_refused_with_its_position(string old, string changed, string expected)
+    {
+        var refused = Assert.ThrowsAny<NodeRefusedException>(() => Deploy(WithBackups.Replace(old, changed, StringComparison.Ordinal)));
+        Assert.Contains($"cluster.yaml:{expected}", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
