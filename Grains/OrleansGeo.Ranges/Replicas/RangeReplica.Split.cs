@@ -24,6 +24,9 @@ internal sealed partial class RangeReplica
     private long _bytesWritten;
     private long _sizeBytes;
     private bool _splitAsked;
+
+    // The last search found no key to split at, for example because all data is versions of one row. Each attempt would use a range id.
+    private bool _isIndivisible;
     private readonly RangeLoad _load;
 
     private void HandleSplit(Caller caller, RangeOperation.Split split)
@@ -82,6 +85,7 @@ internal sealed partial class RangeReplica
         }
 
         var at = pending.Split.At ?? MiddleKey.Find(_node.Storage, descriptor.Span);
+        _isIndivisible = at is null;
         if (at is not { } key || !descriptor.Span.Contains(key) || key == descriptor.Span.Start)
         {
             Finish(pending, new RangeOutcome.Unsuitable("the range has no key to split at"));
@@ -172,7 +176,9 @@ internal sealed partial class RangeReplica
     public bool NeedsHousekeeping => (Leads && (!IsPublished || IsMerging || _node.IsDraining(_node.Id)))
         || _intents.Count > 0 || _records.HasWork(_node.Clock.Peek()) || _recordsToRemove.Count > 0 || _locks.Waiting > 0
         || (Leads && (_core.IsWitnessLogFull || Descriptor is { IsWitnessLogTruncated: true }))
-        || _parked.Count > 0 || _awaitingLog.Count > 0 || _appliedWaiters.Count > 0 || _sizeBytes > _node.Options.SplitBytes;
+        || _parked.Count > 0 || _awaitingLog.Count > 0 || _appliedWaiters.Count > 0 || MustSplit;
+
+    private bool MustSplit => _sizeBytes > _node.Options.SplitBytes && !_isIndivisible;
 
     /// <summary>Checks the size of the range and which node should lead it, and cleans up.</summary>
     public void RunHousekeeping()
@@ -196,6 +202,7 @@ internal sealed partial class RangeReplica
             _bytesWritten = 0;
             var bounds = MvccKey.SpanBounds(descriptor.Span);
             _sizeBytes = _node.Storage.EstimateBytes(bounds.Start, bounds.End);
+            _isIndivisible = _isIndivisible && MiddleKey.Find(_node.Storage, descriptor.Span) is null;
         }
 
         RequestSplit(descriptor);
@@ -217,7 +224,7 @@ internal sealed partial class RangeReplica
             return;
         }
 
-        if (_sizeBytes > _node.Options.SplitBytes)
+        if (MustSplit)
         {
             Ask(null);
         }

@@ -60,6 +60,42 @@ public sealed class SplitTests
     }
 
     [Fact]
+    public void A_large_range_with_one_row_asks_for_a_split_once_it_has_more()
+    {
+        var host = new ScenarioHost(43, static options => options with { SplitBytes = 16 << 10 }, syncMicros: 200);
+
+        // The first split separates the row from the empty keys before it. The second finds no key.
+        WriteVersions("m");
+        WriteVersions("m");
+        var (ranges, nextId) = (Ranges(), NextId());
+        WriteVersions("m");
+        Assert.Equal(nextId, NextId());
+
+        WriteVersions("x");
+        Assert.True(Ranges() > ranges);
+
+        void WriteVersions(string key)
+        {
+            for (var version = 0; version < 20; version++)
+            {
+                Answers.Ok(host.Write(1, ScenarioHost.Zonal, key, new string('v', 2_000)));
+            }
+
+            host.RunFor(3_000);
+        }
+
+        int Ranges() => host.NodeOf(new(1)).System.RangesByStart.Count;
+
+        long NextId()
+        {
+            var read = host.World.RunTask(host.Cluster.Driver, () => host.Cluster.CallAsync(
+                host.NodeOf(new(1)).LeaderHint(SystemKeys.RangeId), SystemKeys.RangeId, new RangeOperation.Get([SystemKeys.NextId], null),
+                TimeSpan.FromSeconds(2)), 3_000_000);
+            return SystemRecords.DecodeNextId(Assert.IsType<RangeOutcome.Found>(read.Outcome).Values[0].Value);
+        }
+    }
+
+    [Fact]
     public void A_repeated_split_returns_the_same_ranges()
     {
         var range = _host.RangeOf(ScenarioHost.Regional);
