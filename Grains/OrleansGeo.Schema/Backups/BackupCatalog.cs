@@ -25,7 +25,7 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
         var spans = new List<KeySpan>();
         foreach (var ((owner, name), table) in core.View.Tables)
         {
-            if (owner == database && !UnfinishedTables.IsName(name) && (tables.IsEmpty || tables.Contains(name)))
+            if (owner == database && !UnfinishedTables.IsName(name) && IsAmong(table.Info, tables))
             {
                 scope.AddTable(table.Info);
                 spans.AddRange(IndexSpans.Rows(table.Info, null));
@@ -110,6 +110,10 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
             : (null, new(GeoErrorKind.Unprocessable, "backup-incomplete",
                 $"the backup {backup.Name} cannot be used: {found[^1].Damage}", "backup"));
     }
+
+    /// <summary>True if a list has the name or a former name of a table. An empty list means all tables.</summary>
+    public static bool IsAmong(TableInfo table, ImmutableArray<string> names) =>
+        names.IsEmpty || table.FormerNames.Append(table.Spec.Name).Any(names.Contains);
 
     public static GeoError NoBackup(BackupRef backup) =>
         new(GeoErrorKind.NotFound, "backup-not-found", $"there is no backup {backup.Name} in the location {backup.Location}", "backup");

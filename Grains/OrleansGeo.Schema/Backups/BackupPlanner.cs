@@ -29,7 +29,7 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
             return (null, error);
         }
 
-        TableInfo[] tables = [.. schema.Tables.Where(table => source.Tables.IsEmpty || source.Tables.Contains(table.Spec.Name))];
+        TableInfo[] tables = [.. schema.Tables.Where(table => BackupCatalog.IsAmong(table, source.Tables))];
         var header = new BackupHeader(
             BackupHeader.CurrentFormat, name, BackupNames.IdOf(schema.At, id), core.View.ClusterId, source.Database, schema.At, [], [],
                 schedule);
@@ -63,7 +63,7 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
             $"{DatumText.Quote(unknown)} is not a region of the database: {string.Join(", ", database.Regions)}", "regionLocations");
 
     private static GeoError? CheckTables(BackupSource source, SchemaAtMoment schema) =>
-        source.Tables.FirstOrDefault(name => schema.Tables.All(table => table.Spec.Name != name)) is { } unknown
+        source.Tables.FirstOrDefault(name => !schema.Tables.Any(table => BackupCatalog.IsAmong(table, [name]))) is { } unknown
             ? BackupCatalog.NoTable(unknown, schema) : null;
 
     private static GeoError? CheckParts(ImmutableArray<ExportedPart> parts, BackupSource source) =>

@@ -163,6 +163,19 @@ public sealed class BackupTests
         Assert.Equal(["k=same v=x"], story.Rows(s_table with { Database = "copy" }));
     }
 
+    // A schedule names its tables, and must continue after one of them is renamed.
+    [Fact]
+    public void Backups_and_copies_find_a_table_by_its_former_name()
+    {
+        var story = new BackupStory(20);
+        story.Write(s_table, Put("a", "x"));
+        story.Do((store, options) => store.AlterTableAsync(s_table, new TableAlteration.Rename("renamed"), options, default));
+        var backup = story.BackUp(Spec("former") with { Source = new(Database) { Tables = [s_table.Table] } });
+        Assert.Equal(("renamed", 1), (Assert.Single(backup.Tables), backup.Rows));
+        story.End(story.Do((store, options) => store.CopyTableAsync(s_table, "again", null, options, default)));
+        Assert.Single(story.Rows(s_table with { Table = "again" }));
+    }
+
     [Fact]
     public void A_schedule_keeps_its_newest_backups_and_those_that_they_need()
     {

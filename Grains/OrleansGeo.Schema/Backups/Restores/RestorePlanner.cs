@@ -64,7 +64,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         // The table may have had another name at that moment.
-        var current = core.View.Tables.GetValueOrDefault((name.Database, name.Table))?.Info.Id;
+        var current = core.View.FindTable(name)?.Info.Id;
         if ((schema.Tables.FirstOrDefault(table => table.Id == current)
             ?? schema.Tables.FirstOrDefault(table => table.Spec.Name == name.Table))
             is not { } original)
