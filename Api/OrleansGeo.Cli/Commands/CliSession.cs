@@ -56,6 +56,15 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
         return reply;
     }
 
+    /// <summary>Does the same for a request that creates something, and repeats it while its outcome is unknown.</summary>
+    public async Task CreateAsync(RestRequest request, Action<JsonElement> show)
+    {
+        if (!PrintsCurl(request))
+        {
+            Show(await Patience.SendOnceAsync(this, request), show);
+        }
+    }
+
     /// <summary>With <c>--curl</c>, prints the request and returns true.</summary>
     public bool PrintsCurl(RestRequest request)
     {

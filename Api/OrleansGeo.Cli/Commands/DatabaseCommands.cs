@@ -59,7 +59,7 @@ internal static class DatabaseCommands
                 body.Optional("secondaryRegion", session.Get(secondary));
                 body.Optional("witnessRegion", session.Get(witness));
             });
-            return session.AnswerAsync(RestRequest.Post(RestPath.Of("databases"), json), root => Print(session.Output, root));
+            return session.CreateAsync(RestRequest.Post(RestPath.Of("databases"), json), root => Print(session.Output, root));
         }, name, regions, survive, placement, secondary, witness);
     }
 

@@ -47,7 +47,7 @@ internal sealed class ExpiryOptions(string prefix)
 
         var expiry = parent.GetProperty("expiry");
         var (seconds, start) = (expiry.Text("afterSeconds"), expiry.Has("column") ? expiry.Text("column") : "the last write");
-        return seconds == "0" ? $"at {start}" : $"{seconds} seconds after {start}";
+        return seconds == "0" ? $"at {start}" : $"{seconds} {(seconds == "1" ? "second" : "seconds")} after {start}";
     }
 
     /// <summary>True if one of the options is given.</summary>

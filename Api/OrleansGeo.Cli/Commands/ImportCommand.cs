@@ -107,7 +107,7 @@ internal static class ImportCommand
             return null;
         }
 
-        var created = await session.SendAsync(request);
+        var created = await Patience.SendOnceAsync(session, request);
         session.Say($"{name} was created with the key {string.Join(", ", table.Key.Select(at => table.Columns[at].Name))}.");
         return new(name, created.Root);
     }
@@ -201,20 +201,22 @@ internal static class ImportCommand
             session.Say(Summary());
             if (_earlier > 0)
             {
-                session.Say($"{_earlier:N0} rows were written by an earlier import of this file. To write them again, add --run 2.");
+                session.Say($"{RowsWere(_earlier)} written by an earlier import of this file. To write them again, add --run 2.");
             }
 
             if (_refused.Count > 0)
             {
                 throw new CommandFailedException(
-                    ExitCodes.Failed, $"{_refused.Count} rows were refused",
+                    ExitCodes.Failed, $"{RowsWere(_refused.Count)} refused",
                     $"correct these lines and import only them with --lines {LineSet.Of(_refused)}");
             }
         }
 
         private bool IsStopped => _wrong.Count > 0 || _refused.Count >= RefusedMax;
 
-        private string Summary() => $"{_written:N0} rows were written.";
+        private string Summary() => $"{RowsWere(_written)} written.";
+
+        private static string RowsWere(long count) => count == 1 ? "1 row was" : $"{count:N0} rows were";
 
         // Names the lines that are not written yet. The batches that were sent before the import stopped are counted.
         private void ThrowIfStopped()

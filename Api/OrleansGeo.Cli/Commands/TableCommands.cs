@@ -56,7 +56,7 @@ internal static class TableCommands
                 expiry.WriteMember(body, session);
                 placement.Write(body, session);
             });
-            return session.AnswerAsync(
+            return session.CreateAsync(
                 RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json), root => Print(session.Output, root));
         }, [table, columns, key, .. placement.All, .. expiry.All]);
     }

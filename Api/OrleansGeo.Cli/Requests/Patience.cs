@@ -12,6 +12,24 @@ internal static class Patience
     public static Task<RestReply> SendAsync(CliSession session, RestRequest request, Func<RestReply, bool>? isIncomplete = null) =>
         RunAsync(session, () => session.SendAsync(request), isIncomplete);
 
+    /// <summary>
+    /// Sends a request with a new idempotency key, so that it takes effect once. If a node answers that the outcome is unknown, the request
+    /// is repeated as by <see cref="SendAsync"/>. The user could not do that: another command has another key.
+    /// </summary>
+    public static async Task<RestReply> SendOnceAsync(CliSession session, RestRequest request)
+    {
+        request = request.With("Idempotency-Key", Guid.NewGuid().ToString("N"));
+        try
+        {
+            return await session.SendAsync(request);
+        }
+        catch (CommandFailedException failed) when (failed.IsOutcomeUnknown)
+        {
+            session.Say($"{failed.Message}; repeating the request for up to a minute.");
+            return await SendAsync(session, request);
+        }
+    }
+
     /// <summary>Repeats an attempt until it succeeds, is refused permanently, or a minute has passed.</summary>
     /// <param name="session">The session.</param>
     /// <param name="attempt">The attempt, which can be repeated without harm.</param>

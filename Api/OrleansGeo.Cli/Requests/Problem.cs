@@ -33,6 +33,7 @@ internal sealed record Problem(string Code, string Detail, string? Field, bool I
     {
         Field = Field,
         IsTemporary = IsRetryable,
+        IsOutcomeUnknown = Code is "outcome-unknown" or "commit-outcome-unknown",
     };
 
     /// <summary>Returns the command that helps next, or null.</summary>
@@ -42,6 +43,7 @@ internal sealed record Problem(string Code, string Detail, string? Field, bool I
         return Code switch
         {
             "database-not-found" => "geo db list",
+            "table-not-found" when database is null => "geo db list",
             "table-not-found" or "database-not-empty" => $"geo table list {database}",
             "row-not-found" => $"geo scan {database}.{table}",
             "unknown-column" or "missing-column" or "wrong-type" or "wrong-key-length" or "unknown-index" or "index-not-found"

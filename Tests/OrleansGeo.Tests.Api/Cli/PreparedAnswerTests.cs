@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.IO.Pipes;
 using Microsoft.AspNetCore.Http;
@@ -48,6 +49,43 @@ public sealed class PreparedAnswerTests
         Assert.Matches("state +done", outcome.Output);
     }
 
+    [Theory]
+    [InlineData("db create shop us-east1 -o json")]
+    [InlineData("table create shop.t id:string -o json")]
+    public async Task Creation_with_an_unknown_outcome_is_repeated_with_its_key(string command)
+    {
+        var keys = new ConcurrentQueue<string>();
+        await using var node = await PreparedNode.StartAsync(async http =>
+        {
+            keys.Enqueue(http.Request.Headers["Idempotency-Key"].ToString());
+            var (status, type, body) = keys.Count == 1
+                ? (504, "problem+json", """{"code":"commit-outcome-unknown","detail":"unknown","retryable":true}""")
+                : (201, "json", "{}");
+            (http.Response.StatusCode, http.Response.ContentType) = (status, $"application/{type}");
+            await http.Response.WriteAsync(body, http.RequestAborted);
+        });
+        using var geo = new Geo(node.Url);
+        var outcome = await geo.RunAsync(command.Split(' '));
+        Assert.True(outcome.Code == ExitCodes.Done, outcome.ToString());
+
+        // The same command may create it again after a drop, so it needs another key.
+        await geo.RunAsync(command.Split(' '));
+        Assert.Equal([true, true, false], keys.Select(key => key == keys.First()));
+    }
+
+    [Fact]
+    public async Task Advice_for_a_missing_table_never_lacks_the_database()
+    {
+        await using var node = await PreparedNode.StartAsync(static async http =>
+        {
+            (http.Response.StatusCode, http.Response.ContentType) = (404, "application/problem+json");
+            await http.Response.WriteAsync("""{"code":"table-not-found","detail":"no table"}""", http.RequestAborted);
+        });
+        using var geo = new Geo(node.Url);
+        var errors = await geo.FailAsync(ExitCodes.Failed, "backup", "create", "shop", "local/monday", "--table", "t");
+        Assert.Contains("next: geo db list\n", errors, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Advice_after_many_refused_rows_keeps_to_the_chosen_lines()
     {
@@ -95,7 +133,7 @@ public sealed class PreparedAnswerTests
         await writer.WriteAsync("id,n\na,1\n"u8.ToArray(), Cancellation);
         await writer.DisposeAsync();
         var outcome = await geo.RunAsync(["import", "shop.t", $"/dev/fd/{reader.SafePipeHandle.DangerousGetHandle()}"]);
-        Assert.Equal((0, "1 rows were written.\n"), (outcome.Code, outcome.Errors));
+        Assert.Equal((0, "1 row was written.\n"), (outcome.Code, outcome.Errors));
     }
 
     [Fact]
