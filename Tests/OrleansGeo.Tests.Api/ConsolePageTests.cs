@@ -24,6 +24,17 @@ public sealed class ConsolePageTests
         Assert.Contains("Of n1 in us-east1", page, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_table_shows_when_its_rows_expire()
+    {
+        await using var api = await StartAsync();
+        (await api.SendAsync("POST", "/v1/databases/geo/tables", """
+            {"name":"logins","primaryKey":["id"],"columns":[{"name":"id","type":"string"}],"expiry":{"afterSeconds":90}}
+            """)).Is(201);
+        var page = (await api.SendAsync("GET", "/console/tables/geo/logins/rows")).Is(200).Text;
+        Assert.Contains("Rows expire 90 seconds after their last write", page, StringComparison.Ordinal);
+    }
+
     private static Task<ApiFixture> StartAsync() =>
         ApiFixture.StartAsync(map: static app => app.MapGeoConsole(), services: static services => services.AddGeoConsole());
 }
