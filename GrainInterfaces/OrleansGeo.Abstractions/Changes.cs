@@ -1,6 +1,6 @@
 namespace OrleansGeo;
 
-/// <summary>What happened to a row.</summary>
+/// <summary>The kind of change of a row.</summary>
 public enum ChangeKind : byte
 {
     /// <summary>The row existed when the feed began. Only feeds that begin with <see cref="ChangeStart.Rows"/> have these.</summary>

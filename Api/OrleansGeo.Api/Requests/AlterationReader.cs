@@ -9,7 +9,7 @@ internal static class AlterationReader
 {
     private static readonly string[] s_changes = ["name", "type", "nullable", "default"];
 
-    /// <summary>Reads the change of a column. The result and the error are both null if the column is to be made not nullable.</summary>
+    /// <summary>Reads the change of a column. The result and the error are both null if the request forbids nulls in it.</summary>
     public static TableAlteration? Column(JsonElement body, TableInfo table, string column, out GeoError? error)
     {
         var members = new JsonMembers(body);

@@ -5,7 +5,7 @@ namespace OrleansGeo.Protocol;
 /// no others. Pure.
 /// </summary>
 /// <param name="ColumnId">The timestamp column; zero if the age counts from the version of the row.</param>
-/// <param name="KeyPosition">The position of the column in the key; -1 if it is no key column.</param>
+/// <param name="KeyPosition">The position of the column in the key; -1 if it is not a key column.</param>
 /// <param name="AfterMs">The time from the column or the version until the row expires.</param>
 /// <param name="Missing">The value of the column in a row that does not store it.</param>
 public sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Datum Missing)

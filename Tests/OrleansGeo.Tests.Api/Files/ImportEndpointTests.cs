@@ -7,7 +7,7 @@ using OrleansGeo.Tests.Api.Access;
 
 namespace OrleansGeo.Tests.Api.Files;
 
-/// <summary>What an import writes and reports. <c>OrleansGeo.Tests.Files</c> has the rules by which files are read.</summary>
+/// <summary>The writes and reports of imports. <c>OrleansGeo.Tests.Files</c> has the rules by which files are read.</summary>
 public sealed class ImportEndpointTests
 {
     private const string Import = $"{FileApi.Tables}/pair/rows:import";

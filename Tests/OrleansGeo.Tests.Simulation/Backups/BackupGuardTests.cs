@@ -6,7 +6,7 @@ using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
 
 namespace OrleansGeo.Tests.Simulation.Backups;
 
-/// <summary>What keeps backups and restores from losing rows, misplacing them, or never ending.</summary>
+/// <summary>The guards that keep backups and restores from losing rows, misplacing them, or never ending.</summary>
 public sealed class BackupGuardTests
 {
     private const string Own = "own";

@@ -197,7 +197,7 @@ public sealed class ChangeFeedTests
 
     [Fact]
     [ShowsPlantedBug(ChangeFeeds.BugOldCatalog)]
-    public void The_feed_of_a_database_has_a_table_that_its_node_has_not_heard_of()
+    public void A_database_feed_includes_tables_that_its_node_does_not_know()
     {
         _host = new(19, syncMicros: 200);
         var alone = new DatabaseSpec("alone", ScenarioHost.Home, [ScenarioHost.Home]);
