@@ -53,6 +53,12 @@ usage: ./geo <command>
                            compares OrleansGeo with etcd and PostgreSQL
   sim [SCENARIO] [options] run simulation seeds; "sim help" lists the scenarios
        --seeds N --from S    run N seeds, starting with S (default 100 from 1)
+  compare [options]        run the availability patterns through the same load and faults in the simulator, and print a table
+       --seed N              seed of the load, the network and the disks (default 1)
+       --only A,B,...        hot-standby-zone, hot-standby-region, hot-standby, cold-standby, replicas, last-writer-wins, keep-both,
+                             two-masters, consensus-zone or consensus-region
+       --out DIR             also write the table, and a timeline of each pattern as SVG
+       --story               instead, follow one row through the death and the return of the server that took it
   trial [options]          run transactions against the demo during all kinds of faults, and check every response
        --seconds N           duration (default 60)
        --url URL             load balancer of a demo that runs already
@@ -392,6 +398,12 @@ command_sim() {
   exec_program Tests/OrleansGeo.Simulation/OrleansGeo.Simulation.csproj Debug "$@"
 }
 
+command_compare() {
+  export DOTNET_GCgen0size=$SIMULATION_GEN0
+  run_current Tests/OrleansGeo.Patterns/OrleansGeo.Patterns.csproj \
+    Tests/OrleansGeo.Patterns Tests/OrleansGeo.Simulation Grains GrainInterfaces eng -- "$@"
+}
+
 command_trial() {
   build_project Tests/OrleansGeo.Trial/OrleansGeo.Trial.csproj Release
   exec_program Tests/OrleansGeo.Trial/OrleansGeo.Trial.csproj Release "$@"
@@ -480,11 +492,11 @@ main() {
   (($# == 0)) || shift
   case "$command" in
     help | -h | --help) show_help ;;
-    demo | cluster | sample | test | bench | sim | trial | key | verify)
+    demo | cluster | sample | test | bench | sim | compare | trial | key | verify)
       case "$command" in
-        demo | cluster | sample | test | trial | key | verify) if asks_for_help "$@"; then show_command "$command"; exit; fi ;;
+        demo | cluster | sample | test | compare | trial | key | verify) if asks_for_help "$@"; then show_command "$command"; exit; fi ;;
       esac
-      [[ $command != demo && $command != key ]] || check_options "$command" "$@"
+      [[ $command != demo && $command != compare && $command != key ]] || check_options "$command" "$@"
       make_work
       need_sdk
       "command_$command" "$@"

@@ -1,3 +1,4 @@
+using OrleansGeo.Consensus;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
@@ -85,12 +86,12 @@ public sealed class ScenarioHost
     public static RowWrite Put(string key, string value) =>
         new(WriteKind.Put, Key(key), [new("v", Datum.FromString(value))], Precondition.None);
 
-    /// <summary>Creates a table of strings in <see cref="Home"/>, or a global one.</summary>
-    public void CreateTable(TableRef table, SurvivalGoal goal, TableLocality? locality = null)
+    /// <summary>Creates a table in <see cref="Home"/>, or a global one. Its values are strings, unless another column is given.</summary>
+    public void CreateTable(TableRef table, SurvivalGoal goal, TableLocality? locality = null, ColumnSpec? value = null)
     {
         TableSpec spec = new(
             table.Table,
-            [new("k", DatumType.String, Nullable: false), new("v", DatumType.String)],
+            [new("k", DatumType.String, Nullable: false), value ?? new("v", DatumType.String)],
             ["k"],
             locality ?? new TableLocality.Regional(),
             goal);
@@ -169,6 +170,15 @@ public sealed class ScenarioHost
 
     /// <summary>The last entry in the log of a table's leaseholder.</summary>
     public LogIndex LogEndOf(TableRef table) => NodeOf(LeaseholderOf(table)).Replicas[RangeOf(table).Id].Core.LastIndex;
+
+    /// <summary>The last committed entry of a table's range, and the last entry that all its running replicas have.</summary>
+    public (LogIndex Committed, LogIndex Everywhere) ReplicationOf(TableRef table)
+    {
+        var range = RangeOf(table).Id;
+        var replicas = Cluster.Cluster.Nodes.Values.Select(node => node.Node?.Replicas.GetValueOrDefault(range)?.Core)
+            .OfType<Replica>().ToList();
+        return (replicas.Max(static replica => replica.CommitIndex), replicas.Min(static replica => replica.LastIndex));
+    }
 
     /// <summary>The size of the log that a node keeps for a table's range.</summary>
     public long LogBytesOf(TableRef table, NodeId node) => NodeOf(node).Replicas[RangeOf(table).Id].Core.LogBytes;

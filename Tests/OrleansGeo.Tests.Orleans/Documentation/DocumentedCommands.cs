@@ -37,6 +37,7 @@ public static partial class DocumentedCommands
         new("./geo sample", Demo, "OrleansGeo.Tests.Orleans/Clustering/OwnSiloSampleTests.cs", "\"run.sh\""),
         new("./geo trial", Demo, "OrleansGeo.Tests.Api/Demo/TrialTests.cs", "TrialRun.ExecuteAsync("),
         new("./geo sim", Builds, "OrleansGeo.Tests.Simulation/Seeds/SeedTests.cs", "\"--seeds\", \"1\", \"--from\""),
+        new("./geo compare", Builds, "OrleansGeo.Tests.Simulation/Patterns/CompareCommandTests.cs", "CompareCommand.RunAsync("),
         new("./geo key", Builds, "OrleansGeo.Tests.Api/Access/KeyCommandTests.cs", "KeyCommand.Run("),
         new("./geo bench", Long, BenchOptions, "usage: bench kv|bank|idle|scale"),
         new("./geo help", Builds, "OrleansGeo.Tests.Deployment/CommandTests.cs", "Commands_of_geo_and_their_options_are_in_its_help"),
