@@ -1,5 +1,3 @@
-using System.Reflection;
-using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Web;
@@ -29,17 +27,6 @@ public static class GeoConsole
     private const string Policy =
         "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; base-uri 'none'; frame-ancestors 'none'";
 
-    private static readonly string s_version =
-        Convert.ToHexStringLower(SHA256.HashData(typeof(GeoConsole).Module.ModuleVersionId.ToByteArray()))[..12];
-
-    private static readonly Dictionary<string, (string Type, byte[] Bytes)> s_assets = new(StringComparer.Ordinal)
-    {
-        ["console.css"] = ("text/css; charset=utf-8", Asset("console.css")),
-        ["console.js"] = ("text/javascript; charset=utf-8", Asset("console.js")),
-        ["reference.js"] = ("text/javascript; charset=utf-8", Asset("reference.js")),
-        ["icon.svg"] = ("image/svg+xml", Asset("icon.svg")),
-    };
-
     /// <summary>Registers the services of the console. The host must also call <c>AddGeoApi</c>.</summary>
     public static IServiceCollection AddGeoConsole(this IServiceCollection services)
     {
@@ -54,8 +41,9 @@ public static class GeoConsole
     {
         var group = endpoints.MapGroup("").ExcludeFromDescription();
         group.MapGet("/", (Delegate)ShellAsync).Needs(EndpointRight.Open);
-        foreach (var (name, (type, bytes)) in s_assets)
+        foreach (var (name, type) in ConsoleAssets.Served)
         {
+            var bytes = ConsoleAssets.Read(name);
             group.MapGet($"/console/{name}", (HttpContext http) =>
             {
                 http.Response.Headers.CacheControl = "public, max-age=86400";
@@ -69,6 +57,7 @@ public static class GeoConsole
         MapPage<OperationsPage>(group, "operations", LiveMs, EndpointRight.Observe);
         MapPage<RangesPage>(group, "ranges", LiveMs, EndpointRight.Observe);
         MapPage<MetricsPage>(group, "metrics", LiveMs, EndpointRight.Observe);
+        MapPage<PatternsPage>(group, "patterns", 0, EndpointRight.AnyKey);
         MapPage<TablesPage>(group, "tables", SlowMs, EndpointRight.AnyKey);
         MapPage<TablesPage>(group, "tables/{db}/{table?}", SlowMs, EndpointRight.Read);
 
@@ -85,7 +74,7 @@ public static class GeoConsole
     {
         http.Response.Headers.ContentSecurityPolicy = Policy;
         http.Response.Headers.CacheControl = "no-cache";
-        return Results.Text("<!doctype html>" + await HtmlAsync<Shell>(http, new() { [nameof(Shell.Version)] = s_version }), Html);
+        return Results.Text("<!doctype html>" + await HtmlAsync<Shell>(http, []), Html);
     }
 
     private static async Task<IResult> RenderAsync<T>(HttpContext http, ClusterWatch watch, int refreshMs)
@@ -133,13 +122,5 @@ public static class GeoConsole
         await using var renderer = new HtmlRenderer(services, services.GetRequiredService<ILoggerFactory>());
         return await renderer.Dispatcher.InvokeAsync(async () =>
             (await renderer.RenderComponentAsync<T>(ParameterView.FromDictionary(parameters))).ToHtmlString());
-    }
-
-    private static byte[] Asset(string name)
-    {
-        using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream(name)!;
-        using var bytes = new MemoryStream();
-        stream.CopyTo(bytes);
-        return bytes.ToArray();
     }
 }

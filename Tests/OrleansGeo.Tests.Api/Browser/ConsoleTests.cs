@@ -185,6 +185,19 @@ public sealed class ConsoleTests(BrowserFixture browser) : IClassFixture<Browser
             pair.GetProperty("to").GetString() == "us-east1" && pair.GetProperty("perSecond").GetDouble() > 0);
     }
 
+    [Fact]
+    public async Task Patterns_have_a_row_and_a_timeline_each()
+    {
+        await using var window = await browser.OpenAsync("patterns");
+        await Assertions.Expect(window.Page.Locator(".patterns tbody tr")).ToHaveCountAsync(10);
+        await Assertions.Expect(window.Page.Locator(".patterns tbody tr").Last).ToContainTextAsync("Consensus, region goal");
+
+        // Decoding fails for a picture that is missing or damaged.
+        var pictures = await window.Page.EvaluateAsync<int>(
+            "Promise.all([...document.querySelectorAll('.timeline img')].map(picture => picture.decode())).then(all => all.length)");
+        Assert.Equal(10, pictures);
+    }
+
     [Theory]
     [InlineData("map")]
     [InlineData("survival")]
@@ -209,13 +222,14 @@ public sealed class ConsoleTests(BrowserFixture browser) : IClassFixture<Browser
     [InlineData(701)]
     [InlineData(768)]
     [InlineData(830)]
-    [InlineData(901)]
+    [InlineData(961)]
     [InlineData(1000)]
     [InlineData(1280)]
     public async Task Window_of_any_width_needs_no_horizontal_scrolling(int width)
     {
         await using var window = await browser.OpenAsync("map", width);
-        string[] pages = ["map", "survival", "tables/movr/payments", "tables/movr/vehicles/rows", "operations", "ranges", "metrics"];
+        string[] pages =
+            ["map", "survival", "tables/movr/payments", "tables/movr/vehicles/rows", "operations", "ranges", "metrics", "patterns"];
         foreach (var page in pages)
         {
             await window.Page.EvaluateAsync($"location.hash = '#/{page}'");
