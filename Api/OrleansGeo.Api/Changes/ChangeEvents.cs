@@ -19,15 +19,15 @@ internal readonly record struct ChangeEvents(bool AsLines, bool Int64AsString, b
     public const string LinesType = "application/x-ndjson";
 
     // The readers of a node get the same page object, so it is rendered once for each format. It has the rows before for all or for none.
-    private static readonly ConditionalWeakTable<ChangePage, byte[]?[]> s_rendered = [];
+    private static readonly ConditionalWeakTable<ChangePage, RenderedPage?[]> s_rendered = [];
 
     /// <summary>Returns the events of the changes of a page.</summary>
-    public byte[] Changes(ChangePage page)
+    public RenderedPage Changes(ChangePage page, TimeProvider time)
     {
-        var formats = s_rendered.GetValue(page, static _ => new byte[]?[4]);
+        var (formats, events) = (s_rendered.GetValue(page, static _ => new RenderedPage?[4]), this);
         lock (formats)
         {
-            return formats[(AsLines ? 1 : 0) + (Int64AsString ? 2 : 0)] ??= Render(page);
+            return formats[(AsLines ? 1 : 0) + (Int64AsString ? 2 : 0)] ??= new(Task.Run(() => events.Render(page)), time);
         }
     }
 
@@ -50,9 +50,9 @@ internal readonly record struct ChangeEvents(bool AsLines, bool Int64AsString, b
         End(output, json, cursor);
     }
 
-    private byte[] Render(ChangePage page)
+    private List<byte[]> Render(ChangePage page)
     {
-        var output = new ArrayBufferWriter<byte>();
+        var (parts, output) = (new List<byte[]>(), new ArrayBufferWriter<byte>());
         using var json = new Utf8JsonWriter(output, JsonBuffer.WriterOptions);
         foreach (var change in page.Changes)
         {
@@ -69,9 +69,24 @@ internal readonly record struct ChangeEvents(bool AsLines, bool Int64AsString, b
             }
 
             End(output, json, change.Cursor);
+            if (output.WrittenCount >= RenderedPage.PartBytes)
+            {
+                CutParts();
+            }
         }
 
-        return output.WrittenSpan.ToArray();
+        CutParts();
+        return parts;
+
+        void CutParts()
+        {
+            for (var rest = output.WrittenSpan; !rest.IsEmpty; rest = rest[parts[^1].Length..])
+            {
+                parts.Add(rest[..Math.Min(rest.Length, RenderedPage.PartBytesMax)].ToArray());
+            }
+
+            output.ResetWrittenCount();
+        }
     }
 
     private static string NameOf(ChangeKind kind) => kind switch

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Access.Callers;
@@ -22,9 +21,6 @@ internal sealed class ChangeStream(
 {
     /// <summary>A client that takes no bytes for this long is disconnected. Each event that it has received has its cursor.</summary>
     public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30);
-
-    // No more is copied into the buffer of a connection at a time.
-    private const int PartBytes = 64 << 10;
 
     // Without changes, the client gets a sign of life so often.
     private static readonly TimeSpan s_quietTime = TimeSpan.FromSeconds(1);
@@ -79,7 +75,7 @@ internal sealed class ChangeStream(
         {
             hasUnresolved |= !page.Changes.IsEmpty;
             var isLast = page.Resolved >= until && page.Resolved > HlcTimestamp.Zero;
-            await SendAsync(http, page.Changes.IsEmpty ? [] : events.Changes(page), time);
+            await SendAsync(http, page.Changes.IsEmpty ? [] : await events.Changes(page, time).TakeAsync(http.RequestAborted), time);
             if (isLast || (hasUnresolved && page.Resolved > resolved) || time.GetElapsedTime(sentAt) >= s_quietTime)
             {
                 events.WriteResolved(http.Response.BodyWriter, page);
@@ -108,18 +104,19 @@ internal sealed class ChangeStream(
     }
 
     // The last part is left in the buffer, so that it can leave together with the next event.
-    private static async Task SendAsync(HttpContext http, byte[] bytes, TimeProvider time)
+    private static async Task SendAsync(HttpContext http, List<byte[]> parts, TimeProvider time)
     {
-        for (var sent = 0; sent < bytes.Length; sent += PartBytes)
+        foreach (var (i, part) in parts.Index())
         {
-            if (sent > 0)
+            if (i > 0)
             {
                 await FlushAsync(http, time);
             }
 
-            var length = Math.Min(PartBytes, bytes.Length - sent);
-            await FileTransfer.PaceAsync(http, length);
-            http.Response.BodyWriter.Write(bytes.AsSpan(sent, length));
+            // One buffer for the whole part. Write would cut it into chunks of 4 KiB, which cost the server and the client more.
+            await FileTransfer.PaceAsync(http, part.Length);
+            part.CopyTo(http.Response.BodyWriter.GetSpan(part.Length));
+            http.Response.BodyWriter.Advance(part.Length);
         }
     }
 

@@ -18,12 +18,16 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
     // Writes that were in flight when their table was dropped may have versions above that of the drop.
     private const long DropDelayMs = 2_000;
+
+    // The ends of more windows than those whose pages are still shared.
+    private const int RecentEndsMax = 16;
     private static readonly TimeSpan s_windowTime = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_pageTimeout = TimeSpan.FromSeconds(10);
 
     // A page that has advanced ends after this time, so that its reader gets an answer while a large table is searched.
     private static readonly TimeSpan s_pageTime = TimeSpan.FromMilliseconds(500);
     private readonly SharedPages _pages = new(core.Host.Time);
+    private readonly Queue<HlcTimestamp> _recentEnds = [];
     private (HlcTimestamp End, long ChosenAt)? _window;
 
     public async Task<GeoResult<ChangePage>> ReadAsync(RequestState scope, ChangeRequest request)
@@ -69,7 +73,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         var page = _pages.Get(cursor, request.WithBefore, () => ReadPageAsync(feed, cursor, request.WithBefore));
         try
         {
-            return await page.WaitAsync(scope.IsOver ? TimeSpan.Zero : scope.Remaining, core.Host.Time, scope.Cancellation);
+            return (await page.WaitAsync(scope.IsOver ? TimeSpan.Zero : scope.Remaining, core.Host.Time, scope.Cancellation)).Result;
         }
         catch (Exception over) when (over is TimeoutException or OperationCanceledException)
         {
@@ -138,7 +142,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     }
 
     // The page may serve several readers, so it has neither the deadline nor the cancellation of the first.
-    private async Task<GeoResult<ChangePage>> ReadPageAsync(Feed feed, ChangeCursor cursor, bool withBefore)
+    private async Task<SharedPage> ReadPageAsync(Feed feed, ChangeCursor cursor, bool withBefore)
     {
         if (cursor.IsBetweenWindows ? WindowEnd() <= cursor.UpTo : cursor.UpTo > core.Host.Clock)
         {
@@ -148,7 +152,8 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
         var scope = new RequestState(core.Host, new(s_pageTimeout), HlcTimestamp.Zero, CancellationToken.None);
         var page = new ChangePageBuilder(
-            cursor.IsBetweenWindows && WindowEnd() > cursor.UpTo ? cursor with { UpTo = WindowEnd() } : cursor, withBefore);
+            cursor.IsBetweenWindows && WindowEnd() > cursor.UpTo ? cursor with { UpTo = NextEnd(cursor, withBefore) } : cursor,
+            withBefore);
         var at = page.Cursor.UpTo;
         var error = page.Cursor.IsBetweenWindows || at > core.Host.Clock ? null
             : await AwaitCatalogAsync(scope, at) ?? await FillAsync(scope, feed, page);
@@ -158,8 +163,8 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         }
 
         return error is null
-            ? scope.Ok(page.End(), $"at;ts={at}", at, Math.Max(0, core.Host.Clock.WallMillis - at.WallMillis))
-            : scope.Fail<ChangePage>(error);
+            ? new(scope.Ok(page.End(), $"at;ts={at}", at, Math.Max(0, core.Host.Clock.WallMillis - at.WallMillis)), page.Cursor != cursor)
+            : new(scope.Fail<ChangePage>(error), HasAdvanced: false);
     }
 
     // A row is written above the version of the record of its table and partition. So a catalog that is complete up to the end of a window
@@ -197,12 +202,26 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         return null;
     }
 
+    // A reader that is a little behind reads only up to the first page that others share. Otherwise it would read all changes again, and
+    // many such readers would slow each other down so much that none catches up.
+    private HlcTimestamp NextEnd(ChangeCursor cursor, bool withBefore)
+    {
+        var latest = WindowEnd();
+        return _recentEnds.FirstOrDefault(
+            end => end > cursor.UpTo && end < latest && _pages.Has(ChangeCursor.At(cursor.Feed, end), withBefore), latest);
+    }
+
     // All readers of a node get the same ends, so that their cursors become equal.
     private HlcTimestamp WindowEnd()
     {
         if (TimeToNextWindow() == TimeSpan.Zero)
         {
             _window = (core.Host.ClockAgo(core.Host.ClosedTargetMs + ClosedDelayMs), core.Host.Time.GetTimestamp());
+            _recentEnds.Enqueue(_window.Value.End);
+            if (_recentEnds.Count > RecentEndsMax)
+            {
+                _recentEnds.Dequeue();
+            }
         }
 
         return _window!.Value.End;

@@ -1,5 +1,8 @@
 namespace OrleansGeo.Localities;
 
+/// <summary>A page of a change feed or an error, and whether the page ends at another cursor than the one at which it began.</summary>
+internal readonly record struct SharedPage(GeoResult<ChangePage> Result, bool HasAdvanced);
+
 /// <summary>
 /// The pages of change feeds that are being read or were read a moment ago. Readers that are up to date have the same cursor, so a node
 /// reads each page once, however many readers it has.
@@ -8,43 +11,46 @@ internal sealed class SharedPages(TimeProvider time)
 {
     private const int PagesMax = 64;
     private static readonly TimeSpan s_kept = TimeSpan.FromSeconds(2);
-    private readonly Dictionary<(ChangeCursor, bool), Task<GeoResult<ChangePage>>> _pages = [];
-    private readonly List<(ChangeCursor, bool)> _order = [];
+    private readonly Dictionary<(ChangeCursor, bool), Task<SharedPage>> _pages = [];
+
+    // The pages that were read, oldest first. Those that are being read take no memory yet, and readers wait for them.
+    private readonly List<(ChangeCursor, bool)> _kept = [];
+
+    public bool Has(ChangeCursor cursor, bool withBefore) => _pages.ContainsKey((cursor, withBefore));
 
     /// <summary>Returns the page that follows a cursor, and starts to read it if it is not known.</summary>
-    public Task<GeoResult<ChangePage>> Get(ChangeCursor cursor, bool withBefore, Func<Task<GeoResult<ChangePage>>> read)
+    public Task<SharedPage> Get(ChangeCursor cursor, bool withBefore, Func<Task<SharedPage>> read)
     {
         if (!_pages.TryGetValue((cursor, withBefore), out var page))
         {
-            if (_order.Count == PagesMax)
-            {
-                Remove(_order[0]);
-            }
-
             _pages[(cursor, withBefore)] = page = read();
-            _order.Add((cursor, withBefore));
-            _ = RemoveLaterAsync((cursor, withBefore), page);
+            _ = KeepAsync((cursor, withBefore), page);
         }
 
         return page;
     }
 
     // A failure, or a page that ends where it began, must not be the answer to the next request.
-    private async Task RemoveLaterAsync((ChangeCursor Cursor, bool WithBefore) key, Task<GeoResult<ChangePage>> page)
+    private async Task KeepAsync((ChangeCursor, bool) key, Task<SharedPage> page)
     {
         await Task.WhenAny(page);
-        if (page.IsCompletedSuccessfully && (await page).Value is { } read && ChangeCursor.Parse(read.Cursor) != key.Cursor)
+        if (!page.IsCompletedSuccessfully || !(await page).HasAdvanced)
         {
-            // Does not hold the page, which may be removed earlier.
-            _ = RemoveAfterAsync(key);
+            _pages.Remove(key);
+            return;
         }
-        else if (_pages.GetValueOrDefault(key) == page)
+
+        if (_kept.Count == PagesMax)
         {
-            Remove(key);
+            Remove(_kept[0]);
         }
+
+        // Does not hold the page, which may be removed earlier.
+        _kept.Add(key);
+        _ = RemoveLaterAsync(key);
     }
 
-    private async Task RemoveAfterAsync((ChangeCursor, bool) key)
+    private async Task RemoveLaterAsync((ChangeCursor, bool) key)
     {
         await Task.Delay(s_kept, time);
         Remove(key);
@@ -52,7 +58,9 @@ internal sealed class SharedPages(TimeProvider time)
 
     private void Remove((ChangeCursor, bool) key)
     {
-        _pages.Remove(key);
-        _order.Remove(key);
+        if (_kept.Remove(key))
+        {
+            _pages.Remove(key);
+        }
     }
 }

@@ -21,6 +21,7 @@ internal sealed class VersionScans(GatewayServices core, FixedTimestampReads fix
     public const int BytesMax = 1 << 20;
 
     private const int RangesAtOnceMax = 16;
+    private Task _lastTurn = Task.CompletedTask;
 
     /// <summary>
     /// Reads the first versions of a span. While ranges have few changes, more and more of them are asked at once. So a quiet table with
@@ -35,8 +36,9 @@ internal sealed class VersionScans(GatewayServices core, FixedTimestampReads fix
             return new(versions, null, missing);
         }
 
-        for (var (done, count) = (0, 1); done < ranges.Count; (done, count) = (done + count, Math.Min(2 * count, RangesAtOnceMax)))
+        for (var (done, count) = (0, 1); done < ranges.Count; done += count, count = NextCount(done, count, versions.Count))
         {
+            await (_lastTurn = TurnAfterAsync(_lastTurn));
             KeySpan[] parts = [.. ranges.Skip(done).Take(count).Select(range => range.Span.Intersect(span))];
             foreach (var (part, end) in parts.Zip(await AskAllAsync(scope, parts, window)))
             {
@@ -53,9 +55,6 @@ internal sealed class VersionScans(GatewayServices core, FixedTimestampReads fix
                     return new(versions, scanned.Resume?.Start ?? (part.End < span.End ? part.End : null), null);
                 }
             }
-
-            // The node's own replicas answer at once. Its other work must not wait for all of them.
-            await Task.Yield();
         }
 
         return new(versions, null, null);
@@ -102,6 +101,18 @@ internal sealed class VersionScans(GatewayServices core, FixedTimestampReads fix
         return oldest == HlcTimestamp.Zero ? null : CatalogReader.Unexpected(new RangeOutcome.TooOld(oldest));
     }
 
+    // Twice as many ranges as before, but no more than will probably fill the page.
+    private static int NextCount(int ranges, int count, int versions) =>
+        Math.Min(Math.Min(2 * count, RangesAtOnceMax), 1 + ((ChangesMax - versions) * ranges / Math.Max(1, versions)));
+
+    // The node's own replicas answer at once, on its thread. So the reads of all feeds take turns, and only one of them at a time is in the
+    // node's queue. Otherwise writes and heartbeats would wait for a search of every reader.
+    private static async Task TurnAfterAsync(Task previous)
+    {
+        await previous;
+        await Task.Yield();
+    }
+
     private async Task<CallEnd[]> AskAllAsync(RequestState scope, KeySpan[] parts, ChangeWindow window)
     {
         RequestState[] forks = [.. parts.Select(_ => scope.Fork())];
@@ -110,16 +121,6 @@ internal sealed class VersionScans(GatewayServices core, FixedTimestampReads fix
         return ends;
     }
 
-    private async Task<CallEnd> AskAsync(RequestState scope, KeySpan part, ChangeWindow window)
-    {
-        var pin = new FixedReadTimestamp(window.UpTo, LocalOnly: false, string.Empty, 0, window.UpTo.WallMillis);
-        var scan = new RangeOperation.Scan(part, window.UpTo, Descending: false, ChangesMax, BytesMax) { ChangesAfter = window.After };
-        CallEnd end;
-        do
-        {
-            end = await fixedReads.AskAsync(scope, part.Start, before: false, pin, scan);
-        }
-        while (end.Outcome is RangeOutcome.Moved && !scope.IsOver);
-        return end;
-    }
+    private Task<CallEnd> AskAsync(RequestState scope, KeySpan part, ChangeWindow window) => fixedReads.ScanAsync(
+        scope, new(part, window.UpTo, Descending: false, ChangesMax, BytesMax) { ChangesAfter = window.After });
 }

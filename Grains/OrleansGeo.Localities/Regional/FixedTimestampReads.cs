@@ -159,6 +159,26 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     }
 
     /// <summary>
+    /// Reads one page of an ascending scan, like <see cref="AskAsync"/>, and asks again if the range has moved. A scan without a timestamp
+    /// goes to the leaseholder.
+    /// </summary>
+    /// <param name="scope">The request.</param>
+    /// <param name="scan">The scan.</param>
+    /// <param name="askFirst">Asks the replicas that the caller prefers, in each attempt. Returns null if none has answered.</param>
+    public async Task<CallEnd> ScanAsync(RequestState scope, RangeOperation.Scan scan, Func<Task<CallEnd?>>? askFirst = null)
+    {
+        CallEnd end;
+        do
+        {
+            end = scan.At is not { } at ? await core.AskAsync(scope, scan.Span.Start, scan)
+                : (askFirst is null ? null : await askFirst())
+                    ?? await AskAsync(scope, scan.Span.Start, before: false, new(at, false, string.Empty, 0, at.WallMillis), scan);
+        }
+        while (end.Outcome is RangeOutcome.Moved && !scope.IsOver);
+        return end;
+    }
+
+    /// <summary>
     /// Returns the node that will probably serve a read, as far as this is known without asking; none for the leaseholder.
     /// </summary>
     public NodeId LikelyServer(RangeDescriptor range, FixedReadTimestamp pin)

@@ -18,6 +18,9 @@ internal sealed partial class RangeReplica
 
     // A search of so many versions takes the node about a millisecond.
     private const int VersionsPerSearch = 4_000;
+
+    // The recent writes begin this long before the end of the first window, so that readers which start together need only one search.
+    private const long RecentWritesMarginMs = 3_000;
     private const long RecentWritesIdleMicros = RecentWrites.KeptMs * 1_000;
     private RecentWrites? _recent;
 
@@ -40,7 +43,7 @@ internal sealed partial class RangeReplica
     // Returns the first key whose changes are not all in the page.
     private Key ReadChanges(MvccHistory page, KeySpan span, HlcTimestamp after, HlcTimestamp upTo)
     {
-        _recent ??= new(HlcTimestamp.Later(upTo, Resolved().Resolved.AddMillis(-RecentWrites.KeptMs)));
+        _recent ??= new(HlcTimestamp.Later(upTo.AddMillis(-RecentWritesMarginMs), Resolved().Resolved.AddMillis(-RecentWrites.KeptMs)));
         _recent.LastRead = _node.Clock.Mono();
         var (keys, end) = _recent.Find(span, after, upTo) is { } known ? (known, span.End) : SearchChangedKeys(_recent, span, after);
         IOrderedCursor? cursor = null;
@@ -65,41 +68,23 @@ internal sealed partial class RangeReplica
     // Returns the keys with a version above a timestamp in the first part of a span, and the end of that part.
     private (IEnumerable<Key> Keys, Key End) SearchChangedKeys(RecentWrites recent, KeySpan span, HlcTimestamp after)
     {
-        var (keys, end, work) = (new List<Key>(), span.End, 0);
-        var (prefix, target) = (new CodecWriter(), new CodecWriter());
-        using var cursor = OpenVersions(span);
-        MvccKey.EncodePrefix(target, span.Start);
-        for (cursor.SeekAtOrAfter(target.Written); cursor.IsValid;)
+        var keys = new List<Key>();
+        var above = HlcTimestamp.Earlier(after, recent.Floor);
+        var end = _node.Mvcc.FindVersionsAbove(_node.Storage, span, above, VersionsPerSearch, (key, version) =>
         {
-            prefix.Clear();
-            prefix.WriteRaw(MvccKey.PrefixOf(cursor.Key));
-            if (work >= VersionsPerSearch)
+            if (version > after && (keys.Count == 0 || keys[^1] != key))
             {
-                end = MvccKey.DecodeKey(prefix.Written);
-                break;
+                keys.Add(key);
             }
 
-            work++;
-            var newest = MvccKey.TimestampOf(cursor.Key);
-            if (newest > HlcTimestamp.Earlier(after, recent.Floor))
+            if (recent.Covered.Contains(key))
             {
-                var key = MvccKey.DecodeKey(prefix.Written);
-                if (newest > after)
-                {
-                    keys.Add(key);
-                }
-
-                while (cursor.IsValid && cursor.Key.StartsWith(prefix.Written) && MvccKey.TimestampOf(cursor.Key) > recent.Floor)
-                {
-                    recent.Add(key, MvccKey.TimestampOf(cursor.Key));
-                    cursor.MoveNext();
-                    work++;
-                }
+                return false;
             }
 
-            StepPastKey(cursor, prefix.Written, target);
-        }
-
+            recent.Add(key, version);
+            return version > recent.Floor;
+        });
         recent.Cover(new(span.Start, end));
         return (keys, end);
     }
@@ -108,22 +93,6 @@ internal sealed partial class RangeReplica
     {
         var bounds = MvccKey.SpanBounds(span);
         return _node.Storage.OpenCursor(bounds.Start, bounds.End);
-    }
-
-    // Most keys have few versions, and a step is several times cheaper than a seek.
-    private static void StepPastKey(IOrderedCursor cursor, ReadOnlySpan<byte> prefix, CodecWriter target)
-    {
-        for (var steps = 0; cursor.IsValid && cursor.Key.StartsWith(prefix); steps++)
-        {
-            if (steps < 4)
-            {
-                cursor.MoveNext();
-                continue;
-            }
-
-            MvccKey.EncodeEnd(target, MvccKey.DecodeKey(prefix));
-            cursor.SeekAtOrAfter(target.Written);
-        }
     }
 
     private void ForgetRecentWrites() => _recent = PlantedBug.Is(BugKeepsRecentWrites) ? _recent : null;

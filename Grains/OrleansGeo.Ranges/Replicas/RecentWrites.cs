@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace OrleansGeo.Ranges;
 
 /// <summary>
@@ -22,10 +24,12 @@ internal sealed class RecentWrites(HlcTimestamp floor)
     // Every page sorts the keys of its window. With more of them, a search of storage blocks the node for a shorter time.
     private const int SortedMax = 10_000;
 
-    // The memory of an entry in addition to its key.
+    // The memory that an entry counts for in addition to its key.
     private const int OverheadBytes = 80;
+    private const long SliceMs = 100;
 
-    private readonly SortedSet<(HlcTimestamp At, Key Key)> _writes = [];
+    // Oldest first. An object for each write would live long enough to give the garbage collector work.
+    private readonly List<Slice> _slices = [];
     private long _bytes;
 
     public HlcTimestamp Floor { get; private set; } = floor;
@@ -37,16 +41,22 @@ internal sealed class RecentWrites(HlcTimestamp floor)
 
     public void Add(Key key, HlcTimestamp at)
     {
-        if (at > Floor && _writes.Add((at, key)))
+        if (at <= Floor)
         {
-            _bytes += key.Length + OverheadBytes;
-            while (_bytes > BytesMax || (_writes.Count > 0 && at.WallMillis - _writes.Min.At.WallMillis > KeptMs))
-            {
-                var oldest = _writes.Min;
-                _writes.Remove(oldest);
-                _bytes -= oldest.Key.Length + OverheadBytes;
-                Floor = HlcTimestamp.Later(Floor, oldest.At);
-            }
+            return;
+        }
+
+        var slice = SliceOf(at);
+        slice.Writes.WriteTimestamp(at);
+        slice.Writes.WriteKey(key);
+        slice.Newest = HlcTimestamp.Later(slice.Newest, at);
+        slice.Bytes += key.Length + OverheadBytes;
+        _bytes += key.Length + OverheadBytes;
+        while (_slices is [var oldest, ..] && (_bytes > BytesMax || at.WallMillis - oldest.Newest.WallMillis > KeptMs))
+        {
+            _slices.RemoveAt(0);
+            _bytes -= oldest.Bytes;
+            Floor = HlcTimestamp.Later(Floor, oldest.Newest);
         }
     }
 
@@ -63,8 +73,60 @@ internal sealed class RecentWrites(HlcTimestamp floor)
             return null;
         }
 
-        var window = _writes.GetViewBetween((after.Next, Key.Min), (upTo, Key.Max));
-        List<Key> keys = [.. window.Take(SortedMax + 1).Select(static one => one.Key)];
-        return keys.Count > SortedMax ? null : keys.Where(span.Contains).Distinct().Order();
+        var keys = new List<Key>();
+        for (var i = CountBefore(after); i < _slices.Count && _slices[i].Number <= upTo.WallMillis / SliceMs; i++)
+        {
+            for (var reader = new CodecReader(_slices[i].Writes.Written); reader.Remaining > 0;)
+            {
+                var at = reader.ReadTimestamp();
+                var key = reader.ReadBytes();
+                if (at > after && at <= upTo && key.SequenceCompareTo(span.Start.Span) >= 0 && key.SequenceCompareTo(span.End.Span) < 0)
+                {
+                    keys.Add(new(key.ToArray()));
+                }
+            }
+
+            if (keys.Count > SortedMax)
+            {
+                return null;
+            }
+        }
+
+        return keys.Distinct().Order();
+    }
+
+    private Slice SliceOf(HlcTimestamp at)
+    {
+        var (i, number) = (CountBefore(at), at.WallMillis / SliceMs);
+        if (i == _slices.Count || _slices[i].Number != number)
+        {
+            _slices.Insert(i, new(number));
+        }
+
+        return _slices[i];
+    }
+
+    // The number of slices that end before a timestamp.
+    private int CountBefore(HlcTimestamp at)
+    {
+        var found = CollectionsMarshal.AsSpan(_slices).BinarySearch(new SliceNumber(at.WallMillis / SliceMs));
+        return found < 0 ? ~found : found;
+    }
+
+    private readonly struct SliceNumber(long number) : IComparable<Slice>
+    {
+        public int CompareTo(Slice? other) => number.CompareTo(other!.Number);
+    }
+
+    // The writes of a tenth of a second, each as its timestamp and its key. They are in no order, and may be repeated.
+    private sealed class Slice(long number)
+    {
+        public long Number => number;
+
+        public CodecWriter Writes { get; } = new(32);
+
+        public HlcTimestamp Newest { get; set; }
+
+        public long Bytes { get; set; }
     }
 }

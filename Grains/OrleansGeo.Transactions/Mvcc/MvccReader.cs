@@ -85,6 +85,14 @@ public sealed class MvccReader
         IOrderedReader reader, KeySpan span, HlcTimestamp at, MvccScanLimits limits, bool reverse, List<MvccRow> rows) =>
         _scan.Run(reader, span, at, limits, reverse, rows);
 
+    /// <summary>
+    /// Visits the versions of a span above a timestamp, by key and then newest first. The visitor returns false to skip the older versions
+    /// of its key. Ends between two keys after about so many keys and versions, and returns the first key that was not searched.
+    /// </summary>
+    public Key FindVersionsAbove(
+        IOrderedReader reader, KeySpan span, HlcTimestamp above, int stepsMax, Func<Key, HlcTimestamp, bool> visit) =>
+        _scan.FindVersionsAbove(reader, span, above, stepsMax, visit);
+
     private bool SeekPastKey(IOrderedCursor cursor, ref int old)
     {
         old = 0;

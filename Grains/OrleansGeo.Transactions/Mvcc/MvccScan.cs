@@ -4,7 +4,11 @@ namespace OrleansGeo.Transactions;
 public readonly record struct MvccRow(Key Key, HlcTimestamp Timestamp, byte[] Value);
 
 /// <summary>The limits of one scan: rows, and bytes of keys and values.</summary>
-public readonly record struct MvccScanLimits(int RowsMax, long BytesMax);
+public readonly record struct MvccScanLimits(int RowsMax, long BytesMax)
+{
+    /// <summary>True if the scan uses <see cref="IOrderedReader.OpenBulkCursor"/>.</summary>
+    public bool IsBulk { get; init; }
+}
 
 /// <summary>The result of a scan.</summary>
 /// <param name="Read">The part of the span whose rows were all returned; the timestamp cache must record it.</param>
@@ -31,11 +35,42 @@ internal sealed class MvccScan
             return new(span, null, 0);
         }
 
-        MvccKey.EncodePrefix(_key, span.Start);
-        MvccKey.EncodePrefix(_target, span.End);
-        using var cursor = reader.OpenCursor(_key.Written, _target.Written);
+        using var cursor = Open(reader, span, limits.IsBulk);
         var page = new Page(limits, rows);
         return reverse ? Backward(cursor, span, at, page) : Forward(cursor, span, at, page);
+    }
+
+    public Key FindVersionsAbove(IOrderedReader reader, KeySpan span, HlcTimestamp above, int stepsMax, Func<Key, HlcTimestamp, bool> visit)
+    {
+        using var cursor = Open(reader, span, isBulk: false);
+        cursor.SeekAtOrAfter(_key.Written);
+        for (var steps = 0; cursor.IsValid; steps++)
+        {
+            EnterKey(cursor);
+            if (steps >= stepsMax)
+            {
+                return MvccKey.DecodeKey(_key.Written);
+            }
+
+            Key? key = null;
+            while (InKey(cursor) && MvccKey.TimestampOf(cursor.Key) is var version && version > above
+                && visit(key ??= MvccKey.DecodeKey(_key.Written), version))
+            {
+                cursor.MoveNext();
+                steps++;
+            }
+
+            StepPastKey(cursor);
+        }
+
+        return span.End;
+    }
+
+    private IOrderedCursor Open(IOrderedReader reader, KeySpan span, bool isBulk)
+    {
+        MvccKey.EncodePrefix(_key, span.Start);
+        MvccKey.EncodePrefix(_target, span.End);
+        return isBulk ? reader.OpenBulkCursor(_key.Written, _target.Written) : reader.OpenCursor(_key.Written, _target.Written);
     }
 
     private MvccScanEnd Forward(IOrderedCursor cursor, KeySpan span, HlcTimestamp at, Page page)

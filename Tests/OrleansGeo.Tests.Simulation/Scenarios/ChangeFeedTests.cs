@@ -77,6 +77,56 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
+    public void A_reader_that_is_a_little_behind_joins_the_shared_pages()
+    {
+        Start();
+        var late = Begin(2, ChangeStart.Now);
+        _host.RunFor(70);
+        var cursor = Begin(2, ChangeStart.Now);
+        Ok(_host.Write(1, s_table, "a", "early"));
+        CatchUp(2, ref cursor);
+        Ok(_host.Write(1, s_table, "b", "shared"));
+        var shared = Assert.Single(CatchUp(2, ref cursor));
+        Assert.Same(shared, CatchUp(2, ref late)[1]);
+    }
+
+    [Fact]
+    public void Many_readers_of_their_own_pages_let_other_requests_pass()
+    {
+        Start();
+        var cursors = new List<string>();
+        for (var i = 0; i < 50; i++)
+        {
+            cursors.Add(Begin(2, ChangeStart.Now));
+            _host.RunFor(2);
+        }
+
+        _host.RunFor(2_000);
+        var node = _host.Cluster.Cluster.Nodes[new(2)];
+        Assert.InRange(_host.World.RunTask(node.Scheduler!, MostPagesInOneRoundAsync, 30_000_000), 1, 2);
+
+        // Each yield goes to the end of the node's queue, like a step of a write.
+        async Task<int> MostPagesInOneRoundAsync()
+        {
+            var (finished, most) = (0, 0);
+            Task[] pages = [.. cursors.Select(async cursor =>
+            {
+                Ok(await node.Store!.ReadChangesAsync(new("geo", "zonal", new ChangeStart.After(cursor)), s_patient, default));
+                finished++;
+            })];
+            for (var round = 0; round < 500; round++)
+            {
+                var before = finished;
+                await Task.Yield();
+                most = Math.Max(most, finished - before);
+            }
+
+            await Task.WhenAll(pages);
+            return most;
+        }
+    }
+
+    [Fact]
     [ShowsPlantedBug(RecentWrites.BugIgnoresFloor)]
     public void A_reader_that_is_far_behind_gets_everything_while_another_is_up_to_date()
     {
@@ -92,6 +142,8 @@ public sealed class ChangeFeedTests
             Assert.Equal(600, CatchUp(1, ref fast).Count);
         }
 
+        // After this time, the pages of the other reader are no longer shared.
+        _host.RunFor(3_000);
         Assert.Equal(1_200, CatchUp(1, ref slow).Count);
     }
 
