@@ -11,7 +11,7 @@ public sealed class FolderLocation(string root) : IBackupLocation
 {
     private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
 
-    public Task WriteAsync(string path, byte[] content) => RunAsync(path, file =>
+    public Task WriteAsync(string path, ArraySegment<byte> content) => RunAsync(path, file =>
     {
         var folder = Path.GetDirectoryName(file)!;
         DurableFolder.Create(folder);
@@ -22,8 +22,9 @@ public sealed class FolderLocation(string root) : IBackupLocation
         {
             using (var handle = File.OpenHandle(partial, FileMode.CreateNew, FileAccess.Write))
             {
-                RandomAccess.Write(handle, content, 0);
+                RandomAccess.Write(handle, content.AsSpan(), 0);
                 RandomAccess.FlushToDisk(handle);
+                BackgroundWork.DropFromCache(handle);
             }
 
             File.Move(partial, file, overwrite: true);
@@ -68,7 +69,7 @@ public sealed class FolderLocation(string root) : IBackupLocation
         return true;
     });
 
-    public Task<T> ComputeAsync<T>(Func<T> work) => Task.Run(work);
+    public Task<T> ComputeAsync<T>(Func<T> work) => BackgroundWork.RunAsync(work);
 
     private static bool TryDeleteEmpty(string folder)
     {
@@ -83,7 +84,7 @@ public sealed class FolderLocation(string root) : IBackupLocation
         }
     }
 
-    private Task<T> RunAsync<T>(string path, Func<string, T> work) => Task.Run(() =>
+    private Task<T> RunAsync<T>(string path, Func<string, T> work) => BackgroundWork.RunAsync(() =>
     {
         if (Path.IsPathRooted(path) || path.Split('/', '\\').Contains(".."))
         {

@@ -22,9 +22,9 @@ public sealed class S3Location(S3Address address) : IBackupLocation
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(15);
     private readonly Connections _connections = new(address.Endpoint);
 
-    public Task WriteAsync(string path, byte[] content) => CallAsync(async (client, cancellation) =>
+    public Task WriteAsync(string path, ArraySegment<byte> content) => CallAsync(async (client, cancellation) =>
     {
-        using var body = new MemoryStream(content, writable: false);
+        using var body = new MemoryStream(content.Array!, content.Offset, content.Count, writable: false);
         return await client.PutObjectAsync(
             new() { BucketName = address.Bucket, Key = address.Prefix + path, InputStream = body, UseChunkEncoding = false }, cancellation);
     });
@@ -61,7 +61,7 @@ public sealed class S3Location(S3Address address) : IBackupLocation
     public Task DeleteAsync(string path) =>
         CallAsync((client, cancellation) => client.DeleteObjectAsync(address.Bucket, address.Prefix + path, cancellation));
 
-    public Task<T> ComputeAsync<T>(Func<T> work) => Task.Run(work);
+    public Task<T> ComputeAsync<T>(Func<T> work) => BackgroundWork.RunAsync(work);
 
     private Task<T> CallAsync<T>(Func<AmazonS3Client, CancellationToken, Task<T>> call) => Task.Run(async () =>
     {

@@ -6,8 +6,11 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 public interface IBackupLocation
 {
-    /// <summary>Creates or replaces a file, with its folders. Readers see all of it or nothing. It is durable when the task ends.</summary>
-    Task WriteAsync(string path, byte[] content);
+    /// <summary>
+    /// Creates or replaces a file, with its folders. Readers see all of it or nothing. When the task has succeeded, the file is durable,
+    /// and the caller may reuse the array.
+    /// </summary>
+    Task WriteAsync(string path, ArraySegment<byte> content);
 
     /// <summary>Returns the content of a file; null if there is no such file.</summary>
     Task<byte[]?> ReadAsync(string path);

@@ -67,6 +67,9 @@ public abstract partial record RangeOperation
         /// preceded by its newest earlier version. If the rest begins with the key of the last row, that key has more versions.
         /// </summary>
         public HlcTimestamp? ChangesAfter { get; init; }
+
+        /// <summary>True if the rows are read once, as for a backup. The replica then keeps them out of its cache.</summary>
+        public bool IsBulk { get; init; }
     }
 
     /// <summary>

@@ -446,7 +446,8 @@ internal sealed partial class RangeReplica
         }
 
         _rows.Clear();
-        var end = _node.Mvcc.Scan(_node.Storage, span, at, new(scan.RowsMax, scan.BytesMax), scan.Descending, _rows);
+        var limits = new MvccScanLimits(scan.RowsMax, scan.BytesMax) { IsBulk = scan.IsBulk };
+        var end = _node.Mvcc.Scan(_node.Storage, span, at, limits, scan.Descending, _rows);
         Record(record, end.Read, at);
         if (_load.AwaitsScan)
         {

@@ -54,8 +54,9 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
 
     private async Task<JobStep> WriteHeadersAsync(JobState job, BackupState state)
     {
-        // After this time, followers have closed the moment of the backup.
-        var closed = Task.Delay(TimeSpan.FromMilliseconds(2 * core.Host.ClosedTargetMs), core.Host.Time);
+        // Followers have closed the moment of the backup when it is this old. An older moment needs no pause.
+        var (closedMs, ageMs) = (core.Host.ClosedTargetMs * 3 / 2, core.Host.Clock.WallMillis - state.Header.At.WallMillis);
+        var closed = Task.Delay(TimeSpan.FromMilliseconds(Math.Clamp(closedMs - ageMs, 0, closedMs)), core.Host.Time);
         foreach (var location in state.Header.Locations.Prepend(state.Location))
         {
             var header = state.Header with { PartOf = location == state.Location ? null : state.Location };

@@ -14,7 +14,8 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
     private bool _isValid;
 
     internal RocksDbCursor(
-        RocksDbEngine engine, NativeHandle db, nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, HandleCount count)
+        RocksDbEngine engine, NativeHandle db, nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool fillsCache,
+        HandleCount count)
     {
         _engine = engine;
         _end = end.ToArray();
@@ -23,6 +24,7 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
         _bounds = new NativeBytes(start, end, count);
         _options = new(RocksDbNative.ReadOptionsCreate(), static (_, value) => RocksDbNative.ReadOptionsDestroy(value), count, _bounds);
         RocksDbNative.ReadOptionsVerifyChecksums(_options.Value, 1);
+        RocksDbNative.ReadOptionsFillCache(_options.Value, fillsCache ? (byte)1 : (byte)0);
         RocksDbNative.ReadOptionsLowerBound(_options.Value, (byte*)_bounds.Value, (nuint)start.Length);
         RocksDbNative.ReadOptionsUpperBound(_options.Value, (byte*)_bounds.Value + start.Length, (nuint)end.Length);
         if (snapshot != 0)

@@ -129,6 +129,13 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         return OpenCursor(0, start, end);
     }
 
+    public IOrderedCursor OpenBulkCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+        ThrowIfUnusable();
+        StoreYoungOf(start, end);
+        return OpenCursor(0, start, end, fillsCache: false);
+    }
+
     public IStorageSnapshot OpenSnapshot(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         ThrowIfUnusable();
@@ -279,9 +286,9 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         return true;
     }
 
-    internal RocksDbCursor OpenCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    internal RocksDbCursor OpenCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool fillsCache = true)
     {
-        var cursor = new RocksDbCursor(this, _db, snapshot, start, end, _count);
+        var cursor = new RocksDbCursor(this, _db, snapshot, start, end, fillsCache, _count);
         _children.Add(cursor);
         return cursor;
     }

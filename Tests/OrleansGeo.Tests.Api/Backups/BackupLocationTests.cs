@@ -34,7 +34,7 @@ public sealed class BackupLocationTests : IAsyncLifetime
         var large = new byte[300_000];
         new Prng(1).Fill(large);
         string[] paths = ["a/1/w", "a/1/x", "a/1/y", "a/1/z", "a/2/x", "ab/1/x", "c/1/x"];
-        await Task.WhenAll(paths.Select(path => location.WriteAsync(path, [1])));
+        await Task.WhenAll(paths.Select(path => location.WriteAsync(path, new byte[1])));
         await Task.WhenAll(location.WriteAsync("a/1/x", large), location.WriteAsync("a/1/x", large));
         Assert.Equal(large, await location.ReadAsync("a/1/x"));
         Assert.Null(await location.ReadAsync("a/3/x"));
@@ -53,7 +53,7 @@ public sealed class BackupLocationTests : IAsyncLifetime
     public async Task A_folder_is_neither_created_nor_left()
     {
         var missing = Path.Combine(_folder.FullName, "not-mounted");
-        Assert.True((await Assert.ThrowsAsync<BackupLocationException>(() => Open(missing).WriteAsync("a/b", [1]))).IsPermanent);
+        Assert.True((await Assert.ThrowsAsync<BackupLocationException>(() => Open(missing).WriteAsync("a/b", new byte[1]))).IsPermanent);
         Assert.False(Directory.Exists(missing));
         var location = Open(_folder.CreateSubdirectory("root").FullName);
         await Assert.ThrowsAsync<BackupLocationException>(() => location.ReadAsync("../keys"));

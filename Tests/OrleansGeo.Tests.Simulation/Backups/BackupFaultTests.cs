@@ -73,7 +73,9 @@ public sealed class BackupFaultTests
             story.Write(table, Put($"k{i:D2}", "x") with { Values = [new("big", Datum.FromBytes(content))] });
         }
 
-        story.Main.DelayMsMax = 4_000;
+        // A task reports after two seconds. So with these delays, it never has all files.
+        story.Main.DelayMsMax = 2_000;
+        story.Main.ExtraDelayMs = static path => path.EndsWith(".rows", StringComparison.Ordinal) ? 2_000 : 0;
         var backup = Interrupt(story, story.Do((store, options) => store.BackUpAsync(Spec("large"), options, default)), Rows);
         var restore = Interrupt(story, story.BeginRestore("large", "copy"), Rows);
         Assert.Equal((Rows, Rows), (backup.Examined, restore.Examined));

@@ -46,9 +46,9 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
 
     private sealed class Location(SimBackupStorage storage, string node) : IBackupLocation
     {
-        public async Task WriteAsync(string path, byte[] content)
+        public async Task WriteAsync(string path, ArraySegment<byte> content)
         {
-            await storage.CallAsync(node, path, () => storage.Files[path] = content);
+            await storage.CallAsync(node, path, () => storage.Files[path] = [.. content]);
             if (Path.GetFileName(path) == storage.Unconfirmed)
             {
                 throw new BackupLocationException("a simulated fault", false);

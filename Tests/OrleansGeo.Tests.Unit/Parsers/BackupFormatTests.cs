@@ -54,7 +54,7 @@ public sealed class BackupFormatTests
         // A restore replaces the id of the partition, and must get the key of a row.
         Assert.All(file.Rows, static row => Assert.True(
             row.Key.Span.StartsWith(TableKeys.IndexPrefix(TableKeys.TableOf(row.Key.Span), TableKeys.PrimaryIndex).Span)));
-        return file.Encode();
+        return Encode(file);
     });
 
     [Fact]
@@ -199,6 +199,15 @@ public sealed class BackupFormatTests
         });
     }
 
+    private static byte[] Encode(RowFile file)
+    {
+        var builder = new RowFileBuilder();
+        builder.Add(file.Rows);
+        byte[] bytes = [.. builder.Complete(file.Previous, file.Next)];
+        builder.Release();
+        return bytes;
+    }
+
     private static byte[] Rows(Prng prng)
     {
         FoundValue[] rows =
@@ -206,7 +215,7 @@ public sealed class BackupFormatTests
             .. Enumerable.Range(0, prng.Below(4)).Select(i => new FoundValue(
                 KeyOf(i), new(prng.NextUInt64()), prng.Chance(0.3) ? null : RowCodec.Encode([new(2, Datum.FromInt64(i))]))),
         ];
-        return new RowFile(prng.Chance(0.5) ? s_checksum : null, KeyOf(9), rows).Encode();
+        return Encode(new(prng.Chance(0.5) ? s_checksum : null, KeyOf(9), rows));
 
         static Key KeyOf(int i) => TableKeys.Row(7, TableKeys.PrimaryIndex, Datum.FromInt64(i));
     }

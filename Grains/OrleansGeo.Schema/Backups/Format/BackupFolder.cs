@@ -40,15 +40,16 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
     }
 
     /// <summary>Writes a file of rows. Returns its checksum and size.</summary>
-    public async Task<(string Checksum, int Bytes)> WriteRowsAsync(RowFile file)
+    public async Task<(string Checksum, int Bytes)> WriteRowsAsync(RowFileBuilder file, string? previous, Key next)
     {
         var (bytes, checksum) = await location.ComputeAsync(() =>
         {
-            var encoded = file.Encode();
+            var encoded = file.Complete(previous, next);
             return (encoded, ChecksumOf(encoded));
         });
         await location.WriteAsync(PathOfRows(checksum), bytes);
-        return (checksum, bytes.Length);
+        file.Release();
+        return (checksum, bytes.Count);
     }
 
     /// <summary>Reads a file of rows and compares its checksum.</summary>
@@ -144,7 +145,7 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
     // The format of sha256sum.
     private static byte[] ChecksumLine(byte[] manifest) => Encoding.ASCII.GetBytes($"{ChecksumOf(manifest)}  {ManifestFile}\n");
 
-    private static string ChecksumOf(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content));
+    private static string ChecksumOf(ReadOnlySpan<byte> content) => Convert.ToHexStringLower(SHA256.HashData(content));
 
     private string PathOfRows(string checksum) => PathOf($"{checksum}.rows");
 

@@ -9,31 +9,9 @@ namespace OrleansGeo.Schema;
 /// <param name="Rows">The rows in key order, as ranges store them. A row without a value was deleted.</param>
 internal sealed record RowFile(string? Previous, Key Next, IReadOnlyList<FoundValue> Rows)
 {
-    private const byte Version = 1;
+    public const byte Version = 1;
 
-    // The lengths of key and value, the version of the row, and the flag for deletions.
-    private const int BytesPerRowMax = 16;
-
-    private static ReadOnlySpan<byte> Magic => "GEOROWS"u8;
-
-    /// <summary>Returns at most how many bytes a row takes.</summary>
-    public static int SizeOf(FoundValue row) => row.Key.Length + (row.Value?.Length ?? 0) + BytesPerRowMax;
-
-    public byte[] Encode()
-    {
-        var writer = new CodecWriter(Rows.Sum(SizeOf) + Next.Length + 128);
-        writer.WriteRaw(Magic);
-        writer.WriteByte(Version);
-        writer.WriteOptional(Previous);
-        writer.WriteKey(Next);
-        writer.WriteList(Rows, static (writer, row) =>
-        {
-            writer.WriteKey(row.Key);
-            writer.WriteTimestamp(row.Version);
-            writer.WriteOptional(row.Value);
-        });
-        return writer.ToArray();
-    }
+    public static ReadOnlySpan<byte> Magic => "GEOROWS"u8;
 
     /// <summary>Reads a file.</summary>
     /// <exception cref="CodecException">The bytes are not such a file.</exception>

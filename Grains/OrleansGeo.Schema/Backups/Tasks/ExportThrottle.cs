@@ -1,29 +1,42 @@
 namespace OrleansGeo.Schema;
 
 /// <summary>
-/// Slows backups down while their node applies writes, because both need its thread and its disk. On a quiet node they run at full speed.
+/// Slows backups down while their node applies writes, because both need its thread and its disk. A write waits for the page that is being
+/// read, so the pages are small then. On a quiet node, backups run at full speed.
 /// </summary>
 internal sealed class ExportThrottle(IGatewayHost host)
 {
     // The operation itself writes its progress a few times a second.
     private const int BusyEntriesPerSecond = 50;
 
-    // A page has at most 256 KiB, so a part is then read at 6 MB a second or less.
-    private static readonly TimeSpan s_rest = TimeSpan.FromMilliseconds(40);
-    private static readonly TimeSpan s_sampleTime = TimeSpan.FromMilliseconds(250);
+    // With small pages, a part is then read at about 6 MB a second or less.
+    private static readonly TimeSpan s_rest = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_sampleTime = TimeSpan.FromMilliseconds(100);
+
+    // A node stays busy for this long, so that a backup does not speed up just when writes stall.
+    private static readonly TimeSpan s_busyTime = TimeSpan.FromSeconds(1);
     private (long At, long Entries) _sample = (host.Time.GetTimestamp(), 0);
+    private long? _busyAt;
     private bool _isBusy;
 
-    /// <summary>Waits before the next page if the node is busy.</summary>
-    public Task RestAsync()
+    /// <summary>Waits if the node is busy, and returns the size of the next page.</summary>
+    public async ValueTask<PageSize> NextPageAsync()
     {
         if (host.Time.GetElapsedTime(_sample.At) is var elapsed && elapsed >= s_sampleTime)
         {
             // After a pause between tasks, the rate is not known. The node then counts as busy until the next sample.
-            _isBusy = elapsed > 4 * s_sampleTime || host.AppliedEntries - _sample.Entries > BusyEntriesPerSecond * elapsed.TotalSeconds;
-            _sample = (host.Time.GetTimestamp(), host.AppliedEntries);
+            var (now, isKnown) = (host.Time.GetTimestamp(), elapsed <= s_busyTime);
+            _busyAt = isKnown && host.AppliedEntries - _sample.Entries > BusyEntriesPerSecond * elapsed.TotalSeconds ? now : _busyAt;
+            _isBusy = !isKnown || (_busyAt is { } at && host.Time.GetElapsedTime(at) < s_busyTime);
+            _sample = (now, host.AppliedEntries);
         }
 
-        return _isBusy ? Task.Delay(s_rest, host.Time) : Task.CompletedTask;
+        if (!_isBusy)
+        {
+            return PageSize.Full;
+        }
+
+        await Task.Delay(s_rest, host.Time);
+        return PageSize.Small;
     }
 }

@@ -3,6 +3,16 @@ namespace OrleansGeo.Schema;
 /// <summary>Some rows of a span, and the part of the span that was not read; null if there is none.</summary>
 internal readonly record struct RowPage(IReadOnlyList<FoundValue> Rows, KeySpan? Rest);
 
+/// <summary>The most rows and bytes in a page.</summary>
+internal readonly record struct PageSize(int Rows, int Bytes)
+{
+    /// <summary>A node reads this in less than a millisecond.</summary>
+    public static PageSize Full => new(500, 256 << 10);
+
+    /// <summary>A node reads this in a fraction of the time that a write takes.</summary>
+    public static PageSize Small => new(64, 32 << 10);
+}
+
 /// <summary>
 /// Reads pages of rows at a fixed timestamp from the followers in this region. The leader is asked only if none of them can answer. A page
 /// is small, because the node that reads it does nothing else in that time.
@@ -12,20 +22,18 @@ internal sealed class FollowerScans(GatewayServices core, FixedTimestampReads fi
     /// <summary>Test builds only: each page is read at the current time.</summary>
     public const string BugReadsNow = "backups.reads-now";
 
-    private const int PageRows = 500;
-    private const int PageBytes = 256 * 1024;
     private static readonly TimeSpan s_followerTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Reads the rows at a timestamp; without one, the newest rows from the leaseholder.</summary>
     /// <exception cref="BackupTaskException">The page cannot be read.</exception>
-    public Task<RowPage> ReadAsync(RequestState scope, KeySpan span, HlcTimestamp? at) =>
-        AskAsync(scope, new(span, PlantedBug.Is(BugReadsNow) ? null : at, false, PageRows, PageBytes));
+    public Task<RowPage> ReadAsync(RequestState scope, KeySpan span, HlcTimestamp? at, PageSize size) =>
+        AskAsync(scope, new(span, PlantedBug.Is(BugReadsNow) ? null : at, false, size.Rows, size.Bytes) { IsBulk = true });
 
     /// <summary>Reads the rows at a timestamp that changed after an earlier one. A row that was deleted has no value.</summary>
     /// <exception cref="BackupTaskException">The page cannot be read.</exception>
-    public async Task<RowPage> ReadChangesAsync(RequestState scope, KeySpan span, HlcTimestamp since, HlcTimestamp at)
+    public async Task<RowPage> ReadChangesAsync(RequestState scope, KeySpan span, HlcTimestamp since, HlcTimestamp at, PageSize size)
     {
-        var (versions, rest) = await AskAsync(scope, new(span, at, false, PageRows, PageBytes) { ChangesAfter = since });
+        var (versions, rest) = await AskAsync(scope, new(span, at, false, size.Rows, size.Bytes) { ChangesAfter = since });
         List<FoundValue> rows = [.. versions.Where((version, i) => i + 1 == versions.Count || versions[i + 1].Key != version.Key)];
         if (rows is not [.., var last] || rest?.Start != last.Key)
         {
@@ -33,7 +41,7 @@ internal sealed class FollowerScans(GatewayServices core, FixedTimestampReads fi
         }
 
         // The page ends within the versions of a row, of which only the newest is needed.
-        var newest = await ReadAsync(scope, KeySpan.Of(last.Key), at);
+        var newest = await ReadAsync(scope, KeySpan.Of(last.Key), at, size);
         rows[^1] = newest.Rows is [var row] ? row : new(last.Key, at, null);
         return new(rows, last.Key.Successor < span.End ? span with { Start = last.Key.Successor } : null);
     }
@@ -42,15 +50,7 @@ internal sealed class FollowerScans(GatewayServices core, FixedTimestampReads fi
     {
         // A call to a replica of this node ends at once. Without this, a task would block the node.
         await Task.Yield();
-        var start = scan.Span.Start;
-        CallEnd end;
-        do
-        {
-            end = scan.At is not { } moment ? await core.AskAsync(scope, start, scan)
-                : await AskFollowersAsync(scope, start, scan with { LocalOnly = true })
-                    ?? await fixedReads.AskAsync(scope, start, before: false, new(moment, false, string.Empty, 0, 0), scan);
-        }
-        while (end.Outcome is RangeOutcome.Moved && !scope.IsOver);
+        var end = await fixedReads.ScanAsync(scope, scan, () => AskFollowersAsync(scope, scan.Span.Start, scan with { LocalOnly = true }));
         return end.Outcome is RangeOutcome.Scanned scanned ? new(scanned.Rows, scanned.Resume) : throw BackupTaskException.Of(end);
     }
 

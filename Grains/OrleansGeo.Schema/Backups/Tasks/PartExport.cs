@@ -6,19 +6,19 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal sealed class PartExport(FollowerScans scans, ExportThrottle throttle)
 {
-    private const int FileBytes = 4 << 20;
-
     public async Task RunAsync(TaskRun run, BackupFolder folder, BackupTask.Export task)
     {
         KeySpan? rest = new(run.Progress.File is { } last ? (await folder.ReadRowsAsync(last)).Next : new(task.Start), new(task.End));
+        run.BeginWork();
         var written = Task.CompletedTask;
         try
         {
             do
             {
-                var page = await ReadAsync(run, task, rest.Value);
+                var file = new RowFileBuilder();
+                rest = await FillAsync(run, task, rest.Value, file);
                 await written;
-                (written, rest) = (WriteAsync(run, folder, page, new(task.End)), page.Rest);
+                written = WriteAsync(run, folder, file, rest?.Start ?? new(task.End), isLast: rest is null);
             }
             while (rest is not null && !run.ShouldReport);
         }
@@ -28,30 +28,26 @@ internal sealed class PartExport(FollowerScans scans, ExportThrottle throttle)
         }
     }
 
-    private static async Task WriteAsync(TaskRun run, BackupFolder folder, RowPage page, Key end)
+    private static async Task WriteAsync(TaskRun run, BackupFolder folder, RowFileBuilder file, Key next, bool isLast)
     {
         var before = run.Progress;
-        var (file, bytes) = page is { Rows.Count: 0, Rest: null }
-            ? (before.File, 0)
-            : await folder.WriteRowsAsync(new(before.File, page.Rest?.Start ?? end, page.Rows));
-        run.Progress = new(file, null, before.Rows + page.Rows.Count, before.Bytes + bytes, IsDone: page.Rest is null);
+        var (checksum, bytes) = isLast && file.Rows == 0 ? (before.File, 0) : await folder.WriteRowsAsync(file, before.File, next);
+        run.Progress = new(checksum, null, before.Rows + file.Rows, before.Bytes + bytes, IsDone: isLast);
     }
 
-    // Reads the rows of one file.
-    private async Task<RowPage> ReadAsync(TaskRun run, BackupTask.Export task, KeySpan span)
+    // Reads the rows of one file. Returns the rest of the span; null if there is none.
+    private async Task<KeySpan?> FillAsync(TaskRun run, BackupTask.Export task, KeySpan span, RowFileBuilder file)
     {
-        var (rows, bytes) = (new List<FoundValue>(), 0);
         while (true)
         {
-            await throttle.RestAsync();
+            var size = await throttle.NextPageAsync();
             var page = await (task.Since is { } since
-                ? scans.ReadChangesAsync(run.Scope, span, since, task.At)
-                : scans.ReadAsync(run.Scope, span, task.At));
-            rows.AddRange(page.Rows);
-            bytes += page.Rows.Sum(RowFile.SizeOf);
-            if (page.Rest is not { } rest || bytes >= FileBytes || run.ShouldReport)
+                ? scans.ReadChangesAsync(run.Scope, span, since, task.At, size)
+                : scans.ReadAsync(run.Scope, span, task.At, size));
+            file.Add(page.Rows);
+            if (page.Rest is not { } rest || file.IsFull || run.ShouldReport)
             {
-                return page with { Rows = rows };
+                return page.Rest;
             }
 
             span = rest;

@@ -53,7 +53,7 @@ internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
         var (span, count, last) = (start.Key is null ? all : all with { Start = new(start.Key) }, start.Rows, (Key?)null);
         while (!run.ShouldReport || run.Progress == start)
         {
-            var page = await scans.ReadAsync(run.Scope, span, at);
+            var page = await scans.ReadAsync(run.Scope, span, at, PageSize.Full);
             await use(page.Rows);
             count += page.Rows.Count;
             if (page.Rest is not { } rest)

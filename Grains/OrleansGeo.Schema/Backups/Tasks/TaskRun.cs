@@ -8,7 +8,7 @@ internal sealed class TaskRun(IGatewayHost host, PartProgress progress)
 
     // After a failure, at most this much work is repeated.
     private static readonly TimeSpan s_workTime = TimeSpan.FromSeconds(2);
-    private readonly long _began = host.Time.GetTimestamp();
+    private long _began = host.Time.GetTimestamp();
 
     public RequestState Scope { get; } = new(host, new(s_timeout), HlcTimestamp.Zero, CancellationToken.None);
 
@@ -16,8 +16,11 @@ internal sealed class TaskRun(IGatewayHost host, PartProgress progress)
     public PartProgress Progress { get; set; } = progress;
 
     /// <summary>Whether it is time to report the progress.</summary>
-    public bool ShouldReport => host.Time.GetElapsedTime(_began) > s_workTime;
+    public bool ShouldReport => host.Time.GetElapsedTime(_began) > s_workTime || MustReport;
 
     /// <summary>Whether half of the time is over, so that the task stops even within a file.</summary>
     public bool MustReport => Scope.Remaining < s_timeout / 2;
+
+    /// <summary>Counts the time of work from now. Otherwise a task that was slow to find its position would do almost nothing.</summary>
+    public void BeginWork() => _began = host.Time.GetTimestamp();
 }

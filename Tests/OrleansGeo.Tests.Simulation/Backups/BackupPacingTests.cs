@@ -1,0 +1,53 @@
+using OrleansGeo.Schema;
+using OrleansGeo.Simulation.Scenarios;
+using Xunit;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Backups;
+
+/// <summary>The speed at which a node reads for backups, in virtual time.</summary>
+public sealed class BackupPacingTests
+{
+    [Fact]
+    public void Pages_are_small_and_slow_only_while_the_node_applies_writes()
+    {
+        var host = new ScenarioHost(19, syncMicros: 200);
+        var node = host.LeaseholderOf(ScenarioHost.Zonal);
+        var throttle = OnNode(() => Task.FromResult(new ExportThrottle(host.NodeOf(node))));
+        host.RunFor(2_000);
+        Assert.Equal((PageSize.Small, true), NextPage());
+        Wait(150);
+        Assert.Equal((PageSize.Full, false), NextPage());
+
+        for (var i = 0; i < 30; i++)
+        {
+            Ok(host.Write(node.Value, ScenarioHost.Zonal, "a", "x"));
+        }
+
+        Wait(150);
+        Assert.Equal((PageSize.Small, true), NextPage());
+
+        // Writes that stall for a moment must not meet a backup at full speed afterwards.
+        Wait(500);
+        Assert.Equal((PageSize.Small, true), NextPage());
+        Wait(600);
+        Assert.Equal((PageSize.Full, false), NextPage());
+
+        T OnNode<T>(Func<Task<T>> work) => host.World.RunTask(host.Cluster.Cluster.Nodes[node].Scheduler!, work, 1_000_000);
+
+        (PageSize Size, bool HasWaited) NextPage()
+        {
+            var (size, ms) = host.Measure(() => OnNode(async () => await throttle.NextPageAsync()));
+            return (size, ms >= 5);
+        }
+
+        void Wait(int ms)
+        {
+            for (var waited = 0; waited < ms; waited += 50)
+            {
+                host.RunFor(50);
+                NextPage();
+            }
+        }
+    }
+}
