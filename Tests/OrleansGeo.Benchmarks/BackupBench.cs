@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using OrleansGeo.BackupLocations;
 
 namespace OrleansGeo.Benchmarks;
 
@@ -13,75 +14,132 @@ internal static class BackupBench
     public static async Task RunAsync(BenchOptions options)
     {
         Report.Title("backup", options, $"{options.Rows:N0} rows of {options.ValueBytes:N0} bytes in {options.Ranges[0]} ranges on three "
-            + "nodes. The backup goes to a folder on the disk of the nodes; nodes and writers share the processor.");
+            + "nodes. The backup goes to a folder on the disk of the nodes; nodes and writers share the processor. Medians "
+            + $"(lowest–highest) of {options.Rounds} rounds.");
         await using var cluster = await EmbeddedBenchCluster.StartAsync(options);
         Directory.CreateDirectory(cluster.BackupFolder);
         await cluster.SplitAsync(options.Ranges[0], options.Rows);
         await LoadAsync(cluster, options);
-        await MeasureSpeedsAsync(cluster);
-        Console.WriteLine();
-        Console.WriteLine("| writers | backup | puts per second | p50 ms | p99 ms |");
-        Console.WriteLine("|---:|---|---:|---:|---:|");
-        foreach (var writers in options.Clients)
+        await AwaitCompactionsAsync();
+        await RunAsync(cluster, BeginAsync(cluster, s_first.Name));
+        var bytes = BytesIn(cluster.BackupFolder);
+        if (options.Only != "put")
         {
-            foreach (var isRunning in new[] { false, true })
+            await CompareWithDiskAsync(cluster, options, bytes);
+        }
+
+        if (options.Only != "speed")
+        {
+            await ComparePutsAsync(cluster, options);
+        }
+
+        if (options.Only is null)
+        {
+            var verify = await RunAsync(cluster, cluster.Stores[0].VerifyBackupAsync(s_first, s_patient, default));
+            var restore = await RunAsync(cluster, cluster.Stores[0].RestoreBackupAsync(new(s_first, "restored"), s_patient, default));
+            Console.WriteLine();
+            Console.WriteLine($"Verify: {bytes / 1e6 / verify.TotalSeconds:N0} MB per second. "
+                + $"Restore: {bytes / 1e6 / restore.TotalSeconds:N0} MB per second. One run each.");
+        }
+    }
+
+    private static async Task CompareWithDiskAsync(BenchCluster cluster, BenchOptions options, long bytes)
+    {
+        (string What, Func<string, Task<TimeSpan>> Write)[] cases =
+        [
+            ("the disk alone, one file after the other", name => WriteFilesAsync(cluster, name, bytes)),
+            ("backup, from its request to its end", name => RunAsync(cluster, BeginAsync(cluster, name))),
+        ];
+        var results = await Rounds.RunAsync(options.Rounds, cases, async one =>
+        {
+            var took = await one.Write("again");
+            Directory.Delete(Path.Combine(cluster.BackupFolder, "again"), recursive: true);
+            await Task.Delay(TimeSpan.FromSeconds(options.WarmupSeconds));
+            return took.TotalSeconds;
+        });
+        Console.WriteLine();
+        Console.WriteLine($"| {bytes / 1e6:N0} MB | seconds | MB per second |");
+        Console.WriteLine("|---|---:|---:|");
+        foreach (var (one, rounds) in cases.Zip(results))
+        {
+            Console.WriteLine(
+                $"| {one.What} | {rounds.Median(static took => took):F1} | {rounds.Spread(took => bytes / 1e6 / took, "N0")} |");
+        }
+    }
+
+    private static async Task ComparePutsAsync(BenchCluster cluster, BenchOptions options)
+    {
+        Console.WriteLine();
+        Console.WriteLine("| puts | backup, MB per second | puts per second | p50 ms | p99 ms |");
+        Console.WriteLine("|---|---:|---:|---:|---:|");
+        foreach (var writers in Writers.Of(options))
+        {
+            foreach (var rounds in await Rounds.RunAsync(
+                options.Rounds, [false, true], withBackup => MeasurePutsAsync(cluster, options, writers, withBackup)))
             {
-                var result = await MeasurePutsAsync(cluster, options, writers, isRunning);
-                Console.WriteLine($"| {writers} | {(isRunning ? "running" : "none")} | {result.PerSecond:N0} "
-                    + $"| {result.Micros(0.5) / 1000:F2} | {result.Micros(0.99) / 1000:F2} |");
+                var backup = rounds.Median(static round => round.BackupBytes / 1e6 / round.Puts.Seconds);
+                Console.WriteLine($"| {writers} | {(backup == 0 ? "none" : $"{backup:N0}")} | {rounds.PutCells(static one => one.Puts)} |");
             }
         }
     }
 
-    private static async Task MeasureSpeedsAsync(BenchCluster cluster)
-    {
-        var store = cluster.Stores[0];
-        var backup = await RunAsync(cluster, store.BackUpAsync(new(s_first, new(BenchCluster.Database)), s_patient, default));
-        var bytes = (await store.ListBackupsAsync(s_first.Location, s_patient, default)).Value!.Items[0].Bytes;
-        (string What, TimeSpan Took)[] lines =
-        [
-            ("the disk alone, files of 4 MiB with a sync each", WriteFiles(cluster.BackupFolder, bytes)),
-            ("backup", backup),
-            ("verify", await RunAsync(cluster, store.VerifyBackupAsync(s_first, s_patient, default))),
-            ("restore", await RunAsync(cluster, store.RestoreBackupAsync(new(s_first, "restored"), s_patient, default))),
-        ];
-        Console.WriteLine();
-        Console.WriteLine($"| {bytes / 1e6:N0} MB | seconds | MB per second |");
-        Console.WriteLine("|---|---:|---:|");
-        foreach (var (what, took) in lines)
-        {
-            Console.WriteLine($"| {what} | {took.TotalSeconds:F1} | {bytes / 1e6 / took.TotalSeconds:N0} |");
-        }
-    }
-
     // The puts use keys before the loaded rows, so that the table stays as large. The warm-up covers the pause with which a backup begins.
-    private static async Task<LoadResult> MeasurePutsAsync(BenchCluster cluster, BenchOptions options, int writers, bool withBackups)
+    private static async Task<(LoadResult Puts, long BackupBytes)> MeasurePutsAsync(
+        BenchCluster cluster, BenchOptions options, Writers writers, bool withBackup)
     {
-        var loop = new ClosedLoop(writers, TimeSpan.FromSeconds(options.WarmupSeconds), TimeSpan.FromSeconds(options.Seconds));
-        var puts = loop.RunAsync((client, prng) => KvBench.PutAsync(cluster, client, -1 - prng.Below(10_000L)));
-        for (var round = 0; withBackups && !puts.IsCompleted; round++)
+        var puts = writers.RunAsync(options, (client, prng) => KvBench.PutAsync(cluster, client, -1 - prng.Below(10_000L)));
+        if (!withBackup)
         {
-            var spec = new BackupSpec(s_first with { Name = $"beside-{writers}-{round}" }, new(BenchCluster.Database));
-            await RunAsync(cluster, cluster.Stores[0].BackUpAsync(spec, s_patient, default));
+            return (await puts, 0);
         }
 
-        return await puts;
+        var warmup = Task.Delay(TimeSpan.FromSeconds(options.WarmupSeconds));
+        var backup = await BeginAsync(cluster, "beside");
+        KvBench.Check(backup);
+        await warmup;
+        var before = BytesIn(cluster.BackupFolder);
+        var result = (await puts, BytesIn(cluster.BackupFolder) - before);
+        var store = cluster.Stores[0];
+        if ((await store.GetOperationAsync(backup.Value!.Id, s_patient, default)).Value?.State != OperationState.Running)
+        {
+            throw new BenchFailedException("the backup has ended before the puts; use more --rows or fewer --seconds");
+        }
+
+        var cancel = store.SteerOperationAsync(backup.Value.Id, OperationCommand.Cancel, s_patient, default);
+        await RunAsync(cluster, cancel, OperationState.Cancelled);
+        return result;
     }
 
-    private static async Task<TimeSpan> RunAsync(BenchCluster cluster, Task<GeoResult<OperationInfo>> begin)
+    private static Task<GeoResult<OperationInfo>> BeginAsync(BenchCluster cluster, string name) =>
+        cluster.Stores[0].BackUpAsync(new(s_first with { Name = name }, new(BenchCluster.Database)), s_patient, default);
+
+    private static long BytesIn(string folder) =>
+        new DirectoryInfo(folder).EnumerateFiles("*.rows", SearchOption.AllDirectories).Sum(static file => file.Length);
+
+    private static async Task AwaitCompactionsAsync()
+    {
+        for (var before = TimeSpan.Zero; Environment.CpuUsage.TotalTime - before > TimeSpan.FromMilliseconds(300);)
+        {
+            before = Environment.CpuUsage.TotalTime;
+            await Task.Delay(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    private static async Task<TimeSpan> RunAsync(
+        BenchCluster cluster, Task<GeoResult<OperationInfo>> begin, OperationState end = OperationState.Done)
     {
         var began = Stopwatch.GetTimestamp();
         var result = await begin;
-        while (result.Value is { State: OperationState.Running, Id: var id })
+        while (result.Value is { Ended: null, Id: var id })
         {
             cluster.ThrowIfFailed();
             await Task.Delay(20);
             result = await cluster.Stores[0].GetOperationAsync(id, s_patient, default);
         }
 
-        return result.Value?.State == OperationState.Done
+        return result.Value?.State == end
             ? Stopwatch.GetElapsedTime(began)
-                : throw new BenchFailedException($"an operation failed: {result.Error}{result.Value?.Failure}");
+            : throw new BenchFailedException($"an operation failed: {result.Error}{result.Value?.Failure}");
     }
 
     private static Task LoadAsync(BenchCluster cluster, BenchOptions options) => Parallel.ForEachAsync(
@@ -103,21 +161,17 @@ internal static class BackupBench
             }
         });
 
-    private static TimeSpan WriteFiles(string folder, long bytes)
+    // Writes files as a backup does, with the same syncs.
+    private static async Task<TimeSpan> WriteFilesAsync(BenchCluster cluster, string name, long bytes)
     {
-        var content = new byte[4 << 20];
+        var (location, content) = (new FolderLocation(cluster.BackupFolder), new byte[4 << 20]);
         new Prng(1).Fill(content);
-        var disk = Directory.CreateDirectory(Path.Combine(folder, ".disk"));
         var began = Stopwatch.GetTimestamp();
         for (var written = 0L; written < bytes; written += content.Length)
         {
-            using var file = File.OpenHandle(Path.Combine(disk.FullName, $"{written}"), FileMode.Create, FileAccess.Write);
-            RandomAccess.Write(file, content, 0);
-            RandomAccess.FlushToDisk(file);
+            await location.WriteAsync($"{name}/{written}", content);
         }
 
-        var took = Stopwatch.GetElapsedTime(began);
-        disk.Delete(recursive: true);
-        return took;
+        return Stopwatch.GetElapsedTime(began);
     }
 }

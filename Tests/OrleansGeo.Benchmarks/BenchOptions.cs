@@ -16,6 +16,8 @@ internal sealed record BenchOptions
           --seconds N          length of each measurement after the warm-up (5; idle: 10)
           --warmup N           seconds before it (2)
           --clients A,B,...    closed-loop clients (1,64,1000)
+          --rate N             feeds, backup: puts a second of the load with a fixed rate (1000)
+          --rounds N           feeds, backup: how often each case is measured (5)
           --ranges A,B,...     kv: ranges of the table, one run each (64,1); idle: how many (10000);
                                scale: one line each (10,1000,10000)
           --table WORD         idle: regional, or global with two more nodes in regions of their own (regional)
@@ -23,7 +25,8 @@ internal sealed record BenchOptions
           --large-rows N       scale: rows in the last line, or 0 to leave it out (640000)
           --value-bytes N      scale: bytes of a value (1000)
           --cache-mb N         cache of a node for uncompressed data (64)
-          --only WORD          kv: gateway or rest, put or get; bank: put, one-row, transfer or hot
+          --only WORD          kv: gateway or rest, put or get; bank: put, one-row, transfer or hot;
+                               backup: speed or put
           --metrics on|off     whether the nodes' metrics are listened to, as on every node with a /metrics page (on)
           --keep-versions N    seconds for which old versions are kept, so that they are collected meanwhile (25 hours)
           --dir DIR            where the nodes keep their data; emptied folders are deleted at the end (artifacts/bench)
@@ -38,6 +41,10 @@ internal sealed record BenchOptions
     public ImmutableArray<int> Clients { get; init; } = [1, 64, 1000];
 
     public ImmutableArray<int> Ranges { get; init; } = [64, 1];
+
+    public int Rate { get; init; } = 1_000;
+
+    public int Rounds { get; init; } = 5;
 
     public int Rows { get; init; } = 100_000;
 
@@ -63,7 +70,7 @@ internal sealed record BenchOptions
         var options = args.Length == 0 || args[0] == "kv" ? new BenchOptions { Name = "kv" }
             : args[0] == "backup" ? new BenchOptions { Name = "backup", Ranges = [16], Clients = [1, 64], Rows = 1_050_000 }
             : args[0] == "bank" ? new BenchOptions { Name = "bank", Ranges = [64] }
-            : args[0] == "feeds" ? new BenchOptions { Name = "feeds", Ranges = [8], Clients = [1, 64], Rows = 20_000 }
+            : args[0] == "feeds" ? new BenchOptions { Name = "feeds", Ranges = [8], Clients = [64], Rows = 20_000 }
             : args[0] == "idle" ? new BenchOptions { Name = "idle", Ranges = [10_000], Seconds = 10 }
             : args[0] == "scale" ? new BenchOptions { Name = "scale", Ranges = [10, 1_000, 10_000], Clients = [64], Rows = 20_000 }
             : null;
@@ -93,6 +100,8 @@ internal sealed record BenchOptions
             "--seconds" when numbers is [var n] => this with { Seconds = n },
             "--warmup" when value == "0" => this with { WarmupSeconds = 0 },
             "--warmup" when numbers is [var n] => this with { WarmupSeconds = n },
+            "--rate" when numbers is [var n] => this with { Rate = n },
+            "--rounds" when numbers is [var n] => this with { Rounds = n },
             "--rows" when numbers is [var n] => this with { Rows = n },
             "--large-rows" when value == "0" => this with { LargeRows = 0 },
             "--large-rows" when numbers is [var n] => this with { LargeRows = n },
@@ -100,7 +109,8 @@ internal sealed record BenchOptions
             "--cache-mb" when numbers is [var n] => this with { CacheMegabytes = n },
             "--clients" when numbers.Length > 0 => this with { Clients = numbers },
             "--ranges" when numbers.Length > 0 => this with { Ranges = numbers },
-            "--only" when value is "gateway" or "rest" or "put" or "get" or "one-row" or "transfer" or "hot" => this with { Only = value },
+            "--only" when value is "gateway" or "rest" or "put" or "get" or "one-row" or "transfer" or "hot" or "speed" =>
+                this with { Only = value },
             "--table" when value is "regional" or "global" => this with { IsGlobal = value == "global" },
             "--metrics" when value is "on" or "off" => this with { Metrics = value == "on" },
             "--keep-versions" when numbers is [var n] => this with { KeepVersionsSeconds = n },

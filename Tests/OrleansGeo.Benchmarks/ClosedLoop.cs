@@ -6,7 +6,7 @@ namespace OrleansGeo.Benchmarks;
 internal sealed record LoadResult(
     long Operations, double Seconds, double LoadSeconds, double CpuSeconds, long AllocatedBytes, int[] SortedMicros)
 {
-    /// <summary>The processor time of the servers, if they run in other processes.</summary>
+    /// <summary>The processor time of other processes, such as servers.</summary>
     public double ServerCpuSeconds { get; init; }
 
     public double PerSecond => Operations / Seconds;
@@ -23,7 +23,7 @@ internal sealed record LoadResult(
 /// <param name="clients">The number of clients.</param>
 /// <param name="warmup">The time before the measurement.</param>
 /// <param name="duration">The measured time.</param>
-/// <param name="serverTime">Returns the processor time so far of servers in other processes.</param>
+/// <param name="serverTime">Returns the processor time so far of other processes.</param>
 internal sealed class ClosedLoop(int clients, TimeSpan warmup, TimeSpan duration, Func<TimeSpan>? serverTime = null)
 {
     private readonly List<int>[] _micros = [.. Enumerable.Range(0, clients).Select(_ => new List<int>(1024))];

@@ -1,70 +1,88 @@
+using System.Diagnostics;
+
 namespace OrleansGeo.Benchmarks;
 
-/// <summary>Measures what readers of a change feed cost the writers of its table. Rounds with and without readers take turns.</summary>
+/// <summary>
+/// Measures what readers of a change feed cost the writers of its table. Each case has a cluster of its own, because a replica notes its
+/// writes for two minutes after the last reader has left.
+/// </summary>
 internal static class FeedBench
 {
-    private const int Rounds = 3;
-    private static readonly (string Through, int Readers)[] s_cases = [("gateway", 0), ("gateway", 1), ("gateway", 100), ("REST", 100)];
+    private static readonly (int Readers, bool OverRest)[] s_cases = [(0, false), (100, false), (1, true), (100, true)];
 
     public static async Task RunAsync(BenchOptions options)
     {
         Report.Title("feeds", options, $"Puts of {BenchCluster.ValueBytes}-byte values on three nodes, while readers on one node follow "
-            + $"the table's change feed; nodes, writers and readers share the processor. Medians of {Rounds} rounds.");
-        await using var cluster = await EmbeddedBenchCluster.StartAsync(options);
-        await cluster.SplitAsync(options.Ranges[0], options.Rows);
-        await KvBench.LoadAsync(cluster, options.Rows);
-        await using var edge = await RestEdge.StartAsync(cluster.Stores);
+            + "the table's change feed. Readers over REST run in a second process, and all share the processor. Every reader must "
+            + $"receive every change. Medians (lowest–highest) of {options.Rounds} rounds.");
+        await using var process = new ReaderProcess();
+        var cases = new List<Case>();
+        try
+        {
+            foreach (var (readers, overRest) in s_cases)
+            {
+                var cluster = await EmbeddedBenchCluster.StartAsync(options);
+                cases.Add(new(cluster, await RestEdge.StartAsync(cluster.Stores.Take(1)), readers, overRest));
+                await cluster.SplitAsync(options.Ranges[0], options.Rows);
+                await KvBench.LoadAsync(cluster, options.Rows);
+
+                // The code is compiled while it runs.
+                await MeasureAsync(cases[^1], process, options, Writers.Of(options).Last());
+            }
+
+            await CompareAsync([.. cases], process, options);
+        }
+        finally
+        {
+            foreach (var one in cases)
+            {
+                await one.Edge.DisposeAsync();
+                await one.Cluster.DisposeAsync();
+            }
+        }
+    }
+
+    private static async Task CompareAsync(Case[] cases, ReaderProcess process, BenchOptions options)
+    {
         Console.WriteLine();
-        Console.WriteLine("| writers | readers | through | puts per second | p99 ms | CPU us for a put |");
-        Console.WriteLine("|---:|---:|---|---:|---:|---:|");
-        foreach (var writers in options.Clients)
+        Console.WriteLine("| puts | readers | puts per second | p50 ms | p99 ms | CPU us a put, nodes | CPU us a put, readers | lag s |");
+        Console.WriteLine("|---|---|---:|---:|---:|---:|---:|---:|");
+        foreach (var writers in Writers.Of(options))
         {
-            var results = s_cases.Select(_ => new List<LoadResult>()).ToArray();
-            for (var i = 0; i < Rounds * s_cases.Length; i++)
+            var results = await Rounds.RunAsync(options.Rounds, cases, one => MeasureAsync(one, process, options, writers));
+            foreach (var (one, rounds) in cases.Zip(results))
             {
-                results[i % s_cases.Length].Add(await MeasureAsync(cluster, edge, options, writers, s_cases[i % s_cases.Length]));
-            }
-
-            foreach (var ((through, readers), rounds) in s_cases.Zip(results))
-            {
-                var median = rounds.OrderBy(static round => round.PerSecond).ElementAt(Rounds / 2);
-                Console.WriteLine($"| {writers} | {readers} | {through} | {median.PerSecond:N0} | {median.Micros(0.99) / 1000:F2} "
-                    + $"| {median.CpuMicrosPerOperation:F0} |");
+                var readers = one.Readers == 0 ? "none" : $"{one.Readers} {(one.OverRest ? "over REST" : "in the process")}";
+                Console.WriteLine($"| {writers} | {readers} | {rounds.PutCells(static round => round.Puts)} "
+                    + $"| {rounds.Median(static round => round.Puts.CpuMicrosPerOperation):F0} "
+                    + $"| {rounds.Median(static round => round.Puts.ServerCpuSeconds * 1e6 / round.Puts.Operations):F0} "
+                    + $"| {rounds.Max(static round => round.Lag.TotalSeconds):F1} |");
             }
         }
     }
 
-    private static async Task<LoadResult> MeasureAsync(
-        BenchCluster cluster, RestEdge edge, BenchOptions options, int writers, (string Through, int Readers) feed)
+    // The lag is the time from the last put until all readers have it. Readers that fall behind would make the puts look faster.
+    private static async Task<(LoadResult Puts, TimeSpan Lag)> MeasureAsync(
+        Case one, ReaderProcess process, BenchOptions options, Writers writers)
     {
-        using var stop = new CancellationTokenSource();
-        Task[] readers = [.. Enumerable.Range(0, feed.Readers).Select(_ => Task.Run(
-            () => feed.Through == "REST" ? edge.FollowAsync(stop.Token) : FollowAsync(cluster.Stores[0], stop.Token)))];
-        var loop = new ClosedLoop(writers, TimeSpan.FromSeconds(options.WarmupSeconds), TimeSpan.FromSeconds(options.Seconds));
-        var result = await loop.RunAsync((client, prng) => KvBench.PutAsync(cluster, client, prng.Below((long)options.Rows)));
-        if (readers.FirstOrDefault(static reader => reader.IsCompleted) is { } ended)
-        {
-            await ended;
-            throw new BenchFailedException("a change feed has ended");
-        }
+        using var readers = await FeedReaders.StartAsync(one.Cluster.Stores[0], one.OverRest ? 0 : one.Readers);
+        await (one.OverRest ? process.StartAsync(new(new(one.Edge.Rows[0]), "../changes"), one.Readers) : Task.CompletedTask);
 
-        await stop.CancelAsync();
-        await Task.WhenAll(readers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cluster.ThrowIfFailed();
-        return result;
-    }
+        // Each reader reads its first window alone, because it has begun at its own timestamp. The measurement is of the time after that.
+        await Task.Delay(TimeSpan.FromSeconds(one.Readers > 1 ? 1 : 0));
+        var puts = 0L;
+        var result = await writers.RunAsync(options, PutAsync, process.ProcessorTime);
+        var ended = Stopwatch.GetTimestamp();
+        await (one.OverRest ? process.FinishAsync(puts) : one.Readers > 0 ? readers.FinishAsync(puts) : Task.CompletedTask);
+        one.Cluster.ThrowIfFailed();
+        return (result, Stopwatch.GetElapsedTime(ended));
 
-    // A reader that falls behind would make the result look better than it is.
-    private static async Task FollowAsync(IGeoStore store, CancellationToken stop)
-    {
-        var request = new ChangeRequest(BenchCluster.Database, BenchCluster.Table.Table, ChangeStart.Now);
-        while (!stop.IsCancellationRequested)
+        Task PutAsync(int client, Prng prng)
         {
-            var page = await store.ReadChangesAsync(request, RequestOptions.Default, CancellationToken.None);
-            KvBench.Check(page);
-            request = page.Meta.StalenessMs < 3_000
-                ? request with { Start = new ChangeStart.After(page.Value!.Cursor) }
-                : throw new BenchFailedException($"a reader is {page.Meta.StalenessMs} ms behind");
+            Interlocked.Increment(ref puts);
+            return KvBench.PutAsync(one.Cluster, client, prng.Below((long)options.Rows));
         }
     }
+
+    private sealed record Case(BenchCluster Cluster, RestEdge Edge, int Readers, bool OverRest);
 }

@@ -1,5 +1,11 @@
 using OrleansGeo.Benchmarks;
 
+if (args is [ReaderProcess.Argument])
+{
+    await ReaderProcess.ServeAsync();
+    return 0;
+}
+
 // All benchmarks of the repository that need a quiet machine. They print markdown for the documentation.
 if (BenchOptions.Parse(args, Console.Error) is not { } options)
 {

@@ -22,7 +22,8 @@ internal sealed class RestEdge : IAsyncDisposable
         var edge = new RestEdge();
         foreach (var store in stores)
         {
-            var builder = WebApplication.CreateSlimBuilder();
+            // The host watches its content root, which therefore must not contain the data of the nodes.
+            var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
             builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
             builder.Logging.ClearProviders();
             builder.Services.AddSingleton(store);
@@ -48,13 +49,6 @@ internal sealed class RestEdge : IAsyncDisposable
     {
         using var response = await _client.GetAsync(new Uri($"{Rows[node]}{key}"));
         await CheckAsync(response);
-    }
-
-    /// <summary>Reads the change feed of the table from the first node, and discards it.</summary>
-    public async Task FollowAsync(CancellationToken stop)
-    {
-        await using var events = await _client.GetStreamAsync(new Uri(new(Rows[0]), "../changes"), stop);
-        await events.CopyToAsync(Stream.Null, stop);
     }
 
     public async ValueTask DisposeAsync()

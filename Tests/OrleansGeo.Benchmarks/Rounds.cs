@@ -1,0 +1,39 @@
+using System.Globalization;
+
+namespace OrleansGeo.Benchmarks;
+
+/// <summary>Measures cases in turns, so that a slow period of the machine affects all of them.</summary>
+internal static class Rounds
+{
+    /// <summary>Returns the results of each case. Each round begins with another case.</summary>
+    public static async Task<List<TResult>[]> RunAsync<TCase, TResult>(int rounds, TCase[] cases, Func<TCase, Task<TResult>> measure)
+    {
+        var results = Array.ConvertAll(cases, static _ => new List<TResult>());
+        for (var turn = 0; turn < rounds * cases.Length; turn++)
+        {
+            var next = (turn + (turn / cases.Length)) % cases.Length;
+            results[next].Add(await measure(cases[next]));
+        }
+
+        return results;
+    }
+
+    public static double Median<T>(this List<T> rounds, Func<T, double> figure)
+    {
+        double[] sorted = [.. rounds.Select(figure).Order()];
+        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
+
+    /// <summary>Returns the median of a figure, and its lowest and highest value.</summary>
+    public static string Spread<T>(this List<T> rounds, Func<T, double> figure, string format)
+    {
+        return $"{Text(rounds.Median(figure))} ({Text(rounds.Min(figure))}–{Text(rounds.Max(figure))})";
+
+        string Text(double value) => value.ToString(format, CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Returns the cells for puts a second, p50 and p99.</summary>
+    public static string PutCells<T>(this List<T> rounds, Func<T, LoadResult> puts) =>
+        $"{rounds.Spread(round => puts(round).PerSecond, "N0")} | {rounds.Median(round => puts(round).Micros(0.5) / 1000):F2} "
+        + $"| {rounds.Spread(round => puts(round).Micros(0.99) / 1000, "F2")}";
+}
