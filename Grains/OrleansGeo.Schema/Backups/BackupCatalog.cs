@@ -23,9 +23,10 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
         }
 
         var spans = new List<KeySpan>();
-        foreach (var ((owner, name), table) in core.View.Tables)
+        var dropped = tables.Select(name => DroppedTables.Find(core.View, new(database, name))).OfType<TableRecord>();
+        foreach (var table in core.View.Tables.Values.Concat(dropped))
         {
-            if (owner == database && !UnfinishedTables.IsName(name) && IsAmong(table.Info, tables))
+            if (table.Info.Database == database && !UnfinishedTables.IsName(table.Info.Spec.Name) && IsAmong(table.Info, tables))
             {
                 scope.AddTable(table.Info);
                 spans.AddRange(IndexSpans.Rows(table.Info, null));

@@ -111,6 +111,27 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public void A_dropped_table_is_copied_by_its_name_with_id()
+    {
+        var table = _story.Create("users", new TableLocality.RegionalByRow("region"));
+        var before = _story.Do((store, options) => store.WriteRowAsync(table, Put("a", "x", East), options, default)).Version;
+        _story.Write(table, Put("b", "y", Europe));
+        var (early, late) = (_story.Rows(table, before), _story.Rows(table));
+        var id = _story.Do((store, options) => store.DropTableAsync(table, options, default)).Id;
+        _story.Write(_story.Create("users", new TableLocality.Regional()), Put("c", "another table"));
+
+        var dropped = table with { Table = $"users@{id}" };
+        _story.End(_story.Do((store, options) => store.CopyTableAsync(dropped, "early", before, options, default)));
+        _story.End(_story.Do((store, options) => store.CopyTableAsync(dropped, "late", null, options, default)));
+        Assert.Equal(early, _story.Rows(table with { Table = "early" }));
+        Assert.Equal(late, _story.Rows(table with { Table = "late" }, index: "by-v"));
+
+        _story.Do((store, options) => store.PurgeTableAsync(dropped, options, default));
+        Assert.Equal(
+            "table-not-found", _story.Try((store, options) => store.CopyTableAsync(dropped, "none", null, options, default)).Error?.Code);
+    }
+
+    [Fact]
     public void A_backup_stays_right_across_changes_of_columns_and_names()
     {
         var table = _story.Create("old", new TableLocality.Regional());

@@ -63,9 +63,11 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return (null, error);
         }
 
-        // The table may have had another name at that moment.
-        var current = core.View.FindTable(name)?.Info.Id;
+        // The table may have had another name at that moment. A dropped table is in no schema after its drop, and no longer changes.
+        var dropped = DroppedTables.Find(core.View, name);
+        var current = (dropped ?? core.View.FindTable(name))?.Info.Id;
         if ((schema.Tables.FirstOrDefault(table => table.Id == current)
+            ?? (dropped?.Version <= schema.At ? dropped.Info : null)
             ?? schema.Tables.FirstOrDefault(table => table.Spec.Name == name.Table))
             is not { } original)
         {
