@@ -53,7 +53,7 @@ public sealed record ReplicaInfo(string Node, string Region, string Zone, string
 
 /// <summary>A range as the called node knows it.</summary>
 /// <param name="Id">The id of the range.</param>
-/// <param name="Table">Database and table as <c>db.table</c>, or <c>system</c>.</param>
+/// <param name="Table">Database and table as <c>db.table</c>, <c>dropped table name@id of db</c>, or <c>system</c>.</param>
 /// <param name="Start">The first key, in readable form.</param>
 /// <param name="End">The key after the last one, in readable form.</param>
 /// <param name="Generation">A number that every split and reconfiguration increases.</param>

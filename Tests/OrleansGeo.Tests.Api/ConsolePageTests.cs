@@ -1,3 +1,4 @@
+using OrleansGeo.Primitives;
 using OrleansGeo.WebConsole;
 
 namespace OrleansGeo.Tests.Api;
@@ -33,6 +34,31 @@ public sealed class ConsolePageTests
             """)).Is(201);
         var page = (await api.SendAsync("GET", "/console/tables/geo/logins/rows")).Is(200).Text;
         Assert.Contains("Rows expire 90 seconds after their last write", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_table_that_is_being_restored_is_shown_as_unfinished()
+    {
+        await using var api = await StartAsync();
+        var spec = new TableSpec("_restoring-61d9-2", [new("id", DatumType.String)], ["id"], new TableLocality.Regional());
+        api.Store.AddTable("geo", spec);
+        foreach (var path in (string[])["tables/geo", "ranges"])
+        {
+            var list = (await api.SendAsync("GET", $"/console/{path}")).Is(200).Text;
+            Assert.Contains(">unfinished table 2", list, StringComparison.Ordinal);
+            Assert.DoesNotContain(">_restoring", list, StringComparison.Ordinal);
+        }
+
+        var page = (await api.SendAsync("GET", $"/console/tables/geo/{spec.Name}")).Is(200).Text;
+        Assert.Contains("A restore or copy is filling this table", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("Add an index", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Only_browsers_without_scripts_are_asked_for_JavaScript()
+    {
+        await using var api = await StartAsync();
+        Assert.Matches("<noscript><p[^>]*>The console needs JavaScript.</p></noscript>", (await api.SendAsync("GET", "/")).Is(200).Text);
     }
 
     private static Task<ApiFixture> StartAsync() =>

@@ -75,7 +75,7 @@ public static class ClusterChanges
             .Where(operation => !old.TryGetValue(operation.Id, out var was) || was != operation.State)
             .Select(operation => new ClusterEvent(
                 after.At, "operation",
-                $"{operation.State.ToString().ToLowerInvariant()}: {operation.What} ({operation.Table ?? operation.Database})"));
+                $"{operation.State.ToString().ToLowerInvariant()}: {Say.Operation(operation)} ({operation.Table ?? operation.Database})"));
     }
 
     private static string Tables(IEnumerable<RangeInfo> ranges)

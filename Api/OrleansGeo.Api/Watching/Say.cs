@@ -1,10 +1,13 @@
 using System.Globalization;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Watching;
 
 /// <summary>Formats numbers and names for people.</summary>
 public static class Say
 {
+    private const string UnfinishedPrefix = "_restoring-";
+
     /// <summary>Formats milliseconds, from a second on as seconds.</summary>
     public static string Ms(double? ms) => ms switch
     {
@@ -35,7 +38,25 @@ public static class Say
     public static string Sentence(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
     /// <summary>Returns the short name of a table, of which the database is known.</summary>
-    public static string Table(string name) => name == "system" ? "system data" : name[(name.IndexOf('.', StringComparison.Ordinal) + 1)..];
+    public static string Table(string name) => name.Split(' ') switch
+    {
+        ["system"] => "system data",
+        ["dropped", "table", var dropped, "of", _] => $"{Table(dropped)} (dropped)",
+        _ => name[(name.IndexOf('.', StringComparison.Ordinal) + 1)..] is var table && IsUnfinished(table)
+            ? $"unfinished table {table[(table.LastIndexOf('-') + 1)..]}" : table,
+    };
+
+    /// <summary>Returns whether a table has the name that it has while a restore or copy fills it.</summary>
+    internal static bool IsUnfinished(string table) => table.StartsWith(UnfinishedPrefix, StringComparison.Ordinal);
+
+    /// <summary>Formats a timestamp as a time in UTC, to the second.</summary>
+    internal static string Time(HlcTimestamp at) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(at.WallMillis).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+
+    /// <summary>Describes an operation. The moment of a backup or copy is shown as a time, not as a version.</summary>
+    internal static string Operation(OperationInfo operation) =>
+        operation.What.Split(" as of ") is [var before, var after] && after.Split(' ', 2) is [var version, var rest]
+        && HlcTimestamp.TryParse(version, out var at) ? $"{before} as of {Time(at)} {rest}" : operation.What;
 
     /// <summary>Formats a coordinate of a drawing.</summary>
     public static string At(double value) => value.ToString("0.#", CultureInfo.InvariantCulture);

@@ -370,10 +370,11 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
 
     internal string NameOf(NodeId node) => core.View.Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
 
+    // Clients take a name with a dot for a table in use.
     internal string NameOf(RangeDescriptor range) => range.PartitionId == 0 ? "system"
-        : core.View.TableOf(range.PartitionId)?.Info is { } table && !core.View.Dropped.ContainsKey(table.Id)
-            ? $"{table.Database}.{table.Spec.Name}"
-        : $"dropped table {range.PartitionId}";
+        : core.View.TableOf(range.PartitionId)?.Info is not { } table ? $"dropped table {range.PartitionId}"
+        : core.View.Dropped.ContainsKey(table.Id) ? $"dropped table {table.Spec.Name} of {table.Database}"
+        : $"{table.Database}.{table.Spec.Name}";
 
     private static string Readable(Key key)
     {

@@ -11,6 +11,8 @@ namespace OrleansGeo.Tests.Api.Browser;
 public sealed class ConsoleTests(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private const string Vehicle = "/v1/databases/movr/tables/vehicles/rows/BOS-100";
+    private const string Tables = "/v1/databases/movr/tables";
+    private const string Time = @"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC";
 
     [Fact]
     public async Task Map_shows_a_lost_region_and_its_return_without_a_reload()
@@ -114,6 +116,63 @@ public sealed class ConsoleTests(BrowserFixture browser) : IClassFixture<Browser
             new { name = "one-kind", columns = new[] { "kind" }, unique = true }, TestContext.Current.CancellationToken);
         Assert.Equal(HttpStatusCode.Accepted, begun.StatusCode);
         await Assertions.Expect(window.Page.Locator(".op .alarm")).ToContainTextAsync("have the same kind");
+    }
+
+    [Fact]
+    public async Task Cost_of_a_new_row_is_not_that_of_a_refusal()
+    {
+        await using var window = await browser.OpenAsync("operations");
+        await PostAsync("", """
+            {"name":"logins","primaryKey":["id"],"columns":[{"name":"id","type":"int64"},{"name":"email","type":"string"}],
+             "indexes":[{"name":"by-email","columns":["lower(email)"],"unique":true}]}
+            """);
+        await PostAsync("/logins/rows", """{"id":1,"email":"ann@example.com"}""");
+
+        // The grid reads nearby replicas. They have the row once a stale read finds it.
+        var stale = browser.Demo.At("n4", $"{Tables}/logins/rows");
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Geo-Consistency", "bounded;max-ms=10000" } } };
+        while (!(await http.GetStringAsync(stale, limit.Token)).Contains("ann@example.com", StringComparison.Ordinal))
+        {
+            await Task.Delay(50, limit.Token);
+        }
+
+        await window.Page.EvaluateAsync("location.hash = '#/tables/movr/logins'");
+        await Assertions.Expect(window.Page.Locator("a[href$='us-west1.insert'] small")).ToContainTextAsync("round trips");
+    }
+
+    [Fact]
+    public async Task Dropped_tables_are_listed_and_brought_back()
+    {
+        await using var window = await browser.OpenAsync("ranges");
+        var page = window.Page;
+        for (var i = 0; i < 2; i++)
+        {
+            await PostAsync("", """{"name":"notes","primaryKey":["id"],"columns":[{"name":"id","type":"string"}]}""");
+            using var dropped = await browser.Demo.Http.DeleteAsync(
+                browser.Demo.At($"{Tables}/notes"), TestContext.Current.CancellationToken);
+            Assert.True(dropped.IsSuccessStatusCode);
+        }
+
+        await Assertions.Expect(page.GetByRole(AriaRole.Link, new() { NameRegex = new(@"notes@\d+ \(dropped\)") })).ToHaveCountAsync(2);
+        await page.EvaluateAsync("location.hash = '#/tables/movr'");
+        await Assertions.Expect(page.Locator("#dropped td:nth-child(3)").First).ToHaveTextAsync(new Regex(Time));
+        await page.GetByRole(AriaRole.Button, new() { Name = "Bring back notes" }).First.ClickAsync();
+        await window.TitleAsync("notes");
+
+        await page.EvaluateAsync("location.hash = '#/tables/movr'");
+        await page.GetByLabel("New name").FillAsync("older-notes");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Bring back" }).ClickAsync();
+        await window.TitleAsync("older-notes");
+    }
+
+    [Fact]
+    public async Task Operation_shows_its_moment_as_a_time()
+    {
+        await using var window = await browser.OpenAsync("operations");
+        await PostAsync("/payments/copy", """{"name":"archive"}""");
+        await Assertions.Expect(window.Page.Locator(".op h2", new() { HasText = "archive" }))
+            .ToHaveTextAsync(new Regex($"^Copy payments as of {Time} to archive$"));
     }
 
     [Fact]
@@ -236,6 +295,13 @@ public sealed class ConsoleTests(BrowserFixture browser) : IClassFixture<Browser
             await Assertions.Expect(window.Page.Locator("#page")).ToHaveAttributeAsync("data-shown", page);
             Assert.True(await window.Page.EvaluateAsync<int>("document.documentElement.scrollWidth") <= width, page);
         }
+    }
+
+    private async Task PostAsync(string path, string json)
+    {
+        using var response = await browser.Demo.Http.PostAsJsonAsync(
+            browser.Demo.At(Tables + path), JsonElement.Parse(json), TestContext.Current.CancellationToken);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
     }
 
     private async Task<string?> KindAsync() =>

@@ -98,24 +98,26 @@ public sealed partial class ModelGeoStore : IGeoStore
             }
 
             spec = LocalityRules.WithRegionColumn(spec);
-            if (SchemaRules.Check(spec, home.Spec) is { } error)
-            {
-                return Refused<TableInfo>(error);
-            }
-
-            var region = (spec.Locality as TableLocality.Regional)?.Region ?? home.Spec.PrimaryRegion;
-            var info = new TableInfo(
-                ++_lastId, database, spec, [.. Enumerable.Range(1, spec.Columns.Length)], 1, region, spec.Survive ?? home.Spec.Survive);
-            if (spec.Locality is TableLocality.RegionalByRow)
-            {
-                info = info with { Partitions = [.. home.Spec.Regions.Select(name => new TablePartition(++_lastId, name))] };
-            }
-
-            info = info with { IndexStates = [.. spec.Indexes.Select(_ => new IndexState(++_lastId, IndexPhase.Ready))] };
-            _tables[(database, spec.Name)] = new(info, Tick());
-            AddFirstRange(info);
-            return Given(info);
+            return SchemaRules.Check(spec, home.Spec) is { } error ? Refused<TableInfo>(error) : Given(AddTable(database, spec));
         });
+
+    /// <summary>Adds a table without checks, so it may have a name that users cannot give.</summary>
+    public TableInfo AddTable(string database, TableSpec spec)
+    {
+        var home = _databases[database].Spec;
+        var region = (spec.Locality as TableLocality.Regional)?.Region ?? home.PrimaryRegion;
+        var info = new TableInfo(
+            ++_lastId, database, spec, [.. Enumerable.Range(1, spec.Columns.Length)], 1, region, spec.Survive ?? home.Survive);
+        if (spec.Locality is TableLocality.RegionalByRow)
+        {
+            info = info with { Partitions = [.. home.Regions.Select(name => new TablePartition(++_lastId, name))] };
+        }
+
+        info = info with { IndexStates = [.. spec.Indexes.Select(_ => new IndexState(++_lastId, IndexPhase.Ready))] };
+        _tables[(database, spec.Name)] = new(info, Tick());
+        AddFirstRange(info);
+        return info;
+    }
 
     public Task<GeoResult<TableInfo>> GetTableAsync(
         TableRef table, ReadBound bound, RequestOptions options, CancellationToken cancellation) =>
