@@ -68,7 +68,10 @@ public abstract partial record RangeOperation
         /// </summary>
         public HlcTimestamp? ChangesAfter { get; init; }
 
-        /// <summary>True if the rows are read once, as for a backup. The replica then keeps them out of its cache.</summary>
+        /// <summary>
+        /// True if the rows are read once, as for a backup. A replica on the caller's node then keeps them out of its cache. The hint is
+        /// not encoded, because nodes of earlier versions could not read it, and scheduled backups also run during an upgrade.
+        /// </summary>
         public bool IsBulk { get; init; }
     }
 

@@ -88,7 +88,6 @@ public static partial class EnvelopeCodecOperations
             reader.ReadKeys(), reader.ReadOptionalTimestamp(), reader.ReadBool()),
         2 => ReadScan(ref reader),
         60 => ReadScan(ref reader) with { ChangesAfter = reader.ReadTimestamp() },
-        61 => ReadScan(ref reader) with { ChangesAfter = reader.ReadOptionalTimestamp(), IsBulk = true },
         3 => ReadWrite(ref reader),
         11 => ReadWrite(ref reader) with { Checks = reader.ReadList(ReadCheck) },
         30 => ReadWrite(ref reader) with { Checks = reader.ReadList(ReadCheck), ChecksAreGuards = true },
@@ -155,18 +154,14 @@ public static partial class EnvelopeCodecOperations
 
     private static void WriteScan(CodecWriter writer, RangeOperation.Scan scan)
     {
-        writer.WriteByte(scan.IsBulk ? (byte)61 : scan.ChangesAfter is null ? (byte)2 : (byte)60);
+        writer.WriteByte(scan.ChangesAfter is null ? (byte)2 : (byte)60);
         writer.WriteSpan(scan.Span);
         writer.WriteOptional(scan.At);
         writer.WriteBool(scan.Descending);
         writer.WriteInt32(scan.RowsMax);
         writer.WriteInt32(scan.BytesMax);
         writer.WriteBool(scan.LocalOnly);
-        if (scan.IsBulk)
-        {
-            writer.WriteOptional(scan.ChangesAfter);
-        }
-        else if (scan.ChangesAfter is { } after)
+        if (scan.ChangesAfter is { } after)
         {
             writer.WriteTimestamp(after);
         }
