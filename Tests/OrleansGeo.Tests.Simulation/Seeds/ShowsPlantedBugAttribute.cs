@@ -1,7 +1,7 @@
 namespace OrleansGeo.Tests.Simulation.Seeds;
 
 /// <summary>
-/// States that a test fails while a planted bug is active. <see cref="PlantedStoryTests"/> checks it. It belongs on a test that breaks
+/// States that a test fails while a planted bug is active. <c>PlantedStoryTests</c> checks it. It belongs on a test that breaks
 /// for this bug alone; whole runs often hide such a bug behind other rules.
 /// </summary>
 /// <param name="bug">The name of the planted bug.</param>
