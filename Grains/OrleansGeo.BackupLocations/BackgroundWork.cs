@@ -1,32 +1,38 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace OrleansGeo.BackupLocations;
 
-/// <summary>Keeps the work on backup files away from the threads and the cache that requests use.</summary>
-internal static partial class BackgroundWork
+/// <summary>
+/// Keeps the work on backup files away from the threads and the cache that requests use. Each location has its own, so that a file system
+/// that hangs does not stop the others.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore needs no disposal while its wait handle is not used.")]
+internal sealed partial class BackgroundWork
 {
-    private const int PriorityOfProcess = 0;
-    private const int Niceness = 10;
+    private const int ThreadsMax = 8;
     private const int DontNeed = 4;
+    private readonly SemaphoreSlim _threads = new(ThreadsMax);
 
     /// <summary>
-    /// Runs work on a new thread with a low priority. Nodes run on the thread pool, which has about one thread for each core. A few
-    /// checksums or syncs at once would take them all.
+    /// Runs work on a new thread. Nodes run on the thread pool, which has about one thread for each core, so a few checksums or syncs at
+    /// once would take them all. The priority is not lowered: on Linux, a thread of the pool that this one starts would inherit it.
     /// </summary>
-    public static Task<T> RunAsync<T>(Func<T> work) => Task.Factory.StartNew(
-        () =>
+    public async Task<T> RunAsync<T>(Func<T> work)
+    {
+        await _threads.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
         {
-            // Linux ignores Thread.Priority. There, this call applies to the calling thread only (setpriority(2)).
-            if (OperatingSystem.IsLinux() && !Thread.CurrentThread.IsThreadPoolThread)
-            {
-                _ = SetPriority(PriorityOfProcess, 0, Niceness);
-            }
-
-            return work();
-        },
-        CancellationToken.None, TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
-        TaskScheduler.Default);
+            return await Task.Factory.StartNew(
+                work, CancellationToken.None, TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
+                TaskScheduler.Default).ConfigureAwait(false);
+        }
+        finally
+        {
+            _threads.Release();
+        }
+    }
 
     /// <summary>Removes a synced file from the cache of the operating system, where it would displace the files of the database.</summary>
     public static void DropFromCache(SafeFileHandle file)
@@ -36,9 +42,6 @@ internal static partial class BackgroundWork
             _ = Advise(file, 0, 0, DontNeed);
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "setpriority")]
-    private static partial int SetPriority(int which, int who, int niceness);
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);

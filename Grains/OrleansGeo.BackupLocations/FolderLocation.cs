@@ -10,6 +10,7 @@ namespace OrleansGeo.BackupLocations;
 public sealed class FolderLocation(string root) : IBackupLocation
 {
     private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
+    private readonly BackgroundWork _background = new();
 
     public Task WriteAsync(string path, ArraySegment<byte> content) => RunAsync(path, file =>
     {
@@ -69,7 +70,7 @@ public sealed class FolderLocation(string root) : IBackupLocation
         return true;
     });
 
-    public Task<T> ComputeAsync<T>(Func<T> work) => BackgroundWork.RunAsync(work);
+    public Task<T> ComputeAsync<T>(Func<T> work) => _background.RunAsync(work);
 
     private static bool TryDeleteEmpty(string folder)
     {
@@ -84,7 +85,7 @@ public sealed class FolderLocation(string root) : IBackupLocation
         }
     }
 
-    private Task<T> RunAsync<T>(string path, Func<string, T> work) => BackgroundWork.RunAsync(() =>
+    private Task<T> RunAsync<T>(string path, Func<string, T> work) => _background.RunAsync(() =>
     {
         if (Path.IsPathRooted(path) || path.Split('/', '\\').Contains(".."))
         {

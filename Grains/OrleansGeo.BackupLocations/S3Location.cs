@@ -21,6 +21,7 @@ public sealed class S3Location(S3Address address) : IBackupLocation
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(15);
     private readonly Connections _connections = new(address.Endpoint);
+    private readonly BackgroundWork _background = new();
 
     public Task WriteAsync(string path, ArraySegment<byte> content) => CallAsync(async (client, cancellation) =>
     {
@@ -61,7 +62,7 @@ public sealed class S3Location(S3Address address) : IBackupLocation
     public Task DeleteAsync(string path) =>
         CallAsync((client, cancellation) => client.DeleteObjectAsync(address.Bucket, address.Prefix + path, cancellation));
 
-    public Task<T> ComputeAsync<T>(Func<T> work) => BackgroundWork.RunAsync(work);
+    public Task<T> ComputeAsync<T>(Func<T> work) => _background.RunAsync(work);
 
     private Task<T> CallAsync<T>(Func<AmazonS3Client, CancellationToken, Task<T>> call) => Task.Run(async () =>
     {
