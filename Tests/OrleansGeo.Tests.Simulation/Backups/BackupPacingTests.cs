@@ -26,6 +26,7 @@ public sealed class BackupPacingTests
 
         Wait(150);
         Assert.Equal((PageSize.Small, true), NextPage());
+        Assert.Equal((PageSize.Full, true), NextPage(isIncremental: true));
 
         // Writes that stall for a moment must not meet a backup at full speed afterwards.
         Wait(500);
@@ -35,10 +36,10 @@ public sealed class BackupPacingTests
 
         T OnNode<T>(Func<Task<T>> work) => host.World.RunTask(host.Cluster.Cluster.Nodes[node].Scheduler!, work, 1_000_000);
 
-        (PageSize Size, bool HasWaited) NextPage()
+        (PageSize Size, bool HasWaited) NextPage(bool isIncremental = false)
         {
-            var (size, ms) = host.Measure(() => OnNode(async () => await throttle.NextPageAsync()));
-            return (size, ms >= 5);
+            var (size, ms) = host.Measure(() => OnNode(async () => await throttle.NextPageAsync(isIncremental)));
+            return (size, ms >= (isIncremental ? 40 : 5));
         }
 
         void Wait(int ms)

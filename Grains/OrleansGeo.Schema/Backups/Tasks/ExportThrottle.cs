@@ -11,6 +11,7 @@ internal sealed class ExportThrottle(IGatewayHost host)
 
     // With small pages, a part is then read at about 6 MB a second or less.
     private static readonly TimeSpan s_rest = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_restAfterFullPage = s_rest * PageSize.Full.Bytes / PageSize.Small.Bytes;
     private static readonly TimeSpan s_sampleTime = TimeSpan.FromMilliseconds(100);
 
     // A node stays busy for this long, so that a backup does not speed up just when writes stall.
@@ -20,7 +21,11 @@ internal sealed class ExportThrottle(IGatewayHost host)
     private bool _isBusy;
 
     /// <summary>Waits if the node is busy, and returns the size of the next page.</summary>
-    public async ValueTask<PageSize> NextPageAsync()
+    /// <param name="isIncremental">
+    /// True if the page has only changed rows. Each such page begins with a search that takes as long for few rows as for many, so its size
+    /// stays full, and the rest is longer.
+    /// </param>
+    public async ValueTask<PageSize> NextPageAsync(bool isIncremental)
     {
         if (host.Time.GetElapsedTime(_sample.At) is var elapsed && elapsed >= s_sampleTime)
         {
@@ -36,7 +41,7 @@ internal sealed class ExportThrottle(IGatewayHost host)
             return PageSize.Full;
         }
 
-        await Task.Delay(s_rest, host.Time);
-        return PageSize.Small;
+        await Task.Delay(isIncremental ? s_restAfterFullPage : s_rest, host.Time);
+        return isIncremental ? PageSize.Full : PageSize.Small;
     }
 }

@@ -40,7 +40,7 @@ internal sealed class PartExport(FollowerScans scans, ExportThrottle throttle)
     {
         while (true)
         {
-            var size = await throttle.NextPageAsync();
+            var size = await throttle.NextPageAsync(isIncremental: task.Since is not null);
             var page = await (task.Since is { } since
                 ? scans.ReadChangesAsync(run.Scope, span, since, task.At, size)
                 : scans.ReadAsync(run.Scope, span, task.At, size));
