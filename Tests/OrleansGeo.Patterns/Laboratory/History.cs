@@ -33,7 +33,7 @@ public sealed class History(Func<long> nowMicros)
     /// <summary>The longest time so far from the commit of a write until a server had stored it.</summary>
     public long LongestLagMicros { get; private set; }
 
-    /// <summary>Records that a write is committed, which means that its user is told of its success.</summary>
+    /// <summary>Records that a write is committed, which means that it is acknowledged to its user.</summary>
     public void Commit(string item) => _committed[item] = nowMicros();
 
     /// <summary>Records that a server has a write. Only the first time counts.</summary>
