@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Npgsql;
 using OrleansGeo.Membership;
@@ -19,10 +20,12 @@ internal sealed class PostgresRegister : IAsyncDisposable
     private readonly string _name;
     private readonly IReadOnlyList<PostgresServer> _servers;
     private readonly List<PostgresAcceptor> _all = [];
+    private readonly ConcurrentQueue<string> _alarms = [];
 
     private PostgresRegister(string name, IReadOnlyList<PostgresServer> servers) => (_name, _servers) = (name, servers);
 
-    public List<string> Alarms { get; } = [];
+    /// <summary>The alarms so far. A late answer of a server can add one after its request has ended.</summary>
+    public IReadOnlyList<string> Alarms => _alarms.ToArray();
 
     public static async Task<PostgresRegister> Found(string name, IReadOnlyList<PostgresServer> servers)
     {
@@ -99,11 +102,5 @@ internal sealed class PostgresRegister : IAsyncDisposable
         }
     }
 
-    private void Alarm(string acceptor, RefusalKind kind, string reason)
-    {
-        lock (Alarms)
-        {
-            Alarms.Add($"{acceptor} {kind}: {reason}");
-        }
-    }
+    private void Alarm(string acceptor, RefusalKind kind, string reason) => _alarms.Enqueue($"{acceptor} {kind}: {reason}");
 }
