@@ -72,7 +72,7 @@ public abstract partial record RangeOperation
         /// True if the rows are read once, as for a backup. A replica on the caller's node then keeps them out of its cache. The hint is
         /// not encoded, because nodes of earlier versions could not read it, and scheduled backups also run during an upgrade.
         /// </summary>
-        public bool IsBulk { get; init; }
+        internal bool IsBulk { get; init; }
     }
 
     /// <summary>

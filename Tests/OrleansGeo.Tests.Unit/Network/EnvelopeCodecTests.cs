@@ -220,7 +220,7 @@ public sealed partial class EnvelopeCodecTests
 
     [GeneratedRegex(
         @"^ *(Trace: null|Checks: \[\]|Checked: \[\]|IsRecorded: False|Is(Global|WitnessLogTruncated): False|Index: 0"
-            + @"|ChecksAreGuards: False|MinSchemaVersion: 0|Merge: null|ChangesAfter: null|IsBulk: False|Clock: 281474976710655\.65535)\n",
+            + @"|ChecksAreGuards: False|MinSchemaVersion: 0|Merge: null|ChangesAfter: null|Clock: 281474976710655\.65535)\n",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant,
         1000)]
     private static partial Regex FieldsAddedLater();
