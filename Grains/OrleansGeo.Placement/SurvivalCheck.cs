@@ -1,3 +1,5 @@
+using OrleansGeo.Descriptions;
+
 namespace OrleansGeo.Placement;
 
 /// <summary>A range and its voters.</summary>
@@ -59,8 +61,8 @@ public static class SurvivalCheck
             [.. blocked.OrderByDescending(static pair => pair.Value.BreaksGoal).ThenBy(static pair => pair.Key)
                 .Take(GeoLimits.ShortfallsMax)
                 .Select(pair => new SurvivalShortfall(
-                    pair.Key.Describe(nameOf), pair.Value.Ranges, pair.Value.First.Table, pair.Value.First.Id.Value, pair.Value.BreaksGoal,
-                    pair.Value.Reason))]);
+                    pair.Key.Named(nameOf).Format(), pair.Value.Ranges, pair.Value.First.Table, pair.Value.First.Id.Value,
+                    pair.Value.BreaksGoal, pair.Value.Reason))]);
     }
 
     // A range that has already stopped is not checked further.
@@ -100,14 +102,6 @@ public static class SurvivalCheck
     private static bool IsMeantToSurvive(SurvivalRange range, Loss loss) =>
         loss.Kind != LossKind.Region || range.Goal == SurvivalGoal.Region;
 
-    private enum LossKind
-    {
-        Nothing,
-        Node,
-        Zone,
-        Region,
-    }
-
     private readonly record struct Blocked(int Ranges, SurvivalRange First, string Reason, bool BreaksGoal);
 
     private readonly record struct Loss(LossKind Kind, string Region, string Zone, NodeId Node) : IComparable<Loss>
@@ -124,12 +118,12 @@ public static class SurvivalCheck
             _ => false,
         };
 
-        public string Describe(Func<NodeId, string> nameOf) => Kind switch
+        public SurvivalLoss Named(Func<NodeId, string> nameOf) => Kind switch
         {
-            LossKind.Node => $"node {nameOf(Node)}",
-            LossKind.Zone => $"zone {Zone} of {Region}",
-            LossKind.Region => $"region {Region}",
-            _ => "nothing",
+            LossKind.Node => new(Kind, nameOf(Node)),
+            LossKind.Zone => new(Kind, Zone, Region),
+            LossKind.Region => new(Kind, Region),
+            _ => SurvivalLoss.Nothing,
         };
 
         public int CompareTo(Loss other)

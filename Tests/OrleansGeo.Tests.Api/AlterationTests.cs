@@ -134,6 +134,12 @@ public sealed class AlterationTests(EngineApi engine) : IClassFixture<EngineApi>
         await OkAsync("DELETE", "");
         var listed = await engine.Api.SendAsync("GET", "/v1/databases/d/dropped-tables");
         Assert.Contains($"\"readAs\":\"{_name}@{id}\"", listed.Text, StringComparison.Ordinal);
+        var owners = (await engine.Api.SendAsync("GET", "/v1/ranges")).Is(200).Json.GetProperty("ranges").EnumerateArray()
+            .Select(static range => (range.GetProperty("table").GetString(), range.GetProperty("owner").GetRawText())).ToArray();
+        Assert.Contains(("system", """{"kind":"system","database":null,"table":null}"""), owners);
+        Assert.Contains(("d.t", """{"kind":"table","database":"d","table":"t"}"""), owners);
+        Assert.Contains(
+            ($"dropped table {_name}@{id} of d", $$"""{"kind":"dropped-table","database":"d","table":"{{_name}}@{{id}}"}"""), owners);
         await CreateAsync();
         await OkAsync("PATCH", "/rows/a", """{"n":2}""");
         Assert.Equal("""{"k":"a","n":1,"note":null}""", (await OkAsync("GET", $"@{id}/rows/a")).Text);

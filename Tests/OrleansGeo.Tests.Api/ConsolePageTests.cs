@@ -55,6 +55,17 @@ public sealed class ConsolePageTests
     }
 
     [Fact]
+    public async Task Survival_shows_the_goal_and_the_loss_that_stops_ranges()
+    {
+        await using var api = await StartAsync();
+        var page = (await api.SendAsync("GET", "/console/survival")).Is(200).Text;
+        Assert.Matches("<b>geo</b>.*must survive the loss of a zone", page);
+        Assert.Matches("<b>system data</b>.*must survive the loss of a region", page);
+        Assert.Contains("1 range would stop", page, StringComparison.Ordinal);
+        Assert.Contains("<td>region us-east1</td>", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Only_browsers_without_scripts_are_asked_for_JavaScript()
     {
         await using var api = await StartAsync();

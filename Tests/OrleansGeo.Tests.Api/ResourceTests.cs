@@ -120,10 +120,28 @@ public sealed class ResourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_unfinished_table_is_marked_in_tables_databases_and_ranges()
+    {
+        const string Name = "_restoring-61d9-2";
+        const string Mark = """{"operation":"61d9","number":2}""";
+        Assert.False((await _api.SendAsync("GET", "/v1/databases/geo")).Is(200).Json.TryGetProperty("unfinishedTables", out _));
+        Assert.False((await _api.SendAsync("GET", "/v1/databases/geo/tables/city")).Is(200).Json.TryGetProperty("unfinished", out _));
+        _api.Store.AddTable("geo", new(Name, [new("id", DatumType.String)], ["id"], new TableLocality.Regional()));
+        var database = (await _api.SendAsync("GET", "/v1/databases/geo")).Is(200).Json;
+        Assert.Equal($"[\"{Name}\"]", database.GetProperty("unfinishedTables").GetRawText());
+        Assert.Contains(Name, database.GetProperty("tables").EnumerateArray().Select(static table => table.GetString()));
+        var described = (await _api.SendAsync("GET", $"/v1/databases/geo/tables/{Name}")).Is(200).Json;
+        Assert.Equal(Mark, described.GetProperty("unfinished").GetRawText());
+        var range = (await _api.SendAsync("GET", $"/v1/ranges?table=geo.{Name}")).Is(200).Json.GetProperty("ranges")[0];
+        Assert.Equal(Mark, range.GetProperty("owner").GetProperty("unfinished").GetRawText());
+    }
+
+    [Fact]
     public async Task Ranges_can_be_listed_split_and_transferred_manually()
     {
         var ranges = (await _api.SendAsync("GET", "/v1/ranges?table=geo.pair")).Is(200).Json.GetProperty("ranges");
         Assert.Equal(1, ranges.GetArrayLength());
+        Assert.Equal("""{"kind":"table","database":"geo","table":"pair"}""", ranges[0].GetProperty("owner").GetRawText());
         var id = ranges[0].GetProperty("id").GetInt64();
         Assert.Equal(
             "b/7",

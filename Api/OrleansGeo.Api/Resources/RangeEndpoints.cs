@@ -123,7 +123,7 @@ public static class RangeEndpoints
             return (null, new(new(GeoErrorKind.NotFound, "unknown-range", detail, "id"), ranges.Meta));
         }
 
-        if (ToTable(found.Table) is not { } name)
+        if (RangeOwnerView.Of(found.Table).TableInUse() is not { } name)
         {
             return (null, new(Refusal.NotSupported("at", $"Ranges of {found.Table} cannot be split at a key."), ranges.Meta));
         }

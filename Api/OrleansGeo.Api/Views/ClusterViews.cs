@@ -35,6 +35,9 @@ public sealed record RangeView(
     string Goal, bool GoalMet, string? Shortfall, long? SizeBytes, string? ClosedTimestamp, double? ClosedLagMs, string? Misplaced,
     string? HomeRegion)
 {
+    /// <summary>The facts of <c>table</c>, as separate members.</summary>
+    public RangeOwnerView Owner => RangeOwnerView.Of(Table);
+
     /// <summary>Creates the view.</summary>
     public static RangeView Of(RangeInfo info) => new(
         info.Id, info.Table, info.Start, info.End, info.Generation, info.Leaseholder, info.Term, info.Replicas, info.Goal, info.GoalMet,

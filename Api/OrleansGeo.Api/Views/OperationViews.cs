@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using OrleansGeo.Descriptions;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Views;
@@ -49,16 +50,30 @@ public sealed record OperationView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Failure { get; init; }
 
+    /// <summary>The version as of which a backup or copy reads the rows; left out for other operations.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? AsOf { get; init; }
+
+    /// <summary>The time of <c>asOf</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTime? AsOfTime { get; init; }
+
     /// <summary>Creates the view.</summary>
-    public static OperationView Of(OperationInfo info) => new(
-        info.Id, info.Kind, info.Database, info.Table, info.What, info.State.ToString().ToLowerInvariant(), TimeOf(info.Begun),
-        info.Ended is { } ended ? TimeOf(ended) : null, info.Ranges, info.RangesDone, info.Waits, info.Lost,
-        [.. info.StartedAnew.Select(RenewedRangeView.Of)])
+    public static OperationView Of(OperationInfo info)
     {
-        Index = IndexProgressView.Of(info),
-        Examined = info.Examined > 0 ? info.Examined : null,
-        Failure = info.Failure,
-    };
+        var moment = OperationText.FindMoment(info.What);
+        return new(
+            info.Id, info.Kind, info.Database, info.Table, info.What, info.State.ToString().ToLowerInvariant(), TimeOf(info.Begun),
+            info.Ended is { } ended ? TimeOf(ended) : null, info.Ranges, info.RangesDone, info.Waits, info.Lost,
+            [.. info.StartedAnew.Select(RenewedRangeView.Of)])
+        {
+            Index = IndexProgressView.Of(info),
+            Examined = info.Examined > 0 ? info.Examined : null,
+            Failure = info.Failure,
+            AsOf = moment?.ToString(),
+            AsOfTime = moment is { } at ? TimeOf(at) : null,
+        };
+    }
 
     internal static DateTime TimeOf(HlcTimestamp timestamp) => DateTimeOffset.FromUnixTimeMilliseconds(timestamp.WallMillis).UtcDateTime;
 }

@@ -11,11 +11,18 @@ public sealed record DatabaseView(
     string Survive,
     string Placement, ImmutableArray<SuperRegion> SuperRegions, ImmutableArray<string> Tables)
 {
+    /// <summary>Those of <c>tables</c> that a restore or copy is still filling; left out if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<string>? UnfinishedTables { get; init; }
+
     /// <summary>Creates the view.</summary>
     public static DatabaseView Of(DatabaseInfo info) => new(
         info.Spec.Name, info.Id, info.Spec.PrimaryRegion, info.Spec.SecondaryRegion, info.Spec.WitnessRegion, info.Spec.Regions,
         SchemaWords.Of(info.Spec.Survive), SchemaWords.Of(info.Spec.Placement), info.Spec.SuperRegions,
-        info.Tables);
+        info.Tables)
+    {
+        UnfinishedTables = info.Tables.RemoveAll(static table => UnfinishedTableView.Of(table) is null) is [_, ..] names ? names : null,
+    };
 }
 
 /// <summary>All databases.</summary>
@@ -148,6 +155,10 @@ public sealed record TableView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ExpiryBody? Expiry { get; init; }
 
+    /// <summary>Left out unless a restore or copy is still filling the table.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UnfinishedTableView? Unfinished { get; init; }
+
     /// <summary>Creates the view.</summary>
     public static TableView Of(TableInfo info) => new(
         info.Spec.Name, info.Database, info.Id, [.. info.ColumnIds.Select((_, at) => ColumnView.At(info, at))], info.Spec.PrimaryKey,
@@ -157,6 +168,7 @@ public sealed record TableView(
     {
         FormerNames = info.FormerNames.IsEmpty ? null : info.FormerNames,
         Expiry = ExpiryBody.Of(info.Spec.Expiry),
+        Unfinished = UnfinishedTableView.Of(info.Spec.Name),
     };
 }
 

@@ -1,3 +1,5 @@
+using OrleansGeo.Descriptions;
+
 namespace OrleansGeo.Api.Watching;
 
 /// <summary>The cluster at one time, as one node sees it.</summary>
@@ -30,6 +32,13 @@ public sealed record ClusterState(
 
     /// <summary>Returns the ranges that the nodes of a region lead.</summary>
     public IEnumerable<RangeInfo> LedFrom(string region) => Ranges.Where(range => Node(range.Leaseholder)?.Region == region);
+
+    /// <summary>Returns the ranges of a table.</summary>
+    internal IEnumerable<RangeInfo> RangesOf(TableInfo table)
+    {
+        var name = RangeOwner.FormatTable(table.Database, table.Spec.Name);
+        return Ranges.Where(range => range.Table == name);
+    }
 
     /// <summary>Returns the shortest round-trip time that was measured between two regions; null if there is none.</summary>
     public double? RttMs(string one, string other) => Latencies

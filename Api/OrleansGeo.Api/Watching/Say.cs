@@ -1,4 +1,5 @@
 using System.Globalization;
+using OrleansGeo.Api.Views;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Watching;
@@ -6,8 +7,6 @@ namespace OrleansGeo.Api.Watching;
 /// <summary>Formats numbers and names for people.</summary>
 public static class Say
 {
-    private const string UnfinishedPrefix = "_restoring-";
-
     /// <summary>Formats milliseconds, from a second on as seconds.</summary>
     public static string Ms(double? ms) => ms switch
     {
@@ -37,27 +36,29 @@ public static class Say
     /// <summary>Returns a text with a capital first letter.</summary>
     public static string Sentence(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
-    /// <summary>Returns the short name of a table, of which the database is known.</summary>
-    public static string Table(string name) => name.Split(' ') switch
+    /// <summary>Returns the short name of the data of a range, of which the database is known.</summary>
+    /// <param name="name">A value of <see cref="RangeInfo.Table"/> or <see cref="SurvivalShortfall.Table"/>.</param>
+    public static string Table(string name) => RangeOwnerView.Of(name) switch
     {
-        ["system"] => "system data",
-        ["dropped", "table", var dropped, "of", _] => $"{Table(dropped)} (dropped)",
-        _ => name[(name.IndexOf('.', StringComparison.Ordinal) + 1)..] is var table && IsUnfinished(table)
-            ? $"unfinished table {table[(table.LastIndexOf('-') + 1)..]}" : table,
+        { Kind: RangeOwnerView.SystemKind } => "system data",
+        { Table: { } table } owner => (owner.Unfinished is { } unfinished ? Table(unfinished) : table)
+            + (owner.Kind == RangeOwnerView.DroppedTableKind ? " (dropped)" : ""),
+        _ => "a dropped table",
     };
 
-    /// <summary>Returns whether a table has the name that it has while a restore or copy fills it.</summary>
-    internal static bool IsUnfinished(string table) => table.StartsWith(UnfinishedPrefix, StringComparison.Ordinal);
+    /// <summary>Returns the name that is shown for a table while a restore or copy fills it.</summary>
+    internal static string Table(UnfinishedTableView table) =>
+        string.Create(CultureInfo.InvariantCulture, $"unfinished table {table.Number}");
 
     /// <summary>Formats a timestamp as a time in UTC, to the second.</summary>
-    internal static string Time(HlcTimestamp at) =>
-        DateTimeOffset.FromUnixTimeMilliseconds(at.WallMillis).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+    internal static string Time(HlcTimestamp at) => Time(OperationView.TimeOf(at));
 
     /// <summary>Describes an operation. The moment of a backup or copy is shown as a time, not as a version.</summary>
-    internal static string Operation(OperationInfo operation) =>
-        operation.What.Split(" as of ") is [var before, var after] && after.Split(' ', 2) is [var version, var rest]
-        && HlcTimestamp.TryParse(version, out var at) ? $"{before} as of {Time(at)} {rest}" : operation.What;
+    internal static string Operation(OperationInfo operation) => OperationView.Of(operation) is { AsOf: { } version, AsOfTime: { } time }
+        ? operation.What.Replace(version, Time(time), StringComparison.Ordinal) : operation.What;
 
     /// <summary>Formats a coordinate of a drawing.</summary>
     public static string At(double value) => value.ToString("0.#", CultureInfo.InvariantCulture);
+
+    private static string Time(DateTime utc) => utc.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 }

@@ -342,7 +342,7 @@ async function openPalette() {
   if (!response.ok) return;
   places = [...pages, ...content.databases.flatMap(database => [
     [database.name, () => location.hash = `#/tables/${database.name}`],
-    ...database.tables.filter(table => !table.startsWith('_restoring-')).flatMap(table => [
+    ...database.tables.filter(table => !database.unfinishedTables?.includes(table)).flatMap(table => [
       [`${database.name}.${table}`, () => location.hash = `#/tables/${database.name}/${table}`],
       [`${database.name}.${table} rows`, () => location.hash = `#/tables/${database.name}/${table}/rows`],
     ])]), ...actions];

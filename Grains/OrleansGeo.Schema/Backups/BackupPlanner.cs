@@ -1,3 +1,5 @@
+using OrleansGeo.Descriptions;
+
 namespace OrleansGeo.Schema;
 
 /// <summary>Plans a backup: checks the request, chooses the moment, and divides the rows into parts. The view must be up to date.</summary>
@@ -52,8 +54,7 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
         }
 
         header = header with { Locations = [.. parts.Select(static part => part.Part.Location).OfType<string>().Distinct()] };
-        var what = $"back up {source.Database} as of {schema.At} to {location}/{name}"
-            + (header.Needs.IsEmpty ? "" : $", based on {spec.Base}");
+        var what = OperationText.FormatBackup(source.Database, schema.At, location, name, header.Needs.IsEmpty ? null : spec.Base);
         return (new(BackupJob.Name, what, BackupJson.Encode(new BackupState(location, header, parts))) { Ranges = parts.Length }, null);
     }
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using OrleansGeo.Descriptions;
 
 namespace OrleansGeo.Schema;
 
@@ -370,11 +371,10 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
 
     internal string NameOf(NodeId node) => core.View.Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
 
-    // Clients take a name with a dot for a table in use.
-    internal string NameOf(RangeDescriptor range) => range.PartitionId == 0 ? "system"
-        : core.View.TableOf(range.PartitionId)?.Info is not { } table ? $"dropped table {range.PartitionId}"
-        : core.View.Dropped.ContainsKey(table.Id) ? $"dropped table {table.Spec.Name} of {table.Database}"
-        : $"{table.Database}.{table.Spec.Name}";
+    internal string NameOf(RangeDescriptor range) => range.PartitionId == 0 ? RangeOwner.SystemText
+        : core.View.TableOf(range.PartitionId)?.Info is not { } table ? RangeOwner.FormatDropped(range.PartitionId)
+        : core.View.Dropped.ContainsKey(table.Id) ? RangeOwner.FormatDropped(table.Database, table.Spec.Name)
+        : RangeOwner.FormatTable(table.Database, table.Spec.Name);
 
     private static string Readable(Key key)
     {

@@ -16,13 +16,16 @@ public sealed class BackupEndpointTests(BackupEndpointTests.Nodes nodes) : IClas
     [Fact]
     public async Task A_backup_in_S3_is_verified_restored_and_deleted()
     {
-        await nodes.RunAsync("POST", "/v1/backups/bucket", """{"database":"d","name":"b","tables":["t"]}""");
+        var backup = await nodes.RunAsync("POST", "/v1/backups/bucket", """{"database":"d","name":"b","tables":["t"]}""");
         var listed = Assert.Single(
             (await nodes.SendAsync("GET", "/v1/backups/bucket")).Is(200).Json.GetProperty("backups").EnumerateArray());
         Assert.Equal((true, 1), (listed.GetProperty("complete").GetBoolean(), listed.GetProperty("rows").GetInt32()));
+        Assert.Equal($"back up d as of {listed.GetProperty("at")} to bucket/b", backup.GetProperty("what").GetString());
+        Assert.Equal(listed.GetProperty("at").GetString(), backup.GetProperty("asOf").GetString());
+        Assert.Equal(listed.GetProperty("time").GetDateTime(), backup.GetProperty("asOfTime").GetDateTime());
         var (name, content) = Assert.Single(nodes.Server.Objects, static file => file.Key.EndsWith(".rows", StringComparison.Ordinal));
         Assert.EndsWith($"/{Convert.ToHexStringLower(SHA256.HashData(content))}.rows", name, StringComparison.Ordinal);
-        await nodes.RunAsync("POST", "/v1/backups/bucket/b/verify");
+        Assert.False((await nodes.RunAsync("POST", "/v1/backups/bucket/b/verify")).TryGetProperty("asOf", out _));
         await nodes.RunAsync("POST", "/v1/backups/bucket/b/restore", """{"database":"e","tables":{"t":"u"}}""");
         Assert.Equal(Row, (await nodes.SendAsync("GET", "/v1/databases/e/tables/u/rows/a")).Is(200).Text);
 
@@ -145,8 +148,8 @@ public sealed class BackupEndpointTests(BackupEndpointTests.Nodes nodes) : IClas
             }
         }
 
-        /// <summary>Begins an operation, and waits until it is done.</summary>
-        public async Task RunAsync(string method, string path, string? body = null)
+        /// <summary>Begins an operation, and returns it when it is done.</summary>
+        public async Task<JsonElement> RunAsync(string method, string path, string? body = null)
         {
             var operation = (await SendAsync(method, path, body)).Is(202).Json;
             using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
@@ -157,6 +160,7 @@ public sealed class BackupEndpointTests(BackupEndpointTests.Nodes nodes) : IClas
             }
 
             Assert.True(operation.GetProperty("state").GetString() == "done", operation.ToString());
+            return operation;
         }
 
         public async ValueTask DisposeAsync()

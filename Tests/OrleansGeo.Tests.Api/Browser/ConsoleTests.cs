@@ -227,6 +227,20 @@ public sealed class ConsoleTests(BrowserFixture browser) : IClassFixture<Browser
     }
 
     [Fact]
+    public async Task Search_leaves_out_unfinished_tables()
+    {
+        await using var window = await browser.OpenAsync("operations");
+        await window.Page.RouteAsync("**/v1/databases", static route => route.FulfillAsync(new()
+        {
+            ContentType = "application/json",
+            Body = """{"databases":[{"name":"d","tables":["whole","partial"],"unfinishedTables":["partial"]}]}""",
+        }));
+        await window.Page.Keyboard.PressAsync("/");
+        await window.Page.Keyboard.TypeAsync("d. rows");
+        await Assertions.Expect(window.Page.Locator("#palette li")).ToHaveTextAsync(["d.whole rows"]);
+    }
+
+    [Fact]
     public async Task Metrics_show_requests_over_time_and_between_regions()
     {
         await using var window = await browser.OpenAsync("metrics");

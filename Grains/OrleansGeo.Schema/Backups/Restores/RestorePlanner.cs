@@ -1,3 +1,5 @@
+using OrleansGeo.Descriptions;
+
 namespace OrleansGeo.Schema;
 
 /// <summary>
@@ -77,7 +79,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions);
         error = await AddAsync(scope, plan, WithRows(original, static _ => true), copy.Name, [], (partition, pattern, _) =>
             [pattern with { Original = partition.Id }]);
-        var what = $"copy {name.Table} as of {schema.At} to {copy.Name}";
+        var what = OperationText.FormatCopy(name.Table, schema.At, copy.Name);
         return error is null ? (plan.Finish(RestoreJob.Copy, what, schema.At) with { Table = name.Table }, null) : (null, error);
     }
 

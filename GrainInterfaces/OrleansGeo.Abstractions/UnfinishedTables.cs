@@ -1,4 +1,6 @@
-namespace OrleansGeo.Localities;
+using System.Globalization;
+
+namespace OrleansGeo;
 
 /// <summary>The names of tables that a restore or copy is still filling. Users can only describe and drop such a table. Pure.</summary>
 internal static class UnfinishedTables
@@ -10,6 +12,12 @@ internal static class UnfinishedTables
     public static string Name(string operation, int position) => $"{Prefix}{operation}-{position + 1}";
 
     public static bool IsName(string table) => table is ['_', ..] && table.StartsWith(Prefix, StringComparison.Ordinal);
+
+    /// <summary>Returns the arguments of <see cref="Name"/>; null for the name of any other table.</summary>
+    public static (string Operation, int Position)? Parse(string table) =>
+        IsName(table) && table.LastIndexOf('-') is var dash && dash > Prefix.Length
+        && int.TryParse(table.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
+            ? (table[Prefix.Length..dash], number - 1) : null;
 
     /// <summary>Returns null when a request may use a table with this name.</summary>
     public static GeoError? Check(TableRef name) => !IsName(name.Table) ? null : new(
