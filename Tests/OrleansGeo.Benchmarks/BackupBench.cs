@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using OrleansGeo.BackupLocations;
 
 namespace OrleansGeo.Benchmarks;
 
@@ -47,7 +46,7 @@ internal static class BackupBench
     {
         (string What, Func<string, Task<TimeSpan>> Write)[] cases =
         [
-            ("the disk alone, one file after the other", name => WriteFilesAsync(cluster, name, bytes)),
+            ("the disk alone, synced files of 4 MiB", name => Task.Run(() => WriteFiles(Path.Combine(cluster.BackupFolder, name), bytes))),
             ("backup, from its request to its end", name => RunAsync(cluster, BeginAsync(cluster, name))),
         ];
         var results = await Rounds.RunAsync(options.Rounds, cases, async one =>
@@ -161,15 +160,17 @@ internal static class BackupBench
             }
         });
 
-    // Writes files as a backup does, with the same syncs.
-    private static async Task<TimeSpan> WriteFilesAsync(BenchCluster cluster, string name, long bytes)
+    private static TimeSpan WriteFiles(string folder, long bytes)
     {
-        var (location, content) = (new FolderLocation(cluster.BackupFolder), new byte[4 << 20]);
+        var content = new byte[4 << 20];
         new Prng(1).Fill(content);
+        Directory.CreateDirectory(folder);
         var began = Stopwatch.GetTimestamp();
         for (var written = 0L; written < bytes; written += content.Length)
         {
-            await location.WriteAsync($"{name}/{written}", content);
+            using var file = File.OpenHandle(Path.Combine(folder, $"{written}"), FileMode.CreateNew, FileAccess.Write);
+            RandomAccess.Write(file, content, 0);
+            RandomAccess.FlushToDisk(file);
         }
 
         return Stopwatch.GetElapsedTime(began);
