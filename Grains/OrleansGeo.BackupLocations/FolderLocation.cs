@@ -9,42 +9,26 @@ namespace OrleansGeo.BackupLocations;
 /// </summary>
 public sealed class FolderLocation(string root) : IBackupLocation
 {
+    private const int PieceBytes = 1 << 20;
+    private const int SmallPieceBytes = 64 << 10;
     private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(root));
-    private readonly BackgroundWork _background = new();
+    private readonly BackgroundWork _files = new();
 
-    public Task WriteAsync(string path, ArraySegment<byte> content) => RunAsync(path, file =>
-    {
-        var folder = Path.GetDirectoryName(file)!;
-        DurableFolder.Create(folder);
+    // Has threads of its own, because it reads the node's storage and must continue while the file system hangs.
+    private readonly BackgroundWork _computing = new();
 
-        // Two nodes may write the same file at once, so each uses a name of its own until the content is complete.
-        var partial = $"{file}.{Guid.NewGuid():N}.partial";
-        try
-        {
-            using (var handle = File.OpenHandle(partial, FileMode.CreateNew, FileAccess.Write))
-            {
-                RandomAccess.Write(handle, content.AsSpan(), 0);
-                RandomAccess.FlushToDisk(handle);
-                BackgroundWork.DropFromCache(handle);
-            }
+    public Task WriteAsync(string path, ArraySegment<byte> content) => WriteAsync(path, content, PieceBytes);
 
-            File.Move(partial, file, overwrite: true);
-        }
-        catch (IOException)
-        {
-            File.Delete(partial);
-            throw;
-        }
-
-        DurableFolder.SyncEntries(folder);
-        return true;
-    });
+    public Task WriteInSmallPiecesAsync(string path, ArraySegment<byte> content) => WriteAsync(path, content, SmallPieceBytes);
 
     public Task<byte[]?> ReadAsync(string path) => RunAsync(path, static file =>
     {
         try
         {
-            return File.ReadAllBytes(file);
+            using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
+            var content = GC.AllocateUninitializedArray<byte>((int)Math.Min(stream.Length, IBackupLocation.FileBytesMax));
+            stream.ReadExactly(content);
+            return content;
         }
         catch (IOException missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -70,7 +54,9 @@ public sealed class FolderLocation(string root) : IBackupLocation
         return true;
     });
 
-    public Task<T> ComputeAsync<T>(Func<T> work) => _background.RunAsync(work);
+    public Task<T> ComputeAsync<T>(Func<T> work) => _computing.RunAsync(work);
+
+    public void Yield() => Thread.Yield();
 
     private static bool TryDeleteEmpty(string folder)
     {
@@ -85,7 +71,29 @@ public sealed class FolderLocation(string root) : IBackupLocation
         }
     }
 
-    private Task<T> RunAsync<T>(string path, Func<string, T> work) => _background.RunAsync(() =>
+    private Task<bool> WriteAsync(string path, ArraySegment<byte> content, int pieceBytes) => RunAsync(path, file =>
+    {
+        var folder = Path.GetDirectoryName(file)!;
+        DurableFolder.Create(folder);
+
+        // Two nodes may write the same file at once, so each uses a name of its own until the content is complete.
+        var partial = $"{file}.{Guid.NewGuid():N}.partial";
+        try
+        {
+            UncachedFile.Create(partial, content, pieceBytes);
+            File.Move(partial, file, overwrite: true);
+        }
+        catch (IOException)
+        {
+            File.Delete(partial);
+            throw;
+        }
+
+        DurableFolder.SyncEntries(folder);
+        return true;
+    });
+
+    private Task<T> RunAsync<T>(string path, Func<string, T> work) => _files.RunAsync(() =>
     {
         if (Path.IsPathRooted(path) || path.Split('/', '\\').Contains(".."))
         {

@@ -35,9 +35,16 @@ public sealed class S3Location(S3Address address) : IBackupLocation
         try
         {
             using var response = await client.GetObjectAsync(address.Bucket, address.Prefix + path, cancellation);
-            using var content = new MemoryStream();
-            await response.ResponseStream.CopyToAsync(content, cancellation);
-            return content.ToArray();
+            // Without a length in the answer, the buffer must grow.
+            using var content = new MemoryStream((int)Math.Clamp(response.ContentLength, 0, IBackupLocation.FileBytesMax));
+            var piece = new byte[64 << 10];
+            while (content.Length < IBackupLocation.FileBytesMax
+                && await response.ResponseStream.ReadAsync(piece, cancellation) is > 0 and var read)
+            {
+                content.Write(piece, 0, (int)Math.Min(read, IBackupLocation.FileBytesMax - content.Length));
+            }
+
+            return content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
         }
         catch (AmazonS3Exception missing) when (missing.ErrorCode == "NoSuchKey")
         {
@@ -63,6 +70,8 @@ public sealed class S3Location(S3Address address) : IBackupLocation
         CallAsync((client, cancellation) => client.DeleteObjectAsync(address.Bucket, address.Prefix + path, cancellation));
 
     public Task<T> ComputeAsync<T>(Func<T> work) => _background.RunAsync(work);
+
+    public void Yield() => Thread.Yield();
 
     private Task<T> CallAsync<T>(Func<AmazonS3Client, CancellationToken, Task<T>> call) => Task.Run(async () =>
     {

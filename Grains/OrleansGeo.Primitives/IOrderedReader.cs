@@ -13,9 +13,6 @@ public interface IOrderedReader
     /// Opens a cursor over the keys from <paramref name="start"/> up to, not including, <paramref name="end"/>. It has no position yet.
     /// </summary>
     IOrderedCursor OpenCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end);
-
-    /// <summary>Like <see cref="OpenCursor"/>, for data that is read once. It does not push other data out of a cache.</summary>
-    IOrderedCursor OpenBulkCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => OpenCursor(start, end);
 }
 
 /// <summary>

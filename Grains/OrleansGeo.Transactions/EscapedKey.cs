@@ -59,6 +59,22 @@ public static class EscapedKey
         return new(key);
     }
 
+    /// <summary>Like <see cref="Read"/>, but into a buffer, which is cleared first.</summary>
+    /// <exception cref="CodecException">An escape is unknown or the terminator is missing.</exception>
+    public static void Unescape(ReadOnlySpan<byte> source, CodecWriter into)
+    {
+        var (bytes, zeros) = Measure(source);
+        var from = source[..(bytes + zeros)];
+        into.Clear();
+        for (var zero = from.IndexOf(Escape); zero >= 0; zero = from.IndexOf(Escape))
+        {
+            into.WriteRaw(from[..(zero + 1)]);
+            from = from[(zero + 2)..];
+        }
+
+        into.WriteRaw(from);
+    }
+
     private static (int Bytes, int Zeros) Measure(ReadOnlySpan<byte> source)
     {
         for (int position = 0, zeros = 0; ; zeros++)

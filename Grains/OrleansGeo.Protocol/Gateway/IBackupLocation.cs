@@ -6,13 +6,19 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 public interface IBackupLocation
 {
+    /// <summary>No file of a backup is this large. Only so much of a larger one is read, so it counts as damaged.</summary>
+    const int FileBytesMax = 256 << 20;
+
     /// <summary>
     /// Creates or replaces a file, with its folders. Readers see all of it or nothing. When the task has succeeded, the file is durable,
     /// and the caller may reuse the array.
     /// </summary>
     Task WriteAsync(string path, ArraySegment<byte> content);
 
-    /// <summary>Returns the content of a file; null if there is no such file.</summary>
+    /// <summary>Writes a file more slowly, so that the syncs of a node on the same disk do not wait for the file.</summary>
+    Task WriteInSmallPiecesAsync(string path, ArraySegment<byte> content) => WriteAsync(path, content);
+
+    /// <summary>Returns the content of a file, up to <see cref="FileBytesMax"/>; null if there is no such file.</summary>
     Task<byte[]?> ReadAsync(string path);
 
     /// <summary>Returns the names of the files and folders in a folder; none if it does not exist. The empty path is the root.</summary>
@@ -21,8 +27,13 @@ public interface IBackupLocation
     /// <summary>Deletes a file if it exists, and the folders that this leaves empty.</summary>
     Task DeleteAsync(string path);
 
-    /// <summary>Runs pure work on the content of a file, such as its checksum, outside the scheduler of the node.</summary>
+    /// <summary>Runs work on the content of a file, such as its checksum, outside the scheduler of the node.</summary>
     Task<T> ComputeAsync<T>(Func<T> work);
+
+    /// <summary>Lets other threads use the core. The work of <see cref="ComputeAsync"/> calls it every few tens of microseconds.</summary>
+    void Yield()
+    {
+    }
 }
 
 /// <summary>A backup location cannot be used. The message is for users, and contains no credentials.</summary>

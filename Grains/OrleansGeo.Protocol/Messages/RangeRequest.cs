@@ -69,8 +69,8 @@ public abstract partial record RangeOperation
         public HlcTimestamp? ChangesAfter { get; init; }
 
         /// <summary>
-        /// True if the rows are read once, as for a backup. A replica on the caller's node then keeps them out of its cache. The hint is
-        /// not encoded, because nodes of earlier versions could not read it, and scheduled backups also run during an upgrade.
+        /// Asks a replica on the caller's node for <see cref="RangeOutcome.Scanned.Stored"/> instead of rows. It is not encoded, and needs
+        /// <see cref="LocalOnly"/> and a timestamp, so that the answer comes at once.
         /// </summary>
         internal bool IsBulk { get; init; }
     }
@@ -184,7 +184,11 @@ public abstract partial record RangeOutcome
 
     /// <summary>Rows of a span; <paramref name="Resume"/> is the part not read, or null.</summary>
     public sealed record Scanned(
-        ImmutableArray<FoundValue> Rows, KeySpan? Resume, HlcTimestamp ReadAt, bool Strong, NodeId Leaseholder) : RangeOutcome;
+        ImmutableArray<FoundValue> Rows, KeySpan? Resume, HlcTimestamp ReadAt, bool Strong, NodeId Leaseholder) : RangeOutcome
+    {
+        /// <summary>The answer to <see cref="RangeOperation.Scan.IsBulk"/>. The caller must dispose it.</summary>
+        internal IStoredRows? Stored { get; init; }
+    }
 
     /// <summary>The write is durable at a quorum and applied at the leaseholder.</summary>
     /// <param name="Version">The commit timestamp of all its keys.</param>

@@ -25,17 +25,12 @@ internal sealed partial class RangeReplica
     private RecentWrites? _recent;
 
     // The span is the part of the scan in this range.
-    private RangeOutcome ScanChanges(RangeOperation.Scan scan, KeySpan span, HlcTimestamp after, HlcTimestamp upTo, bool record)
+    private RangeOutcome.Scanned ScanChanges(RangeOperation.Scan scan, KeySpan span, HlcTimestamp after, HlcTimestamp upTo, bool record)
     {
-        if (IsTooOld(after) && !PlantedBug.Is(BugChangesBelowThreshold))
-        {
-            return new RangeOutcome.TooOld(_threshold);
-        }
-
         Record(record, span, upTo);
         var page = new MvccHistory(after, upTo, new(scan.RowsMax, scan.BytesMax));
         var end = after < upTo ? ReadChanges(page, span, after, upTo) : span.End;
-        return new RangeOutcome.Scanned(
+        return new(
             [.. page.Versions.Select(static one => new FoundValue(one.Key, one.Timestamp, one.IsTombstone ? null : one.Bytes))],
             end < scan.Span.End ? new(end, scan.Span.End) : null, upTo, false, _core.Leader);
     }

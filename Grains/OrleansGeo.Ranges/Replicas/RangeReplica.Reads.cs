@@ -440,13 +440,25 @@ internal sealed partial class RangeReplica
             return _node.MovedFrom(this, scan.Descending ? scan.Span.End : scan.Span.Start);
         }
 
+        if (scan.ChangesAfter is { } since && IsTooOld(since) && !PlantedBug.Is(BugChangesBelowThreshold))
+        {
+            return new RangeOutcome.TooOld(_threshold);
+        }
+
+        if (scan.IsBulk)
+        {
+            Record(record, span, at);
+            var stored = new StoredRows(_node.Storage, span, scan.ChangesAfter, at);
+            return new RangeOutcome.Scanned([], scan.Span, at, strong, _core.Leader) { Stored = stored };
+        }
+
         if (scan.ChangesAfter is { } after)
         {
             return ScanChanges(scan, span, after, at, record);
         }
 
         _rows.Clear();
-        var limits = new MvccScanLimits(scan.RowsMax, scan.BytesMax) { IsBulk = scan.IsBulk };
+        var limits = new MvccScanLimits(scan.RowsMax, scan.BytesMax);
         var end = _node.Mvcc.Scan(_node.Storage, span, at, limits, scan.Descending, _rows);
         Record(record, end.Read, at);
         if (_load.AwaitsScan)

@@ -14,8 +14,9 @@ internal sealed record BackupState(string Location, BackupHeader Header, Immutab
 /// <param name="End">The key after the last.</param>
 /// <param name="Progress">Its files so far.</param>
 /// <param name="Since">The moment of the backup on which it is based; null if it has all rows.</param>
+/// <param name="IsDelayed">True if its last task had a problem.</param>
 internal sealed record ExportedPart(
-    long Table, BackupPart Part, byte[] Start, byte[] End, PartProgress Progress, HlcTimestamp? Since = null);
+    long Table, BackupPart Part, byte[] Start, byte[] End, PartProgress Progress, HlcTimestamp? Since = null, bool IsDelayed = false);
 
 /// <summary>
 /// Writes backups: first the header, then the parts, then the manifest. The manifest follows from the recorded state and from the catalog
@@ -85,7 +86,8 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
         var tooOld = new HashSet<long>();
         foreach (var (i, position) in chosen.Index())
         {
-            parts[position] = parts[position] with { Progress = results[i].Progress };
+            var isDelayed = results[i].Problem == TaskProblem.Delayed;
+            parts[position] = parts[position] with { Progress = results[i].Progress, IsDelayed = isDelayed };
             if (results[i].Problem == TaskProblem.TooOld && parts[position].Since is not null)
             {
                 tooOld.Add(parts[position].Table);
@@ -105,9 +107,22 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
         {
             Location = part.Part.Location ?? state.Location,
             Progress = part.Progress,
+            MayDecline = !part.IsDelayed,
         },
         part.Part.Home,
-        core.Router.Find(core.View, new(part.Start)) is { } range ? core.Host.LeaderHint(range.Id) : NodeId.None);
+        RankFor(part));
+
+    // Within a range, the node that has begun it continues. A new range goes to one of its followers. This node may not know the range or
+    // its leader, so others decline. After a problem, which may be that of one node, all but the leader take turns.
+    private Func<NodeId, int> RankFor(ExportedPart part)
+    {
+        var range = core.Router.Find(core.View, new(part.Progress.Key ?? part.Start));
+        var leader = range is null ? NodeId.None : core.Host.LeaderHint(range.Id);
+        var stored = range?.Configuration.Members().Where(node => !range.Configuration.IsWitness(node)).ToArray() ?? [];
+        return node => !part.IsDelayed && node.Value == part.Progress.Node ? 0
+            : node == leader ? 3
+            : part.IsDelayed || stored.Contains(node) ? 1 : 2;
+    }
 
     private async Task<JobStep> WriteManifestAsync(RequestState scope, JobState job, BackupState state)
     {

@@ -5,6 +5,8 @@ namespace OrleansGeo.Storage.RocksDb;
 /// <summary>A native iterator, limited to its bounds.</summary>
 internal sealed unsafe class RocksDbCursor : IOrderedCursor
 {
+    // One system call for many blocks.
+    private const int ReadAheadBytes = 128 << 10;
     private readonly RocksDbEngine _engine;
     private readonly byte[] _end;
     private readonly bool _isEmpty;
@@ -14,7 +16,7 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
     private bool _isValid;
 
     internal RocksDbCursor(
-        RocksDbEngine engine, NativeHandle db, nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool fillsCache,
+        RocksDbEngine engine, NativeHandle db, nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isBulk,
         HandleCount count)
     {
         _engine = engine;
@@ -24,7 +26,12 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
         _bounds = new NativeBytes(start, end, count);
         _options = new(RocksDbNative.ReadOptionsCreate(), static (_, value) => RocksDbNative.ReadOptionsDestroy(value), count, _bounds);
         RocksDbNative.ReadOptionsVerifyChecksums(_options.Value, 1);
-        RocksDbNative.ReadOptionsFillCache(_options.Value, fillsCache ? (byte)1 : (byte)0);
+        RocksDbNative.ReadOptionsFillCache(_options.Value, isBulk ? (byte)0 : (byte)1);
+        if (isBulk)
+        {
+            RocksDbNative.ReadOptionsReadAhead(_options.Value, ReadAheadBytes);
+        }
+
         RocksDbNative.ReadOptionsLowerBound(_options.Value, (byte*)_bounds.Value, (nuint)start.Length);
         RocksDbNative.ReadOptionsUpperBound(_options.Value, (byte*)_bounds.Value + start.Length, (nuint)end.Length);
         if (snapshot != 0)

@@ -23,6 +23,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     private readonly SpaceReserve _reserve;
     // Never enumerated to make a decision. Objects that are left when the engine is disposed are disposed with it.
     private readonly HashSet<IDisposable> _children = new(ReferenceEqualityComparer.Instance);
+    private readonly Lock _childrenGate = new();
     private Exception? _failure;
     private bool _disposed;
 
@@ -129,20 +130,18 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         return OpenCursor(0, start, end);
     }
 
-    public IOrderedCursor OpenBulkCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    public BulkCursor OpenBulkCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         ThrowIfUnusable();
         StoreYoungOf(start, end);
-        return OpenCursor(0, start, end, fillsCache: false);
+        return Own(new BulkCursor(new RocksDbCursor(this, _db, 0, start, end, isBulk: true, _count), Forget));
     }
 
     public IStorageSnapshot OpenSnapshot(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         ThrowIfUnusable();
         StoreYoungOf(start, end);
-        var snapshot = new RocksDbSnapshot(this, _db, _count);
-        _children.Add(snapshot);
-        return snapshot;
+        return Own(new RocksDbSnapshot(this, _db, _count));
     }
 
     public void Write(WriteBatch batch)
@@ -246,7 +245,13 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 
         _disposed = true;
         _syncs.Dispose();
-        foreach (var child in _children.ToArray())
+        IDisposable[] children;
+        lock (_childrenGate)
+        {
+            children = [.. _children];
+        }
+
+        foreach (var child in children)
         {
             child.Dispose();
         }
@@ -286,14 +291,16 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         return true;
     }
 
-    internal RocksDbCursor OpenCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool fillsCache = true)
-    {
-        var cursor = new RocksDbCursor(this, _db, snapshot, start, end, fillsCache, _count);
-        _children.Add(cursor);
-        return cursor;
-    }
+    internal RocksDbCursor OpenCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) =>
+        Own(new RocksDbCursor(this, _db, snapshot, start, end, isBulk: false, _count));
 
-    internal void Forget(IDisposable child) => _children.Remove(child);
+    internal void Forget(IDisposable child)
+    {
+        lock (_childrenGate)
+        {
+            _children.Remove(child);
+        }
+    }
 
     internal void ThrowIfUnusable()
     {
@@ -313,6 +320,16 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         throw RocksDbError.IsCorruption(text)
             ? new StorageCorruptException($"The store in {Folder} is damaged: {text}")
             : Fail($"A read from the store in {Folder} failed: {text}");
+    }
+
+    private T Own<T>(T child)
+        where T : IDisposable
+    {
+        lock (_childrenGate)
+        {
+            _children.Add(child);
+            return child;
+        }
     }
 
     private static NativeHandle OpenDatabase(string folder, RocksDbOptions options, HandleCount count)

@@ -120,6 +120,9 @@ internal static unsafe partial class RocksDbNative
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_fill_cache")]
     internal static partial void ReadOptionsFillCache(nint options, byte value);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_readahead_size")]
+    internal static partial void ReadOptionsReadAhead(nint options, nuint bytes);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_snapshot")]
     internal static partial void ReadOptionsSnapshot(nint options, nint snapshot);
 

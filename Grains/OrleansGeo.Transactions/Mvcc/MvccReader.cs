@@ -94,6 +94,14 @@ public sealed class MvccReader
         IOrderedReader reader, KeySpan span, HlcTimestamp above, int stepsMax, Func<Key, HlcTimestamp, bool> visit) =>
         _scan.FindVersionsAbove(reader, span, above, stepsMax, visit);
 
+    /// <summary>
+    /// Visits rows at a timestamp without copying them, from the key on which a cursor stands. With an earlier timestamp, it visits only
+    /// the rows that were written or deleted since then. The limits also count the keys that are passed over. Returns the key on which the
+    /// cursor stands afterwards; null at its end.
+    /// </summary>
+    public Key? VisitRows(IOrderedCursor cursor, HlcTimestamp? since, HlcTimestamp at, MvccScanLimits limits, MvccRowVisitor visit) =>
+        _scan.VisitRows(cursor, since, at, limits, visit);
+
     private bool SeekPastKey(IOrderedCursor cursor, ref int old)
     {
         old = 0;

@@ -4,11 +4,10 @@ namespace OrleansGeo.Transactions;
 public readonly record struct MvccRow(Key Key, HlcTimestamp Timestamp, byte[] Value);
 
 /// <summary>The limits of one scan: rows, and bytes of keys and values.</summary>
-public readonly record struct MvccScanLimits(int RowsMax, long BytesMax)
-{
-    /// <summary>True if the scan uses <see cref="IOrderedReader.OpenBulkCursor"/>.</summary>
-    public bool IsBulk { get; init; }
-}
+public readonly record struct MvccScanLimits(int RowsMax, long BytesMax);
+
+/// <summary>Receives a version of a row. The spans are valid only during the call; the value of a deletion is empty.</summary>
+public delegate void MvccRowVisitor(ReadOnlySpan<byte> key, HlcTimestamp version, bool isDeletion, ReadOnlySpan<byte> value);
 
 /// <summary>The result of a scan.</summary>
 /// <param name="Read">The part of the span whose rows were all returned; the timestamp cache must record it.</param>
@@ -35,14 +34,14 @@ internal sealed class MvccScan
             return new(span, null, 0);
         }
 
-        using var cursor = Open(reader, span, limits.IsBulk);
+        using var cursor = Open(reader, span);
         var page = new Page(limits, rows);
         return reverse ? Backward(cursor, span, at, page) : Forward(cursor, span, at, page);
     }
 
     public Key FindVersionsAbove(IOrderedReader reader, KeySpan span, HlcTimestamp above, int stepsMax, Func<Key, HlcTimestamp, bool> visit)
     {
-        using var cursor = Open(reader, span, isBulk: false);
+        using var cursor = Open(reader, span);
         cursor.SeekAtOrAfter(_key.Written);
         for (var steps = 0; cursor.IsValid; steps++)
         {
@@ -66,11 +65,41 @@ internal sealed class MvccScan
         return span.End;
     }
 
-    private IOrderedCursor Open(IOrderedReader reader, KeySpan span, bool isBulk)
+    public Key? VisitRows(IOrderedCursor cursor, HlcTimestamp? since, HlcTimestamp at, MvccScanLimits limits, MvccRowVisitor visit)
+    {
+        for (var (keys, bytes) = (0, 0L); cursor.IsValid; keys++)
+        {
+            EnterKey(cursor);
+            if (keys >= limits.RowsMax || bytes >= limits.BytesMax)
+            {
+                return MvccKey.DecodeKey(_key.Written);
+            }
+
+            if (!StepToVisible(cursor, at))
+            {
+                continue;
+            }
+
+            var stored = cursor.Value;
+            var (version, isDeletion) = (MvccKey.TimestampOf(cursor.Key), MvccValue.IsStoredTombstone(stored));
+            if (since is null ? !isDeletion : version > since)
+            {
+                EscapedKey.Unescape(_key.Written[1..], _value);
+                visit(_value.Written, version, isDeletion, isDeletion ? [] : MvccValue.StoredBytes(stored));
+            }
+
+            bytes += _key.Length + stored.Length;
+            StepPastKey(cursor);
+        }
+
+        return null;
+    }
+
+    private IOrderedCursor Open(IOrderedReader reader, KeySpan span)
     {
         MvccKey.EncodePrefix(_key, span.Start);
         MvccKey.EncodePrefix(_target, span.End);
-        return isBulk ? reader.OpenBulkCursor(_key.Written, _target.Written) : reader.OpenCursor(_key.Written, _target.Written);
+        return reader.OpenCursor(_key.Written, _target.Written);
     }
 
     private MvccScanEnd Forward(IOrderedCursor cursor, KeySpan span, HlcTimestamp at, Page page)

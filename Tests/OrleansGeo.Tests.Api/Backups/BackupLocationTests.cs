@@ -49,6 +49,58 @@ public sealed class BackupLocationTests : IAsyncLifetime
         Assert.Empty(await location.ListAsync(""));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(64 << 10)]
+    [InlineData((1 << 20) + 4_097)]
+    public async Task A_folder_writes_whole_blocks_and_the_rest(int bytes)
+    {
+        var (location, buffer) = (Open(_folder.CreateSubdirectory("root").FullName), new byte[bytes + 3]);
+        new Prng(2).Fill(buffer);
+        await location.WriteAsync("a/fast", new(buffer, 3, bytes));
+        await location.WriteInSmallPiecesAsync("a/slow", new(buffer, 3, bytes));
+        Assert.All(await Task.WhenAll(location.ReadAsync("a/fast"), location.ReadAsync("a/slow")), read => Assert.Equal(buffer[3..], read));
+    }
+
+    [Fact]
+    public async Task Only_the_beginning_of_a_huge_file_is_read()
+    {
+        var root = _folder.CreateSubdirectory("root").FullName;
+        using (var sparse = File.OpenHandle(Path.Combine(root, "huge"), FileMode.CreateNew, FileAccess.Write))
+        {
+            RandomAccess.SetLength(sparse, 3L << 30);
+        }
+
+        Assert.Equal(IBackupLocation.FileBytesMax, (await Open(root).ReadAsync("huge"))!.Length);
+    }
+
+    [Fact]
+    public async Task Work_that_hangs_takes_only_some_threads_and_stops_no_write()
+    {
+        var location = Open(_folder.CreateSubdirectory("root").FullName);
+        using var release = new SemaphoreSlim(0);
+        using var started = new SemaphoreSlim(0);
+        var running = 0;
+        Task<int>[] calls = [.. Enumerable.Range(0, 40).Select(_ => location.ComputeAsync(Hang))];
+        for (var i = 0; i < 8; i++)
+        {
+            await started.WaitAsync(TestContext.Current.CancellationToken);
+        }
+
+        await location.WriteAsync("a/b", new byte[1]);
+        release.Release(calls.Length);
+        Assert.Equal(8, (await Task.WhenAll(calls)).Max());
+
+        int Hang()
+        {
+            var atOnce = Interlocked.Increment(ref running);
+            started.Release();
+            release.Wait();
+            Interlocked.Decrement(ref running);
+            return atOnce;
+        }
+    }
+
     [Fact]
     public async Task A_folder_is_neither_created_nor_left()
     {

@@ -290,6 +290,25 @@ public abstract class EngineConformance<THarness> : IDisposable
     }
 
     [Fact]
+    public async Task Bulk_cursor_shows_one_moment_to_another_thread()
+    {
+        using var engine = Harness.Open();
+        engine.PutAll("a", "b", "c");
+        using var cursor = engine.OpenBulkCursor(B("b"), B("z"));
+        var read = Task.Run(() => cursor.Use(static keys => keys.SeekAtOrAfter([])));
+        var batch = new WriteBatch();
+        batch.DeleteRange(B("a"), B("z"));
+        engine.Write(batch);
+        Assert.True(await read);
+        engine.PutAll("bb");
+        Assert.Equal("c", await Task.Run(() => cursor.Use(static keys => keys.MoveNext() ? Encoding.UTF8.GetString(keys.Key) : null)));
+
+        // Its reader must not take a disposal for the end of the data.
+        engine.Dispose();
+        Assert.Throws<ObjectDisposedException>(() => cursor.Use(static keys => keys.IsValid && keys.MoveNext()));
+    }
+
+    [Fact]
     public void Disposed_engine_rejects_calls_and_disposes_its_cursors_and_snapshots()
     {
         var engine = Harness.Open();

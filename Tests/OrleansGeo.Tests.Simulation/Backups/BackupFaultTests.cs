@@ -31,7 +31,7 @@ public sealed class BackupFaultTests
         var now = story.Host.World.NowMicros;
         var faults = new FaultSettings { StartMicros = now, HealMicros = now + 80_000_000, DurationMicrosMax = 4_000_000 };
         FaultPlan.Draw(new((ulong)seed), WanTopology.Demo, faults).Schedule(story.Host.World, story.Host.Cluster);
-        (story.Main.DelayMsMax, story.Main.FailureRate) = (400, 0.05);
+        (story.Main.DelayMsMax, story.Main.ComputeMs, story.Main.FailureRate) = (400, 50, 0.05);
 
         var (full, changes) = (story.BackUp(Spec("full")), story.BackUp(Spec("changes", based: "full")));
         _isWriting = false;

@@ -9,7 +9,7 @@ namespace OrleansGeo.Tests.Simulation.Backups;
 public sealed class BackupPacingTests
 {
     [Fact]
-    public void Pages_are_small_and_slow_only_while_the_node_applies_writes()
+    public void Reads_are_small_and_slow_only_while_the_node_applies_writes()
     {
         var host = new ScenarioHost(19, syncMicros: 200);
         var node = host.LeaseholderOf(ScenarioHost.Zonal);
@@ -28,11 +28,27 @@ public sealed class BackupPacingTests
         Assert.Equal((PageSize.Small, true), NextPage());
         Assert.Equal((PageSize.Full, true), NextPage(isIncremental: true));
 
+        // Two reads of storage take turns, and the first one of 10 ms is followed by a rest of 90.
+        Assert.InRange(TwoReadsMs(), 110, 115);
+
         // Writes that stall for a moment must not meet a backup at full speed afterwards.
-        Wait(500);
+        Wait(400);
         Assert.Equal((PageSize.Small, true), NextPage());
         Wait(600);
         Assert.Equal((PageSize.Full, false), NextPage());
+        Assert.InRange(TwoReadsMs(), 10, 15);
+
+        double TwoReadsMs() => host.Measure(() => OnNode(async () =>
+        {
+            var (first, second) = (throttle.TakeTurnAsync(ReadAsync), throttle.TakeTurnAsync(ReadAsync));
+            return await first && await second;
+        })).Ms;
+
+        async Task<bool> ReadAsync()
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(10), host.NodeOf(node).Time);
+            return true;
+        }
 
         T OnNode<T>(Func<Task<T>> work) => host.World.RunTask(host.Cluster.Cluster.Nodes[node].Scheduler!, work, 1_000_000);
 

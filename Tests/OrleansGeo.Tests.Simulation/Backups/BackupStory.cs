@@ -19,14 +19,15 @@ internal sealed class BackupStory
     private int _requests;
     private int _attempts;
 
-    public BackupStory(ulong seed, Func<NodeOptions, NodeOptions>? tune = null)
+    public BackupStory(ulong seed, Func<NodeOptions, NodeOptions>? tune = null, string? onlyNodeWithMain = null)
     {
         var (world, prng) = (new SimWorld(seed), new Prng(seed));
         (Main, InEurope) = (new(world, prng.Fork(1)), new(world, prng.Fork(2)));
         Host = new(world, options => (tune?.Invoke(options) ?? options) with
         {
-            BackupLocations = options.BackupLocations.Add("main", Main.For(options.Name)).Add("europe", InEurope.For(options.Name))
-                .Add("unshared", new SimBackupStorage(world, prng).For(options.Name)),
+            BackupLocations = options.BackupLocations.Add("europe", InEurope.For(options.Name))
+                .Add("unshared", new SimBackupStorage(world, prng).For(options.Name))
+                .Add((onlyNodeWithMain ?? options.Name) == options.Name ? "main" : "other", Main.For(options.Name)),
         });
     }
 

@@ -131,10 +131,7 @@ public sealed class BackupTests
         var story = new BackupStory(17);
         story.Write(s_table, Put("gone", "x"), Put("hot", "x"), Put("last", "x"), Put("same", "x"));
         story.BackUp(Spec("full"));
-
-        // The versions of one row fill several pages.
-        story.Write(
-            s_table, [Delete("gone"), .. Enumerable.Range(0, 5).Select(i => Put("hot", new((char)('a' + i), 150_000))), Put("last", "y")]);
+        story.Write(s_table, [Delete("gone"), .. Enumerable.Range(0, 8).Select(i => Put("hot", $"v{i}")), Put("last", "y")]);
         var added = story.Create("added", new TableLocality.Regional());
         story.Write(added, Put("a", "x"));
         var changes = story.BackUp(Spec("changes", based: "full"));

@@ -1,3 +1,4 @@
+using OrleansGeo.Schema;
 using OrleansGeo.Simulation;
 
 namespace OrleansGeo.Tests.Simulation.Backups;
@@ -15,6 +16,15 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
 
     public long DelayMsMax { get; set; } = 20;
 
+    /// <summary>The time after which work outside the scheduler of a node is done.</summary>
+    public long ComputeMs { get; set; } = 1;
+
+    /// <summary>Gets the name of a node just before such work.</summary>
+    public Action<string>? BeforeCompute { get; set; }
+
+    /// <summary>How often a file of rows was read.</summary>
+    public int RowFileReads { get; private set; }
+
     public double FailureRate { get; set; }
 
     /// <summary>An additional delay for the calls with a path.</summary>
@@ -26,6 +36,25 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
     public IEnumerable<string> RowFiles => Files.Keys.Where(static path => path.EndsWith(".rows", StringComparison.Ordinal));
 
     public IBackupLocation For(string node) => new Location(this, node);
+
+    // The node continues meanwhile, as it does beside another thread.
+    private Task<T> ComputeAsync<T>(string node, Func<T> work)
+    {
+        var done = new TaskCompletionSource<T>();
+        world.After(ComputeMs * 1000, "backup work", () =>
+        {
+            BeforeCompute?.Invoke(node);
+            try
+            {
+                done.SetResult(work());
+            }
+            catch (BackupTaskException failure)
+            {
+                done.SetException(failure);
+            }
+        });
+        return done.Task;
+    }
 
     private Task<T> CallAsync<T>(string node, string path, Func<T> effect)
     {
@@ -55,7 +84,11 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
             }
         }
 
-        public Task<byte[]?> ReadAsync(string path) => storage.CallAsync(node, path, () => storage.Files.GetValueOrDefault(path));
+        public Task<byte[]?> ReadAsync(string path)
+        {
+            storage.RowFileReads += path.EndsWith(".rows", StringComparison.Ordinal) ? 1 : 0;
+            return storage.CallAsync(node, path, () => storage.Files.GetValueOrDefault(path));
+        }
 
         public Task<IReadOnlyList<string>> ListAsync(string folder) => storage.CallAsync<IReadOnlyList<string>>(node, folder, () =>
         {
@@ -66,6 +99,6 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
 
         public Task DeleteAsync(string path) => storage.CallAsync(node, string.Empty, () => storage.Files.Remove(path));
 
-        public Task<T> ComputeAsync<T>(Func<T> work) => Task.FromResult(work());
+        public Task<T> ComputeAsync<T>(Func<T> work) => storage.ComputeAsync(node, work);
     }
 }

@@ -57,6 +57,22 @@ public sealed class BackupFormatTests
         return Encode(file);
     });
 
+    [Theory]
+    [InlineData(10, 10)]
+    [InlineData(4_000, 10)]
+    [InlineData(4_000, (4 << 20) - 2_000)]
+    [InlineData(10, 5 << 20)]
+    public void File_of_rows_holds_long_keys_and_large_rows(int nextBytes, int valueBytes)
+    {
+        var (next, value) = (new byte[nextBytes], new byte[valueBytes]);
+        new Prng(1).Fill(next);
+        new Prng(2).Fill(value);
+        var row = new FoundValue(TableKeys.Row(7, TableKeys.PrimaryIndex, Datum.FromInt64(1)), new(5), value);
+        var file = RowFile.Decode(Encode(new(s_checksum, new(next), [row])));
+        Assert.Equal((s_checksum, new Key(next), row.Key), (file.Previous, file.Next, Assert.Single(file.Rows).Key));
+        Assert.True(value.AsSpan().SequenceEqual(file.Rows[0].Value));
+    }
+
     [Fact]
     public void Manifest_with_a_changed_checksum_file_is_damaged()
     {

@@ -48,6 +48,36 @@ public sealed class MvccReaderTests
     }
 
     [Fact]
+    public void Visits_together_show_the_rows_at_a_timestamp_or_those_that_changed()
+    {
+        var chance = new Prng(21);
+        for (var round = 0; round < 1_000; round++)
+        {
+            var model = VersionModel.Random(chance, 100);
+            var (span, at) = (chance.Chance(0.2) ? s_all : Draw.Span(chance, 2), Draw.Timestamp(chance, 13));
+            HlcTimestamp? since = chance.Chance(0.5) ? Draw.Timestamp(chance, 13) : null;
+            var expected = model.Versions.Select(static version => version.Key).Distinct().Where(key => span.Contains(key)).Order()
+                .Select(key => model.NewestAt(key, at)).OfType<MvccVersion>()
+                .Where(version => since is null ? !version.IsTombstone : version.Timestamp > since)
+                .Select(static version => (version.Key, version.Timestamp, version.IsTombstone, Convert.ToHexString(version.Bytes)));
+
+            var (bounds, visited) = (MvccKey.SpanBounds(span), new List<(Key Key, HlcTimestamp, bool, string)>());
+            using var cursor = model.Storage.OpenCursor(bounds.Start, bounds.End);
+            cursor.SeekAtOrAfter(bounds.Start);
+            var limits = new MvccScanLimits(chance.Below(4) + 1, chance.Below(40) + 1);
+            while (_reader.VisitRows(cursor, since, at, limits, Add) is { } next)
+            {
+                Assert.Equal(expected.Where(row => row.Key < next), visited);
+            }
+
+            Assert.Equal(expected, visited);
+
+            void Add(ReadOnlySpan<byte> key, HlcTimestamp version, bool isDeletion, ReadOnlySpan<byte> value) =>
+                visited.Add((new(key.ToArray()), version, isDeletion, Convert.ToHexString(value)));
+        }
+    }
+
+    [Fact]
     public void Pages_together_contain_the_whole_scan()
     {
         var chance = new Prng(12);

@@ -18,6 +18,7 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
     private const string ChecksumFile = "manifest.sha256";
     private const int DeletesPerCall = 256;
     private const int ParallelDeletes = 16;
+    private const int HashedAtOnce = 64 << 10;
 
     public IBackupLocation Location => location;
 
@@ -40,15 +41,15 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
     }
 
     /// <summary>Writes a file of rows. Returns its checksum and size.</summary>
-    public async Task<(string Checksum, int Bytes)> WriteRowsAsync(RowFileBuilder file, string? previous, Key next)
+    public async Task<(string Checksum, int Bytes)> WriteRowsAsync(RowFileBuilder file, string? previous, Key next, bool inSmallPieces)
     {
         var (bytes, checksum) = await location.ComputeAsync(() =>
         {
             var encoded = file.Complete(previous, next);
-            return (encoded, ChecksumOf(encoded));
+            return (encoded, ChecksumOfRows(encoded));
         });
-        await location.WriteAsync(PathOfRows(checksum), bytes);
-        file.Release();
+        var path = PathOfRows(checksum);
+        await (inSmallPieces ? location.WriteInSmallPiecesAsync(path, bytes) : location.WriteAsync(path, bytes));
         return (checksum, bytes.Count);
     }
 
@@ -58,7 +59,7 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
     {
         var path = PathOfRows(checksum);
         var bytes = await location.ReadAsync(path) ?? throw new BackupTaskException(TaskProblem.Failed, $"the file {path} is missing");
-        return await location.ComputeAsync(() => ChecksumOf(bytes) == checksum || PlantedBug.Is(BugTrustsFiles)
+        return await location.ComputeAsync(() => ChecksumOfRows(bytes) == checksum || PlantedBug.Is(BugTrustsFiles)
             ? DecodeRows(path, bytes)
             : throw new BackupTaskException(TaskProblem.Failed, $"the file {path} is damaged: its checksum differs from its name"));
     }
@@ -143,9 +144,20 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
     private static partial Regex OwnFile();
 
     // The format of sha256sum.
-    private static byte[] ChecksumLine(byte[] manifest) => Encoding.ASCII.GetBytes($"{ChecksumOf(manifest)}  {ManifestFile}\n");
+    private static byte[] ChecksumLine(byte[] manifest) =>
+        Encoding.ASCII.GetBytes($"{Convert.ToHexStringLower(SHA256.HashData(manifest))}  {ManifestFile}\n");
 
-    private static string ChecksumOf(ReadOnlySpan<byte> content) => Convert.ToHexStringLower(SHA256.HashData(content));
+    private string ChecksumOfRows(ReadOnlySpan<byte> content)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        for (var done = 0; done < content.Length; done += HashedAtOnce)
+        {
+            hash.AppendData(content.Slice(done, Math.Min(HashedAtOnce, content.Length - done)));
+            location.Yield();
+        }
+
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
 
     private string PathOfRows(string checksum) => PathOf($"{checksum}.rows");
 

@@ -24,6 +24,9 @@ internal abstract record BackupTask
     /// <summary>Where an earlier task for the same part has stopped.</summary>
     public PartProgress Progress { get; init; } = new();
 
+    /// <summary>True if a node for which the task would be slow may answer <see cref="TaskProblem.Declined"/>.</summary>
+    public bool MayDecline { get; init; }
+
     /// <summary>Describes all backups, or those with a name together with their manifests.</summary>
     public sealed record Find(string? Name = null) : BackupTask;
 
@@ -71,13 +74,16 @@ internal enum RowKinds
 
 /// <summary>How far the work on a part is.</summary>
 /// <param name="File">The checksum of the last file that was written, or of the next one to read.</param>
-/// <param name="Key">The next key of a task without files. It shows no more of a row than the boundary of a range does.</param>
+/// <param name="Key">
+/// The next key. It shows no more of a row than the boundary of a range does, so an export has it only at such a boundary.
+/// </param>
 /// <param name="Rows">The number of rows so far.</param>
 /// <param name="Bytes">The size of the files that were written.</param>
 /// <param name="IsDone">True when nothing is left.</param>
 /// <param name="Offset">The number of rows of the next file that are written already.</param>
+/// <param name="Node">The node that has written the file, if it can continue faster than others.</param>
 internal sealed record PartProgress(
-    string? File = null, byte[]? Key = null, long Rows = 0, long Bytes = 0, bool IsDone = false, int Offset = 0);
+    string? File = null, byte[]? Key = null, long Rows = 0, long Bytes = 0, bool IsDone = false, int Offset = 0, int? Node = null);
 
 /// <summary>Why a task stopped early.</summary>
 internal enum TaskProblem
@@ -95,6 +101,9 @@ internal enum TaskProblem
 
     /// <summary>The versions that it needs are no longer kept.</summary>
     TooOld = 4,
+
+    /// <summary>Another node may do it faster. It never leaves <see cref="TaskSender"/>.</summary>
+    Declined = 5,
 }
 
 /// <summary>The result of a task. Its progress is valid even if there is a problem.</summary>

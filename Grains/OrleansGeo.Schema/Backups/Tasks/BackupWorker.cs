@@ -1,11 +1,11 @@
 namespace OrleansGeo.Schema;
 
-/// <summary>Executes the tasks that jobs give to this node. It keeps nothing between two tasks.</summary>
+/// <summary>Executes the tasks that jobs give to this node. A task needs nothing that an earlier one has left here.</summary>
 internal sealed class BackupWorker(GatewayServices core, FollowerScans scans)
 {
     private const int RunningMax = 32;
     private const int ParallelFolders = 16;
-    private readonly PartExport _export = new(scans, new(core.Host));
+    private readonly PartExport _export = new(core.Host.Self.Id, scans, new(core.Host));
     private readonly PartRestore _restore = new(core, scans);
     private int _running;
 

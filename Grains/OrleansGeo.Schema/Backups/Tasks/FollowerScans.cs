@@ -19,7 +19,7 @@ internal readonly record struct PageSize(int Rows, int Bytes)
 /// </summary>
 internal sealed class FollowerScans(GatewayServices core, FixedTimestampReads fixedReads)
 {
-    /// <summary>Test builds only: each page is read at the current time.</summary>
+    /// <summary>Test builds only: rows are read at the latest possible time.</summary>
     public const string BugReadsNow = "backups.reads-now";
 
     private static readonly TimeSpan s_followerTimeout = TimeSpan.FromSeconds(1);
@@ -27,7 +27,7 @@ internal sealed class FollowerScans(GatewayServices core, FixedTimestampReads fi
     /// <summary>Reads the rows at a timestamp; without one, the newest rows from the leaseholder.</summary>
     /// <exception cref="BackupTaskException">The page cannot be read.</exception>
     public Task<RowPage> ReadAsync(RequestState scope, KeySpan span, HlcTimestamp? at, PageSize size) =>
-        AskAsync(scope, new(span, PlantedBug.Is(BugReadsNow) ? null : at, false, size.Rows, size.Bytes) { IsBulk = true });
+        AskAsync(scope, new(span, PlantedBug.Is(BugReadsNow) ? null : at, false, size.Rows, size.Bytes));
 
     /// <summary>Reads the rows at a timestamp that changed after an earlier one. A row that was deleted has no value.</summary>
     /// <exception cref="BackupTaskException">The page cannot be read.</exception>
@@ -46,6 +46,28 @@ internal sealed class FollowerScans(GatewayServices core, FixedTimestampReads fi
         return new(rows, last.Key.Successor < span.End ? span with { Start = last.Key.Successor } : null);
     }
 
+    /// <summary>True if this node's replica for a key has resolved a timestamp, and is a follower or has none in this region.</summary>
+    public bool ShouldReadLocally(Key key, HlcTimestamp at) =>
+        core.Router.Find(core.View, key) is { } range && core.Host.LocalReplica(range.Id) is { } own && own.Resolved >= at
+        && (own.Leader != core.Host.Self.Id || !FollowersOf(range).Any());
+
+    /// <summary>Opens the rows of a span that this node has in its first range; null if the replica cannot serve the timestamps.</summary>
+    public async Task<IStoredRows?> OpenLocalAsync(KeySpan span, HlcTimestamp? since, HlcTimestamp at)
+    {
+        if (core.Router.Find(core.View, span.Start) is not { } range || core.Host.LocalReplica(range.Id) is not { } own)
+        {
+            return null;
+        }
+
+        at = PlantedBug.Is(BugReadsNow) ? own.Resolved : at;
+        var scan = new RangeOperation.Scan(span, at, false, 1, 1, LocalOnly: true) { ChangesAfter = since, IsBulk = true };
+        var call = await core.Host.CallAsync(core.Host.Self.Id, range.Id, scan, s_followerTimeout, default);
+        return (call.Outcome as RangeOutcome.Scanned)?.Stored;
+    }
+
+    /// <summary>True if a range begins at a key.</summary>
+    public bool IsBoundary(Key key) => core.Router.Find(core.View, key)?.Span.Start == key;
+
     private async Task<RowPage> AskAsync(RequestState scope, RangeOperation.Scan scan)
     {
         // A call to a replica of this node ends at once. Without this, a task would block the node.
@@ -61,12 +83,7 @@ internal sealed class FollowerScans(GatewayServices core, FixedTimestampReads fi
             return null;
         }
 
-        var (self, leader) = (core.Host.Self, core.Host.LeaderHint(range.Id));
-        var followers = range.Configuration.Members()
-            .Where(node => node != leader && core.Host.IsLive(node) && !range.Configuration.IsWitness(node)
-                && core.View.Nodes.GetValueOrDefault(node)?.Region == self.Region)
-            .OrderBy(node => (node != self.Id, node));
-        foreach (var node in followers)
+        foreach (var node in FollowersOf(range))
         {
             var outcome = (await core.Host.CallAsync(node, range.Id, operation, s_followerTimeout, scope.Cancellation)).Outcome;
             if (outcome is RangeOutcome.Scanned or RangeOutcome.TooOld)
@@ -76,5 +93,14 @@ internal sealed class FollowerScans(GatewayServices core, FixedTimestampReads fi
         }
 
         return null;
+    }
+
+    private IOrderedEnumerable<NodeId> FollowersOf(RangeDescriptor range)
+    {
+        var (self, leader) = (core.Host.Self, core.Host.LeaderHint(range.Id));
+        return range.Configuration.Members()
+            .Where(node => node != leader && core.Host.IsLive(node) && !range.Configuration.IsWitness(node)
+                && core.View.Nodes.GetValueOrDefault(node)?.Region == self.Region)
+            .OrderBy(node => (node != self.Id, node));
     }
 }

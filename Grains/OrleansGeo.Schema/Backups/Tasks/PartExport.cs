@@ -1,56 +1,74 @@
 namespace OrleansGeo.Schema;
 
 /// <summary>
-/// Writes the files of a part. The next file is read from the ranges while the previous one is written. The key at which to continue is
-/// only in the last file, so that no key of a row leaves its region through the record of the operation.
+/// Writes the files of a part. The next file is read from the ranges while the previous one is written. The key at which to continue is in
+/// the last file. It is in the progress only if a range begins there, so that no key of a row leaves its region through the record of the
+/// operation.
 /// </summary>
-internal sealed class PartExport(FollowerScans scans, ExportThrottle throttle)
+internal sealed class PartExport(NodeId self, FollowerScans scans, ExportThrottle throttle)
 {
+    private const int RememberedMax = 64;
+
+    // The last file of each recent task, and the key after it. The next task usually comes to this node, and need not read that file.
+    private readonly Queue<(string File, Key Next)> _remembered = [];
+
     public async Task RunAsync(TaskRun run, BackupFolder folder, BackupTask.Export task)
     {
-        KeySpan? rest = new(run.Progress.File is { } last ? (await folder.ReadRowsAsync(last)).Next : new(task.Start), new(task.End));
+        var reader = new PartReader(scans, throttle, folder.Location, run, task, await StartOfAsync(folder, task));
+        if (task.MayDecline && !reader.IsLocal)
+        {
+            throw new BackupTaskException(TaskProblem.Declined, "the node has no follower that can serve the range");
+        }
+
         run.BeginWork();
         var written = Task.CompletedTask;
         try
         {
             do
             {
-                var file = new RowFileBuilder();
-                rest = await FillAsync(run, task, rest.Value, file);
+                var file = await reader.ReadFileAsync();
                 await written;
-                written = WriteAsync(run, folder, file, rest?.Start ?? new(task.End), isLast: rest is null);
+                written = WriteAsync(run, folder, file, reader.Next, reader.IsDone);
             }
-            while (rest is not null && !run.ShouldReport);
+            while (!reader.ShouldStop);
         }
         finally
         {
             await written;
         }
-    }
 
-    private static async Task WriteAsync(TaskRun run, BackupFolder folder, RowFileBuilder file, Key next, bool isLast)
-    {
-        var before = run.Progress;
-        var (checksum, bytes) = isLast && file.Rows == 0 ? (before.File, 0) : await folder.WriteRowsAsync(file, before.File, next);
-        run.Progress = new(checksum, null, before.Rows + file.Rows, before.Bytes + bytes, IsDone: isLast);
-    }
-
-    // Reads the rows of one file. Returns the rest of the span; null if there is none.
-    private async Task<KeySpan?> FillAsync(TaskRun run, BackupTask.Export task, KeySpan span, RowFileBuilder file)
-    {
-        while (true)
+        if (run.Progress is { File: { } last, Key: null, IsDone: false })
         {
-            var size = await throttle.NextPageAsync(isIncremental: task.Since is not null);
-            var page = await (task.Since is { } since
-                ? scans.ReadChangesAsync(run.Scope, span, since, task.At, size)
-                : scans.ReadAsync(run.Scope, span, task.At, size));
-            file.Add(page.Rows);
-            if (page.Rest is not { } rest || file.IsFull || run.ShouldReport)
-            {
-                return page.Rest;
-            }
+            Remember(last, reader.Next);
+            run.Progress = run.Progress with { Node = reader.IsLocal ? self.Value : null };
+        }
+    }
 
-            span = rest;
+    private async Task<Key> StartOfAsync(BackupFolder folder, BackupTask.Export task) => task.Progress switch
+    {
+        { Key: { } boundary } => new(boundary),
+        { File: { } last } => _remembered.Where(one => one.File == last).Select(static one => (Key?)one.Next).FirstOrDefault()
+            ?? (await folder.ReadRowsAsync(last)).Next,
+        _ => new(task.Start),
+    };
+
+    private async Task WriteAsync(TaskRun run, BackupFolder folder, RowFileBuilder file, Key next, bool isLast)
+    {
+        var (before, rows) = (run.Progress, file.Size.Rows);
+        var (checksum, bytes) = isLast && rows == 0
+            ? (before.File, 0)
+            : await folder.WriteRowsAsync(file, before.File, next, inSmallPieces: throttle.IsBusy());
+        file.Release();
+        var boundary = !isLast && scans.IsBoundary(next) ? next.Array : null;
+        run.Progress = new(checksum, boundary, before.Rows + rows, before.Bytes + bytes, IsDone: isLast);
+    }
+
+    private void Remember(string file, Key next)
+    {
+        _remembered.Enqueue((file, next));
+        if (_remembered.Count > RememberedMax)
+        {
+            _remembered.Dequeue();
         }
     }
 }

@@ -25,9 +25,10 @@ internal sealed class TaskSender(GatewayServices core)
     /// <summary>Executes a task on one node.</summary>
     /// <param name="task">The task.</param>
     /// <param name="home">The home of its rows; null if it has none.</param>
-    /// <param name="avoid">A node to ask last, because it leads the range of the rows.</param>
+    /// <param name="rank">Among the nodes of a region, those with a lower rank are asked first. Equal ones take turns.</param>
     /// <param name="scope">The request of a user who waits for the task; null for a job.</param>
-    public async Task<TaskResult> SendAsync(BackupTask task, RowHome? home = null, NodeId avoid = default, RequestState? scope = null)
+    public async Task<TaskResult> SendAsync(
+        BackupTask task, RowHome? home = null, Func<NodeId, int>? rank = null, RequestState? scope = null)
     {
         // A backup may be verified by a cluster in other regions. Then the locations of its nodes decide.
         var (self, turn, nodes) = (core.Host.Self, _turn++, core.View.Nodes.Values.ToArray());
@@ -37,16 +38,24 @@ internal sealed class TaskSender(GatewayServices core)
         NodeRecord[] live =
         [
             .. allowed.Where(node => core.Host.IsLive(node.Id)).OrderBy(node => node.Region != (home?.Region ?? self.Region))
-                .ThenBy(node => home is null ? node.Id != self.Id : node.Id == avoid)
+                .ThenBy(node => home is null && node.Id != self.Id).ThenBy(node => home is null ? 0 : rank?.Invoke(node.Id))
                 .ThenBy(node => (uint)(node.Id.Value + turn) * 2654435761u),
         ];
-        foreach (var node in live)
+        NodeRecord? declined = null;
+        foreach (var node in live.TakeWhile(node => declined is null || node.Region == declined.Region))
         {
             var result = await CallAsync(node, task, scope?.Remaining ?? Timeout);
-            if (result.Problem != TaskProblem.NoLocation)
+            if (result.Problem is not (TaskProblem.NoLocation or TaskProblem.Declined))
             {
                 return result;
             }
+
+            declined ??= result.Problem == TaskProblem.Declined ? node : null;
+        }
+
+        if (declined is not null)
+        {
+            return await CallAsync(declined, task with { MayDecline = false }, scope?.Remaining ?? Timeout);
         }
 
         var where = within.Length == 0 ? string.Empty : $" in {string.Join(", ", within)}";
