@@ -4,7 +4,7 @@ namespace OrleansGeo.Storage;
 
 /// <summary>
 /// The ordered key-value store of a node. Keys are compared as unsigned bytes. Only one thread may call it at a time, except that a sync
-/// and a <see cref="BulkCursor"/> may run in parallel with reads and writes.
+/// and a <see cref="DetachedCursor"/> may run in parallel with reads and writes.
 /// <para>
 /// A write is atomic and immediately visible to all later reads. It is durable only when a <see cref="SyncAsync"/> that began after it has
 /// completed. After a crash the store contains every batch up to some point in the order of writing, no part of a later batch, and at least
@@ -29,8 +29,8 @@ public interface IStorageEngine : IOrderedReader, IDisposable
     /// </summary>
     IStorageSnapshot OpenSnapshot(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end);
 
-    /// <summary>Opens a cursor for data that is read once, on another thread. It does not push other data out of a cache.</summary>
-    BulkCursor OpenBulkCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => new(OpenCursor(start, end));
+    /// <summary>Opens a cursor for another thread. A bulk cursor reads ahead, and does not push other data out of a cache.</summary>
+    DetachedCursor OpenDetachedCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isBulk) => new(OpenCursor(start, end));
 
     /// <summary>Writes a complete copy of the store into a folder that must not exist yet. Only for engines that use files.</summary>
     void Checkpoint(string folder);

@@ -70,7 +70,7 @@ internal sealed record BenchOptions
         var options = args.Length == 0 || args[0] == "kv" ? new BenchOptions { Name = "kv" }
             : args[0] == "backup" ? new BenchOptions { Name = "backup", Ranges = [16], Clients = [1, 64], Rows = 1_050_000 }
             : args[0] == "bank" ? new BenchOptions { Name = "bank", Ranges = [64] }
-            : args[0] == "feeds" ? new BenchOptions { Name = "feeds", Ranges = [8], Clients = [64], Rows = 20_000 }
+            : args[0] == "feeds" ? new BenchOptions { Name = "feeds", Ranges = [8], Clients = [1, 64], Rows = 20_000 }
             : args[0] == "idle" ? new BenchOptions { Name = "idle", Ranges = [10_000], Seconds = 10 }
             : args[0] == "scale" ? new BenchOptions { Name = "scale", Ranges = [10, 1_000, 10_000], Clients = [64], Rows = 20_000 }
             : null;

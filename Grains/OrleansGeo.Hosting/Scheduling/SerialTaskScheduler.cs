@@ -13,12 +13,18 @@ public sealed class SerialTaskScheduler(Action<Exception> unhandled) : NodeSched
 
     private readonly ConcurrentQueue<NodeWork> _queue = new();
 
+    // Each piece is a work item of its own, so the drain of a node never waits in the pool behind more than one.
+    private readonly TaskScheduler _beside = new ConcurrentExclusiveSchedulerPair(Default, 1, maxItemsPerTask: 1).ExclusiveScheduler;
+
     // 1 from when a drain is queued on the pool until it finds no more work.
     private int _active;
     private volatile bool _stopped;
 
     /// <summary>The number of waiting work items.</summary>
     public int Waiting => _queue.Count;
+
+    public override Task<T> RunBesideAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside);
 
     public override void Stop()
     {

@@ -19,6 +19,9 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     // Writes that were in flight when their table was dropped may have versions above that of the drop.
     private const long DropDelayMs = 2_000;
 
+    // Fewer changes are decoded sooner than another thread wakes up.
+    private const int BesideChangesMin = 32;
+
     // The ends of more windows than those whose pages are still shared.
     private const int RecentEndsMax = 16;
     private static readonly TimeSpan s_windowTime = TimeSpan.FromMilliseconds(200);
@@ -193,13 +196,28 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
                     return page.Cursor == start && error.Kind != GeoErrorKind.NotFound ? error : null;
                 }
 
-                page.Add(table, changes);
-                await Task.Yield();
+                await AddAsync(page, table, changes);
             }
         }
 
         page.Cursor = ChangeCursor.At(feed.Id, start.UpTo);
         return null;
+    }
+
+    private async Task AddAsync(ChangePageBuilder page, TableInfo table, StoredChangePage changes)
+    {
+        if (changes.Changes.Count < BesideChangesMin)
+        {
+            page.Add(table, changes);
+            await Task.Yield();
+            return;
+        }
+
+        await core.Host.RunBesideAsync(() =>
+        {
+            page.Add(table, changes);
+            return page;
+        });
     }
 
     // A reader that is a little behind reads only up to the first page that others share. Otherwise it would read all changes again, and

@@ -20,6 +20,9 @@ public interface IGatewayHost
     /// </summary>
     Task<CallResult> CallAsync(NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, CancellationToken cancellation);
 
+    /// <summary>Runs a few milliseconds of work that needs no state of the node on another thread, one piece at a time.</summary>
+    Task<T> RunBesideAsync<T>(Func<T> work) => Task.FromResult(work());
+
     /// <summary>True while a node answers heartbeats, and for this node.</summary>
     bool IsLive(NodeId node);
 

@@ -55,6 +55,11 @@ public sealed partial class Node : IGatewayHost
 
     IBackupLocation? IGatewayHost.BackupLocation(string name) => Options.BackupLocations.GetValueOrDefault(name);
 
+    /// <summary>The number of scans for changes that wait for <see cref="RunBesideAsync"/>.</summary>
+    internal int ScansBeside { get; set; }
+
+    public Task<T> RunBesideAsync<T>(Func<T> work) => _scheduler.RunBesideAsync(work);
+
     public Task<CallResult> CallAsync(
         NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, CancellationToken cancellation) =>
         CallAsync(to, range, operation, timeout, NodeTraces.Ambient, cancellation);

@@ -39,6 +39,12 @@ public abstract class NodeScheduler : TaskScheduler
     public void Post(Action<object?> action, object? state) => Enqueue(new(action, state));
 
     /// <summary>
+    /// Runs work that needs no state of the node beside the scheduler, so that requests do not wait for it. Such work runs one piece at a
+    /// time, so it never takes more than one core. A piece should take a few milliseconds at most.
+    /// </summary>
+    public abstract Task<T> RunBesideAsync<T>(Func<T> work);
+
+    /// <summary>
     /// Drops all queued and later work. Work that is running ends normally. Dropped tasks never complete. Can be called from any thread.
     /// </summary>
     public abstract void Stop();

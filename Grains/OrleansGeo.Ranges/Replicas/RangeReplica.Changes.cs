@@ -1,5 +1,4 @@
 using OrleansGeo.Storage;
-using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 
@@ -22,46 +21,79 @@ internal sealed partial class RangeReplica
     // The recent writes begin this long before the end of the first window, so that readers which start together need only one search.
     private const long RecentWritesMarginMs = 3_000;
     private const long RecentWritesIdleMicros = RecentWrites.KeptMs * 1_000;
+
+    // Fewer keys are read sooner than another thread wakes up.
+    private const int BesideKeysMin = 8;
+
+    // Further scans are read on the scheduler, where their callers take turns. In a long queue, they would time out.
+    private const int ScansBesideMax = 16;
     private RecentWrites? _recent;
 
-    // The span is the part of the scan in this range.
-    private RangeOutcome.Scanned ScanChanges(RangeOperation.Scan scan, KeySpan span, HlcTimestamp after, HlcTimestamp upTo, bool record)
+    // Most feeds come here, because they read at timestamps that the replica has resolved.
+    private void AnswerChanges(Caller caller, RangeOperation.Scan scan, HlcTimestamp upTo)
     {
-        Record(record, span, upTo);
-        var page = new MvccHistory(after, upTo, new(scan.RowsMax, scan.BytesMax));
-        var end = after < upTo ? ReadChanges(page, span, after, upTo) : span.End;
-        return new(
-            [.. page.Versions.Select(static one => new FoundValue(one.Key, one.Timestamp, one.IsTombstone ? null : one.Bytes))],
-            end < scan.Span.End ? new(end, scan.Span.End) : null, upTo, false, _core.Leader);
+        var changed = FindChangedKeys(scan, upTo);
+        if (changed.Keys.Count < BesideKeysMin || _node.ScansBeside >= ScansBesideMax)
+        {
+            _node.Reply(caller, ReadChanges(changed));
+            return;
+        }
+
+        var (start, end) = changed.Bounds;
+        _ = AnswerBesideAsync(caller, changed, _node.Storage.OpenDetachedCursor(start, end, isBulk: false));
     }
 
-    // Returns the first key whose changes are not all in the page.
-    private Key ReadChanges(MvccHistory page, KeySpan span, HlcTimestamp after, HlcTimestamp upTo)
+    // The cursor shows storage as it was when the scan was admitted, whatever happens to the replica meanwhile.
+    private async Task AnswerBesideAsync(Caller caller, ChangedKeys changed, DetachedCursor cursor)
     {
+        _node.ScansBeside++;
+        var read = _node.RunBesideAsync(() =>
+        {
+            using (cursor)
+            {
+                return cursor.Use(changed.Read);
+            }
+        });
+        await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        _node.ScansBeside--;
+        if (_node.IsStopped || Stopped)
+        {
+            _node.Reply(caller, new RangeOutcome.NoReplica());
+            return;
+        }
+
+        // A failure of the read has the same effects as one on the node's scheduler.
+        _node.Enter(this, (caller, read), static (replica, call) => replica._node.Reply(call.caller, call.read.GetAwaiter().GetResult()));
+    }
+
+    private RangeOutcome.Scanned ReadChanges(ChangedKeys changed)
+    {
+        if (changed.Keys.Count == 0)
+        {
+            return changed.Read(null);
+        }
+
+        var (start, end) = changed.Bounds;
+        using var cursor = _node.Storage.OpenCursor(start, end);
+        return changed.Read(cursor);
+    }
+
+    private ChangedKeys FindChangedKeys(RangeOperation.Scan scan, HlcTimestamp upTo)
+    {
+        var (span, after) = (scan.Span.Intersect(Descriptor!.Span), scan.ChangesAfter!.Value);
+        if (after >= upTo)
+        {
+            return new(scan, upTo, [], span.End, _core.Leader);
+        }
+
         _recent ??= new(HlcTimestamp.Later(upTo.AddMillis(-RecentWritesMarginMs), Resolved().Resolved.AddMillis(-RecentWrites.KeptMs)));
         _recent.LastRead = _node.Clock.Mono();
         var (keys, end) = _recent.Find(span, after, upTo) is { } known ? (known, span.End) : SearchChangedKeys(_recent, span, after);
-        IOrderedCursor? cursor = null;
-        try
-        {
-            foreach (var key in keys)
-            {
-                if (page.IsFull || !page.TryAdd(cursor ??= OpenVersions(span), key))
-                {
-                    return key;
-                }
-            }
-
-            return end;
-        }
-        finally
-        {
-            cursor?.Dispose();
-        }
+        return new(scan, upTo, keys, end, _core.Leader);
     }
 
     // Returns the keys with a version above a timestamp in the first part of a span, and the end of that part.
-    private (IEnumerable<Key> Keys, Key End) SearchChangedKeys(RecentWrites recent, KeySpan span, HlcTimestamp after)
+    private (List<Key> Keys, Key End) SearchChangedKeys(RecentWrites recent, KeySpan span, HlcTimestamp after)
     {
         var keys = new List<Key>();
         var above = HlcTimestamp.Earlier(after, recent.Floor);
@@ -82,12 +114,6 @@ internal sealed partial class RangeReplica
         });
         recent.Cover(new(span.Start, end));
         return (keys, end);
-    }
-
-    private IOrderedCursor OpenVersions(KeySpan span)
-    {
-        var bounds = MvccKey.SpanBounds(span);
-        return _node.Storage.OpenCursor(bounds.Start, bounds.End);
     }
 
     private void ForgetRecentWrites() => _recent = PlantedBug.Is(BugKeepsRecentWrites) ? _recent : null;

@@ -183,8 +183,16 @@ internal sealed partial class RangeReplica
         var (resolved, _) = Resolved();
         if (at <= resolved && (_intents.Count == 0 || FirstLock(operation, at) is null))
         {
-            _node.Reply(
-                caller, OutOfRange(operation) as RangeOutcome ?? OutdatedReader(caller, operation) ?? Read(operation, at, false, false));
+            var refusal = OutOfRange(operation) as RangeOutcome ?? OutdatedReader(caller, operation);
+            if (refusal is null && operation is RangeOperation.Scan { ChangesAfter: not null, IsBulk: false } scan && Refusal(scan) is null)
+            {
+                AnswerChanges(caller, scan, at);
+            }
+            else
+            {
+                _node.Reply(caller, refusal ?? Read(operation, at, false, false));
+            }
+
             return true;
         }
 
@@ -430,52 +438,6 @@ internal sealed partial class RangeReplica
         }
 
         return all;
-    }
-
-    private RangeOutcome Scan(RangeOperation.Scan scan, HlcTimestamp at, bool strong, bool record)
-    {
-        var span = scan.Span.Intersect(Descriptor!.Span);
-        if (span.IsEmpty || (scan.Descending ? scan.Span.End > Descriptor.Span.End : scan.Span.Start < Descriptor.Span.Start))
-        {
-            return _node.MovedFrom(this, scan.Descending ? scan.Span.End : scan.Span.Start);
-        }
-
-        if (scan.ChangesAfter is { } since && IsTooOld(since) && !PlantedBug.Is(BugChangesBelowThreshold))
-        {
-            return new RangeOutcome.TooOld(_threshold);
-        }
-
-        if (scan.IsBulk)
-        {
-            Record(record, span, at);
-            var stored = new StoredRows(_node.Storage, span, scan.ChangesAfter, at);
-            return new RangeOutcome.Scanned([], scan.Span, at, strong, _core.Leader) { Stored = stored };
-        }
-
-        if (scan.ChangesAfter is { } after)
-        {
-            return ScanChanges(scan, span, after, at, record);
-        }
-
-        _rows.Clear();
-        var limits = new MvccScanLimits(scan.RowsMax, scan.BytesMax);
-        var end = _node.Mvcc.Scan(_node.Storage, span, at, limits, scan.Descending, _rows);
-        Record(record, end.Read, at);
-        if (_load.AwaitsScan)
-        {
-            _load.Sample(end.Read);
-        }
-
-        var rows = ImmutableArray.CreateBuilder<FoundValue>(_rows.Count);
-        foreach (var row in _rows)
-        {
-            rows.Add(new(row.Key, row.Timestamp, row.Value));
-        }
-
-        var rest = scan.Descending
-            ? new KeySpan(scan.Span.Start, end.Rest?.End ?? span.Start)
-            : new KeySpan(end.Rest?.Start ?? span.End, scan.Span.End);
-        return new RangeOutcome.Scanned(rows.MoveToImmutable(), rest.IsEmpty ? null : rest, at, strong, _core.Leader);
     }
 
     private void Record(bool record, KeySpan span, HlcTimestamp at)

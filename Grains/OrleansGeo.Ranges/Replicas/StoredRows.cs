@@ -8,7 +8,7 @@ internal sealed class StoredRows : IStoredRows
 {
     private static readonly MvccScanLimits s_piece = new(RowsMax: 64, BytesMax: 32 << 10);
     private readonly MvccReader _reader = new();
-    private readonly BulkCursor _cursor;
+    private readonly DetachedCursor _cursor;
     private readonly Func<IOrderedCursor, Key?> _visitPiece;
     private MvccRowVisitor? _visit;
 
@@ -16,7 +16,7 @@ internal sealed class StoredRows : IStoredRows
     public StoredRows(IStorageEngine storage, KeySpan span, HlcTimestamp? since, HlcTimestamp at)
     {
         var bounds = MvccKey.SpanBounds(span);
-        (_cursor, Unread) = (storage.OpenBulkCursor(bounds.Start, bounds.End), span);
+        (_cursor, Unread) = (storage.OpenDetachedCursor(bounds.Start, bounds.End, isBulk: true), span);
 
         // The first seek may wait for the disk, so it is left to the thread that reads.
         _visitPiece = cursor => Unread.Start != span.Start || cursor.SeekAtOrAfter(bounds.Start)

@@ -130,11 +130,11 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         return OpenCursor(0, start, end);
     }
 
-    public BulkCursor OpenBulkCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    public DetachedCursor OpenDetachedCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isBulk)
     {
         ThrowIfUnusable();
         StoreYoungOf(start, end);
-        return Own(new BulkCursor(new RocksDbCursor(this, _db, 0, start, end, isBulk: true, _count), Forget));
+        return Own(new DetachedCursor(new RocksDbCursor(this, _db, 0, start, end, isBulk, _count), Forget));
     }
 
     public IStorageSnapshot OpenSnapshot(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)

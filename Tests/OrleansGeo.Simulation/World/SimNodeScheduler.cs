@@ -44,6 +44,10 @@ public sealed class SimNodeScheduler : NodeScheduler
     /// <summary>Pauses the process, like SIGSTOP. New work waits until the end of the pause.</summary>
     public void Pause(long micros) => PausedUntilMicros = Math.Max(PausedUntilMicros, _world.NowMicros + micros);
 
+    /// <summary>Runs the work after all that is queued now.</summary>
+    public override Task<T> RunBesideAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, this);
+
     /// <inheritdoc />
     public override void Stop()
     {

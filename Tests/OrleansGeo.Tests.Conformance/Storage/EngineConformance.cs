@@ -289,12 +289,14 @@ public abstract class EngineConformance<THarness> : IDisposable
         Harness.Open().Dispose();
     }
 
-    [Fact]
-    public async Task Bulk_cursor_shows_one_moment_to_another_thread()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Detached_cursor_shows_one_moment_to_another_thread(bool isBulk)
     {
         using var engine = Harness.Open();
         engine.PutAll("a", "b", "c");
-        using var cursor = engine.OpenBulkCursor(B("b"), B("z"));
+        using var cursor = engine.OpenDetachedCursor(B("b"), B("z"), isBulk);
         var read = Task.Run(() => cursor.Use(static keys => keys.SeekAtOrAfter([])));
         var batch = new WriteBatch();
         batch.DeleteRange(B("a"), B("z"));

@@ -96,7 +96,7 @@ public sealed class RocksDbEngineTests : IDisposable
             using var snapshot = engine.OpenSnapshot(Lowest, Highest);
             using var cursor = engine.OpenCursor("", "z");
             using var older = snapshot.OpenCursor("", "z");
-            using var bulk = engine.OpenBulkCursor(Lowest, Highest);
+            using var bulk = engine.OpenDetachedCursor(Lowest, Highest, isBulk: true);
             Assert.True(cursor.SeekAtOrAfter(B("a")));
             Assert.True(older.SeekBefore(B("z")));
             Assert.True(engine.OpenHandles > idle);
@@ -106,7 +106,7 @@ public sealed class RocksDbEngineTests : IDisposable
         Assert.Equal(idle, engine.OpenHandles);
 
         var left = (engine.OpenCursor("", "z"), engine.OpenSnapshot(Lowest, Highest).OpenCursor("", "z"));
-        using var leftBulk = engine.OpenBulkCursor(Lowest, Highest);
+        using var leftBulk = engine.OpenDetachedCursor(Lowest, Highest, isBulk: true);
         Assert.True(engine.OpenHandles > idle);
         engine.Dispose();
         Assert.Equal(0, engine.OpenHandles);

@@ -284,6 +284,27 @@ public sealed class ChangeFeedTests
         Assert.Equal(["Update 4998 later"], CatchUp(1, ref cursor).Select(Describe));
     }
 
+    [Fact]
+    public void A_node_stops_when_a_feed_reads_damaged_rows_beside_its_scheduler()
+    {
+        Start();
+        var node = ScenarioHost.NodesOf(ScenarioHost.Home).First(home => home != _host.LeaseholderOf(s_table));
+        var cursor = Begin(node.Value, ChangeStart.Now);
+        CatchUp(node.Value, ref cursor);
+        WriteAll(Enumerable.Range(0, 900).Select(i => $"{i:D3}"));
+        _host.RunFor(2_000);
+        for (var i = 0; i < 30; i++)
+        {
+            _host.Cluster.FlipBit(node);
+        }
+
+        var request = new ChangeRequest("geo", s_table.Table, new ChangeStart.After(cursor));
+        _host.Begin(() => _host.StoreOf(node)!.ReadChangesAsync(request, s_patient, default));
+        _host.RunUntil(() => _host.NodeOf(node).IsStopped, 400, "the node continues with damaged rows");
+        _host.Crash([node]);
+        Assert.Equal(900, CatchUp(7, ref cursor).Count);
+    }
+
     private static string Describe(CommittedChange change) => $"{change.Kind} {change.Key[0].AsString()} {change.Row?["v"].AsString()}";
 
     private void Start(Func<NodeOptions, NodeOptions>? tune = null) => _host = new(19, tune, syncMicros: 200);

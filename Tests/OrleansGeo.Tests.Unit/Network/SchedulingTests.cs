@@ -40,6 +40,28 @@ public sealed class SchedulingTests
     }
 
     [Fact]
+    public async Task Work_beside_the_scheduler_does_not_block_it_and_runs_one_piece_at_a_time()
+    {
+        var scheduler = NewScheduler(out _);
+        using var release = new ManualResetEventSlim();
+        var (started, continued) = (NewSignal(), NewSignal());
+        var isBlocked = true;
+        var first = scheduler.RunBesideAsync(() =>
+        {
+            started.SetResult();
+            var isReleased = release.Wait(s_timeout, Cancellation);
+            isBlocked = false;
+            return isReleased && !scheduler.IsCurrent;
+        });
+        var second = scheduler.RunBesideAsync(() => isBlocked);
+        await started.Task.WaitAsync(s_timeout, Cancellation);
+        scheduler.Post(_ => continued.SetResult(), null);
+        await continued.Task.WaitAsync(s_timeout, Cancellation);
+        release.Set();
+        Assert.Equal((true, false), (await first, await second));
+    }
+
+    [Fact]
     public async Task Work_of_many_threads_does_not_overlap_and_is_not_lost()
     {
         var scheduler = NewScheduler(out _);

@@ -3,7 +3,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Storage;
 
 /// <summary>A cursor that any thread may use and dispose, while the owner of its engine writes. Disposal waits for a use to end.</summary>
-public sealed class BulkCursor(IOrderedCursor cursor, Action<BulkCursor>? disposed = null) : IDisposable
+public sealed class DetachedCursor(IOrderedCursor cursor, Action<DetachedCursor>? disposed = null) : IDisposable
 {
     private readonly Lock _gate = new();
     private bool _isDisposed;
