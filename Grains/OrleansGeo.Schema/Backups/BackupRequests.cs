@@ -1,24 +1,7 @@
 namespace OrleansGeo.Schema;
 
-/// <summary>The record of a new operation, and the writes that are executed together with it.</summary>
-internal sealed record PlannedOperation(string Database, JobState Job)
-{
-    public string? Table { get; init; }
-
-    public ImmutableArray<KeyWrite> Writes { get; init; } = [];
-
-    /// <summary>The number of ids that the writes use.</summary>
-    public long Ids { get; init; }
-}
-
-/// <summary>Plans an operation, given its id and the next free id of the catalog.</summary>
-internal delegate Task<(PlannedOperation? Planned, GeoError? Error)> OperationPlanner(string id, long nextId);
-
-/// <summary>
-/// Begins the operations on backups. Each is checked while its request runs, so that most mistakes are errors of the request. Every begin
-/// writes the counter of ids, so it is decided again if another one came first: no backup is deleted while an operation begins to use it.
-/// </summary>
-internal sealed class BackupRequests(GatewayServices core, CatalogReader reader, CatalogCommit commit, BackupCatalog catalog)
+/// <summary>Begins the operations on backups. Each is checked while its request runs, so most mistakes are errors of the request.</summary>
+internal sealed class BackupRequests(GatewayServices core, OperationBegins begins, CatalogCommit commit, BackupCatalog catalog)
 {
     private readonly BackupPlanner _backups = new(core, catalog);
     private readonly RestorePlanner _restores = new(core, catalog);
@@ -60,36 +43,12 @@ internal sealed class BackupRequests(GatewayServices core, CatalogReader reader,
         return (job is null ? null : new(spec.Source.Database, job), error);
     };
 
-    /// <summary>
-    /// Returns the writes that begin an operation. There is neither a plan nor an error if the planner has nothing to do.
-    /// </summary>
-    public async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, string id, OperationPlanner plan)
-    {
-        var (found, error) = await reader.ReadAsync(scope, SystemKeys.NextId);
-        if ((error ?? await core.RefreshSystemAsync(scope) ?? PlacementChanges.TooMany(core)) is { } refused)
-        {
-            return (null, refused);
-        }
-
-        // An earlier decision may have used older versions of the tables.
-        scope.Tables = null;
-        var nextId = CatalogChanges.NextId(found!.Values[0]);
-        (var planned, error) = await plan(id, nextId);
-        return planned is null ? (null, error) : (new(
-        [
-            PlacementChanges.Begin(
-                new(id, planned.Database, planned.Table, OperationState.Running, core.Host.Clock, null) { Job = planned.Job }),
-            CatalogChanges.Counter(found.Values[0], nextId + planned.Ids),
-            .. planned.Writes,
-        ]), null);
-    }
-
     private Task<CatalogEnd> BeginAsync(RequestState scope, string database, ImmutableArray<byte> content, OperationPlanner plan)
     {
         var key = scope.Options.IdempotencyKey;
         var id = PlacementChanges.NewId(core, database, key);
         var body = RequestIds.Hash(Convert.ToHexStringLower(content.AsSpan()));
-        return commit.RunAsync(scope, new(database, SystemKeys.Operation(id), key, body), () => PlanAsync(scope, id, plan));
+        return commit.RunAsync(scope, new(database, SystemKeys.Operation(id), key, body), () => begins.PlanAsync(scope, id, plan));
     }
 
     private async Task<(PlannedOperation? Planned, GeoError? Error)> PlanDeleteAsync(RequestState scope, BackupRef backup)

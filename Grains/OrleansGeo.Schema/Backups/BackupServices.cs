@@ -10,9 +10,10 @@ internal sealed class BackupServices
         var tasks = new TaskSender(core);
         var (catalog, deletion) = (new BackupCatalog(core, tasks), new BackupDeletion(tasks));
         Worker = new(core, new(core, fixedReads));
-        Requests = new(core, reader, commit, catalog);
+        var begins = new OperationBegins(core, reader, commit);
+        Requests = new(core, begins, commit, catalog);
         Schedules = new(core, reader, commit, Requests);
-        Scheduler = new(core, commit, Requests, catalog);
+        Scheduler = new(core, commit, begins, Requests, catalog);
         jobs.Add(new BackupJob(core, tasks, catalog, deletion));
         jobs.Add(new BackupVerification(tasks));
         jobs.Add(deletion);

@@ -198,7 +198,11 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     }
 
     /// <summary>Allocates an id from the counter of the cluster.</summary>
-    public async Task<(long Id, GeoError? Error)> AllocateIdAsync(RequestState scope)
+    public Task<(long Id, GeoError? Error)> AllocateIdAsync(RequestState scope) => AllocateIdsAsync(scope, catalog, commit, 1);
+
+    /// <summary>Allocates consecutive ids, and returns the first.</summary>
+    public static async Task<(long First, GeoError? Error)> AllocateIdsAsync(
+        RequestState scope, CatalogReader catalog, CatalogCommit commit, long count)
     {
         long id = 0;
         var end = await commit.RunAsync(
@@ -211,7 +215,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             }
 
             id = NextId(found.Values[0]);
-            return (new([Counter(found.Values[0], id + 1)]), null);
+            return (new([Counter(found.Values[0], id + count)]), null);
         });
         return (id, end.Error);
     }

@@ -18,9 +18,10 @@ public sealed class BackupFaultTests
     private static readonly string[] s_regions = [East, West, Europe];
     private bool _isWriting = true;
 
-    /// <summary>Two seeds, or as many as <c>GEO_BACKUP_SEEDS</c> says.</summary>
-    public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, int.TryParse(Environment.GetEnvironmentVariable("GEO_BACKUP_SEEDS"), out var count) ? count : 2)];
+    /// <summary>Two seeds, or as many as <c>GEO_BACKUP_SEEDS</c> says. With seed 42, splits once kept a backup from beginning.</summary>
+    public static TheoryData<int> Seeds => int.TryParse(Environment.GetEnvironmentVariable("GEO_BACKUP_SEEDS"), out var count)
+        ? [.. Enumerable.Range(1, count)]
+        : [1, 42];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -4,7 +4,8 @@ namespace OrleansGeo.Schema;
 /// Begins the backups of schedules, and deletes their old ones. The leader of the system range runs it. An operation is begun in the same
 /// write that advances its schedule, so each due time gets at most one. Times that passed during an outage get one backup together.
 /// </summary>
-internal sealed class BackupScheduler(GatewayServices core, CatalogCommit commit, BackupRequests requests, BackupCatalog catalog)
+internal sealed class BackupScheduler(
+    GatewayServices core, CatalogCommit commit, OperationBegins begins, BackupRequests requests, BackupCatalog catalog)
 {
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(20);
 
@@ -85,7 +86,7 @@ internal sealed class BackupScheduler(GatewayServices core, CatalogCommit commit
     {
         var (schedule, id) = (record.Info.Schedule, PlacementChanges.NewId(core, string.Empty, null));
         var spec = new BackupSpec(new(schedule.Location, BackupNames.OfSchedule(schedule.Name, record.Info.Next)), schedule.Source);
-        var (plan, error) = await requests.PlanAsync(scope, id, async (_, nextId) =>
+        var (plan, error) = await begins.PlanAsync(scope, id, async (_, nextId) =>
         {
             // After an error the backup is full, and its own plan reports the error.
             var all = schedule.FullEvery > 1 ? (await catalog.FindAsync(scope.Fork(s_baseTimeout), schedule.Location, null)).Backups : [];
@@ -107,7 +108,7 @@ internal sealed class BackupScheduler(GatewayServices core, CatalogCommit commit
     private async Task<(ScheduleRecord Next, CatalogPlan? Plan)> PruneAsync(RequestState scope, ScheduleRecord record)
     {
         var schedule = record.Info.Schedule;
-        var (plan, error) = await requests.PlanAsync(scope, PlacementChanges.NewId(core, string.Empty, null), async (_, _) =>
+        var (plan, error) = await begins.PlanAsync(scope, PlacementChanges.NewId(core, string.Empty, null), async (_, _) =>
         {
             var (all, unread) = await catalog.FindAsync(scope, schedule.Location, null);
             var expired = Expired(core.View, schedule, all);
