@@ -113,15 +113,13 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
         RankFor(part));
 
     // Within a range, the node that has begun it continues. A new range goes to one of its followers. This node may not know the range or
-    // its leader, so others decline. After a problem, which may be that of one node, all but the leader take turns.
+    // its leader, so others decline. After a problem, which may be that of one node, all take turns.
     private Func<NodeId, int> RankFor(ExportedPart part)
     {
         var range = core.Router.Find(core.View, new(part.Progress.Key ?? part.Start));
         var leader = range is null ? NodeId.None : core.Host.LeaderHint(range.Id);
         var stored = range?.Configuration.Members().Where(node => !range.Configuration.IsWitness(node)).ToArray() ?? [];
-        return node => !part.IsDelayed && node.Value == part.Progress.Node ? 0
-            : node == leader ? 3
-            : part.IsDelayed || stored.Contains(node) ? 1 : 2;
+        return node => part.IsDelayed || node.Value == part.Progress.Node ? 0 : node == leader ? 3 : stored.Contains(node) ? 1 : 2;
     }
 
     private async Task<JobStep> WriteManifestAsync(RequestState scope, JobState job, BackupState state)

@@ -52,6 +52,17 @@ public sealed class BackupSourceTests
     }
 
     [Fact]
+    public void A_backup_advances_when_two_files_take_longer_than_a_task_may()
+    {
+        var story = Begin(new(25), rows: 24, rowBytes: 400_000);
+        story.Main.ExtraDelayMs = static path => path.EndsWith(".rows", StringComparison.Ordinal) ? 11_000 : 0;
+        var backup = BackUp(story, "b");
+        Assert.Equal((24, 3), (backup.Rows, story.Main.RowFiles.Count()));
+        story.Main.ExtraDelayMs = static _ => 0;
+        AssertRestores(story, backup);
+    }
+
+    [Fact]
     public void A_node_without_replicas_reads_rows_and_changes_in_pages()
     {
         var story = Begin(new(23, onlyNodeWithMain: $"{ScenarioHost.NodesOf(West)[0]}"), rows: 4, rowBytes: 200_000);

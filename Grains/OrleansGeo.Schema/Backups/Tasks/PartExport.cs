@@ -21,14 +21,22 @@ internal sealed class PartExport(NodeId self, FollowerScans scans, ExportThrottl
         }
 
         run.BeginWork();
-        var written = Task.CompletedTask;
+        var (written, next) = (Task.CompletedTask, reader.Next);
         try
         {
             do
             {
                 var file = await reader.ReadFileAsync();
                 await written;
-                written = WriteAsync(run, folder, file, reader.Next, reader.IsDone);
+                if (run.Progress != task.Progress && run.MustReport)
+                {
+                    // The location is slow. After another file, the job would no longer wait for the result, and would repeat both.
+                    file.Release();
+                    break;
+                }
+
+                next = reader.Next;
+                written = WriteAsync(run, folder, file, next, reader.IsDone);
             }
             while (!reader.ShouldStop);
         }
@@ -39,8 +47,8 @@ internal sealed class PartExport(NodeId self, FollowerScans scans, ExportThrottl
 
         if (run.Progress is { File: { } last, Key: null, IsDone: false })
         {
-            Remember(last, reader.Next);
-            run.Progress = run.Progress with { Node = reader.IsLocal ? self.Value : null };
+            Remember(last, next);
+            run.Progress = run.Progress with { Node = scans.ShouldReadLocally(next, task.At) ? self.Value : null };
         }
     }
 
