@@ -32,6 +32,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     private readonly SharedPages _pages = new(core.Host.Time);
     private readonly Queue<HlcTimestamp> _recentEnds = [];
     private (HlcTimestamp End, long ChosenAt)? _window;
+    private Task _lastDecoded = Task.CompletedTask;
 
     public async Task<GeoResult<ChangePage>> ReadAsync(RequestState scope, ChangeRequest request)
     {
@@ -213,11 +214,22 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             return;
         }
 
-        await core.Host.RunBesideAsync(() =>
+        // The pages of all readers take turns. Scans run on the same thread, and would time out behind a hundred pages.
+        var (previous, ended) = (_lastDecoded, new TaskCompletionSource());
+        _lastDecoded = ended.Task;
+        try
         {
-            page.Add(table, changes);
-            return page;
-        });
+            await previous;
+            await core.Host.RunBesideAsync(() =>
+            {
+                page.Add(table, changes);
+                return page;
+            });
+        }
+        finally
+        {
+            ended.SetResult();
+        }
     }
 
     // A reader that is a little behind reads only up to the first page that others share. Otherwise it would read all changes again, and

@@ -105,8 +105,8 @@ internal sealed class VersionScans(GatewayServices core, FixedTimestampReads fix
     private static int NextCount(int ranges, int count, int versions) =>
         Math.Min(Math.Min(2 * count, RangesAtOnceMax), 1 + ((ChangesMax - versions) * ranges / Math.Max(1, versions)));
 
-    // The node's own replicas answer at once, on its thread. So the reads of all feeds take turns, and only one of them at a time is in the
-    // node's queue. Otherwise writes and heartbeats would wait for a search of every reader.
+    // The node's own replicas search for changed keys on its thread. So the reads of all feeds take turns, and only one of them at a time
+    // is in the node's queue. Otherwise writes and heartbeats would wait for a search of every reader.
     private static async Task TurnAfterAsync(Task previous)
     {
         await previous;

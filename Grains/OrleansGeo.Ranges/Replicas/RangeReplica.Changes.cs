@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using OrleansGeo.Storage;
 
 namespace OrleansGeo.Ranges;
@@ -26,7 +27,7 @@ internal sealed partial class RangeReplica
     private const int BesideKeysMin = 8;
 
     // Further scans are read on the scheduler, where their callers take turns. In a long queue, they would time out.
-    private const int ScansBesideMax = 16;
+    private const int ScansBesideMax = 8;
     private RecentWrites? _recent;
 
     // Most feeds come here, because they read at timestamps that the replica has resolved.
@@ -47,23 +48,31 @@ internal sealed partial class RangeReplica
     private async Task AnswerBesideAsync(Caller caller, ChangedKeys changed, DetachedCursor cursor)
     {
         _node.ScansBeside++;
-        var read = _node.RunBesideAsync(() =>
+        try
+        {
+            _node.Reply(caller, await _node.RunBesideAsync(Read));
+        }
+        catch (Exception failure) when (!_node.IsStopped && !Stopped)
+        {
+            // It has the same effects as a failure on the node's scheduler.
+            _node.Enter(this, failure, static (_, failure) => ExceptionDispatchInfo.Throw(failure));
+        }
+        catch (Exception)
+        {
+            _node.Reply(caller, new RangeOutcome.NoReplica());
+        }
+        finally
+        {
+            _node.ScansBeside--;
+        }
+
+        RangeOutcome Read()
         {
             using (cursor)
             {
                 return cursor.Use(changed.Read);
             }
-        });
-        await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        _node.ScansBeside--;
-        if (_node.IsStopped || Stopped)
-        {
-            _node.Reply(caller, new RangeOutcome.NoReplica());
-            return;
         }
-
-        // A failure of the read has the same effects as one on the node's scheduler.
-        _node.Enter(this, (caller, read), static (replica, call) => replica._node.Reply(call.caller, call.read.GetAwaiter().GetResult()));
     }
 
     private RangeOutcome.Scanned ReadChanges(ChangedKeys changed)

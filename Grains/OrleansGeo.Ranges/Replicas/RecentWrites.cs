@@ -65,7 +65,7 @@ internal sealed class RecentWrites(HlcTimestamp floor)
         : searched.Start > Covered.End ? Covered
         : new(searched.Start < Covered.Start ? searched.Start : Covered.Start, searched.End > Covered.End ? searched.End : Covered.End);
 
-    /// <summary>Returns the keys of a span with versions between two timestamps, once for each; null if storage must be searched.</summary>
+    /// <summary>Returns the key of each version in a span between two timestamps, unordered; null if storage must be searched.</summary>
     public List<Key>? Find(KeySpan span, HlcTimestamp after, HlcTimestamp upTo)
     {
         if ((after < Floor && !PlantedBug.Is(BugIgnoresFloor)) || !Covered.Contains(span))
