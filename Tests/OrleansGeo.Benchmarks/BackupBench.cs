@@ -21,7 +21,11 @@ internal static class BackupBench
         await LoadAsync(cluster, options);
         await AwaitCompactionsAsync();
         await RunAsync(cluster, BeginAsync(cluster, s_first.Name));
-        var bytes = BytesIn(cluster.BackupFolder);
+
+        // The folder may also have files of a task that was repeated.
+        var listed = await cluster.Stores[0].ListBackupsAsync(s_first.Location, s_patient, default);
+        KvBench.Check(listed);
+        var bytes = listed.Value!.Items[0].Bytes;
         if (options.Only != "put")
         {
             await CompareWithDiskAsync(cluster, options, bytes);
