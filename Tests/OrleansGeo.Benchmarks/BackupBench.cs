@@ -53,10 +53,15 @@ internal static class BackupBench
             ("the disk alone, synced files of 4 MiB", name => Task.Run(() => WriteFiles(Path.Combine(cluster.BackupFolder, name), bytes))),
             ("backup, from its request to its end", name => RunAsync(cluster, BeginAsync(cluster, name))),
         ];
+        var round = 0;
         var results = await Rounds.RunAsync(options.Rounds, cases, async one =>
         {
-            var took = await one.Write("again");
-            Directory.Delete(Path.Combine(cluster.BackupFolder, "again"), recursive: true);
+            var name = $"round-{++round}";
+            var took = await one.Write(name);
+
+            // The folder stays, because a task that was repeated may still write to it.
+            var files = Directory.GetFiles(Path.Combine(cluster.BackupFolder, name), "*.rows", SearchOption.AllDirectories);
+            Array.ForEach(files, File.Delete);
             await Task.Delay(TimeSpan.FromSeconds(options.WarmupSeconds));
             return took.TotalSeconds;
         });
@@ -172,7 +177,7 @@ internal static class BackupBench
         var began = Stopwatch.GetTimestamp();
         for (var written = 0L; written < bytes; written += content.Length)
         {
-            using var file = File.OpenHandle(Path.Combine(folder, $"{written}"), FileMode.CreateNew, FileAccess.Write);
+            using var file = File.OpenHandle(Path.Combine(folder, $"{written}.rows"), FileMode.CreateNew, FileAccess.Write);
             RandomAccess.Write(file, content, 0);
             RandomAccess.FlushToDisk(file);
         }
