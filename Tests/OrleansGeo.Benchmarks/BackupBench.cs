@@ -22,7 +22,7 @@ internal static class BackupBench
         await AwaitCompactionsAsync();
         await RunAsync(cluster, BeginAsync(cluster, s_first.Name));
 
-        // The folder may also have files of a task that was repeated.
+        // Repeated tasks leave extra files, so the size comes from the manifest.
         var listed = await cluster.Stores[0].ListBackupsAsync(s_first.Location, s_patient, default);
         KvBench.Check(listed);
         var bytes = listed.Value!.Items[0].Bytes;
@@ -59,7 +59,7 @@ internal static class BackupBench
             var name = $"round-{++round}";
             var took = await one.Write(name);
 
-            // The folder stays, because a task that was repeated may still write to it.
+            // A late task may still write to the folder, so only its files are deleted.
             var files = Directory.GetFiles(Path.Combine(cluster.BackupFolder, name), "*.rows", SearchOption.AllDirectories);
             Array.ForEach(files, File.Delete);
             await Task.Delay(TimeSpan.FromSeconds(options.WarmupSeconds));
