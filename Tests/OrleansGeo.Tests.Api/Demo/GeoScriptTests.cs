@@ -6,6 +6,8 @@ namespace OrleansGeo.Tests.Api.Demo;
 /// <summary>Tests of <c>./geo</c> where it must answer without building anything.</summary>
 public sealed class GeoScriptTests
 {
+    private static string Script => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "..", "geo"));
+
     [Theory]
     [InlineData("--help", 0, "demo [options]")]
     [InlineData("demo --help", 0, "--script NAME")]
@@ -15,8 +17,7 @@ public sealed class GeoScriptTests
     [InlineData("cluster start", 2, "'cluster' needs up, down or status")]
     public async Task Help_and_invalid_usage_are_answered_without_a_build(string arguments, int code, string text)
     {
-        var script = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "..", "geo"));
-        var start = new ProcessStartInfo("bash", [script, .. arguments.Split(' ')])
+        var start = new ProcessStartInfo("bash", [Script, .. arguments.Split(' ')])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -29,6 +30,21 @@ public sealed class GeoScriptTests
         Assert.Contains(text, said, StringComparison.Ordinal);
         Assert.DoesNotContain("building", said, StringComparison.Ordinal);
         Assert.Equal(code, process.ExitCode);
+    }
+
+    [Fact]
+    public async Task Every_command_of_the_client_is_listed_and_passed_on()
+    {
+        using var client = new Cli.Geo(url: null);
+        var commands = (await client.OkAsync("--help")).Split("Commands:")[1].Split('\n')
+            .Where(static line => line is [' ', ' ', not ' ', ..]).Select(static line => line.Trim().Split(' ')[0]).ToHashSet();
+        var script = await File.ReadAllTextAsync(Script, TestContext.Current.CancellationToken);
+        Assert.Contains("backup", commands);
+        Assert.Superset(commands, WordsBetween("  db, ", "\n"));
+        Assert.Superset(commands, WordsBetween("  db | ", ")"));
+
+        HashSet<string> WordsBetween(string start, string end) =>
+            ["db", .. script.Split(start)[1].Split(end)[0].Split([' ', ',', '|', '\\', '\n'])];
     }
 
     private static string Here([CallerFilePath] string path = "") => path;
