@@ -153,7 +153,8 @@ public abstract partial class GeoStoreConformance
             Assert.Equal((5, 5), (seen.Count, seen.Distinct().Count()));
         }
 
-        Ok(await UserAsync(WriteKind.Merge, "u3", [], ("n", Number(1))));
+        var merged = await UserAsync(WriteKind.Merge, "u3", [], ("n", Number(1)));
+        Ok(merged);
         var held = Ok(await ByAsync("by-n", All() with { Columns = ["note", "id"], Prefix = [Number(1)] })).Rows;
         Assert.Equal(["u1 1", "u3 3"], held.Select(row => $"{row.Row["id"]} {row.Row["note"]}"));
         Assert.All(held, row => Assert.Equal((HlcTimestamp.Zero, 2), (row.Version, row.Row.Values.Count)));
@@ -170,7 +171,10 @@ public abstract partial class GeoStoreConformance
             ReadBound.ExactStaleness(TimeSpan.FromSeconds(1)), ReadBound.BoundedStaleness(TimeSpan.FromSeconds(30)),
         })
         {
-            var then = Ok(await ByAsync("by-email", All() with { Prefix = [Text("e2")] }, bound)).Rows;
+            // Without the session, a replica that is behind could answer the bounded read from before the rows were written.
+            var options = Options with { Session = bound is ReadBound.Bounded ? merged.Meta.Session : null };
+            var byEmail = All() with { Index = "by-email", Prefix = [Text("e2")] };
+            var then = Ok(await Store.ScanAsync(s_users, byEmail, bound, options, Cancellation)).Rows;
             Assert.Equal(("u2", "2"), (Assert.Single(then).Key[0].AsString(), then[0].Row["note"].AsString()));
         }
 
