@@ -1,5 +1,6 @@
 using System.Globalization;
 using OrleansGeo.Api.Views;
+using OrleansGeo.Descriptions;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Watching;
@@ -51,14 +52,13 @@ public static class Say
         string.Create(CultureInfo.InvariantCulture, $"unfinished table {table.Number}");
 
     /// <summary>Formats a timestamp as a time in UTC, to the second.</summary>
-    internal static string Time(HlcTimestamp at) => Time(OperationView.TimeOf(at));
+    internal static string Time(HlcTimestamp at) =>
+        OperationView.TimeOf(at).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
     /// <summary>Describes an operation. The moment of a backup or copy is shown as a time, not as a version.</summary>
-    internal static string Operation(OperationInfo operation) => OperationView.Of(operation) is { AsOf: { } version, AsOfTime: { } time }
-        ? operation.What.Replace(version, Time(time), StringComparison.Ordinal) : operation.What;
+    internal static string Operation(OperationInfo operation) => OperationText.FindMoment(operation.What) is { } at
+        ? operation.What.Replace(at.ToString(), Time(at), StringComparison.Ordinal) : operation.What;
 
     /// <summary>Formats a coordinate of a drawing.</summary>
     public static string At(double value) => value.ToString("0.#", CultureInfo.InvariantCulture);
-
-    private static string Time(DateTime utc) => utc.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 }
