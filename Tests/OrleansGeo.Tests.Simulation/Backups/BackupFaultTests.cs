@@ -69,9 +69,7 @@ public sealed class BackupFaultTests
         var table = story.Create("files", new TableLocality.Regional());
         for (var i = 0; i < Rows; i++)
         {
-            var content = new byte[400_000];
-            new Prng((ulong)i).Fill(content);
-            story.Write(table, Put($"k{i:D2}", "x") with { Values = [new("big", Datum.FromBytes(content))] });
+            story.Write(table, Large($"k{i:D2}", 400_000, i));
         }
 
         // A task reports after two seconds. So with these delays, it never has all files.

@@ -109,13 +109,6 @@ public sealed class BackupSourceTests
         return story;
     }
 
-    private static RowWrite Large(string key, int bytes, int seed)
-    {
-        var content = new byte[bytes];
-        new Prng((ulong)seed).Fill(content);
-        return Put(key, "x") with { Values = [new("big", Datum.FromBytes(content))] };
-    }
-
     private static void AssertRestores(BackupStory story, BackupInfo backup)
     {
         story.End(story.BeginRestore(backup.Name, "copy"));

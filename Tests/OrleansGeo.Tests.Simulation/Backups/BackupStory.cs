@@ -48,6 +48,14 @@ internal sealed class BackupStory
         : new(WriteKind.Put, ScenarioHost.Key(key),
             [new("v", Datum.FromString(value)), new("region", Datum.FromString(region))], Precondition.None);
 
+    /// <summary>Returns the put of a row with random bytes.</summary>
+    public static RowWrite Large(string key, int bytes, int seed)
+    {
+        var content = new byte[bytes];
+        new Prng((ulong)seed).Fill(content);
+        return Put(key, "x") with { Values = [new("big", Datum.FromBytes(content))] };
+    }
+
     public static RowWrite Delete(string key) => new(WriteKind.Delete, ScenarioHost.Key(key), [], Precondition.None);
 
     public static ImmutableSortedDictionary<string, string> Pairs(params (string Key, string Value)[] pairs) =>
