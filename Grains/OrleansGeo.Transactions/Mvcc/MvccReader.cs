@@ -87,8 +87,8 @@ public sealed class MvccReader
 
     /// <summary>
     /// Visits the versions of a span above a timestamp, by key and then newest first. The visitor returns false to skip the older versions
-    /// of its key. The search stops before the next key once it has passed <paramref name="stepsMax"/> keys and versions. It returns the
-    /// first key that was not searched.
+    /// of its key. After <paramref name="stepsMax"/> keys and versions, the search ends at the next key. Returns the first key that was not
+    /// searched.
     /// </summary>
     public Key FindVersionsAbove(
         IOrderedReader reader, KeySpan span, HlcTimestamp above, int stepsMax, Func<Key, HlcTimestamp, bool> visit) =>

@@ -38,7 +38,7 @@ internal sealed class TaskSender(GatewayServices core)
         NodeRecord[] live =
         [
             .. allowed.Where(node => core.Host.IsLive(node.Id)).OrderBy(node => node.Region != (home?.Region ?? self.Region))
-                .ThenBy(node => home is null && node.Id != self.Id).ThenBy(node => home is null ? 0 : rank?.Invoke(node.Id))
+                .ThenBy(node => home is null && node.Id != self.Id).ThenBy(node => rank?.Invoke(node.Id))
                 .ThenBy(node => (uint)(node.Id.Value + turn) * 2654435761u),
         ];
         NodeRecord? declined = null;
