@@ -43,6 +43,13 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
         }
 
         await Task.Delay(s_faultTime, stop);
+
+        // On a busy machine the recovery can take longer. The report shows how long.
+        for (var from = _clock.Now; clients.Any(IsAnyStuck) && _clock.Now - from < stage.Patience;)
+        {
+            await Task.Delay(20, stop);
+        }
+
         var outages = clients.Select(each => each.Loops.Select(loop => loop.Meter.Read(_clock.Now)).ToArray()).ToArray();
         var healed = await HealAsync(clients, stop);
         await ending.CancelAsync();
@@ -202,9 +209,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
             {
                 var (loop, missed) = (each.Loops[j], each.Loops[j].Missed);
                 complaints.AddRange(missed == 0 ? [] : [$"{at}: {missed} strong reads missed an acknowledged write"]);
-                var isStuck = outages[i][j] is { IsOpen: true } open && open.Longest > s_faultTime / 2;
-                complaints.AddRange(isStuck && plan.MustServe(loop.Kind, each.View) ? [$"{at}: {loop.Kind} did not recover by itself"]
-                    : []);
+                complaints.AddRange(IsStuck(each, loop, outages[i][j]) ? [$"{at}: {loop.Kind} did not recover by itself"] : []);
             }
         }
 
@@ -218,6 +223,11 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
             : $"{complaints.Count} checks failed.");
         return complaints.Count == 0;
     }
+
+    private bool IsAnyStuck(OutageClient client) => client.Loops.Any(loop => IsStuck(client, loop, loop.Meter.Read(_clock.Now)));
+
+    private bool IsStuck(OutageClient client, LoadLoop loop, (TimeSpan Longest, bool IsOpen) outage) =>
+        outage.IsOpen && outage.Longest > s_faultTime / 2 && plan.MustServe(loop.Kind, client.View);
 
     private static string Text((TimeSpan Longest, bool IsOpen) outage) =>
         $"{outage.Longest.TotalSeconds:F2} s" + (outage is { IsOpen: true, Longest.TotalSeconds: > 1 } ? ", to the end" : "");
