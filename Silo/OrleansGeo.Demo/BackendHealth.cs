@@ -8,6 +8,7 @@ public sealed class Backend(DemoNode node, double rttMs) : IDisposable
 {
     private CancellationTokenSource _lost = new();
     private volatile bool _ready;
+    private int _changes;
 
     /// <summary>The node.</summary>
     public DemoNode Node { get; } = node;
@@ -23,9 +24,17 @@ public sealed class Backend(DemoNode node, double rttMs) : IDisposable
     /// <summary>Cancelled when the node stops answering, so that requests that another node can handle do not wait for it.</summary>
     public CancellationToken Lost => Volatile.Read(ref _lost).Token;
 
+    /// <summary>The number of health checks whose result differed from the one before.</summary>
+    public int Changes => Volatile.Read(ref _changes);
+
     /// <summary>Records the result of a health check.</summary>
     public void Record(bool answers, bool ready)
     {
+        if (ready != _ready || answers == Lost.IsCancellationRequested)
+        {
+            Interlocked.Increment(ref _changes);
+        }
+
         _ready = ready;
         if (!answers)
         {

@@ -26,6 +26,9 @@ public sealed class DemoHost : IAsyncDisposable
     /// <summary>The address of the load balancer as text, without a slash at the end.</summary>
     public string UrlText => Url.GetLeftPart(UriPartial.Authority);
 
+    /// <summary>The nodes as the load balancer sees them, nearest first.</summary>
+    public ImmutableArray<Backend> Backends => _loadBalancer!.Backends;
+
     /// <summary>Starts the demo. When this returns, the ports are open and the nodes are getting ready.</summary>
     /// <exception cref="DemoRefusedException">A port is taken or the data cannot be used; nothing is left running.</exception>
     public static async Task<DemoHost> StartAsync(DemoOptions options, Action<string> tell)

@@ -32,6 +32,9 @@ public sealed class DemoLoadBalancer : IAsyncDisposable
 
     private DemoLoadBalancer(BackendHealth health) => _health = health;
 
+    /// <summary>The nodes, nearest first.</summary>
+    public ImmutableArray<Backend> Backends => _health.Backends;
+
     /// <summary>Starts the load balancer on a port that is already bound.</summary>
     public static async Task<DemoLoadBalancer> StartAsync(DemoCluster cluster, DemoOptions options, Socket listener)
     {

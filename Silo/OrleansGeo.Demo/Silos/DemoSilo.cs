@@ -37,6 +37,9 @@ public sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics, D
     /// <summary>The running node, or null.</summary>
     public NodeHost? Node => _node?.Running;
 
+    /// <summary>The services of the running silo, or null.</summary>
+    public IServiceProvider? Services => _host?.Services;
+
     /// <summary>True from a start to a crash or stop.</summary>
     public bool IsRunning => _host is not null;
 

@@ -76,6 +76,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The spans of which it has read every row; <see cref="AddSpan"/> adds one.</summary>
     public List<KeySpan> Spans => _spans;
 
+    /// <summary>The number of spans that a read is compared with, one after the other. Reads of single keys add none.</summary>
+    public int SpansSearched => _spansRead.Count;
+
     /// <summary>The tables that it uses, each as it was when the transaction first used it.</summary>
     public RequestSchemaVersions Tables { get; } = new();
 
