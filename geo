@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # The command for everything in this repository. `./geo help` lists what it does.
 #
-# It works from any directory and in a fresh clone, without a terminal or input. It changes nothing outside the repository, except that it
-# installs missing Debian packages if it may.
+# It works from any directory and in a fresh clone, without a terminal or input. It changes nothing outside the repository, except that some
+# commands install the Debian packages that they need; 'demo' and 'test' do so only for an option that says so.
 set -euo pipefail
 
 readonly EXIT_FAILED=1 EXIT_USAGE=2 EXIT_MISSING=3
@@ -48,7 +48,13 @@ usage: ./geo <command>
   sample                   an example program: an Orleans silo with a node, and a PostgreSQL; its code is in samples/own-silo
        --http-port P         port of REST and the sample's own endpoints (default 7600)
        --dir DIR             directory of its data (default artifacts/sample)
-  test                     build and run every test; the last line is "N passed, N failed, N skipped"
+  test [TIER] [NAME]       build and run tests; the last line is "N passed, N failed, N skipped"
+       default               the tier without TIER and NAME: needs only the .NET SDK, and runs in virtual time
+       system                real processes, PostgreSQL, a browser, and the commands of the documentation
+       long                  all seeds, planted bugs, nine silos, upgrades and packages
+       all                   all three tiers, which is also the tier of a NAME without TIER
+       NAME                  only the classes with this text in their full name
+       --install             install missing Debian packages; without them, the tests that need them are skipped
   bench [name] [options]   measure the performance; start with "bench kv"; "bench hosts" compares the host on Orleans, and "bench peers"
                            compares OrleansGeo with etcd and PostgreSQL
   sim [SCENARIO] [options] run simulation seeds; "sim help" lists the scenarios
@@ -66,7 +72,7 @@ usage: ./geo <command>
        --name N              name of the key: letters, digits, '-' and '_'
        --grant G             observe, read:DATABASE, write:DATABASE or admin:DATABASE, with * for all databases; can be repeated
        --api-keys FILE       add the key to this file; by default the line for the file is printed
-  verify                   check format, build and drift; changes no file that git tracks
+  verify                   check the format, and build all code with analyzers; changes no file that git tracks
   help                     show this text
 
 commands of the client for a running cluster; "./geo COMMAND --help" describes them, and docs/cli.md shows how to use them:
@@ -118,6 +124,7 @@ need_sdk() {
     die $EXIT_MISSING "no installed .NET SDK is $(sdk_wanted) or a later 10.0; install one from $SDK_PAGE and try again."
   fi
   [[ $version == 10.* ]] || die $EXIT_MISSING "the .NET SDK found is $version; OrleansGeo needs $(sdk_wanted) or a later 10.0."
+  sdk_folder="$(dotnet --list-sdks | sed -n "s/^$version \[\(.*\)\]$/\1/p")/$version"
 }
 
 sdk_wanted() { sed -n 's/.*"version": *"\([^"]*\)".*/\1/p' "$root/global.json" | head -n 1; }
@@ -136,25 +143,22 @@ need_etcd() {
   install_package etcd-server "etcd (the benchmark compares with it)"
 }
 
-# Only some tests need these packages. They are skipped if a package is missing and cannot be installed.
-want_for_tests() {
-  has_postgres || (need_postgres) || say "the tests with PostgreSQL will be skipped."
-  [[ $(id -u) -ne 0 ]] || PATH="$PATH:/usr/sbin:/sbin" command -v ip >/dev/null 2>&1 \
-    || (refresh_packages; install_package iproute2 "iproute2 (tests use it to cut regions off)") \
-    || say "the tests that cut regions off will be skipped."
-  local shell
-  for shell in zsh fish; do
-    command -v "$shell" >/dev/null 2>&1 || (refresh_packages; install_package "$shell" "$shell (tests complete commands in it)") \
-      || say "the tests of the completion in $shell will be skipped."
-  done
-  has_chromium || (refresh_packages; install_package chromium "Chromium (tests open the console in it)") \
-    || say "the tests of the console in a browser will be skipped."
+# Prints the Debian packages that tests of the system tier and the long tier need and that are missing.
+missing_for_tests() {
+  has_postgres || echo postgresql
+  has_chromium || echo chromium
+  has_iso_codes || echo iso-codes
+  [[ $(type -P zsh) ]] || echo zsh
+  [[ $(type -P fish) ]] || echo fish
+  [[ $(id -u) -ne 0 || $(PATH="$PATH:/usr/sbin:/sbin" type -P ip) ]] || echo iproute2 # Only root can use it to cut regions off.
 }
 
 has_chromium() { [[ -n $(type -P chromium chromium-browser google-chrome) ]]; }
 
+has_iso_codes() { [[ -r /usr/share/iso-codes/json/iso_3166-2.json ]]; }
+
 need_iso_codes() {
-  [[ -r /usr/share/iso-codes/json/iso_3166-2.json ]] && return 0
+  has_iso_codes && return 0
   refresh_packages
   install_package iso-codes "iso-codes (--load iso reads its data)"
 }
@@ -200,11 +204,6 @@ make_work() {
   trap 'rm -rf "$work"' EXIT
 }
 
-# Prints the projects of a solution, one path per line, relative to the root.
-projects_of() {
-  sed -n 's/.*"\([^"]*\.csproj\)".*/\1/p' "$1" | tr -s '\\' '/' | sort -u
-}
-
 restore() {
   local what=$1
   say "restoring the packages of $(basename "$what")"
@@ -214,28 +213,31 @@ restore() {
   fi
 }
 
-build_solution() {
-  local configuration=$1
-  say "building $(basename "$solution"), $configuration"
-  run_build "$solution" "$configuration" --no-restore
-}
-
 build_project() {
-  local project=$1 configuration=$2 options=()
-  [[ -e $root/$(dirname "$project")/obj/project.assets.json ]] || restore "$root/$project" # Otherwise the build does it silently.
-  say "building $(basename "$project" .csproj), $configuration"
-  # Analyzers take a third of the time. 'verify' and 'test' run them in the Debug build.
-  [[ $configuration != Release ]] || options=(-p:RunAnalyzers=false)
-  run_build "$root/$project" "$configuration" "${options[@]}"
+  local project=$1 configuration=$2
+  say "restoring and building $(basename "$project" .csproj), $configuration"
+  run_build "$root/$project" "$configuration" -p:RestoreLockedMode=true
 }
 
+# All projects share one compiler process, because its start takes longer than most of them. It has a name of its own, so that ending it
+# disturbs no other build.
 run_build() {
-  local what=$1 configuration=$2; shift 2
-  if ! (cd "$root" && dotnet build "$what" -c "$configuration" -v q -nodeReuse:false -p:UseSharedCompilation=false "$@") \
-      >"$work/build.log" 2>&1 </dev/null; then
-    cat "$work/build.log" >&2
+  local what=$1 configuration=$2 code=0 compiler="geo-$$"; shift 2
+  (cd "$root" && dotnet build "$what" -c "$configuration" -v m -tl:off -nodeReuse:false -p:SharedCompilationId="$compiler" "$@") \
+    2>&1 </dev/null | tee "$work/build.log" | show_progress || code=$?
+  dotnet exec "$sdk_folder/Roslyn/bincore/VBCSCompiler.dll" -shutdown "-pipename:$compiler" >/dev/null 2>&1 </dev/null || true
+  if ((code != 0)); then
+    grep -vE '^ +(Restored |[^ ]+ -> )' "$work/build.log" >&2
     die $EXIT_FAILED "the build failed; the errors are above."
   fi
+}
+
+# Reads the output of a build, and prints a line for each project that is done.
+show_progress() {
+  local first second _ began=$SECONDS
+  while read -r first second _; do
+    [[ $second != '->' ]] || printf '%5d s  %s\n' $((SECONDS - began)) "$first" >&2
+  done
 }
 
 dll_of() { printf '%s/%s/bin/%s/net10.0/%s.dll\n' "$root" "$(dirname "$1")" "$2" "$(basename "$1" .csproj)"; }
@@ -248,82 +250,6 @@ exec_program() {
   rm -rf "$work"
   cd "$caller_dir"
   exec dotnet exec "$dll" "$@"
-}
-
-# --- test -----------------------------------------------------------------------------------------------------------
-
-passed=0 failed=0 skipped=0
-child=""
-failures=() # Printed again at the end, so that they are easy to find in a long log.
-
-# Adds the results of a project and prints a line. A project that ran no test, crashed or wrote no results has failed.
-count_results() {
-  local name=$1 code=$2 xml=$3 seconds=$4 total=0 errors=0 p=0 f=0 s=0 not_run=0 note=""
-  if [[ -s $xml ]]; then
-    total="$(attribute total "$xml")" f="$(attribute failed "$xml")" s="$(attribute skipped "$xml")"
-    errors="$(attribute errors "$xml")" not_run="$(attribute not-run "$xml")" p="$(attribute passed "$xml")"
-  fi
-  f=$((f + errors))
-  if [[ ! -s $xml ]]; then
-    note=" (ended with code $code and wrote no results)"; f=$((f + 1))
-  elif ((total - not_run - s == 0)); then
-    note=" (executed no test)"; f=$((f + 1))
-  elif ((code != 0 && f == 0)); then
-    note=" (ended with code $code)"; f=1
-  fi
-  passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
-  if ((f > 0)); then failures+=("$name$note: $(failed_in "$xml")"); fi
-  printf '%s: %d passed, %d failed, %d skipped in %d s%s\n' "$name" "$p" "$f" "$s" "$seconds" "$note"
-}
-
-# Prints the names of the failed tests in an xunit result file, each with the first line of its message.
-failed_in() {
-  [[ -s $1 ]] || return 0
-  tr '\n' ' ' <"$1" | sed -E 's/<test /\n&/g' | grep -E '^<test [^>]*result="Fail"' \
-    | sed -E 's/^<test [^>]* name="([^"]*)".*<message>(<!\[CDATA\[)?([^]<]{0,300}).*/\n  \1: \3/' || true
-}
-
-# Prints the sum of an attribute over the <assembly> elements of an xunit result file; 0 if there is none.
-attribute() { grep -oE '<assembly [^>]*>' "$2" | sed -nE "s/.* $1=\"([0-9]+)\".*/\1/p" | awk '{ n += $1 } END { print n + 0 }'; }
-
-run_tests_of() {
-  local project=$1 name xml dll code=0 start=$SECONDS
-  name="$(basename "$project" .csproj)"
-  xml="$work/$name.xml"
-  dll="$(dll_of "$project" Debug)"
-  printf -- '--- %s\n' "$name"
-  set -m # Otherwise the tests would not receive an interrupt.
-  (cd "$root" && exec dotnet exec "$dll" -noLogo -noColor -reporter quiet -xml "$xml") </dev/null &
-  child=$!
-  set +m
-  wait "$child" || code=$?
-  child=""
-  count_results "$name" "$code" "$xml" $((SECONDS - start))
-}
-
-# Interrupted tests stop the servers that they started, but killed tests do not.
-stop_child() {
-  local until=$((SECONDS + 60))
-  if [[ -n $child ]]; then
-    say "stopping the tests and the servers that they started"
-    kill -INT "$child" 2>/dev/null || true
-    while ((SECONDS < until)) && kill -0 "$child" 2>/dev/null; do sleep 0.2; done
-    kill -KILL "$child" 2>/dev/null || true
-  fi
-  exit $((128 + $1))
-}
-
-run_tests() {
-  local project found=0
-  export DOTNET_GCgen0size=$SIMULATION_GEN0
-  trap 'stop_child 15' TERM
-  trap 'stop_child 2' INT
-  while read -r project; do
-    [[ $project == Tests/OrleansGeo.Tests.* ]] || continue
-    found=1
-    run_tests_of "$project"
-  done < <(projects_of "$solution")
-  ((found)) || die $EXIT_FAILED "$(basename "$solution") has no test project."
 }
 
 # --- commands -------------------------------------------------------------------------------------------------------
@@ -448,15 +374,39 @@ command_cluster() {
   exec "$root/infra/local/cluster.sh" "$what" "$dir" "$http" dotnet exec "$(dll_of "$project" Release)"
 }
 
+readonly runner=Tests/OrleansGeo.TestRunner/OrleansGeo.TestRunner.csproj
+
+# Builds the runner and the test projects of the default tier, but none of the programs and large packages that only other tiers need.
+build_default_tier() {
+  local project projects="\"$runner\""
+  for project in "$root"/Tests/OrleansGeo.Tests.*/*.csproj; do
+    [[ $project == *.System.csproj ]] || projects+=", \"${project#"$root"/}\""
+  done
+  printf '{"solution": {"path": "%s", "projects": [%s]}}\n' "$solution" "$projects" >"$work/default.slnf"
+  say "restoring and building the default tier"
+  run_build "$work/default.slnf" Debug -p:RestoreLockedMode=true
+}
+
 command_test() {
-  (($# == 0)) || die $EXIT_USAGE "'test' takes no options; run one test with 'dotnet run --project Tests/<project> -- -class <name>'."
-  want_for_tests
-  restore "$solution"
-  build_solution Debug
-  run_tests
-  ((failed == 0)) || { printf -- '--- failed\n'; printf '%s\n' "${failures[@]}"; }
-  printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
-  ((failed == 0)) || exit $EXIT_FAILED
+  local word words=() install=0 missing
+  for word in "$@"; do
+    if [[ $word == --install ]]; then install=1; else words+=("$word"); fi
+  done
+  ((${#words[@]} <= 2)) || die $EXIT_USAGE "'test' takes a tier and a name; './geo test --help' describes them."
+  if [[ ${words[0]:-default} == default ]]; then
+    build_default_tier
+  else
+    missing="$(missing_for_tests | xargs)"
+    if [[ $missing ]] && ((install)); then
+      refresh_packages
+      for word in $missing; do install_package "$word" "$word (tests need it)"; done
+    elif [[ $missing ]]; then
+      say "tests that need these Debian packages will be skipped: $missing. The option --install installs them."
+    fi
+    say "restoring and building $(basename "$solution"), Debug"
+    run_build "$solution" Debug -p:RestoreLockedMode=true
+  fi
+  exec_program "$runner" Debug "${words[@]}"
 }
 
 # Prints the state of the work tree in git, which the build must not change.
@@ -473,16 +423,18 @@ command_verify() {
     say "format: run 'dotnet format $(basename "$solution")'."
     bad=1
   fi
-  build_solution Release
-  build_solution Debug
+  say "building all code with analyzers"
+  run_build "$solution" Debug --no-restore -p:RunAnalyzersDuringBuild=true
+  say "building all code without the planted bugs"
+  run_build "$solution" Release --no-restore
   if ((has_git)) && [[ $before != "$(tree_state)" ]]; then
     (cd "$root" && git status --short) >&2
     say "drift: the build changed files in git (listed above with your own changes); commit them."
     bad=1
   fi
   say "checking the project references and the limits of the code style"
-  run_tests_of Tests/OrleansGeo.Tests.Architecture/OrleansGeo.Tests.Architecture.csproj >&2
-  ((failed == 0)) || bad=1
+  dotnet exec "$(dll_of Tests/OrleansGeo.Tests.Architecture/OrleansGeo.Tests.Architecture.csproj Debug)" -noLogo -noColor -reporter quiet \
+    </dev/null >&2 || bad=1
   ((bad == 0)) || die $EXIT_FAILED "verify: a check failed; see above."
   say "verify: format, build, drift and architecture are correct"
 }
@@ -496,7 +448,7 @@ main() {
       case "$command" in
         demo | cluster | sample | test | compare | trial | key | verify) if asks_for_help "$@"; then show_command "$command"; exit; fi ;;
       esac
-      [[ $command != demo && $command != compare && $command != key ]] || check_options "$command" "$@"
+      [[ $command != demo && $command != compare && $command != key && $command != test ]] || check_options "$command" "$@"
       make_work
       need_sdk
       "command_$command" "$@"

@@ -11,7 +11,7 @@ using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.RocksDb;
-using OrleansGeo.Tests.Api.Processes;
+using OrleansGeo.Testing;
 
 namespace OrleansGeo.Benchmarks.Orleans;
 

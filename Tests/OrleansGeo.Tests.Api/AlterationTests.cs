@@ -26,7 +26,7 @@ public sealed class AlterationTests(EngineApi engine) : IClassFixture<EngineApi>
     public async Task A_renamed_column_has_both_names_until_the_former_is_dropped()
     {
         await CreateAsync();
-        await EndAsync(await OkAsync("POST", "/indexes", """{"name":"byN","columns":["n"],"unique":true}"""));
+        await engine.EndAsync(await OkAsync("POST", "/indexes", """{"name":"byN","columns":["n"],"unique":true}"""));
         var written = await OkAsync("PATCH", "/rows/a", """{"n":2}""", "once");
         await OkAsync("PATCH", "/columns/n", """{"name":"count"}""");
         await OkAsync("PATCH", "/columns/k", """{"name":"id"}""");
@@ -78,11 +78,11 @@ public sealed class AlterationTests(EngineApi engine) : IClassFixture<EngineApi>
     {
         await CreateAsync();
         await OkAsync("PATCH", "/columns/note", """{"default":"none"}""");
-        var failed = await EndAsync(await OkAsync("PATCH", "/columns/note", """{"nullable":false}"""));
+        var failed = await engine.EndAsync(await OkAsync("PATCH", "/columns/note", """{"nullable":false}"""));
         Assert.Contains("the row a has no value in note", failed.Json.GetProperty("failure").GetString(), StringComparison.Ordinal);
         var before = await OkAsync("PATCH", "/rows/a", """{"note":null}""");
         await OkAsync("PATCH", "/rows/a", """{"note":"x"}""");
-        var done = await EndAsync(await OkAsync("PATCH", "/columns/note", """{"nullable":false}"""));
+        var done = await engine.EndAsync(await OkAsync("PATCH", "/columns/note", """{"nullable":false}"""));
         Assert.Equal("done", done.Json.GetProperty("state").GetString());
         (await SendAsync("PATCH", "/rows/a", """{"note":null}""")).IsProblem(422, "null-not-allowed", "note");
         var then = await engine.Api.SendAsync(
@@ -216,14 +216,4 @@ public sealed class AlterationTests(EngineApi engine) : IClassFixture<EngineApi>
     }
 
     private async Task HasAsync(string key, string row) => Assert.Equal(row, (await OkAsync("GET", $"/rows/{key}")).Text);
-
-    private async Task<Reply> EndAsync(Reply operation)
-    {
-        while (operation.Json.GetProperty("state").GetString() == "running")
-        {
-            operation = (await engine.Api.SendAsync("GET", $"/v1/operations/{operation.Json.GetProperty("id").GetString()}")).Is(200);
-        }
-
-        return operation;
-    }
 }

@@ -1,6 +1,6 @@
-using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api.OpenApi;
 
 namespace OrleansGeo.Tests.Api;
@@ -10,7 +10,7 @@ public sealed class OpenApiTests
     [Fact]
     public async Task Checked_in_description_matches_the_generated_one()
     {
-        var path = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "Api", "OrleansGeo.Api", "openapi.json"));
+        var path = SourceTree.PathOf("Api/OrleansGeo.Api/openapi.json");
         var generated = await GeoOpenApi.RenderAsync();
         if (Environment.GetEnvironmentVariable("GEO_REWRITE") == "1")
         {
@@ -36,21 +36,14 @@ public sealed class OpenApiTests
     [Fact]
     public async Task Description_is_rendered_once()
     {
-        await using var api = await ApiFixture.StartAsync();
+        var renderings = 0;
+        await using var api = await ApiFixture.StartAsync(services: services => services.Configure<OpenApiOptions>(
+            GeoOpenApi.DocumentName,
+            options => options.AddDocumentTransformer((_, _, _) => Task.FromResult(++renderings))));
         var first = (await api.SendAsync("GET", GeoOpenApi.DocumentPath)).Is(200).Body;
-        var began = Stopwatch.GetTimestamp();
-        const int Repeats = 100;
-        for (var i = 0; i < Repeats; i++)
-        {
-            Assert.Equal(first, (await api.SendAsync("GET", GeoOpenApi.DocumentPath)).Is(200).Body);
-        }
-
-        var each = Stopwatch.GetElapsedTime(began) / Repeats;
-        TestContext.Current.TestOutputHelper?.WriteLine($"{each.TotalMilliseconds:F2} ms each");
-        Assert.True(each < TimeSpan.FromMilliseconds(50), $"{each.TotalMilliseconds:F1} ms each");
+        Assert.Equal(first, (await api.SendAsync("GET", GeoOpenApi.DocumentPath)).Is(200).Body);
+        Assert.Equal(1, renderings);
     }
-
-    private static string Here([CallerFilePath] string path = "") => path;
 
     private static string FirstDifference(string a, string b) =>
         a.Split('\n').Zip(b.Split('\n')).Where(pair => pair.First != pair.Second).Select(pair => $"- {pair.First}\n+ {pair.Second}")

@@ -99,8 +99,7 @@ public sealed class ReferenceTests
         Assert.Contains("X uses System.IO.File.OpenRead", new BanList("M:System.IO.File.OpenRead(System.String); bytes").Check("X", use));
         Assert.Contains("X uses System.Lazy`1", new BanList("T:System.Lazy`1; compute it on demand").Check("X", use));
         Assert.Contains(
-            "X uses System.AppContext.get_BaseDirectory",
-            new BanList("P:System.AppContext.BaseDirectory; take a path").Check("X", use));
+            "X uses System.StringComparer.get_Ordinal", new BanList("P:System.StringComparer.Ordinal; compare bytes").Check("X", use));
         Expect.Nothing(new BanList("N:System.Net.Sockets; no network").Check("X", use));
     }
 
@@ -115,8 +114,9 @@ public sealed class ReferenceTests
 
     private static BanList Bans(string kind) => new(Repository.Current.Read($"eng/BannedSymbols.{kind}.txt"));
 
+    // The default tier does not build all samples. './geo verify' does.
     private static IEnumerable<string> Built(ProjectFile project, Func<AssemblyUse, IEnumerable<string>> check) =>
-        Repository.Current.AssemblyOf(project) is { } path ? check(AssemblyUse.Read(path))
-        : project.UsesOrleans ? []
-        : [$"{project.Name} is not built"];
+        Repository.AssemblyOf(project) is { } path
+            ? check(AssemblyUse.Read(path))
+            : project.Path.StartsWith("samples/", StringComparison.Ordinal) ? [] : [$"{project.Name} is not built"];
 }

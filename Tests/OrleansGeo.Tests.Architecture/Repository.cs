@@ -21,8 +21,6 @@ public sealed record ProjectFile(string Path, XElement Xml)
 
     public IReadOnlyList<XElement> Packages => [.. Xml.Descendants("PackageReference")];
 
-    public bool UsesOrleans => Packages.Any(package => AllowedReferences.IsOrleans((string?)package.Attribute("Include") ?? ""));
-
     public static ProjectFile Parse(string path, string xml) => new(path, XElement.Parse(xml));
 
     private static string NameOf(string include) => System.IO.Path.GetFileNameWithoutExtension(include.Replace('\\', '/'));
@@ -40,7 +38,7 @@ public sealed class Repository
     private static readonly string[] s_skipped =
         ["bin", "obj", "artifacts", ".git", ".vs", ".idea", "TestResults", "BenchmarkDotNet.Artifacts"];
 
-    private static readonly Lazy<Repository> s_current = new(() => new Repository(FindRoot()));
+    private static readonly Lazy<Repository> s_current = new(() => new Repository(SourceTree.Root));
 
     private Repository(string root)
     {
@@ -68,25 +66,8 @@ public sealed class Repository
     public bool Exists(string path) => File.Exists(Path.Combine(Root, path)) || Directory.Exists(Path.Combine(Root, path));
 
     /// <summary>Returns the assembly of a project, in the configuration of this test; null if it was not built.</summary>
-    public string? AssemblyOf(ProjectFile project)
-    {
-        var output = new DirectoryInfo(AppContext.BaseDirectory);
-        var path = Path.Combine(Root, project.Folder, "bin", output.Parent!.Name, output.Name, project.Name + ".dll");
-        return File.Exists(path) ? path : null;
-    }
-
-    private static string FindRoot()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "OrleansGeo.sln")))
-            {
-                return folder.FullName;
-            }
-        }
-
-        throw new InvalidOperationException($"no folder above {AppContext.BaseDirectory} contains OrleansGeo.sln");
-    }
+    public static string? AssemblyOf(ProjectFile project) =>
+        SourceTree.AssemblyOf(project.Folder, project.Name) is var path && File.Exists(path) ? path : null;
 
     private static IEnumerable<string> Walk(string folder) =>
         Directory.EnumerateFiles(folder)

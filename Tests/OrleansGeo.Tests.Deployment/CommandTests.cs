@@ -52,7 +52,7 @@ public sealed partial class CommandTests
     public void Every_documented_file_of_infra_exists(string page) =>
         Assert.All(
             InfraPath().Matches(Read(page)).Select(static match => match.Value.Replace("REGION", "us-east1").TrimEnd('.')),
-            static path => Assert.True(Path.Exists(Path.Combine(Manifests.Root, path)), path));
+            static path => Assert.True(Path.Exists(Path.Combine(SourceTree.Root, path)), path));
 
     [Fact]
     public void Every_required_secret_is_created_with_its_keys()
@@ -80,7 +80,7 @@ public sealed partial class CommandTests
     private static IEnumerable<(string Name, string Words)> Commands(string page) =>
         GeoSilo().Matches(Read(page).Replace("\\\n", " ")).Select(static match => (match.Groups[1].Value, match.Groups[2].Value));
 
-    private static string Read(string path) => File.ReadAllText(Path.Combine(Manifests.Root, path));
+    private static string Read(string path) => File.ReadAllText(Path.Combine(SourceTree.Root, path));
 
     [GeneratedRegex("geo-silo ([a-z]+)\\b([^\n`|#]*)")]
     private static partial Regex GeoSilo();

@@ -73,12 +73,12 @@ public sealed class LayoutTests
     }
 
     [Fact]
-    public async Task Many_line_feeds_after_a_brace_are_read_in_linear_time()
+    public void Many_line_feeds_after_a_brace_are_read_in_linear_time()
     {
         // In quadratic time, this takes minutes.
-        var cancellation = TestContext.Current.CancellationToken;
-        var reading = Task.Run(static () => Sample.Open("{" + new string('\n', 260_000)).Show(), cancellation);
-        Assert.StartsWith("line 1: ", await reading.WaitAsync(TimeSpan.FromSeconds(20), cancellation), StringComparison.Ordinal);
+        var before = ProcessorTime.OfThread;
+        Assert.StartsWith("line 1: ", Sample.Open("{" + new string('\n', 260_000)).Show(), StringComparison.Ordinal);
+        Assert.InRange(ProcessorTime.OfThread - before, TimeSpan.Zero, TimeSpan.FromSeconds(20));
     }
 
     [Theory]

@@ -1,5 +1,3 @@
-using OrleansGeo.Tests.Parsers;
-
 namespace OrleansGeo.Tests.Files;
 
 /// <summary>Rows that are written and read again are the same.</summary>

@@ -1,7 +1,6 @@
 using System.Text;
 using OrleansGeo.Grains;
 using OrleansGeo.Silo;
-using OrleansGeo.Tests.Parsers;
 
 namespace OrleansGeo.Tests.Orleans;
 

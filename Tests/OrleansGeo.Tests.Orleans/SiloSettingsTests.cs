@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using OrleansGeo.Grains;
 using OrleansGeo.Security;
 using OrleansGeo.Silo;
-using OrleansGeo.Tests.Api.Processes;
 using OrleansGeo.Tests.Deployment.Certificates;
 
 namespace OrleansGeo.Tests.Orleans;

@@ -14,14 +14,14 @@ public sealed class CutOffTests(EmbeddedFixture cluster) : IClassFixture<Embedde
         var home = await EmbeddedFixture.Database(cluster.HomeStore).EnsureTableAsync<City>("cut", cancellation: Cancellation);
         await home.PutAsync(new("a", 1), cancellation: Cancellation);
         var away = EmbeddedFixture.Database(cluster.AwayStore);
-        await EmbeddedFixture.UntilAsync(async () =>
+        await cluster.UntilAsync("the other region has the row", async () =>
         {
             var seen = await cluster.AwayStore.ReadRowAsync(
                 new("geo", "cut"), RowKey.Of("a").Values, stale, RequestOptions.Default, Cancellation);
             return seen.IsOk;
         });
 
-        cluster.Part();
+        await cluster.PartAsync();
         Assert.Equal(1, (await away.Table<City>("cut").GetAsync("a", stale, Cancellation)).Value!.Population);
         var impatient = new GeoClient(cluster.AwayStore, new() { Timeout = TimeSpan.FromSeconds(1) }).Database("geo").Table<City>("cut");
 

@@ -1,12 +1,10 @@
 using OrleansGeo.Hosting;
-using OrleansGeo.Protocol;
 using OrleansGeo.Tables;
+using OrleansGeo.Tests.Engine;
 
 namespace OrleansGeo.Tests.Sdk;
 
-/// <summary>
-/// Three nodes in the home region and one in another region, in one process without network delay, with a database in both regions.
-/// </summary>
+/// <summary>Three nodes in the home region and one in another region, in virtual time, with a database in both regions.</summary>
 public sealed class EmbeddedFixture : IAsyncLifetime
 {
     public const string Home = "us-east1";
@@ -21,33 +19,19 @@ public sealed class EmbeddedFixture : IAsyncLifetime
         ],
         []);
 
-    private readonly List<Exception> _bugs = [];
-    private InProcessEnvironment _world = null!;
-    private EmbeddedCluster _cluster = null!;
+    private VirtualCluster _cluster = null!;
 
     /// <summary>The store of a node in the home region.</summary>
-    public IGeoStore HomeStore => _cluster["n2"].Store!;
+    public IGeoStore HomeStore => _cluster.StoreOf(2);
 
     /// <summary>The store of the node in the other region.</summary>
-    public IGeoStore AwayStore => _cluster["n4"].Store!;
+    public IGeoStore AwayStore => _cluster.StoreOf(4);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
-        _world = new(new(s_topology), null, Note, delays: false);
-        _cluster = new(
-            new()
-            {
-                Nodes = [.. s_topology.Nodes.Select(node => new NodeRecord(node.Id, node.Id.ToString(), node.Region, node.Zone, null))],
-                ClusterId = "sdk",
-                TokenSecret = new byte[32],
-            },
-            _world);
-        await _cluster.StartAsync();
-        await UntilAsync(async () =>
-            (await HomeStore.ListNodesAsync(s_options, Cancellation)).Value?.Items.All(node => node.Live) == true
-            && (await HomeStore.GetReadinessAsync(s_options, Cancellation)).Value?.Ready == true);
+        _cluster = await VirtualCluster.StartAsync(s_topology);
         var made = await HomeStore.CreateDatabaseAsync(new("geo", Home, [Home, Away]), s_options, Cancellation);
         Assert.True(made.IsOk, made.Error?.Detail);
     }
@@ -67,31 +51,13 @@ public sealed class EmbeddedFixture : IAsyncLifetime
     }
 
     /// <summary>Cuts the connection between the regions.</summary>
-    public void Part() => _world.Network.Change(wan => wan.Partition(WanSide.Regions(Away), CutDirection.Both));
+    public Task PartAsync() => _cluster.ChangeNetworkAsync(static wan => wan.Partition(WanSide.Regions(Away), CutDirection.Both));
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        await _cluster.StopAsync();
-        _world.Dispose();
-        lock (_bugs)
-        {
-            Assert.Empty(_bugs);
-        }
+        _cluster.Dispose();
+        return ValueTask.CompletedTask;
     }
 
-    public static async Task UntilAsync(Func<Task<bool>> holds)
-    {
-        while (!await holds())
-        {
-            Cancellation.ThrowIfCancellationRequested();
-        }
-    }
-
-    private void Note(Exception bug)
-    {
-        lock (_bugs)
-        {
-            _bugs.Add(bug);
-        }
-    }
+    public Task UntilAsync(string what, Func<Task<bool>> holds) => Eventually.HoldsAsync(what, holds, _cluster);
 }

@@ -165,14 +165,14 @@ public sealed class TableTests(EmbeddedFixture cluster) : IClassFixture<Embedded
 
         // Wait until the node knows the leader. Before that, a strong read may need another hop.
         var stale = await far.GetAsync("a", ReadBound.Strong, Cancellation);
-        await EmbeddedFixture.UntilAsync(async () =>
+        await cluster.UntilAsync("a strong read takes one round trip", async () =>
         {
             var strong = await far.GetAsync("a", ReadBound.Strong, Cancellation);
             Assert.Equal(written.Version, strong.Version);
             Assert.NotEqual(0, strong.RoundTrips);
             return strong.RoundTrips == 1;
         });
-        await EmbeddedFixture.UntilAsync(async () =>
+        await cluster.UntilAsync("a stale read finds the row nearby", async () =>
         {
             stale = await far.GetAsync("a", ReadBound.BoundedStaleness(TimeSpan.FromHours(1)), Cancellation);
             return stale.Found && stale.RoundTrips == 0;
@@ -189,7 +189,7 @@ public sealed class TableTests(EmbeddedFixture cluster) : IClassFixture<Embedded
         var session = new GeoSession();
         var anyAge = ReadBound.BoundedStaleness(TimeSpan.FromHours(1));
         var cities = Away.Table<City>("sessions");
-        await EmbeddedFixture.UntilAsync(async () => (await cities.GetAsync("0", anyAge, Cancellation)).RoundTrips == 0);
+        await cluster.UntilAsync("stale reads are local", async () => (await cities.GetAsync("0", anyAge, Cancellation)).RoundTrips == 0);
         await Home.InSession(session).Table<City>("sessions").PutAsync(new("a", 1), cancellation: Cancellation);
 
         // An application can pass the token of a session to another process.

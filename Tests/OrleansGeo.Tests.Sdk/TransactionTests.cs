@@ -124,7 +124,7 @@ public sealed class TransactionTests(EmbeddedFixture cluster) : IClassFixture<Em
         var session = new GeoSession();
         var anyAge = ReadBound.BoundedStaleness(TimeSpan.FromHours(1));
         var away = Away.Table<City>("tx-sessions");
-        await EmbeddedFixture.UntilAsync(async () => (await away.GetAsync("0", anyAge, Cancellation)).RoundTrips == 0);
+        await cluster.UntilAsync("stale reads are local", async () => (await away.GetAsync("0", anyAge, Cancellation)).RoundTrips == 0);
         await Home.InSession(session).TransactAsync(t => t.Put(cities, new("a", 1)).Put(cities, new("b", 2)), cancellation: Cancellation);
         Assert.True((await Away.InSession(session).Table<City>("tx-sessions").GetAsync("b", anyAge, Cancellation)).Found);
     }

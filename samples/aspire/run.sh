@@ -19,4 +19,4 @@ export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 ASPIRE_VERSION_CHECK_DISABL
 export MSBUILDDISABLENODEREUSE=1 DOTNET_CLI_USE_MSBUILD_SERVER=0 # Leave no build servers behind.
 [[ ! ${3:-} ]] || exec dotnet exec "$3" "${options[@]}"
 say "building the programs"
-exec dotnet run --project "$here/AppHost" -c Release -p:UseSharedCompilation=false -p:RunAnalyzers=false -- "${options[@]}"
+exec dotnet run --project "$here/AppHost" -c Release -p:UseSharedCompilation=false -- "${options[@]}"

@@ -3,8 +3,7 @@ using dotnet_etcd;
 using Etcdserverpb;
 using Grpc.Core;
 using OrleansGeo.Benchmarks.Peers.Clients;
-using OrleansGeo.Tests.Api.Processes;
-using OrleansGeo.Tests.Membership.Postgres;
+using OrleansGeo.Testing;
 
 namespace OrleansGeo.Benchmarks.Peers.Servers;
 

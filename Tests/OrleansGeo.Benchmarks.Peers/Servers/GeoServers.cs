@@ -4,9 +4,8 @@ using System.Net;
 using OrleansGeo.Client;
 using OrleansGeo.Security;
 using OrleansGeo.Tables;
-using OrleansGeo.Tests.Api.Processes;
+using OrleansGeo.Testing;
 using OrleansGeo.Tests.Deployment.Certificates;
-using OrleansGeo.Tests.Membership.Postgres;
 
 namespace OrleansGeo.Benchmarks.Peers.Servers;
 

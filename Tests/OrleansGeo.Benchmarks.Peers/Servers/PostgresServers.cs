@@ -1,5 +1,5 @@
 using Npgsql;
-using OrleansGeo.Tests.Membership.Postgres;
+using OrleansGeo.Testing;
 
 namespace OrleansGeo.Benchmarks.Peers.Servers;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using OrleansGeo.Tests.Membership.Postgres;
+using OrleansGeo.Testing;
 
 namespace OrleansGeo.Benchmarks.Peers.Servers;
 

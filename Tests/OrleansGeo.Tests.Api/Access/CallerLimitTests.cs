@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,8 +6,8 @@ using OrleansGeo.Api;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Demo;
-using OrleansGeo.Tests.Api.Demo;
 using OrleansGeo.Tests.Api.Model;
+using static OrleansGeo.Tests.Api.Access.LoopbackCaller;
 
 namespace OrleansGeo.Tests.Api.Access;
 
@@ -107,7 +106,7 @@ public sealed class CallerLimitTests : IDisposable
     public async Task Connections_are_limited_per_address()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "NOT TESTED: connections from two addresses, which loopback has on Linux only.");
-        var port = DemoFixture.FreePorts();
+        var port = FreePorts.Next();
         await using var http = await HttpPort.StartAsync(
             HttpPort.Bind(IPAddress.Loopback, port),
             static services =>
@@ -133,22 +132,6 @@ public sealed class CallerLimitTests : IDisposable
         Assert.Equal(200, await GetAsync(other));
         Assert.Equal(200, await GetAsync(one));
     }
-
-    /// <summary>Creates a client that connects from a certain loopback address.</summary>
-    internal static HttpClient From(string address, Uri to) => new(new SocketsHttpHandler
-    {
-        UseProxy = false,
-        ConnectCallback = async (server, cancellation) =>
-        {
-            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(new IPEndPoint(IPAddress.Parse(address), 0));
-            await socket.ConnectAsync(server.DnsEndPoint, cancellation);
-            return new NetworkStream(socket, ownsSocket: true);
-        },
-    })
-    {
-        BaseAddress = to,
-    };
 
     private static async Task<int> GetAsync(HttpClient client, string path = "/v1/cluster")
     {

@@ -6,9 +6,9 @@ using OrleansGeo.Tests.Api.Demo;
 namespace OrleansGeo.Tests.Api.Cli;
 
 /// <summary>The commands of geo on a running cluster: each one with its main result.</summary>
-public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>, IDisposable
+public sealed class CommandTests(VirtualNodes nodes) : IClassFixture<VirtualNodes>, IDisposable
 {
-    private readonly Geo _geo = Geo.At(demo);
+    private readonly Geo _geo = new(nodes.Url.AbsoluteUri);
 
     public void Dispose() => _geo.Dispose();
 
@@ -116,7 +116,7 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
             await _geo.OkAsync("row", "put", "scans.t", $"{id}", "text=\e[31m\n");
         }
 
-        var part = await _geo.RunPatientlyAsync("scan", "scans.t", "--limit", "2", "--desc");
+        var part = await _geo.RunAsync(["scan", "scans.t", "--limit", "2", "--desc"]);
         Assert.Matches(@"^id +text\s+3 +\\u001b\[31m\\n\s+2 ", part.Output);
         Assert.Contains("--all", part.Errors, StringComparison.Ordinal);
         Assert.Equal(4, (await _geo.OkAsync("scan", "scans.t", "--all")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
@@ -145,9 +145,11 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
     [Fact]
     public async Task Nodes_ranges_survival_and_operations_are_listed()
     {
-        await _geo.UntilAsync("n9 +europe-west1 +[a-z0-9-]+ +live", "nodes");
-        await _geo.UntilAsync("n9 .* draining", "nodes", "drain", "n9");
-        Assert.DoesNotContain("draining", await _geo.UntilAsync("n9 .* live", "nodes", "undrain", "n9"), StringComparison.Ordinal);
+        Assert.Matches("n9 +europe-west1 +[a-z0-9-]+ +live", await _geo.OkAsync("nodes"));
+        Assert.Matches("n9 .* draining", await _geo.OkAsync("nodes", "drain", "n9"));
+        var undrained = await _geo.OkAsync("nodes", "undrain", "n9");
+        Assert.Matches("n9 .* live", undrained);
+        Assert.DoesNotContain("draining", undrained, StringComparison.Ordinal);
         Assert.Contains("system", await _geo.OkAsync("ranges"), StringComparison.Ordinal);
         Assert.Matches("cluster +(yes|no)", await _geo.OkAsync("survival"));
         await CreateAsync("operations");
@@ -165,7 +167,10 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
         await _geo.OkAsync("table", "create", "curls.t", "id:string", "n:int64");
         var line = CurlLine.Parse((await _geo.OkAsync("row", "put", "curls.t", "é/x", "n=1", "--curl")).TrimEnd());
         await _geo.FailAsync(ExitCodes.Failed, "row", "get", "curls.t", "é/x"); // Nothing was sent.
-        await demo.UntilAsync(line.ToRequest, static reply => reply.StatusCode is HttpStatusCode.Created or HttpStatusCode.OK);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var request = line.ToRequest();
+        using var reply = await http.SendAsync(request, TestContext.Current.CancellationToken);
+        Assert.Equal(HttpStatusCode.Created, reply.StatusCode);
         Assert.Matches("n +1", await _geo.OkAsync("row", "get", "curls.t", "é/x"));
         var decommission = await _geo.OkAsync("nodes", "decommission", "n9", "--curl");
         Assert.EndsWith("/v1/nodes/n9/decommission'\n", decommission, StringComparison.Ordinal);
@@ -177,19 +182,17 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
         await CreateAsync("far");
         await _geo.OkAsync("table", "create", "far.t", "id:string", "--home", "europe-west1");
         await _geo.OkAsync("row", "put", "far.t", "a");
-        var read = await _geo.RunPatientlyAsync("row", "get", "far.t", "a", "-v");
+        var read = await _geo.RunAsync(["row", "get", "far.t", "a", "-v"]);
         Assert.Matches("(no|[0-9]+) round trips? between regions", read.Errors);
         Assert.Matches("^id +a\\s+$", read.Output);
     }
 
     [Fact]
-    public async Task Next_node_is_called_when_the_first_does_not_answer()
+    public async Task Next_node_is_called_when_the_first_refuses_the_connection()
     {
-        using var bound = OrleansGeo.Demo.HttpPort.Bind(IPAddress.Loopback, DemoFixture.FreePorts()); // Never answers.
-        var silent = $"http://{bound.LocalEndPoint}";
-        var found = await _geo.OkAsync("nodes", "--url", silent, "--url", demo.Host.Url.AbsoluteUri);
-        Assert.Contains("n1", found, StringComparison.Ordinal);
-        Assert.Contains("no node answered", await _geo.FailAsync(ExitCodes.NoAnswer, "nodes", "--url", silent), StringComparison.Ordinal);
+        var closed = $"http://127.0.0.1:{FreePorts.Next()}";
+        Assert.Contains("n1", await _geo.OkAsync("nodes", "--url", closed, "--url", nodes.Url.AbsoluteUri), StringComparison.Ordinal);
+        Assert.Contains("no node answered", await _geo.FailAsync(ExitCodes.NoAnswer, "nodes", "--url", closed), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -220,9 +223,10 @@ public sealed class CommandTests(DemoFixture demo) : IClassFixture<DemoFixture>,
         await CreateAsync("complete-me");
         await _geo.OkAsync("table", "create", "complete-me.users", "id:string");
 
-        // A completion that takes longer than a second is empty.
-        Assert.Equal("complete-me\n", await _geo.UntilAsync(".", "complete", "geo db show comp"));
-        Assert.Equal("complete-me.users\n", await _geo.UntilAsync(".", "complete", "./geo row get complete-me."));
+        // A completion that takes longer than a second is empty, so its clock is stopped.
+        using var geo = new Geo(nodes.Url.AbsoluteUri) { Time = new HandTime() };
+        Assert.Equal("complete-me\n", await geo.OkAsync("complete", "geo db show comp"));
+        Assert.Equal("complete-me.users\n", await geo.OkAsync("complete", "./geo row get complete-me."));
     }
 
     private Task<string> CreateAsync(string database) =>

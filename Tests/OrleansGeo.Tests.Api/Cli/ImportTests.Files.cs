@@ -1,8 +1,6 @@
 using System.Net.Http.Json;
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using OrleansGeo.Cli;
 
 namespace OrleansGeo.Tests.Api.Cli;
@@ -11,36 +9,6 @@ namespace OrleansGeo.Tests.Api.Cli;
 public sealed partial class ImportTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
-
-    [Theory]
-    [InlineData("countries")]
-    [InlineData("currencies")]
-    [InlineData("scripts")]
-    [InlineData("time zones")]
-    public async Task Public_data_goes_in_by_its_documented_command_and_comes_out_the_same(string data)
-    {
-        var page = await File.ReadAllLinesAsync(Path.Combine(Folder(), "..", "..", "..", "docs", "import-export.md"), Cancellation);
-        var database = $"atlas-{data[..3]}";
-        var command = page.Single(line => line.StartsWith($"| {data} |", StringComparison.Ordinal)).Split('`')[1]
-            .Replace("atlas", database).Replace("'", "").Split(' ')[1..];
-        var (table, path) = (command[1], command[2]);
-        Assert.SkipUnless(File.Exists(path), $"{path} is not installed");
-        await CreateAsync(database);
-        await _geo.OkAsync(command);
-
-        var text = await File.ReadAllTextAsync(path, Cancellation);
-        var expected = path.EndsWith(".json", StringComparison.Ordinal)
-            ? JsonNode.Parse(text)!.AsObject().Single().Value!.AsArray().Select(static row => Show(row!))
-            : text.Split('\n').Where(static line => line is [not '#', ..]).Select(static line => Show(new JsonObject(
-                "countries place id note".Split(' ')
-                    .Zip(line.Split('\t'), static (name, value) => KeyValuePair.Create(name, (JsonNode?)value)))));
-        var exported = JsonNode.Parse(await _geo.OkAsync("export", table, "--format", "json-array"))!.AsArray();
-        Assert.True(exported.Count > 100);
-        Assert.Equal(expected.Order(StringComparer.Ordinal), exported.Select(static row => Show(row!)).Order(StringComparer.Ordinal));
-
-        static string Show(JsonNode row) => string.Join(' ', row.AsObject().Where(static member => member.Value is not null)
-            .Select(static member => $"{member.Key}={member.Value!.ToJsonString()}").Order(StringComparer.Ordinal));
-    }
 
     [Fact]
     public async Task Ambiguous_file_names_the_flag_and_a_dry_run_shows_the_result()
@@ -70,7 +38,7 @@ public sealed partial class ImportTests
     public async Task Repeated_import_generates_each_key_once_in_the_region_of_its_row()
     {
         await _geo.OkAsync("db", "create", "homes", "us-east1", "us-west1");
-        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = demo.Host.Url };
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = nodes.Url };
         using var created = await client.PostAsJsonAsync("/v1/databases/homes/tables", JsonElement.Parse("""
             {"name":"t","primaryKey":["id"],"locality":{"type":"regional-by-row","column":"region"},"columns":[
               {"name":"id","type":"uuid","default":"gen_random_uuid()"},{"name":"region","type":"string","nullable":false},
@@ -84,12 +52,10 @@ public sealed partial class ImportTests
         Assert.Equal(["", "1,us-west1", "2,us-east1", "n,region"], exported.Split('\n').Order(StringComparer.Ordinal));
     }
 
-    private static string Folder([CallerFilePath] string path = "") => Path.GetDirectoryName(path)!;
-
     // Returns the number of written rows.
     private async Task<int> PostAsync(string path, string text)
     {
-        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = demo.Host.Url };
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = nodes.Url };
         client.DefaultRequestHeaders.Add("Idempotency-Key", "file");
         client.DefaultRequestHeaders.Add("Geo-Region", "us-east1");
         using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(text));

@@ -2,14 +2,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using OrleansGeo.Cli;
-using OrleansGeo.Tests.Api.Demo;
 
 namespace OrleansGeo.Tests.Api.Cli;
 
 /// <summary>Import and export of rows on a running cluster.</summary>
-public sealed partial class ImportTests(DemoFixture demo) : IClassFixture<DemoFixture>, IDisposable
+public sealed partial class ImportTests(VirtualNodes nodes) : IClassFixture<VirtualNodes>, IDisposable
 {
-    private readonly Geo _geo = Geo.At(demo);
+    private readonly Geo _geo = new(nodes.Url.AbsoluteUri);
 
     public void Dispose() => _geo.Dispose();
 
@@ -121,7 +120,7 @@ public sealed partial class ImportTests(DemoFixture demo) : IClassFixture<DemoFi
         await _geo.OkAsync("import", "renamed.t", _geo.File("old.csv", "id,qty\na,1\n"), "--create");
         await _geo.OkAsync("import", "renamed.u", _geo.File("scan.jsonl", """{"id":"b","amount":2,"qty":2}"""));
         using var content = new StringContent("""{"id":"c","amount":3,"qty":3}""");
-        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = demo.Host.Url };
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = nodes.Url };
         using var reply = await client.PostAsync("/v1/databases/renamed/tables/u/rows:import", content, Cancellation);
         await _geo.OkAsync("row", "put", "renamed.u", "d", "qty=4");
         Assert.Equal("id,amount\na,1\nb,2\nc,3\nd,4\n", await _geo.OkAsync("export", "renamed.u", "--format", "csv"));

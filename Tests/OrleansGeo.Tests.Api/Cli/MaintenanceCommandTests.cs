@@ -1,13 +1,12 @@
 using System.Text.Json;
 using OrleansGeo.Cli;
-using OrleansGeo.Tests.Api.Demo;
 
 namespace OrleansGeo.Tests.Api.Cli;
 
 /// <summary>The commands of geo for super regions, indexes, ranges and open transactions, on a running cluster.</summary>
-public sealed class MaintenanceCommandTests(DemoFixture demo) : IClassFixture<DemoFixture>, IDisposable
+public sealed class MaintenanceCommandTests(VirtualNodes nodes) : IClassFixture<VirtualNodes>, IDisposable
 {
-    private readonly Geo _geo = Geo.At(demo);
+    private readonly Geo _geo = new(nodes.Url.AbsoluteUri);
 
     public void Dispose() => _geo.Dispose();
 

@@ -154,7 +154,7 @@ public sealed class PreparedAnswerTests
         {
             Assert.Equal(Row, await export.StandardOutput.ReadLineAsync(Cancellation));
             export.StandardOutput.Close();
-            await export.WaitForExitAsync(Cancellation).WaitAsync(TimeSpan.FromSeconds(60), Cancellation);
+            await export.WaitForExitAsync(Cancellation);
             Assert.Empty(await export.StandardError.ReadToEndAsync(Cancellation));
         }
         finally
@@ -203,8 +203,7 @@ public sealed class PreparedAnswerTests
     {
         const string Databases = """{"databases":[{"name":"shop"},{"name":"$(date)"},{"name":"a b"}]}""";
         await using var node = await PreparedNode.StartAsync(static _ => Databases);
-        using var geo = new Geo(node.Url);
-        await geo.OkAsync("db", "list", "-o", "json"); // The first request takes longer than a completion may.
+        using var geo = new Geo(node.Url) { Time = new HandTime() }; // A completion that takes longer than a second is empty.
         Assert.Equal("shop\n", await geo.OkAsync("complete", "geo db show "));
     }
 

@@ -115,11 +115,11 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.True((await IncrementAsync(store)).IsOk);
         Assert.Equal(["far"], _network.Written);
         _network.Down = null;
-        while (!_network.Written.Contains("near"))
+        await Eventually.HoldsAsync("a write goes to the near endpoint", async () =>
         {
             Assert.True((await IncrementAsync(store)).IsOk);
-            Cancellation.ThrowIfCancellationRequested();
-        }
+            return _network.Written.Contains("near");
+        });
     }
 
     [Fact]
@@ -154,8 +154,7 @@ public sealed class FailoverTests : IAsyncLifetime
         _network.Ignores = "near";
         using var store = Store(s_short, "http://near/");
         var result = await ((IGeoStore)store)
-            .ReadRowAsync(s_table, [Datum.FromString("tea")], ReadBound.Strong, new(TimeSpan.FromMilliseconds(1)), Cancellation)
-            .WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+            .ReadRowAsync(s_table, [Datum.FromString("tea")], ReadBound.Strong, new(TimeSpan.FromMilliseconds(1)), Cancellation);
         Assert.Equal(GeoErrorKind.RegionUnavailable, result.Error?.Kind);
     }
 

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Text;
 using OrleansGeo.Demo;
 using OrleansGeo.Protocol;
 
@@ -13,37 +11,6 @@ public sealed class DemoDataTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("geo-demo-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, true);
-
-    [Fact]
-    public async Task Demo_keeps_acknowledged_writes_after_a_restart_and_rejects_missing_data()
-    {
-        var data = Path.Combine(_folder, "data");
-        using var http = new HttpClient();
-        var stop = TestContext.Current.CancellationToken;
-        await using (var host = await DemoFixture.StartAsync(data))
-        {
-            Assert.True(await host.ReadyAsync(TimeSpan.FromSeconds(60), stop));
-            await PostAsync(http, new(host.Url, "/v1/databases"),
-                """{"name":"kept","primaryRegion":"us-east1","regions":["us-east1"]}""");
-            await PostAsync(
-                http, new(host.Url, "/v1/databases/kept/tables"),
-                """{"name":"kv","columns":[{"name":"k","type":"string"},{"name":"v","type":"string"}],"primaryKey":["k"]}""");
-            using var put = await http.PutAsync(new Uri(host.Url, "/v1/databases/kept/tables/kv/rows/a"), Json("""{"v":"1"}"""), stop);
-            Assert.Equal(HttpStatusCode.Created, put.StatusCode);
-        }
-
-        await using (var host = await DemoFixture.StartAsync(data))
-        {
-            Assert.True(await host.ReadyAsync(TimeSpan.FromSeconds(60), stop));
-            Assert.Equal(
-                """{"k":"a","v":"1"}""",
-                await http.GetStringAsync(new Uri(host.Cluster.Nodes[8].Address, "/v1/databases/kept/tables/kv/rows/a"), stop));
-        }
-
-        Directory.Delete(Path.Combine(data, "n6"), true);
-        var refused = await Assert.ThrowsAsync<DemoRefusedException>(() => DemoFixture.StartAsync(data));
-        Assert.Contains("n6", refused.Message, StringComparison.Ordinal);
-    }
 
     [Fact]
     public void Folder_with_other_files_is_rejected_and_not_changed()
@@ -70,13 +37,5 @@ public sealed class DemoDataTests : IDisposable
         Assert.NotEqual(first.ClusterId, second.ClusterId);
         data.Completed();
         Assert.Throws<DemoRefusedException>(() => data.Open(s_nodes));
-    }
-
-    private static StringContent Json(string body) => new(body, Encoding.UTF8, "application/json");
-
-    private static async Task PostAsync(HttpClient http, Uri address, string body)
-    {
-        using var created = await http.PostAsync(address, Json(body));
-        Assert.True(created.StatusCode == HttpStatusCode.Created, await created.Content.ReadAsStringAsync());
     }
 }

@@ -1,54 +1,37 @@
 using Microsoft.Extensions.DependencyInjection;
-using OrleansGeo.Hosting;
-using OrleansGeo.Protocol;
+using OrleansGeo.Tests.Engine;
 
 namespace OrleansGeo.Tests.Api.Limits;
 
-/// <summary>The REST API with the real engine: three nodes in memory, in three zones of one region.</summary>
+/// <summary>The REST API with the real engine in virtual time: three nodes in three zones of one region.</summary>
 public sealed class EngineApi : IAsyncLifetime
 {
-    private static readonly WanTopology s_topology = new(
-        [new(new(1), "us-east1", "us-east1-a"), new(new(2), "us-east1", "us-east1-b"), new(new(3), "us-east1", "us-east1-c")], []);
-
-    private readonly List<Exception> _bugs = [];
-    private InProcessEnvironment _world = null!;
-    private EmbeddedCluster _cluster = null!;
+    private VirtualCluster _cluster = null!;
 
     public ApiFixture Api { get; private set; } = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _world = new(new(s_topology), null, _bugs.Add, delays: false);
-        _cluster = new(
-            new()
-            {
-                Nodes = [.. s_topology.Nodes.Select(node => new NodeRecord(node.Id, node.Id.ToString(), node.Region, node.Zone, null))],
-                ClusterId = "limits",
-                TokenSecret = new byte[32],
-            },
-            _world);
-        await _cluster.StartAsync();
-        var store = _cluster["n2"].Store!;
-        var cancellation = TestContext.Current.CancellationToken;
-        while ((await store.GetReadinessAsync(RequestOptions.Default, cancellation)).Value?.Ready != true
-            || (await store.ListNodesAsync(RequestOptions.Default, cancellation)).Value?.Items.All(node => node.Live) != true)
-        {
-            cancellation.ThrowIfCancellationRequested();
-        }
-
-        Api = await ApiFixture.StartAsync(services: services => services.AddSingleton<IGeoStore>(store));
+        _cluster = await VirtualCluster.StartAsync(VirtualCluster.OneRegion);
+        Api = await ApiFixture.StartAsync(services: services => services.AddSingleton(_cluster.StoreOf(2)));
         (await Api.SendAsync("POST", "/v1/databases", """{"name":"d","primaryRegion":"us-east1","regions":["us-east1"]}""")).Is(201);
         (await Api.SendAsync("POST", "/v1/databases/d/tables", """
             {"name":"t","primaryKey":["k"],"columns":[{"name":"k","type":"string"},{"name":"s","type":"string"},{"name":"j","type":"json"}]}
             """)).Is(201);
     }
 
+    /// <summary>Waits until the operation of a response has ended, and returns its last state.</summary>
+    public Task<Reply> EndAsync(Reply operation) => Eventually.GetAsync(
+        "the operation has ended",
+        async () => (await Api.SendAsync("GET", $"/v1/operations/{operation.Json.GetProperty("id").GetString()}")).Is(200),
+        static reply => reply.Json.GetProperty("state").GetString() != "running",
+        static reply => reply.Text,
+        _cluster);
+
     public async ValueTask DisposeAsync()
     {
         await Api.DisposeAsync();
-        await _cluster.StopAsync();
-        _world.Dispose();
-        Assert.Empty(_bugs);
+        _cluster.Dispose();
     }
 }
 

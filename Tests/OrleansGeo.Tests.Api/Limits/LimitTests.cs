@@ -4,7 +4,7 @@ namespace OrleansGeo.Tests.Api.Limits;
 
 /// <summary>
 /// Tests the limits of docs/limits.md at and above each limit, and the most expensive requests of the allowed size. Each request has a
-/// limit of allocated bytes, and a time limit that only work with quadratic cost can exceed.
+/// limit of allocated bytes, and one of processor time that only work with quadratic cost can exceed.
 /// </summary>
 [Collection(CountedTests.Name)]
 public sealed class LimitTests(EngineApi engine) : IClassFixture<EngineApi>
@@ -18,7 +18,7 @@ public sealed class LimitTests(EngineApi engine) : IClassFixture<EngineApi>
     // nodes during the request.
     private const long AllocatedBytesMax = 64L * MiB;
     private const int AllocatedPerBodyByte = 64;
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_processorTimeMax = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Keys_and_rows_are_accepted_up_to_their_size_limits()
@@ -88,8 +88,8 @@ public sealed class LimitTests(EngineApi engine) : IClassFixture<EngineApi>
     private async Task SendAsync(int status, string? code, string method, string target, string? body = null)
     {
         var bytes = body is null ? null : Encoding.UTF8.GetBytes(body);
-        var before = GC.GetTotalAllocatedBytes();
-        var reply = await engine.Api.SendAsync(method, target, bytes).WaitAsync(s_timeout, TestContext.Current.CancellationToken);
+        var (before, usedBefore) = (GC.GetTotalAllocatedBytes(), Environment.CpuUsage.TotalTime);
+        var reply = await engine.Api.SendAsync(method, target, bytes);
         var allocated = GC.GetTotalAllocatedBytes() - before;
         var what = $"{method} {target[..Math.Min(60, target.Length)]} with {bytes?.Length ?? 0} bytes";
         var said = reply.Text[..Math.Min(300, reply.Text.Length)];
@@ -101,6 +101,7 @@ public sealed class LimitTests(EngineApi engine) : IClassFixture<EngineApi>
 
         var most = AllocatedBytesMax + (AllocatedPerBodyByte * (long)(bytes?.Length ?? 0));
         Assert.True(allocated <= most, $"{what}: allocated {allocated} bytes, and {most} are allowed");
+        Assert.InRange(Environment.CpuUsage.TotalTime - usedBefore, TimeSpan.Zero, s_processorTimeMax);
     }
 
     private static string Row(string column, int length) => $"{{\"{column}\":\"{new string('x', length)}\"}}";

@@ -111,13 +111,7 @@ public sealed class AuditFileTests : IDisposable
         }
     }
 
-    private static async Task UntilWrittenAsync(AuditFile file)
-    {
-        while (file.Waiting > 0)
-        {
-            await Task.Delay(5, TestContext.Current.CancellationToken);
-        }
-    }
+    private static Task UntilWrittenAsync(AuditFile file) => Eventually.HoldsAsync("all entries are written", () => file.Waiting == 0);
 
     private AuditFile Open(Action<string>? report = null, long fileBytesMax = AuditFile.FileBytesMax) =>
         new(Log, Category, TimeProvider.System, report ?? Assert.Fail, fileBytesMax);

@@ -9,9 +9,9 @@ public sealed partial class MonitoringTests
     private static readonly Dictionary<string, ListedMetric> s_list =
         MetricsList.Read().ToDictionary(static one => one.Name, StringComparer.Ordinal);
 
-    private static string Dashboard => File.ReadAllText(Path.Combine(MetricsList.Root, "infra", "grafana", "dashboard.json"));
+    private static string Dashboard => File.ReadAllText(Path.Combine(SourceTree.Root, "infra", "grafana", "dashboard.json"));
 
-    private static string Alerts => File.ReadAllText(Path.Combine(MetricsList.Root, "infra", "prometheus", "alerts.yaml"));
+    private static string Alerts => File.ReadAllText(Path.Combine(SourceTree.Root, "infra", "prometheus", "alerts.yaml"));
 
     [Fact]
     public void Every_query_of_the_dashboard_uses_existing_metrics()
@@ -50,7 +50,7 @@ public sealed partial class MonitoringTests
         var rules = Rule().Matches(Alerts);
         Assert.Equal(Alerts.Split("- alert:").Length - 1, rules.Count);
         Assert.Equal(rules.Count, rules.Select(static rule => rule.Groups["name"].Value).Distinct(StringComparer.Ordinal).Count());
-        var page = File.ReadAllLines(Path.Combine(MetricsList.Root, "docs", "metrics.md"));
+        var page = File.ReadAllLines(Path.Combine(SourceTree.Root, "docs", "metrics.md"));
         var anchors = page.Where(static line => line.StartsWith("### ", StringComparison.Ordinal)).Select(static line =>
             Regex.Replace(line[4..].ToLowerInvariant(), "[^a-z0-9 -]", "", RegexOptions.NonBacktracking).Replace(' ', '-')).ToHashSet();
         foreach (Match rule in rules)

@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using OrleansGeo.Membership;
 using OrleansGeo.Security;
-using OrleansGeo.Tests.Parsers;
 
 namespace OrleansGeo.Tests.Api;
 

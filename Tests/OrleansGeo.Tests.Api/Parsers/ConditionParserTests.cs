@@ -1,5 +1,4 @@
 using OrleansGeo.Api.Requests;
-using OrleansGeo.Tests.Parsers;
 
 namespace OrleansGeo.Tests.Api;
 

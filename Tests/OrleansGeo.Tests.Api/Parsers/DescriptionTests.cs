@@ -1,6 +1,5 @@
 using OrleansGeo.Api.Watching;
 using OrleansGeo.Descriptions;
-using OrleansGeo.Tests.Parsers;
 
 namespace OrleansGeo.Tests.Api.Parsers;
 

@@ -1,6 +1,5 @@
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Requests;
-using OrleansGeo.Tests.Parsers;
 
 namespace OrleansGeo.Tests.Api;
 

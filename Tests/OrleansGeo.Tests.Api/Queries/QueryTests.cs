@@ -222,13 +222,8 @@ public sealed class QueryTests(EngineApi engine) : IClassFixture<EngineApi>, IAs
 
         (await SendAsync("POST", $"{Logins}:delete?where=user!=bob+or+user+is+null")).IsProblem(400, "ambiguous-condition", "where");
         var operation = (await SendAsync("POST", $"{Logins}:delete?where=user!='bob'+or+user+is+null")).Is(202);
-        var path = operation.Headers.Location.ToString();
-        while (operation.Json.GetProperty("state").GetString() == "running")
-        {
-            TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
-            operation = (await SendAsync("GET", path)).Is(200);
-        }
-
+        Assert.Equal($"/v1/operations/{operation.Json.GetProperty("id")}", operation.Headers.Location);
+        await engine.EndAsync(operation);
         Assert.Equal(["bob"], await KeysAsync(Logins));
 
         async Task<int> CountAsync(string query) =>

@@ -1,7 +1,5 @@
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.RocksDb;
-using OrleansGeo.Tests.Parsers;
-using Xunit;
 using static OrleansGeo.Tests.Conformance.Storage.EngineAssert;
 
 namespace OrleansGeo.Tests.Conformance.Storage;

@@ -1,6 +1,5 @@
 using System.Text;
 using OrleansGeo.Storage;
-using Xunit;
 
 namespace OrleansGeo.Tests.Conformance.Storage;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using OrleansGeo.Storage;
-using Xunit;
 using static OrleansGeo.Tests.Conformance.Storage.EngineAssert;
 
 namespace OrleansGeo.Tests.Conformance.Storage;
@@ -349,24 +348,11 @@ public abstract class EngineConformance<THarness> : IDisposable
     }
 
     [Fact]
-    public void Size_estimate_follows_the_bytes_of_a_span()
-    {
-        using var engine = Harness.Open();
-        var value = new byte[1000];
-        var prng = new Prng(1);
-        for (var i = 0; i < 8000; i++)
-        {
-            prng.Fill(value);
-            var batch = new WriteBatch();
-            batch.Put(B($"{i % 4}/{i:D6}"), value);
-            engine.Write(batch);
-        }
+    public void Size_estimate_follows_the_bytes_of_a_span() => AssertEstimates(putsPerBatch: 100);
 
-        AssertQuarters(engine);
-        engine.Dispose();
-        using var again = Harness.Open();
-        AssertQuarters(again);
-    }
+    [Fact]
+    [Long]
+    public void Size_estimate_follows_the_bytes_of_many_small_batches() => AssertEstimates(putsPerBatch: 1);
 
     [Fact]
     public void Checkpoint_is_a_store_with_the_state_of_its_creation()
@@ -434,6 +420,29 @@ public abstract class EngineConformance<THarness> : IDisposable
         Assert.Throws<StorageFailedException>(() => engine.OpenSnapshot(Lowest, Highest));
         Assert.Throws<StorageFailedException>(() => engine.EstimateBytes(B("a"), B("z")));
         await Assert.ThrowsAsync<StorageFailedException>(async () => await engine.SyncAsync());
+    }
+
+    private void AssertEstimates(int putsPerBatch)
+    {
+        using var engine = Harness.Open();
+        var value = new byte[1000];
+        var prng = new Prng(1);
+        foreach (var numbers in Enumerable.Range(0, 8000).Chunk(putsPerBatch))
+        {
+            var batch = new WriteBatch();
+            foreach (var i in numbers)
+            {
+                prng.Fill(value);
+                batch.Put(B($"{i % 4}/{i:D6}"), value);
+            }
+
+            engine.Write(batch);
+        }
+
+        AssertQuarters(engine);
+        engine.Dispose();
+        using var again = Harness.Open();
+        AssertQuarters(again);
     }
 
     private static void AssertQuarters(IStorageEngine engine)

@@ -1,5 +1,4 @@
 using OrleansGeo.Storage;
-using Xunit;
 
 namespace OrleansGeo.Tests.Conformance.Storage;
 

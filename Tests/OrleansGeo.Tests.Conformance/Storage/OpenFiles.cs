@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Xunit;
 
 namespace OrleansGeo.Tests.Conformance.Storage;
 

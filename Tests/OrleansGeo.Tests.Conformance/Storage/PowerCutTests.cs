@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.RocksDb;
-using Xunit;
 
 namespace OrleansGeo.Tests.Conformance.Storage;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using OrleansGeo.Storage.RocksDb;
-using Xunit;
 
 namespace OrleansGeo.Tests.Conformance.Storage;
 

@@ -1,6 +1,5 @@
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.RocksDb;
-using Xunit;
 
 namespace OrleansGeo.Tests.Conformance.Storage;
 

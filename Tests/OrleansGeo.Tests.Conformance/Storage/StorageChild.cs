@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.RocksDb;
-using Xunit;
 
 namespace OrleansGeo.Tests.Conformance.Storage;
 

@@ -1,6 +1,5 @@
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.RocksDb;
-using Xunit;
 using static OrleansGeo.Tests.Conformance.Storage.EngineAssert;
 
 namespace OrleansGeo.Tests.Conformance.Storage;

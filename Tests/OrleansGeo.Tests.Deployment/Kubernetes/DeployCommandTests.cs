@@ -1,7 +1,5 @@
-using System.Runtime.Versioning;
 using System.Security.Cryptography.X509Certificates;
 using OrleansGeo.Api.Access;
-using OrleansGeo.BackupLocations;
 using OrleansGeo.Grains;
 using OrleansGeo.Security;
 using OrleansGeo.Silo;
@@ -10,42 +8,8 @@ using OrleansGeo.Silo.Deploy;
 namespace OrleansGeo.Tests.Deployment.Kubernetes;
 
 /// <summary>The command 'geo-silo deploy'.</summary>
-public sealed class DeployCommandTests : IDisposable
+public sealed class DeployCommandTests : DeployCommandFolder
 {
-    private const string WithBackups = DeployedTrees.Three + """
-            backups:
-              - {name: eu, endpoint: "http://store.example:9000", bucket: rows-eu, secret: store}
-        backups:
-          - {name: main, endpoint: "https://s3.example", bucket: company, prefix: backups/geo, region: us-east-2}
-
-        """;
-
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-deploy-");
-
-    private string Out => Path.Combine(_folder.FullName, "out");
-
-    private string Secrets => Path.Combine(Out, "secrets");
-
-    public void Dispose() => _folder.Delete(recursive: true);
-
-    [Fact]
-    [UnsupportedOSPlatform("windows")]
-    public void Secrets_have_the_files_that_pods_need_and_only_the_owner_can_read_them()
-    {
-        Deploy(DeployedTrees.Three);
-        var (code, output, errors) = InstalledTool.Run(
-            "kubectl", ["kustomize", Path.Combine(Secrets, "kubernetes")], "the secrets were not rendered");
-        Assert.True(code == 0, errors);
-        var made = Manifests.Parse(output).Of("Secret").ToDictionary(
-            static secret => secret.Name(), static secret => secret.Map("data").Keys.Order(StringComparer.Ordinal));
-        var wanted = Manifests.Render("secrets-example").ToDictionary(
-            static secret => secret.Name(), static secret => secret.Map("stringData").Keys.Order(StringComparer.Ordinal));
-        Assert.Equal(wanted.Keys.Order(StringComparer.Ordinal), made.Keys.Order(StringComparer.Ordinal));
-        Assert.All(wanted, secret => Assert.Equal(secret.Value, made[secret.Key]));
-        Assert.All(Directory.GetFiles(Secrets, "*", SearchOption.AllDirectories), static file =>
-            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
-    }
-
     [Fact]
     public void Certificates_and_keys_are_accepted_by_a_node()
     {
@@ -98,47 +62,6 @@ public sealed class DeployCommandTests : IDisposable
     }
 
     [Fact]
-    public void Second_run_reports_changes_and_keeps_all_secrets()
-    {
-        Deploy(DeployedTrees.Three);
-        var before = Contents();
-        Assert.Contains("nothing differs", Deploy(DeployedTrees.Three), StringComparison.Ordinal);
-        var output = Deploy(DeployedTrees.Three
-            .Replace("orleansgeo:0.1.0", "orleansgeo:0.2.0", StringComparison.Ordinal)
-            .Replace("us-west1-c]", "us-west1-c, us-west1-d]\n    nodes: 3", StringComparison.Ordinal));
-        Assert.Equal(before, Contents());
-        Assert.Contains("changed k8s/components/cluster/kustomization.yaml\n", output, StringComparison.Ordinal);
-        Assert.Contains("\n  -     newTag: \"0.1.0\"\n  +     newTag: \"0.2.0\"\n", output, StringComparison.Ordinal);
-        Assert.Contains("created k8s/join/us-west1/nodes/kustomization.yaml", output, StringComparison.Ordinal);
-
-        // The new zone has no seed, so all of its nodes join the cluster.
-        var nodes = File.ReadAllText(Path.Combine(Out, "k8s/join/us-west1/nodes/kustomization.yaml"));
-        Assert.Contains("  - name: geo-us-west1-a\n    count: 2\n", nodes, StringComparison.Ordinal);
-        Assert.Contains("  - name: geo-us-west1-d\n    count: 3\n", nodes, StringComparison.Ordinal);
-        Assert.DoesNotContain("us-west1-d", File.ReadAllText(Path.Combine(Out, "k8s/overlays/us-west1/kustomization.yaml")));
-        var (code, rendered, errors) = InstalledTool.Run(
-            "kubectl", ["kustomize", Path.Combine(Out, "k8s/join/us-west1")], "joining nodes were not rendered");
-        Assert.True(code == 0, errors);
-        Assert.Equal(
-            ["geo-us-west1-a-join 2", "geo-us-west1-b-join 2", "geo-us-west1-c-join 2", "geo-us-west1-d-join 3"],
-            Manifests.Parse(rendered).Of("StatefulSet").Select(static set => $"{set.Name()} {set.Text("spec.replicas")}"));
-    }
-
-    [Fact]
-    public void Claims_that_grow_disks_are_those_of_all_nodes()
-    {
-        var sets = new[] { "three:overlays/europe-west1", "three:join/europe-west1" }
-            .SelectMany(static overlay => Manifests.Render(overlay).Of("StatefulSet")).ToList();
-        var claims = Manifests.Render("three:disks/europe-west1");
-        Assert.Equal(
-            sets.Select(static set => $"data-{set.Name()}-0").Order(StringComparer.Ordinal),
-            claims.Select(static claim => claim.Name()).Order(StringComparer.Ordinal));
-        Assert.All(sets, set => Assert.Equal(
-            claims[0].At("spec")!.ToString(), Assert.Single(set.Items("spec.volumeClaimTemplates")).At("spec")!.ToString()));
-        Assert.Equal("200Gi", claims[0].Text("spec.resources.requests.storage"));
-    }
-
-    [Fact]
     public void Deleted_certificate_is_issued_again_with_the_same_key()
     {
         Deploy(DeployedTrees.Three);
@@ -171,36 +94,6 @@ public sealed class DeployCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("first-start/us-east1", "main", "geo-backup-main")]
-    [InlineData("join/europe-west1", "main eu", "geo-backup-main store")]
-    public void Nodes_get_the_backup_locations_of_cluster_and_region(string overlay, string names, string secrets)
-    {
-        Deploy(WithBackups);
-        var (code, output, errors) = InstalledTool.Run("kubectl", ["kustomize", $"{Out}/k8s/{overlay}"], "no node was rendered");
-        Assert.True(code == 0, errors);
-        var resources = Manifests.Parse(output);
-        var pod = resources.Of("StatefulSet").Last().At("spec.template.spec")!;
-        var container = Assert.Single(pod.Items("containers"));
-        var settings = container.Items("env").Single(static one => one.Text("name") == "GEO_BACKUP_LOCATION").Text("value")!.Split('\n');
-        Assert.Contains("GEO_BACKUP_LOCATION", SiloOptions.Variables);
-        Assert.Empty(BackupLocationSettings.Wrong(settings));
-        Assert.Equal(names.Split(' '), settings.Select(static setting => setting.Split('=')[0]));
-        Assert.StartsWith("main=s3://company/backups/geo?endpoint=https://s3.example&region=us-east-2&keys=", settings[0]);
-        foreach (var (setting, secret) in settings.Zip(secrets.Split(' ')))
-        {
-            var mount = container.Items("volumeMounts").Single(one => setting.Split("&keys=")[1] == $"{one.Text("mountPath")}/keys");
-            var volume = pod.Items("volumes").Single(one => one.Text("name") == mount.Text("name"));
-            Assert.Equal((secret, "true"), (volume.Text("secret.secretName"), volume.Text("secret.optional")));
-            Assert.Contains(
-                $"--context {overlay.Split('/')[1]} -n geo create secret generic {secret} --from-file=keys=",
-                File.ReadAllText($"{Out}/README.md"));
-        }
-
-        var open = Assert.Single(resources.Of("NetworkPolicy")).Items("spec.egress")[1].Items("ports");
-        Assert.Equal(["443", "9000"], open.TakeLast(2).Select(static port => port.Text("port")));
-    }
-
-    [Theory]
     [InlineData("name: eu,", "name: main,", "19:9: there are two different backup locations with the name 'main'")]
     [InlineData(":9000", ":90000", "19:30: endpoint must be a URL without a path, ")]
     [InlineData("s3.example", "s3.example/?keys=x", "21:28: endpoint must be a URL without a path, ")]
@@ -224,20 +117,9 @@ public sealed class DeployCommandTests : IDisposable
     }
 
     [Fact]
-    public void Folder_in_a_repository_is_refused_unless_it_is_ignored()
-    {
-        InstalledTool.Run("git", ["init", "-q", _folder.FullName], "no folder in a repository was used");
-        var refused = Assert.ThrowsAny<NodeRefusedException>(() => Deploy(DeployedTrees.Three));
-        Assert.Contains("would be in the git repository", refused.Message, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(Out));
-        File.WriteAllText(Path.Combine(_folder.FullName, ".gitignore"), "/out/secrets/\n");
-        Deploy(DeployedTrees.Three);
-    }
-
-    [Fact]
     public void Documented_commands_are_in_the_written_page()
     {
-        var page = File.ReadAllText(Path.Combine(Manifests.Root, "docs/operations.md"));
+        var page = File.ReadAllText(Path.Combine(SourceTree.Root, "docs/operations.md"));
         Deploy(page.Split("<<'END'\n")[1].Split("END\n")[0].Replace("\n   ", "\n", StringComparison.Ordinal)[3..]);
         var written = File.ReadAllText(Path.Combine(Out, "README.md"));
         var commands = page.Split('\n').Where(static line => line.Contains("kubectl --context", StringComparison.Ordinal)
@@ -249,16 +131,4 @@ public sealed class DeployCommandTests : IDisposable
         Assert.NotEmpty(paths);
         Assert.All(paths, path => Assert.True(Path.Exists(Path.Combine(Out, path)), path));
     }
-
-    private string Deploy(string description)
-    {
-        var file = Path.Combine(_folder.FullName, "cluster.yaml");
-        File.WriteAllText(file, description);
-        using var output = new StringWriter();
-        DeployCommand.Run(file, Out, output, TimeProvider.System);
-        return output.ToString();
-    }
-
-    private Dictionary<string, string> Contents() =>
-        Directory.GetFiles(Secrets, "*", SearchOption.AllDirectories).ToDictionary(static path => path, File.ReadAllText);
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using OrleansGeo.Membership;
-using Xunit;
 
 namespace OrleansGeo.Tests.Membership.Register;
 

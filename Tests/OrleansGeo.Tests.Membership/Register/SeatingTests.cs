@@ -1,5 +1,4 @@
 using OrleansGeo.Membership;
-using Xunit;
 
 namespace OrleansGeo.Tests.Membership.Register;
 

@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace OrleansGeo.Tests.Membership.Simulated;
 
 /// <summary>Tests the register during random faults, and tests these tests: at least one seed must detect each planted bug.</summary>

@@ -1,7 +1,6 @@
 using OrleansGeo.Schema;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -50,7 +49,7 @@ public sealed class BackupBeginTests
     }
 
     [Fact]
-    [ShowsPlantedBug(OperationBegins.BugIgnoresOthers)]
+    [ShowsPlantedBug(OperationBegins.BugIgnoresOthers, "Expected: backup-in-use Actual: null")]
     public void A_backup_is_not_deleted_while_another_begins_to_need_it()
     {
         _story.Write(s_table, Put("a", "x"));

@@ -3,7 +3,6 @@ using OrleansGeo.Schema;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
 
 namespace OrleansGeo.Tests.Simulation.Backups;
@@ -18,10 +17,8 @@ public sealed class BackupFaultTests
     private static readonly string[] s_regions = [East, West, Europe];
     private bool _isWriting = true;
 
-    /// <summary>Two seeds, or as many as <c>GEO_BACKUP_SEEDS</c> says. With seed 42, splits once kept a backup from beginning.</summary>
-    public static TheoryData<int> Seeds => int.TryParse(Environment.GetEnvironmentVariable("GEO_BACKUP_SEEDS"), out var count)
-        ? [.. Enumerable.Range(1, count)]
-        : [1, 42];
+    /// <summary>With seed 42, splits once kept a backup from beginning.</summary>
+    public static TheoryData<int> Seeds => [.. TestSeeds.Take(1).Select(static seed => checked((int)seed)).Union([42])];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -50,7 +47,7 @@ public sealed class BackupFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug(FollowerScans.BugReadsNow)]
+    [ShowsPlantedBug(FollowerScans.BugReadsNow, "Actual: k=k25 v=v")]
     public void A_backup_under_load_shows_one_moment()
     {
         var story = new BackupStory(3);

@@ -1,7 +1,6 @@
 using OrleansGeo.Schema;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
 
 namespace OrleansGeo.Tests.Simulation.Backups;
@@ -14,7 +13,7 @@ public sealed class BackupGuardTests
     private readonly BackupStory _story = new(31);
 
     [Fact]
-    [ShowsPlantedBug(RebuiltRanges.BugIgnored)]
+    [ShowsPlantedBug(RebuiltRanges.BugIgnored, "State = Running")]
     public void Jobs_fail_when_a_range_with_their_rows_is_rebuilt()
     {
         var table = CreateOwn(new(Own, East, [East, West]));

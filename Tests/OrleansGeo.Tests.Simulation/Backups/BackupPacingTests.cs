@@ -1,6 +1,5 @@
 using OrleansGeo.Schema;
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Backups;

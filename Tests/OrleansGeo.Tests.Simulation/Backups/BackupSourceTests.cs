@@ -1,5 +1,4 @@
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
 
 namespace OrleansGeo.Tests.Simulation.Backups;

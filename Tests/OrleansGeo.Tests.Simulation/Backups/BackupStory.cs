@@ -1,7 +1,6 @@
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Backups;
 

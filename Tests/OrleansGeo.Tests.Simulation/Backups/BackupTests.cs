@@ -2,7 +2,6 @@ using System.Text;
 using OrleansGeo.Schema;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -14,7 +13,7 @@ public sealed class BackupTests
     private static readonly TableRef s_table = ScenarioHost.Zonal;
 
     [Fact]
-    [ShowsPlantedBug(BackupCatalog.BugTrustsClock)]
+    [ShowsPlantedBug(BackupCatalog.BugTrustsClock, "the backup is older than the write")]
     public void A_backup_includes_a_write_of_a_node_whose_clock_is_ahead()
     {
         var story = new BackupStory(11);
@@ -25,7 +24,7 @@ public sealed class BackupTests
         story.Host.Cluster.JumpClock(leader, 500);
         var version = Ok(story.Host.Write(leader.Value, table, "a", "x")).Version;
         story.End(Ok(story.Host.Ask(story.Runner.Value, store => store.BackUpAsync(Spec("now"), RequestOptions.Default, default))));
-        Assert.True(story.List()[0].At >= version);
+        Assert.True(story.List()[0].At >= version, "the backup is older than the write");
     }
 
     [Fact]
@@ -46,7 +45,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    [ShowsPlantedBug(TaskSender.BugIgnoresHome)]
+    [ShowsPlantedBug(TaskSender.BugIgnoresHome, "Expected: 0 Actual: 6")]
     public void Rows_that_must_stay_in_a_region_never_leave_it()
     {
         var story = new BackupStory(13);
@@ -80,7 +79,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    [ShowsPlantedBug(BackupFolder.BugTrustsFiles)]
+    [ShowsPlantedBug(BackupFolder.BugTrustsFiles, "State = Done")]
     public void Damaged_and_missing_files_fail_verify_and_restore()
     {
         var story = new BackupStory(14);

@@ -2,7 +2,6 @@ using System.Text;
 using OrleansGeo.Schema;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
 
 namespace OrleansGeo.Tests.Simulation.Backups;
@@ -13,7 +12,7 @@ public sealed class RestoreTests
     private readonly BackupStory _story = new(21);
 
     [Fact]
-    [ShowsPlantedBug(RestoreJob.BugWritesLate)]
+    [ShowsPlantedBug(RestoreJob.BugWritesLate, "Expected: k=a v=new Actual: k=a v=old")]
     public void A_task_that_runs_late_does_not_overwrite_newer_rows()
     {
         var table = _story.Create("far", new TableLocality.Regional(_story.FarRegion));
@@ -31,7 +30,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RestorePlanner.BugMixesDeletions)]
+    [ShowsPlantedBug(RestorePlanner.BugMixesDeletions, "Expected: k=b v=2 region=us-west1 Actual: k=c v=3 region=us-west1")]
     public void Rows_that_moved_survive_when_their_regions_become_one()
     {
         var table = _story.Create("users", new TableLocality.RegionalByRow("region"), isUnique: true);

@@ -1,5 +1,4 @@
 using OrleansGeo.Simulation.Checkers;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Checkers;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using OrleansGeo.Simulation.Checkers;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Checkers;
 

@@ -1,5 +1,4 @@
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Expiry.ExpiryStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -20,11 +19,10 @@ public sealed class ExpiryFaultTests
 
     public static TheoryData<string, bool, ulong> Runs()
     {
-        var seeds = ulong.TryParse(Environment.GetEnvironmentVariable("GEO_EXPIRY_SEEDS"), out var more) ? more : 1;
         var runs = new TheoryData<string, bool, ulong>();
-        for (var seed = 0UL; seed < seeds * 6; seed++)
+        foreach (var seed in TestSeeds.Take(6))
         {
-            runs.Add(new[] { "regional", "by-row", "global" }[seed % 3], seed % 2 == 0, seed + 1);
+            runs.Add(new[] { "regional", "by-row", "global" }[(seed - 1) % 3], seed % 2 == 1, seed);
         }
 
         return runs;

@@ -1,7 +1,6 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Expiry.ExpiryStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -19,7 +18,7 @@ public sealed class ExpiryTests
     [InlineData("by-row", true)]
     [InlineData("global", false)]
     [InlineData("global", true)]
-    [ShowsPlantedBug("expiry.writes-expired", "regional", false)]
+    [ShowsPlantedBug("expiry.writes-expired", "Expected: row-not-found Actual: null", "regional", false)]
     public void An_expired_row_is_missing_for_every_request(string locality, bool isIndexed)
     {
         var story = new ExpiryStory(locality, isIndexed, AtUntil);
@@ -85,8 +84,8 @@ public sealed class ExpiryTests
     [InlineData("regional")]
     [InlineData("by-row")]
     [InlineData("global")]
-    [ShowsPlantedBug("expiry.reads-behind", "regional")]
-    [ShowsPlantedBug("expiry.leaves-global", "global")]
+    [ShowsPlantedBug("expiry.reads-behind", "the expired row is back", "regional")]
+    [ShowsPlantedBug("expiry.leaves-global", "the expired row is back", "global")]
     public void A_row_that_was_seen_expired_stays_missing_for_slower_clocks(string locality)
     {
         var story = new ExpiryStory(locality, isIndexed: false, AtUntil);
@@ -105,7 +104,7 @@ public sealed class ExpiryTests
             story.Host.RunFor(until - 150 - ((IGatewayHost)story.Host.NodeOf(leader)).WallTime.WallMillis);
             story.Host.Cluster.JumpClock(leader, 160);
             Assert.Equal("row-not-found", story.Read("old", leader.Value).Error?.Code);
-            Assert.False(isFound());
+            Assert.False(isFound(), "the expired row is back");
             story.Host.RunFor(1_000);
             foreach (var other in story.Host.Nodes.Where(node => node != leader))
             {
@@ -117,7 +116,7 @@ public sealed class ExpiryTests
     [Theory]
     [InlineData("old")]
     [InlineData("other")]
-    [ShowsPlantedBug("expiry.commits-expired", "old")]
+    [ShowsPlantedBug("expiry.commits-expired", "Expected: transaction-conflict Actual: null", "old")]
     public void A_transaction_fails_when_a_row_expires_before_its_commit(string written)
     {
         var story = new ExpiryStory("by-row", isIndexed: false, AtUntil);
@@ -133,7 +132,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("expiry.removes-changed")]
+    [ShowsPlantedBug("expiry.removes-changed", "Code = row-not-found")]
     public void A_row_that_is_written_during_its_removal_stays()
     {
         // The read in another region removes the row. Each round writes it a little later.

@@ -1,6 +1,5 @@
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Expiry.ExpiryStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -46,7 +45,7 @@ public sealed class RowDeletionTests
     }
 
     [Fact]
-    [ShowsPlantedBug("deleting.no-recheck")]
+    [ShowsPlantedBug("deleting.no-recheck", "Expected: [r0899] Actual: []")]
     public void A_row_that_stops_matching_after_it_was_found_stays()
     {
         var story = new ExpiryStory("global", isIndexed: false, expiry: null);

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Patterns;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Patterns;
 
@@ -14,6 +13,7 @@ public sealed class CompareCommandTests
 
     // The figures of consensus move a little with most changes of the engine, so PatternTests checks only what they must show.
     [Fact]
+    [Long]
     public void Same_seed_gives_the_documented_figures_and_pictures()
     {
         var runs = Pattern.All().Where(static pattern => pattern is not ConsensusCluster).Select(static one => PatternRuns.Of(one.Name));
@@ -23,6 +23,7 @@ public sealed class CompareCommandTests
     }
 
     [Fact]
+    [Long]
     public void Same_seed_gives_the_same_figures_for_consensus()
     {
         var again = Experiment.Run(new ConsensusCluster(SurvivalGoal.Zone), CompareCommand.DefaultSeed);

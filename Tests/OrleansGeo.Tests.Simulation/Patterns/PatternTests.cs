@@ -1,9 +1,9 @@
 using OrleansGeo.Patterns;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Patterns;
 
 /// <summary>Each pattern behaves as its nature demands, and its losses can be counted again from its history.</summary>
+[Long]
 public sealed class PatternTests
 {
     private const string West = "us-west1";

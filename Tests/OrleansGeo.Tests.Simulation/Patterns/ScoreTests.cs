@@ -1,5 +1,4 @@
 using OrleansGeo.Patterns;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Patterns;
 

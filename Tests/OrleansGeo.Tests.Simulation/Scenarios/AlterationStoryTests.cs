@@ -2,7 +2,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -19,18 +18,18 @@ public sealed class AlterationStoryTests
     private int Leader => Host.Nodes.First(node => Host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is { HasLease: true }).Value;
 
     [Fact]
-    [ShowsPlantedBug("columns.answers-early")]
+    [ShowsPlantedBug("columns.answers-early", "a node wrote with the old columns")]
     public void A_node_that_missed_a_rename_cannot_write_to_the_old_table()
     {
         var outdated = CutOffFromCatalog();
         Alter(s_table, new TableAlteration.Rename("old"));
         Alter(s_table with { Table = "old" }, new TableAlteration.DropFormerName(s_table.Table));
-        Assert.False(_story.Put(outdated, s_table, "k", 7).IsOk);
+        Assert.False(_story.Put(outdated, s_table, "k", 7).IsOk, "a node wrote with the old columns");
         Assert.Equal(0, Ok(Host.Read(Leader, s_table with { Table = "old" }, "k")).Row["v"].AsInt64());
     }
 
     [Fact]
-    [ShowsPlantedBug("columns.checks-without-fence")]
+    [ShowsPlantedBug("columns.checks-without-fence", "Not found: the row k has no value in v")]
     public void A_null_from_a_node_that_missed_the_check_is_found()
     {
         var outdated = CutOffFromCatalog();

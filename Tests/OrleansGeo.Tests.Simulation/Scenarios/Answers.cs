@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
 /// <summary>Checks answers in scenarios.</summary>

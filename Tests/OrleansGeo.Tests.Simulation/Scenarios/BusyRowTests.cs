@@ -1,7 +1,6 @@
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Transactions;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -23,7 +22,7 @@ public sealed class BusyRowTests
     [Theory]
     [InlineData(1)]
     [InlineData(100)]
-    [ShowsPlantedBug("reads.await-later-intents", 1)]
+    [ShowsPlantedBug("reads.await-later-intents", "Code = deadline-exceeded", 1)]
     public void Strong_scan_ends_during_steady_transactions(int limit)
     {
         StartLoad();
@@ -62,7 +61,7 @@ public sealed class BusyRowTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [ShowsPlantedBug("transactions.one-queue", true)]
+    [ShowsPlantedBug("transactions.one-queue", "Code = outcome-unknown", true)]
     public void Transaction_over_busy_rows_ends_during_steady_transactions(bool writes)
     {
         StartLoad();
@@ -79,7 +78,7 @@ public sealed class BusyRowTests
     }
 
     [Fact]
-    [ShowsPlantedBug("reads.stay-below-commits")]
+    [ShowsPlantedBug("reads.stay-below-commits", "Expected: 1 Actual: 0")]
     public void Scan_that_waits_for_an_intent_sees_its_commit_despite_clock_skew()
     {
         Ok(_story.Put(1, TransactionStory.Near, "x", 0));
@@ -129,7 +128,7 @@ public sealed class BusyRowTests
     [Theory]
     [InlineData("region")]
     [InlineData("city")]
-    [ShowsPlantedBug("transactions.keeps-no-place", "city")]
+    [ShowsPlantedBug("transactions.keeps-no-place", "Code = deadline-exceeded", "city")]
     public void Row_can_change_its_region_or_indexed_column_during_steady_writes(string column)
     {
         var table = new TableRef("geo", "people");

@@ -4,7 +4,6 @@ using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Changes;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -127,7 +126,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RecentWrites.BugIgnoresFloor)]
+    [ShowsPlantedBug(RecentWrites.BugIgnoresFloor, "Expected: 1200 Actual: 600")]
     public void A_reader_that_is_far_behind_gets_everything_while_another_is_up_to_date()
     {
         Start();
@@ -183,7 +182,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugKeepsRecentWrites)]
+    [ShowsPlantedBug(RangeReplica.BugKeepsRecentWrites, "Expected: 100 Actual: 0")]
     public void A_replica_that_caught_up_by_a_snapshot_serves_the_changes_in_it()
     {
         Start(options => options with { LogKeepBytes = 1 << 10 });
@@ -206,7 +205,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugChangesBelowThreshold)]
+    [ShowsPlantedBug(RangeReplica.BugChangesBelowThreshold, "Expected: Tuple (TooOld,")]
     public void Collected_changes_are_refused_with_the_oldest_timestamp()
     {
         Start(options => options with { VersionRetentionMs = 2_000 });
@@ -223,7 +222,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    [ShowsPlantedBug(TableChanges.BugIgnoresSlowPartition)]
+    [ShowsPlantedBug(TableChanges.BugIgnoresSlowPartition, "Expected: List<HlcTimestamp>")]
     public void A_row_with_more_versions_than_a_page_stays_in_order_while_it_moves()
     {
         Start();
@@ -248,7 +247,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    [ShowsPlantedBug(ChangeFeeds.BugOldCatalog)]
+    [ShowsPlantedBug(ChangeFeeds.BugOldCatalog, "an old catalog was used")]
     public void A_database_feed_includes_tables_that_its_node_does_not_know()
     {
         _host = new(19, syncMicros: 200);
@@ -261,7 +260,7 @@ public sealed class ChangeFeedTests
         var version = Ok(_host.Write(1, new("alone", "new"), "a", "1")).Version;
         _host.RunFor(2_000);
         var request = new ChangeRequest("alone", null, new ChangeStart.After(cursor));
-        Assert.False(_host.Ask(7, store => store.ReadChangesAsync(request, s_patient, default)).IsOk);
+        Assert.False(_host.Ask(7, store => store.ReadChangesAsync(request, s_patient, default)).IsOk, "an old catalog was used");
         var page = Ok(_host.Ask(1, store => store.ReadChangesAsync(request, s_patient, default)));
         Assert.Equal(("new", version), (Assert.Single(page.Changes).Table, page.Changes[0].Version));
     }

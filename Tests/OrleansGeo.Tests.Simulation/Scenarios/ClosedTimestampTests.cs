@@ -2,7 +2,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -14,7 +13,7 @@ public sealed class ClosedTimestampTests
     // The clock of the leader is ahead, so it may close what its supporters have reserved. A partition isolates it together with one
     // follower, and it sleeps while its lease ends. The other voters elect a new leader and acknowledge a write.
     [Fact]
-    [ShowsPlantedBug("closed.trusts-ended-lease")]
+    [ShowsPlantedBug("closed.trusts-ended-lease", "the old value can be read")]
     public void A_follower_misses_no_write_when_its_leader_sleeps_past_its_lease()
     {
         // The leader must fall asleep shortly before its lease ends.
@@ -59,7 +58,7 @@ public sealed class ClosedTimestampTests
     }
 
     [Fact]
-    [ShowsPlantedBug("closed.forgets-promise")]
+    [ShowsPlantedBug("closed.forgets-promise", "Expected: v Actual: null")]
     public void All_replicas_of_a_partitioned_region_serve_reads_below_the_closed_timestamp()
     {
         var host = new ScenarioHost(900_050);

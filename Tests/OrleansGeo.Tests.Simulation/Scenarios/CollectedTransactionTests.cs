@@ -1,6 +1,5 @@
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 

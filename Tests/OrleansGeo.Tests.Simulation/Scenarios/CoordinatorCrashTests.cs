@@ -1,6 +1,5 @@
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -44,10 +43,10 @@ public sealed class CoordinatorCrashTests
 
     [Theory]
     [MemberData(nameof(Steps))]
-    [ShowsPlantedBug("transactions.reads-ignore-intents", Step.AfterAllIntents, true)]
-    [ShowsPlantedBug("transactions.recovery-aborts-staged", Step.AfterAllIntents, true)]
-    [ShowsPlantedBug("transactions.resolves-early", Step.AfterSomeIntentsAreResolved, true)]
-    [ShowsPlantedBug("transactions.staged-is-complete", Step.AfterTheAnchorsIntent, true)]
+    [ShowsPlantedBug("transactions.reads-ignore-intents", "Expected: [1, 1, 1] Actual: [0, 0, 0]", Step.AfterAllIntents, true)]
+    [ShowsPlantedBug("transactions.recovery-aborts-staged", "Expected: [1, 1, 1] Actual: [0, 0, 0]", Step.AfterAllIntents, true)]
+    [ShowsPlantedBug("transactions.resolves-early", "answered at another step", Step.AfterSomeIntentsAreResolved, true)]
+    [ShowsPlantedBug("transactions.staged-is-complete", "Expected: [0, 0, 0] Actual: [1, 0, 0]", Step.AfterTheAnchorsIntent, true)]
     public void A_transaction_is_committed_or_aborted_for_all_when_its_coordinator_crashes(Step step, bool isMet)
     {
         var isMade = step >= Step.AfterAllIntents;
@@ -62,7 +61,8 @@ public sealed class CoordinatorCrashTests
         _story.Host.RunUntil(() => crashedAt > 0, 2_000, "the step was not seen");
 
         // The crashed node answered that the transaction is committed, or that the outcome is unknown.
-        Assert.Equal(step >= Step.BeforeTheRecordIsCommitted, pending.Answer is { IsOk: true });
+        Assert.True(
+            step >= Step.BeforeTheRecordIsCommitted == pending.Answer is { IsOk: true }, "the client was answered at another step");
         Assert.True(pending.Answer is null or { IsOk: true } or { Error.Kind: GeoErrorKind.OutcomeUnknown }, $"{pending.Answer?.Error}");
         if (!isMet)
         {

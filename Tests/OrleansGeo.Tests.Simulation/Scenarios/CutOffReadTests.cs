@@ -2,7 +2,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -55,7 +54,7 @@ public sealed class CutOffReadTests
 
     // The node does not know whether its closed timestamp was ahead of the wall clock, as it is after an election.
     [Fact]
-    [ShowsPlantedBug("gateway.no-margin-before-start")]
+    [ShowsPlantedBug("gateway.no-margin-before-start", "Expected: too-fresh Actual: null")]
     public void A_restarted_node_keeps_a_margin_to_the_bound_of_a_read()
     {
         _host.RunFor(40_000);

@@ -1,6 +1,5 @@
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 

@@ -1,7 +1,6 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Expiry;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;

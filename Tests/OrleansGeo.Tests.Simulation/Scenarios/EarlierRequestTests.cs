@@ -1,6 +1,5 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;

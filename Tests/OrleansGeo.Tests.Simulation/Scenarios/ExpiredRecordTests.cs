@@ -2,7 +2,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -15,7 +14,7 @@ public sealed class ExpiredRecordTests
     [Theory]
     [InlineData(1_000)]
     [InlineData(660_000)]
-    [ShowsPlantedBug("transactions.trusts-missing-record", 660_000L)]
+    [ShowsPlantedBug("transactions.trusts-missing-record", "Expected: Aborted Actual: Committed", 660_000L)]
     public void A_commit_after_an_abort_is_answered_as_aborted(long lateMs)
     {
         var near = _story.Host.RangeOf(TransactionStory.Near).Id;
@@ -47,7 +46,7 @@ public sealed class ExpiredRecordTests
     }
 
     [Fact]
-    [ShowsPlantedBug("engine.serves-old-requests")]
+    [ShowsPlantedBug("engine.serves-old-requests", "Expected: [1, 0, 0] Actual: [2, 0, 0]")]
     public void A_write_that_is_delivered_after_its_record_expired_is_executed_once()
     {
         const long HeldMs = 480_000;

@@ -1,7 +1,6 @@
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Storage;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 

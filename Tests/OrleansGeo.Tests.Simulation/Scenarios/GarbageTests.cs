@@ -3,7 +3,6 @@ using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -59,7 +58,7 @@ public sealed class GarbageTests
     }
 
     [Fact]
-    [ShowsPlantedBug("garbage.reads-below-threshold")]
+    [ShowsPlantedBug("garbage.reads-below-threshold", "Expected: Tuple (TooOld,")]
     public void A_read_below_the_garbage_threshold_is_rejected_with_the_oldest_timestamp()
     {
         Write("k", 10);
@@ -94,7 +93,7 @@ public sealed class GarbageTests
     }
 
     [Fact]
-    [ShowsPlantedBug("garbage.forgets-threshold")]
+    [ShowsPlantedBug("garbage.forgets-threshold", "Expected: timestamp-too-old Actual: row-not-found")]
     public void Restarted_and_split_replicas_reject_reads_of_collected_versions()
     {
         Write("k", 10);
@@ -128,6 +127,7 @@ public sealed class GarbageTests
     }
 
     [Fact]
+    [Long]
     public void An_idle_range_sends_no_messages_after_garbage_collection()
     {
         Write("k", 50);

@@ -1,7 +1,6 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -73,7 +72,7 @@ public sealed class IndexStoryTests
     /// neither would the simulation. The test has its own thread because a cluster belongs to the thread that created it, and this thread
     /// may never end.
     /// </summary>
-    [Fact(Timeout = 60_000)]
+    [Fact]
     public Task Index_fails_when_the_entry_of_a_row_is_too_large() =>
         Task.Run(static () => new IndexStoryTests().FillWithTooLargeEntry(), TestContext.Current.CancellationToken);
 
@@ -162,7 +161,7 @@ public sealed class IndexStoryTests
     /// region for a key. It still reaches the ranges of the table, and they reject its request.
     /// </summary>
     [Fact]
-    [ShowsPlantedBug("schema.lets-old-in")]
+    [ShowsPlantedBug("schema.lets-old-in", "the key is in two regions")]
     public void A_key_stays_unique_when_a_node_misses_a_new_region()
     {
         var leader = _host.Nodes.First(node => _host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is { HasLease: true });

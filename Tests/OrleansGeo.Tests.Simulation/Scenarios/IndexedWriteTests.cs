@@ -1,7 +1,6 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Transactions;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;

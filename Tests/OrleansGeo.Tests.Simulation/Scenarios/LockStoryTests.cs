@@ -1,5 +1,4 @@
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 

@@ -3,7 +3,6 @@ using OrleansGeo.Ranges;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -55,7 +54,7 @@ public sealed class LostRegionTests
     }
 
     [Fact]
-    [ShowsPlantedBug("renewing.old-lives-on")]
+    [ShowsPlantedBug("renewing.old-lives-on", "needs a voter on n5, n6")]
     public void Writes_of_a_partitioned_region_are_reported_after_the_region_was_dropped()
     {
         Write(1, "before", 20);
@@ -114,7 +113,7 @@ public sealed class LostRegionTests
     }
 
     [Fact]
-    [ShowsPlantedBug("renewing.takes-first")]
+    [ShowsPlantedBug("renewing.takes-first", "Expected: europe-west1 Actual: us-west1")]
     public void A_range_is_recovered_from_the_replica_with_the_most_data()
     {
         Write(1, "early", 5);

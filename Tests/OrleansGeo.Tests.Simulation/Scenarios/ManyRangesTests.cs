@@ -1,6 +1,5 @@
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.ManyRanges;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 

@@ -3,7 +3,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.MergeStory;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -60,7 +59,7 @@ public sealed class MergeFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergeOverwrites)]
+    [ShowsPlantedBug(RangeReplica.BugMergeOverwrites, "has different data")]
     public void A_merge_that_is_applied_late_does_not_overwrite_a_newer_range()
     {
         var (behind, _) = SplitAgainAheadOfOneReplica();
@@ -71,7 +70,7 @@ public sealed class MergeFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugRevivesRemoved)]
+    [ShowsPlantedBug(RangeReplica.BugRevivesRemoved, "Absorbed = AbsorbedRange")]
     public void A_split_that_is_applied_late_does_not_bring_a_removed_replica_back()
     {
         var (behind, newer) = SplitAgainAheadOfOneReplica();
@@ -86,7 +85,7 @@ public sealed class MergeFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug(Node.BugRemovesAbsorbedEarly)]
+    [ShowsPlantedBug(Node.BugRemovesAbsorbedEarly, "Code = quorum-unavailable")]
     public void A_lost_range_is_recovered_from_replicas_that_missed_its_merge()
     {
         _story.LeaveBehind(_story.LeftRange.Configuration.NonVoters);
@@ -114,7 +113,7 @@ public sealed class MergeFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug("merges.recovers-offered")]
+    [ShowsPlantedBug("merges.recovers-offered", "QuorumRecoveryRecord { Lost")]
     public void A_lost_range_is_not_recovered_while_its_neighbour_may_merge_it()
     {
         // The table moves to us-west1, but its right range cannot follow. The entry of the merge is proposed, and not replicated yet.
@@ -143,7 +142,7 @@ public sealed class MergeFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergesUnlatched)]
+    [ShowsPlantedBug(RangeReplica.BugMergesUnlatched, "the merge misses a write")]
     public void A_replica_that_has_a_write_behind_a_merge_offers_it_for_recovery()
     {
         // The replica gets no message that only announces a commit.
@@ -155,7 +154,7 @@ public sealed class MergeFaultTests
         var (written, replica) = (leader.Applied, Host.NodeOf(survivor).Replicas[_story.Left]);
         _story.RunUntil(() => replica.Core.LastIndex >= written, "the write does not arrive");
         Host.RunFor(5);
-        Assert.True(replica.AsSurvivor().Through >= written);
+        Assert.True(replica.AsSurvivor().Through >= written, "the merge misses a write");
     }
 
     // One replica of the left range is still before the merge, while its node has the right half of a later split.

@@ -2,7 +2,6 @@ using OrleansGeo.Consensus;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 

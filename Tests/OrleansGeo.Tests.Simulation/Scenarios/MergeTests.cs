@@ -3,7 +3,6 @@ using OrleansGeo.Localities;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.MergeStory;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -73,7 +72,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugServesFrozen)]
+    [ShowsPlantedBug(RangeReplica.BugServesFrozen, "Expected: new Actual: old")]
     public void A_write_to_a_frozen_range_waits_for_the_merge()
     {
         var story = new MergeStory();
@@ -84,7 +83,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergesCancelled)]
+    [ShowsPlantedBug(RangeReplica.BugMergesCancelled, "is not merged with its neighbours")]
     public void Data_of_a_cancelled_merge_does_not_replace_later_writes()
     {
         var story = new MergeStory();
@@ -97,7 +96,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(ClosedTimestamps.BugClosesFrozen)]
+    [ShowsPlantedBug(ClosedTimestamps.BugClosesFrozen, "a frozen range closed later time")]
     public void A_frozen_range_serves_only_timestamps_from_before_its_freeze()
     {
         var story = new MergeStory();
@@ -105,11 +104,11 @@ public sealed class MergeTests
         var frozenAt = story.Host.NodeOf(RightLeader).Clock.Peek();
         story.Host.RunFor(2_000);
         Assert.True(story.Host.Read(1, Table, "z", new ReadBound.At(frozenAt.AddMillis(-1_000), LocalOnly: true)).IsOk);
-        Assert.False(story.Host.Read(1, Table, "z", new ReadBound.At(frozenAt.AddMillis(100), LocalOnly: true)).IsOk);
+        Assert.False(story.Host.Read(1, Table, "z", new ReadBound.At(frozenAt.AddMillis(100), LocalOnly: true)).IsOk, "a frozen range closed later time");
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergeForgetsThreshold)]
+    [ShowsPlantedBug(RangeReplica.BugMergeForgetsThreshold, "Expected: timestamp-too-old Actual: row-not-found")]
     public void Collected_versions_of_the_right_range_stay_unreadable()
     {
         var story = new MergeStory(static options => options with { VersionRetentionMs = 1_000, MergeAfterMicros = 5_000_000 });
@@ -122,7 +121,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergeForgetsReads)]
+    [ShowsPlantedBug(RangeReplica.BugMergeForgetsReads, "the commit is below an earlier read")]
     public void A_late_intent_is_written_above_reads_of_the_absorbed_range()
     {
         // Timestamps are closed late, so that only the timestamp cache protects the read.
@@ -132,11 +131,11 @@ public sealed class MergeTests
         story.Host.RunFor(1_200);
         var readAt = story.Host.Read(1, Table, "z").Meta.ReadTimestamp;
         story.RunUntil(() => commit.Answer is not null, "the transaction does not end");
-        Assert.True(Answers.Ok(commit.Answer!).CommitTimestamp > readAt);
+        Assert.True(Answers.Ok(commit.Answer!).CommitTimestamp > readAt, "the commit is below an earlier read");
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergesAboveBound)]
+    [ShowsPlantedBug(RangeReplica.BugMergesAboveBound, "the bound is below a served read")]
     public void A_merge_waits_until_later_leaders_would_start_above_its_timestamp()
     {
         var story = new MergeStory();
@@ -145,11 +144,11 @@ public sealed class MergeTests
         story.Host.Cluster.JumpClock(RightLeader, 20_000);
         var served = story.Host.NodeOf(RightLeader).Clock.Peek();
         story.RunUntil(() => story.LeftRange.MergeGeneration > 0, "the ranges are not merged");
-        Assert.True(story.Host.NodeOf(LeftLeader).Replicas[story.Left].Core.Bound >= served);
+        Assert.True(story.Host.NodeOf(LeftLeader).Replicas[story.Left].Core.Bound >= served, "the bound is below a served read");
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugFreezesIntents)]
+    [ShowsPlantedBug(RangeReplica.BugFreezesIntents, "Expected: new Actual: old")]
     public void A_range_is_merged_only_after_its_intents_are_resolved()
     {
         var story = new MergeStory();
@@ -162,7 +161,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugAcceptsOldRoutes)]
+    [ShowsPlantedBug(RangeReplica.BugAcceptsOldRoutes, "Actual: typeof(OrleansGeo.Protocol.RangeOutcome+Written)")]
     public void A_write_that_was_rejected_after_a_split_stays_rejected()
     {
         var story = new MergeStory();
@@ -176,7 +175,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(KeysByRange.BugJoinsGroups)]
+    [ShowsPlantedBug(KeysByRange.BugJoinsGroups, "Code = row-not-found")]
     public void A_transaction_writes_all_rows_when_its_ranges_split_and_merge()
     {
         // The gateway does not learn of changes from the directory or from its own replica. Its intents on "a" and "b" are
@@ -195,7 +194,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(KeysByRange.BugForgetsOpenAttempt)]
+    [ShowsPlantedBug(KeysByRange.BugForgetsOpenAttempt, "Expected: new Actual: old")]
     public void A_transaction_whose_answer_was_lost_before_a_split_succeeds()
     {
         // All intents are written. The new range of the long key then has too many bytes of intents, and rejects the repeated request.
@@ -211,7 +210,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugReadKeepsStart)]
+    [ShowsPlantedBug(RangeReplica.BugReadKeepsStart, "Item not found in collection")]
     public void A_scan_that_waits_during_a_merge_sees_all_absorbed_rows()
     {
         // The scan waits for the intent on "a", whose coordinator fails after the merge.
@@ -232,7 +231,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug("merges.scan-ignores-new-keys")]
+    [ShowsPlantedBug("merges.scan-ignores-new-keys", "Expected: 3 Actual: 2")]
     public void An_open_transaction_scans_the_newest_rows_of_an_absorbed_range()
     {
         var story = new MergeStory();

@@ -4,7 +4,6 @@ using OrleansGeo.Ranges;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 

@@ -1,7 +1,6 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 

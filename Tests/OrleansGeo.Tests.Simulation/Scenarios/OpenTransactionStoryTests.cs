@@ -2,7 +2,6 @@ using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -189,7 +188,7 @@ public sealed class OpenTransactionStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.intents-are-news")]
+    [ShowsPlantedBug("transactions.intents-are-news", "Expected: [1] Actual: [0]")]
     public void An_acknowledged_commit_is_visible_in_a_range_with_an_unresolved_intent()
     {
         // The commit timestamp comes from a clock that is ahead, and the range that is read has only the intent. The reader first reads
@@ -204,7 +203,7 @@ public sealed class OpenTransactionStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.trusts-clocks")]
+    [ShowsPlantedBug("transactions.trusts-clocks", "Expected: [7] Actual: [0]")]
     public void An_acknowledged_write_is_visible_despite_clock_skew()
     {
         // The clock of the far leaseholder is seconds ahead, and no node in the home region has received a message from it since.
@@ -219,7 +218,7 @@ public sealed class OpenTransactionStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.moves-unseen")]
+    [ShowsPlantedBug("transactions.moves-unseen", "Expected: transaction-conflict Actual: null")]
     public void A_transaction_conflicts_instead_of_reading_an_inconsistent_pair_of_rows()
     {
         var id = Begin(1);
@@ -268,7 +267,7 @@ public sealed class OpenTransactionStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.no-spans")]
+    [ShowsPlantedBug("transactions.no-spans", "Expected: transaction-conflict Actual: null")]
     public void Two_transactions_that_count_and_insert_rows_do_not_both_commit()
     {
         var (one, two) = (Begin(1), Begin(West));

@@ -1,7 +1,6 @@
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -36,7 +35,7 @@ public sealed class OperationStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("operations.ends-early")]
+    [ShowsPlantedBug("operations.ends-early", "Collection: [n1, n2, n3, n4, n7]")]
     public void A_region_is_dropped_and_added_again_under_load()
     {
         var load = new ScenarioLoad(_host, ScenarioHost.Zonal);
@@ -52,7 +51,7 @@ public sealed class OperationStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("operations.never-pauses")]
+    [ShowsPlantedBug("operations.never-pauses", "Expected: europe-west1 Actual: us-west1")]
     public void An_empty_table_moves_within_a_second_and_a_paused_move_stops()
     {
         var (begun, ms) = _host.Measure(() =>
@@ -77,7 +76,7 @@ public sealed class OperationStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("operations.moves-alone")]
+    [ShowsPlantedBug("operations.moves-alone", "both or neither began")]
     public void A_region_cannot_be_dropped_while_a_table_moves_there()
     {
         Assert.Equal(OperationState.Done, EndOf(Move(ScenarioHost.Regional, new(Survive: new(SurvivalGoal.Zone)))).State);
@@ -91,7 +90,7 @@ public sealed class OperationStoryTests
                 var moving = _host.StoreOf(new(4))!.MoveTableAsync(ScenarioHost.Zonal, new(west), Patient, CancellationToken.None);
                 return (await dropping, await moving);
             });
-            Assert.True(drop.IsOk != move.IsOk, $"{headStartMs} ms: {drop.Error} and {move.Error}");
+            Assert.True(drop.IsOk != move.IsOk, $"both or neither began after {headStartMs} ms: {drop.Error}, {move.Error}");
             Change(new DatabaseChange.AddRegion("us-west1"));
             Move(ScenarioHost.Zonal, new(new TableLocality.Regional()));
         }

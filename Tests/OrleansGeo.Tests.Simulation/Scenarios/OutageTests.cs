@@ -1,12 +1,18 @@
 using System.Globalization;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
+/// <summary>The outages with two seeds each.</summary>
+public sealed class FirstOutageTests(ITestOutputHelper output) : OutageStories(output, seedsMax: 2);
+
+/// <summary>The outages with all their seeds.</summary>
+[Long]
+public sealed class OutageTests(ITestOutputHelper output) : OutageStories(output, int.MaxValue);
+
 /// <summary>Measures how long writes and reads fail after the loss of a zone or a region: the worst result of many seeds.</summary>
-public sealed class OutageTests(ITestOutputHelper output)
+public abstract class OutageStories(ITestOutputHelper output, int seedsMax)
 {
     private const int Seeds = 50;
     private const int GlobalSeeds = 20;
@@ -17,7 +23,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     public void Requests_resume_within_two_seconds_when_the_leaseholders_zone_is_lost()
     {
         var worst = new SortedDictionary<string, (double Ms, ulong Seed)>(StringComparer.Ordinal);
-        SeedThreads.Run(1, Seeds, seed => LoseZone(seed, worst));
+        Run(Seeds, seed => LoseZone(seed, worst));
         Report(worst);
         Assert.All(worst, figure => Assert.True(figure.Value.Ms <= (IsStale(figure.Key) ? 200 : 2_000), $"{figure}"));
     }
@@ -26,7 +32,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     public void Requests_resume_within_three_seconds_when_the_home_region_is_lost()
     {
         var worst = new SortedDictionary<string, (double Ms, ulong Seed)>(StringComparer.Ordinal);
-        SeedThreads.Run(1, Seeds, seed => LoseRegion(seed, worst));
+        Run(Seeds, seed => LoseRegion(seed, worst));
         Report(worst);
         Assert.All(worst, figure => Assert.True(figure.Value.Ms <= (IsStale(figure.Key) ? 200 : 3_000), $"{figure}"));
     }
@@ -35,7 +41,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     public void Global_tables_resume_within_two_seconds_when_their_leaseholder_is_lost()
     {
         var worst = new SortedDictionary<string, (double Ms, ulong Seed)>(StringComparer.Ordinal);
-        SeedThreads.Run(1, GlobalSeeds, seed => LoseLeaseholderOfGlobal(seed, worst));
+        Run(GlobalSeeds, seed => LoseLeaseholderOfGlobal(seed, worst));
         Report(worst);
         Assert.All(worst, figure => Assert.True(figure.Value.Ms <= (IsStale(figure.Key) ? 200 : 2_000), $"{figure}"));
     }
@@ -48,7 +54,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     {
         TableRef table = new("pair", "t");
         var worst = new SortedDictionary<string, (double Ms, ulong Seed)>(StringComparer.Ordinal);
-        SeedThreads.Run(1, PairSeeds, seed =>
+        Run(PairSeeds, seed =>
         {
             var host = new ScenarioHost(seed);
             host.CreatePair(table, "europe-west1", "us-west1");
@@ -58,6 +64,9 @@ public sealed class OutageTests(ITestOutputHelper output)
         Report(worst);
         Assert.All(worst, figure => Assert.True(figure.Value.Ms <= (IsStale(figure.Key) ? 200 : 3_000), $"{figure}"));
     }
+
+    private void Run(int seeds, Action<ulong> story) =>
+        SeedThreads.Run(TestSeeds.First, Math.Min(seeds, seedsMax) * TestSeeds.Factor, story);
 
     private static void LoseLeaseholderOfGlobal(ulong seed, SortedDictionary<string, (double Ms, ulong Seed)> worst)
     {

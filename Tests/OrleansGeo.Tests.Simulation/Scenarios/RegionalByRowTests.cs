@@ -1,5 +1,4 @@
 using OrleansGeo.Simulation.Scenarios;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;

@@ -3,7 +3,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -34,7 +33,7 @@ public sealed class ReplicaCatchUpTests
 
     // The entries that are written during the snapshot are much longer than the log that is kept for slow followers.
     [Fact]
-    [ShowsPlantedBug(Replica.BugForgetsSnapshots)]
+    [ShowsPlantedBug(Replica.BugForgetsSnapshots, "the replica did not catch up")]
     public void A_distant_replica_catches_up_during_steady_writes()
     {
         var host = New(1L << 20);

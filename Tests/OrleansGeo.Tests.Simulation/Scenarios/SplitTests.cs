@@ -2,7 +2,6 @@ using OrleansGeo.Consensus;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -35,7 +34,7 @@ public sealed class SplitTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugKeepsOutdatedSnapshot)]
+    [ShowsPlantedBug(RangeReplica.BugKeepsOutdatedSnapshot, "the left half does not arrive")]
     public void A_new_replica_gets_its_data_when_a_split_overtakes_its_snapshot()
     {
         var range = _host.RangeOf(ScenarioHost.Zonal);
@@ -149,6 +148,7 @@ public sealed class SplitTests
     }
 
     [Theory]
+    [Long]
     [InlineData(false)]
     [InlineData(true)]
     public void A_busy_range_is_split_and_its_leases_spread(bool writes)
@@ -162,6 +162,7 @@ public sealed class SplitTests
     }
 
     [Fact]
+    [Long]
     public void A_range_with_one_busy_row_is_not_split()
     {
         var load = new BusyTable(false, static _ => "m");

@@ -1,6 +1,5 @@
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -39,7 +38,7 @@ public sealed class SteadyWriterTests
     [Theory]
     [InlineData(TransactionIsolation.Serializable)]
     [InlineData(TransactionIsolation.Strict)]
-    [ShowsPlantedBug("transactions.reads-chase", TransactionIsolation.Serializable)]
+    [ShowsPlantedBug("transactions.reads-chase", "kept changing until its deadline", TransactionIsolation.Serializable)]
     public void A_read_of_busy_rows_in_several_regions_is_answered(TransactionIsolation isolation)
     {
         foreach (var table in TransactionStory.Tables)
@@ -124,7 +123,7 @@ public sealed class SteadyWriterTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.lets-go-unread")]
+    [ShowsPlantedBug("transactions.lets-go-unread", "the write is below the commit that read the row")]
     public void A_write_gets_a_later_timestamp_than_a_shared_lock()
     {
         // Timestamps are closed so late that only the effect of the shared lock prevents a write below the read.
@@ -153,8 +152,8 @@ public sealed class SteadyWriterTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.looks-past-holds")]
-    [ShowsPlantedBug("transactions.never-holds")]
+    [ShowsPlantedBug("transactions.looks-past-holds", "Actual: ConditionChecked { Holds = False")]
+    [ShowsPlantedBug("transactions.never-holds", "Actual: ConditionChecked { Holds = False")]
     public void A_shared_lock_that_is_not_yet_committed_is_found_by_recovery()
     {
         // If recovery missed the shared lock, it would abort the transaction, while the coordinator is told that all intents were written.

@@ -6,7 +6,6 @@ using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Storage;
 using OrleansGeo.Tests.Simulation.Seeds;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -66,7 +65,7 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.takes-first")]
+    [ShowsPlantedBug("system-recovery.takes-first", "entry.Index > _commit")]
     public void The_most_complete_log_is_kept()
     {
         Stop(7, 9);
@@ -104,8 +103,8 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.reuses-ids")]
-    [ShowsPlantedBug("system-recovery.reuses-node-ids")]
+    [ShowsPlantedBug("system-recovery.reuses-ids", "an id is used again")]
+    [ShowsPlantedBug("system-recovery.reuses-node-ids", "the id of a lost node is free")]
     public void Ids_of_lost_entries_are_not_assigned_again()
     {
         Stop(s_survivors);
@@ -113,8 +112,8 @@ public sealed class SystemRecoveryTests
         var (range, lost) = (_host.RangeOf(s_late), Join(1, "lost", ScenarioHost.Home));
         Stop(lost);
         RecoverEurope();
-        Assert.True(CreateDatabase(7, "new") > range.Id.Value);
-        Assert.True(NodeOf(7).SystemRecovery!.Excludes(new(lost)));
+        Assert.True(CreateDatabase(7, "new") > range.Id.Value, "an id is used again");
+        Assert.True(NodeOf(7).SystemRecovery!.Excludes(new(lost)), "the id of a lost node is free");
         var joined = Join(7, "new", Europe);
         Assert.True(joined > lost);
         _host.RunUntil(() => NodeOf(joined).SystemRecovery is not null, 20_000, "the new node did not learn of the recovery");
@@ -122,7 +121,7 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.keeps-schema-version")]
+    [ShowsPlantedBug("system-recovery.keeps-schema-version", "Code = schema-changed")]
     public void A_table_is_writable_although_its_last_change_was_lost()
     {
         HideFromEurope();
@@ -149,7 +148,7 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.hears-lost-nodes")]
+    [ShowsPlantedBug("system-recovery.hears-lost-nodes", "Expected: i11")]
     public void A_majority_that_returns_changes_nothing_on_the_survivors()
     {
         RecoverEurope();
@@ -184,23 +183,23 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.lost-nodes-run")]
+    [ShowsPlantedBug("system-recovery.lost-nodes-run", "a lost node runs")]
     public void Lost_nodes_stop_when_they_reach_a_survivor()
     {
         RecoverEurope();
         Start(s_lost);
-        Assert.All(s_lost, node => Assert.True(HasMissedRecovery(node)));
+        Assert.All(s_lost, node => Assert.True(HasMissedRecovery(node), "a lost node runs"));
         CreateDatabase(7, "new");
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.forgotten-node-runs")]
+    [ShowsPlantedBug("system-recovery.forgotten-node-runs", "a forgotten node runs")]
     public void A_survivor_that_was_skipped_stops_and_can_be_recovered_later()
     {
         var reports = StopAndReport(s_survivors);
         Recover([7, 8], reports, s_lost);
         Start(s_survivors);
-        Assert.True(HasMissedRecovery(9));
+        Assert.True(HasMissedRecovery(9), "a forgotten node runs");
         Stop(9);
         Recover([9], reports, s_lost);
         Start(9);
@@ -208,7 +207,7 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.not-synced")]
+    [ShowsPlantedBug("system-recovery.not-synced", "No exception was thrown")]
     public void The_command_can_be_repeated_after_a_crash_and_after_success()
     {
         var reports = StopAndReport(s_survivors);
@@ -230,8 +229,8 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.runs-twice")]
-    [ShowsPlantedBug("system-recovery.shares-term")]
+    [ShowsPlantedBug("system-recovery.runs-twice", "not refused: already recovered")]
+    [ShowsPlantedBug("system-recovery.shares-term", "not refused: already recovered")]
     public void Recoveries_from_different_reports_are_not_mixed()
     {
         var (all, some) = (StopAndReport(s_survivors), StopAndReport(8, 9));
@@ -245,7 +244,7 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.mixes-recoveries")]
+    [ShowsPlantedBug("system-recovery.mixes-recoveries", "not refused: same earlier recovery")]
     public void The_others_recover_again_if_the_chosen_survivor_is_lost()
     {
         Recover(s_survivors, StopAndReport(s_survivors), s_lost);
@@ -261,7 +260,7 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.trusts-old-report")]
+    [ShowsPlantedBug("system-recovery.trusts-old-report", "not refused: has changed since its report")]
     public void A_report_is_refused_after_the_log_has_changed()
     {
         var reports = StopAndReport(s_survivors);
@@ -272,12 +271,12 @@ public sealed class SystemRecoveryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.ignores-majority")]
+    [ShowsPlantedBug("system-recovery.ignores-majority", "not refused: needs no recovery")]
     public void Recovery_is_refused_while_the_survivors_have_a_majority() =>
         Refused("needs no recovery", 7, StopAndReport(4, 5, 6, 7, 8, 9), [1, 2, 3]);
 
     [Fact]
-    [ShowsPlantedBug("system-recovery.forgets-nodes")]
+    [ShowsPlantedBug("system-recovery.forgets-nodes", "not refused: There is no report of n9")]
     public void Wrong_reports_and_names_are_refused()
     {
         var (all, some, last) = (StopAndReport(s_survivors), StopAndReport(7, 8), StopAndReport(9));
@@ -358,8 +357,12 @@ public sealed class SystemRecoveryTests
             '\n', _host.World.RunTask(_host.Cluster.Driver, () => SystemRecovery.RecoverAsync(storage, name, reports, names), 1_000_000));
     });
 
-    private void Refused(string reason, int node, string reports, int[] lost) => Assert.Contains(
-        reason, Assert.Throws<RecoveryRefusedException>(() => Recover([node], reports, lost)).Message, StringComparison.Ordinal);
+    private void Refused(string reason, int node, string reports, int[] lost)
+    {
+        var refusal = Record.Exception(() => Recover([node], reports, lost));
+        Assert.True(refusal is not null, $"not refused: {reason}");
+        Assert.Contains(reason, Assert.IsType<RecoveryRefusedException>(refusal).Message, StringComparison.Ordinal);
+    }
 
     // Each machine loses power after its command.
     private string OnDisks(int[] nodes, Func<IStorageEngine, string, string> command) => string.Join('\n', Ids(nodes).Select(node =>

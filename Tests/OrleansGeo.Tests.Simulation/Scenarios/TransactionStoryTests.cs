@@ -2,7 +2,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
 
@@ -18,7 +17,7 @@ public sealed class TransactionStoryTests
     private readonly TransactionStory _story = new(22);
 
     [Fact]
-    [ShowsPlantedBug("transactions.nobody-gives-way")]
+    [ShowsPlantedBug("transactions.nobody-gives-way", "Code = outcome-unknown")]
     public void Two_transactions_that_lock_rows_in_opposite_order_both_commit()
     {
         // Each transaction locks its local row immediately, and finds the other's intent across the ocean.
@@ -35,7 +34,7 @@ public sealed class TransactionStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.not-strict")]
+    [ShowsPlantedBug("transactions.not-strict", "[0, 2]")]
     public void A_strict_read_sees_acknowledged_writes_in_order()
     {
         // The clock of the reader is ahead. It reads the local row immediately and the remote row later. Two writes happen in between, one
@@ -91,7 +90,7 @@ public sealed class TransactionStoryTests
     [Theory]
     [InlineData("far")]
     [InlineData("near")]
-    [ShowsPlantedBug("transactions.stages-aborted", "near")]
+    [ShowsPlantedBug("transactions.stages-aborted", "Expected: [2, 2, 2] Actual: [2, 1, 1]", "near")]
     public void A_transaction_is_retried_when_recovery_misses_one_of_its_intents(string table)
     {
         // Recovery finds the staged record and refutes it, or it finds no record and aborts the transaction before the staged record
@@ -115,8 +114,8 @@ public sealed class TransactionStoryTests
     [Theory]
     [InlineData(0)]
     [InlineData(7)]
-    [ShowsPlantedBug("transactions.no-refresh", 7)]
-    [ShowsPlantedBug("transactions.stages-moved", 7)]
+    [ShowsPlantedBug("transactions.no-refresh", "Expected: PreconditionFailed Actual: null", 7)]
+    [ShowsPlantedBug("transactions.stages-moved", "Expected: PreconditionFailed Actual: null", 7)]
     public void A_transaction_checks_its_condition_again_when_the_row_was_overwritten(long overtaking)
     {
         // After the condition was read and before the intents arrive, its row is written, and another row that the transaction writes is
@@ -181,7 +180,7 @@ public sealed class TransactionStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.new-leader-forgets-reads")]
+    [ShowsPlantedBug("transactions.new-leader-forgets-reads", "the write is below an earlier read")]
     public void A_new_leader_writes_no_intent_below_reads_of_its_predecessor()
     {
         // The intent has the old timestamp of its transaction when it reaches a new leader that has served no reads. Timestamps are closed
@@ -213,7 +212,7 @@ public sealed class TransactionStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.no-fence")]
+    [ShowsPlantedBug("transactions.no-fence", "Expected: [1, 1, 1] Actual: [0, 0, 0]")]
     public void An_intent_that_recovery_did_not_find_cannot_be_written_later()
     {
         // Timestamps are closed so late that only the effect of the recovery keeps the late intent above the timestamp at which recovery
@@ -249,7 +248,7 @@ public sealed class TransactionStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.lays-twice")]
+    [ShowsPlantedBug("transactions.lays-twice", "known.Timestamp <= at")]
     public void Late_duplicates_of_all_messages_of_a_transaction_change_nothing()
     {
         var late = new List<(RangeId Range, RangeOperation Operation)>();
@@ -330,7 +329,7 @@ public sealed class TransactionStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug("transactions.forgotten-on-split")]
+    [ShowsPlantedBug("transactions.forgotten-on-split", "Expected: [1, 1, 1] Actual: [0, 0, 0]")]
     public void A_split_moves_the_record_and_intents_of_a_staged_transaction()
     {
         // The anchor row is in the right half, so the record and the intents of the transaction belong there too.
@@ -384,7 +383,7 @@ public sealed class TransactionStoryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [ShowsPlantedBug("dropping.goes-unfinished", false)]
+    [ShowsPlantedBug("dropping.goes-unfinished", "Expected: 1 Actual: 0", false)]
     public void A_transaction_ends_when_its_anchor_table_and_its_coordinator_are_gone(bool isCrashedFirst)
     {
         _story.LockNear(Coordinator);

@@ -1,9 +1,9 @@
 using OrleansGeo.Simulation;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Seeds;
 
 /// <summary>Tests the seeded tests: each planted bug is activated alone, and some seed must find it.</summary>
+[Long]
 public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int SeedsMax = 160;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using OrleansGeo.Simulation;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Seeds;
 
@@ -12,66 +11,69 @@ namespace OrleansGeo.Tests.Simulation.Seeds;
 /// </summary>
 public sealed partial class SeedTests(ITestOutputHelper output)
 {
-    [Theory]
-    [InlineData("rows", 1, 150)]
-    [InlineData("transactions", 1, 220)]
-    [InlineData("transactions", 301, 120)]
-    [InlineData("global", 1, 80)]
-    [InlineData("global-transactions", 1, 24)]
-    [InlineData("global-transactions", 301, 24)]
-    [InlineData("by-row", 1, 100)]
-    [InlineData("by-row-transactions", 1, 24)]
-    [InlineData("by-row-transactions", 301, 16)]
-    [InlineData("witness", 1, 80)]
-    [InlineData("witness-transactions", 1, 24)]
-    [InlineData("overtaken", 1, 24)]
-    [InlineData("super-regions", 1, 120)]
-    [InlineData("indexes", 1, 24)]
-    [InlineData("changing-indexes", 1, 24)]
-    [InlineData("changing-columns", 1, 6)]
-    [InlineData("repeated-requests", 1, 12)]
-    [InlineData("busy-tables", 1, 8)]
-    [InlineData("operations", 1, 12)]
-    [InlineData("lost-regions", 1, 12)]
-    [InlineData("fleet", 1, 6)]
-    [InlineData("sleeps", 1, 24)]
-    [InlineData("catch-up", 1, 10)]
-    [InlineData("failing-replicas", 1, 24)]
-    [InlineData("carried-requests", 1, 40)]
-    [InlineData("merges", 1, 64)]
-    [InlineData("changes", 1, 32)]
-    [InlineData("lost-merges", 1, 6)]
-    [InlineData("rows", 1_000_001, 60)]
-    [InlineData("transactions", 1_000_001, 40)]
-    [InlineData("global", 1_000_001, 24)]
-    public void Seeds_break_no_promise(string scenario, int from, int seeds)
-    {
-        var report = SeedRunner.Run(Scenario.Find(scenario)!, (ulong)from, seeds);
-        output.WriteLine(report.ToString());
-        AssertGood(report.Failures);
-        Assert.Empty(report.NeverHappened);
-    }
+    /// <summary>Each scenario with its first seed, and the number of seeds in which all its events happen.</summary>
+    private static readonly (string Scenario, int From, int Seeds)[] s_series =
+    [
+        ("rows", 1, 150),
+        ("transactions", 1, 220),
+        ("transactions", 301, 120),
+        ("global", 1, 80),
+        ("global-transactions", 1, 24),
+        ("global-transactions", 301, 24),
+        ("by-row", 1, 100),
+        ("by-row-transactions", 1, 24),
+        ("by-row-transactions", 301, 16),
+        ("witness", 1, 80),
+        ("witness-transactions", 1, 24),
+        ("overtaken", 1, 24),
+        ("super-regions", 1, 120),
+        ("indexes", 1, 24),
+        ("changing-indexes", 1, 24),
+        ("changing-columns", 1, 6),
+        ("repeated-requests", 1, 12),
+        ("busy-tables", 1, 8),
+        ("operations", 1, 12),
+        ("lost-regions", 1, 12),
+        ("fleet", 1, 6),
+        ("sleeps", 1, 24),
+        ("catch-up", 1, 10),
+        ("failing-replicas", 1, 24),
+        ("carried-requests", 1, 40),
+        ("merges", 1, 64),
+        ("changes", 1, 32),
+        ("lost-merges", 1, 6),
+        ("rows", 1_000_001, 60),
+        ("transactions", 1_000_001, 40),
+        ("global", 1_000_001, 24),
+    ];
 
-    [Fact]
-    public void Seeds_that_once_found_a_bug_stay_good()
-    {
-        var seeds = File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Seeds", "kept.txt"))
-            .Where(line => line.Length > 0 && line[0] != '#')
-            .Select(line => line.Split(' '))
-            .Select(words => (Scenario: Scenario.Find(words[0])!, Seed: ulong.Parse(words[1], CultureInfo.InvariantCulture)));
-        AssertGood(seeds.SelectMany(seed => SeedRunner.Run(seed.Scenario, seed.Seed, 1).Failures));
-    }
+    public static TheoryData<string, int, int> Series => [.. s_series];
+
+    public static TheoryData<string, int> Starts => [.. s_series.Select(static series => (series.Scenario, series.From))];
+
+    [Theory]
+    [Long]
+    [MemberData(nameof(Series))]
+    public void Seeds_break_no_promise(string scenario, int from, int seeds) => Assert.Empty(Run(scenario, from, seeds).NeverHappened);
+
+    [Theory]
+    [MemberData(nameof(Starts))]
+    public void First_seed_of_a_scenario_breaks_no_promise(string scenario, int from) => Run(scenario, from, 1);
 
     [Fact]
     public void A_seed_goes_alike_in_two_processes() => Assert.Equal(DigestInAnotherProcess(5), DigestInAnotherProcess(5));
 
     [Fact]
+    [Long]
     public void Different_seeds_go_differently() => Assert.NotEqual(DigestInAnotherProcess(5), DigestInAnotherProcess(6));
 
-    private static void AssertGood(IEnumerable<SimResult> failures)
+    private SeedReport Run(string scenario, int from, int seeds)
     {
-        var text = string.Join("\n\n", failures);
-        Assert.True(text.Length == 0, text);
+        var report = SeedRunner.Run(Scenario.Find(scenario)!, (ulong)from + TestSeeds.First - 1, seeds * TestSeeds.Factor);
+        output.WriteLine(report.ToString());
+        var failures = string.Join("\n\n", report.Failures);
+        Assert.True(failures.Length == 0, failures);
+        return report;
     }
 
     private static string DigestInAnotherProcess(int seed)

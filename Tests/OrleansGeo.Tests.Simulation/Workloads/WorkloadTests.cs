@@ -1,7 +1,6 @@
 using OrleansGeo.Simulation.Checkers;
 using OrleansGeo.Simulation.Checkers.Transactions;
 using OrleansGeo.Simulation.Workloads;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Workloads;
 

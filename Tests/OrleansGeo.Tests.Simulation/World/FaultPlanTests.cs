@@ -1,6 +1,5 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Simulation;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.World;
 

@@ -1,5 +1,4 @@
 using OrleansGeo.Simulation;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.World;
 

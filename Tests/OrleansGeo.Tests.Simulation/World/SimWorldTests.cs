@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using OrleansGeo.Simulation;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.World;
 
@@ -125,7 +124,7 @@ public sealed class SimWorldTests
 
             // The thread pool is real, so the leaked continuation is noticed only when it runs. A run that continues long enough finds it,
             // however slow the machine is.
-            for (var patience = Stopwatch.StartNew(); patience.Elapsed < TimeSpan.FromSeconds(30);)
+            while (!TestContext.Current.CancellationToken.IsCancellationRequested)
             {
                 world.RunFor(1);
             }

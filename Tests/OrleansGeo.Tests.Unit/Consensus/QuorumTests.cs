@@ -1,5 +1,4 @@
 using OrleansGeo.Consensus;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Consensus;
 

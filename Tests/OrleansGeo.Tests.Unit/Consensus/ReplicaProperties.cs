@@ -1,24 +1,20 @@
-using System.Globalization;
 using OrleansGeo.Consensus;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Consensus;
 
 /// <summary>
 /// Checks random schedules against the rules of <see cref="ClusterChecks"/>, and that the cluster recovers on a healed network. A failure
-/// names its seed. GEO_SEED=n replays that seed, GEO_TRACE=1 also prints every message, and GEO_SEEDS=n runs that many seeds.
+/// names its seed, and GEO_TRACE=1 prints every message.
 /// </summary>
 public sealed class ReplicaProperties
 {
-    private const ulong SeedsDefault = 200;
+    private const int Seeds = 200;
     private const ulong SeedsPerBug = 400;
 
     [Fact]
     public void Random_schedules_break_no_rule_and_recover()
     {
-        var first = Number("GEO_SEED") ?? 1;
-        var count = Number("GEO_SEED") is null ? Number("GEO_SEEDS") ?? SeedsDefault : 1;
-        for (var seed = first; seed < first + count; seed++)
+        foreach (var seed in TestSeeds.Take(Seeds))
         {
             Run(seed);
         }
@@ -27,9 +23,7 @@ public sealed class ReplicaProperties
     [Fact]
     public void Reordered_messages_of_every_kind_break_no_rule()
     {
-        var first = Number("GEO_SEED") ?? 1;
-        var count = Number("GEO_SEED") is null ? Number("GEO_SEEDS") ?? SeedsDefault / 2 : 1;
-        for (var seed = first; seed < first + count; seed++)
+        foreach (var seed in TestSeeds.Take(Seeds / 2))
         {
             Run(seed, delaysKinds: true);
             RunWitness(seed, delaysKinds: true);
@@ -39,10 +33,8 @@ public sealed class ReplicaProperties
     [Fact]
     public void A_member_with_a_read_grant_has_all_committed_entries()
     {
-        var first = Number("GEO_SEED") ?? 1;
-        var count = Number("GEO_SEED") is null ? Number("GEO_SEEDS") ?? SeedsDefault : 1;
         var answering = 0L;
-        for (var seed = first; seed < first + count; seed++)
+        foreach (var seed in TestSeeds.Take(Seeds))
         {
             answering += Run(seed, grants: true).Grants!.Answering;
         }
@@ -53,16 +45,14 @@ public sealed class ReplicaProperties
     [Fact]
     public void Surviving_voters_of_a_range_with_a_witness_have_all_committed_entries()
     {
-        var first = Number("GEO_SEED") ?? 1;
-        var count = Number("GEO_SEED") is null ? Number("GEO_SEEDS") ?? SeedsDefault : 1;
         var led = 0;
-        for (var seed = first; seed < first + count; seed++)
+        foreach (var seed in TestSeeds.Take(Seeds))
         {
             led += RunWitness(seed).WitnessLed ? 1 : 0;
         }
 
-        TestContext.Current.TestOutputHelper?.WriteLine($"a witness led at the end of {led} of {count} schedules");
-        Assert.True(led > 0 || count == 1);
+        TestContext.Current.TestOutputHelper?.WriteLine($"a witness led at the end of {led} schedules");
+        Assert.True(led > 0);
     }
 
 #if PLANTED_BUGS
@@ -120,9 +110,6 @@ public sealed class ReplicaProperties
     }
 #endif
 
-    private static ulong? Number(string variable) =>
-        ulong.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out var number) ? number : null;
-
     private static RandomSchedule Run(ulong seed, bool grants = false, bool delaysKinds = false)
     {
         var schedule = new RandomSchedule(seed, grants);
@@ -142,7 +129,7 @@ public sealed class ReplicaProperties
         cluster.Delays = delaysKinds ? new KindDelays(cluster, seed).Of : null;
         try
         {
-            if (Number("GEO_TRACE") is not null)
+            if (Environment.GetEnvironmentVariable("GEO_TRACE") is not null)
             {
                 cluster.OnSend = m => Console.WriteLine($"{cluster.Now} {Transcribe.Line(m)}");
             }

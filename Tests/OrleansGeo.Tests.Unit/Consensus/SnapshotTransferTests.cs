@@ -1,6 +1,5 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Ranges;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Consensus;
 

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using OrleansGeo.Consensus;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Consensus;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Hosting;
 

@@ -1,5 +1,4 @@
 using OrleansGeo.Protocol;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Localities;
 

@@ -1,7 +1,6 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Localities;
 

@@ -1,5 +1,4 @@
 using OrleansGeo.Localities;
-using Xunit;
 using static OrleansGeo.Tests.Unit.Localities.GatewaySetup;
 
 namespace OrleansGeo.Tests.Unit.Localities;

@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using OrleansGeo.Localities;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Localities;
 
@@ -46,7 +44,7 @@ public sealed class OpenTransactionTests
     [Fact]
     public void Recording_rows_takes_linear_time()
     {
-        var (transaction, began) = (Begun(), Stopwatch.GetTimestamp());
+        var transaction = Begun();
         for (var i = 0; i < 40_000; i++)
         {
             var key = new Key([1, (byte)(i >> 8), (byte)i]);
@@ -56,7 +54,7 @@ public sealed class OpenTransactionTests
             Assert.Equal(new(50), transaction.IgnoredAbove(key));
         }
 
-        Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, TimeSpan.FromSeconds(5));
+        Assert.Equal(0, transaction.SpansSearched);
         transaction.NoteRead(Span(1, 2), new(70));
         Assert.Equal((new(50), new(70)), (transaction.IgnoredAbove(new Key([1, 0, 0])), transaction.IgnoredAbove(new Key([1, 255, 255]))));
     }

@@ -1,6 +1,5 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Localities;
 

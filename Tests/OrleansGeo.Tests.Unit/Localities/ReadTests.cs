@@ -1,6 +1,5 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
-using Xunit;
 using static OrleansGeo.Tests.Unit.Localities.GatewaySetup;
 
 namespace OrleansGeo.Tests.Unit.Localities;

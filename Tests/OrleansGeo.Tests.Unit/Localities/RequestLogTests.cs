@@ -1,6 +1,5 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Requests;
-using Xunit;
 using static OrleansGeo.Tests.Unit.Localities.GatewaySetup;
 
 namespace OrleansGeo.Tests.Unit.Localities;

@@ -1,6 +1,5 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
-using Xunit;
 using static OrleansGeo.Tests.Unit.Localities.GatewaySetup;
 
 namespace OrleansGeo.Tests.Unit.Localities;

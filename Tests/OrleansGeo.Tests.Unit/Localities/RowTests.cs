@@ -1,7 +1,6 @@
 using System.Text;
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Localities;
 

@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Network;
 

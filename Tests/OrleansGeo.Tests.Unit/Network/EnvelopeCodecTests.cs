@@ -4,7 +4,6 @@ using System.Text.RegularExpressions;
 using OrleansGeo.Consensus;
 using OrleansGeo.Protocol;
 using OrleansGeo.Tests.Parsers;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Network;
 

@@ -1,6 +1,5 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Network;
 

@@ -1,6 +1,5 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Network;
 

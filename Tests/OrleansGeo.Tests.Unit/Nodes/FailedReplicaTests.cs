@@ -4,7 +4,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
 using OrleansGeo.Storage.Memory;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Nodes;
 
@@ -204,11 +203,11 @@ public sealed class FailedReplicaTests : ITransport, INodeEvents
     {
         var node = await StartAsync();
         await OnNodeAsync(() => node.Timers.At(node.Clock.Mono(), static () => throw new InvalidOperationException("a bug")));
-        for (var i = 0; i < 10_000 && _nodeFailure is null; i++)
+        await Eventually.HoldsAsync("the node has stopped", async () =>
         {
-            await Task.Yield();
             await OnNodeAsync(static () => { });
-        }
+            return _nodeFailure is not null;
+        });
 
         Assert.Equal("a bug", _nodeFailure?.Message);
         Assert.True(node.IsStopped);

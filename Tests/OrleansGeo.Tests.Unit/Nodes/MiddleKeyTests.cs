@@ -3,7 +3,6 @@ using OrleansGeo.Storage;
 using OrleansGeo.Storage.Memory;
 using OrleansGeo.Storage.RocksDb;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Nodes;
 

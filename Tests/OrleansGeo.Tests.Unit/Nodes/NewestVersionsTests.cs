@@ -2,7 +2,6 @@ using OrleansGeo.Ranges;
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.Memory;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Nodes;
 

@@ -1,6 +1,5 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Nodes;
 

@@ -3,7 +3,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
 using OrleansGeo.Storage.Memory;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Nodes;
 

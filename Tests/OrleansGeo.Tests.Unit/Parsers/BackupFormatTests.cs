@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
-using Xunit;
 
 namespace OrleansGeo.Tests.Parsers;
 

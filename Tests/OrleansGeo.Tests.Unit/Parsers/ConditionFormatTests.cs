@@ -1,6 +1,5 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Wire;
-using Xunit;
 
 namespace OrleansGeo.Tests.Parsers;
 

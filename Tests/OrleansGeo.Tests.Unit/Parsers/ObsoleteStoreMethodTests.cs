@@ -1,6 +1,5 @@
 #pragma warning disable CS0618 // These tests keep obsolete members working.
 using OrleansGeo.Wire;
-using Xunit;
 
 namespace OrleansGeo.Tests.Parsers;
 

@@ -3,7 +3,6 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using OrleansGeo.Tests.Unit.Network;
 using OrleansGeo.Wire;
-using Xunit;
 
 namespace OrleansGeo.Tests.Parsers;
 

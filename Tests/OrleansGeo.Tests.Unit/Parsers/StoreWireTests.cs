@@ -1,6 +1,5 @@
 using System.Runtime.ExceptionServices;
 using OrleansGeo.Wire;
-using Xunit;
 
 namespace OrleansGeo.Tests.Parsers;
 

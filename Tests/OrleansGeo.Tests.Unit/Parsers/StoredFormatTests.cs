@@ -8,7 +8,6 @@ using OrleansGeo.Storage.Memory;
 using OrleansGeo.Tests.Unit.Network;
 using OrleansGeo.Tests.Unit.Primitives;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Parsers;
 

@@ -1,7 +1,6 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
-using Xunit;
 
 namespace OrleansGeo.Tests.Parsers;
 

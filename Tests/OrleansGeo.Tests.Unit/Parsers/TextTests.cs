@@ -2,7 +2,6 @@ using System.Text.Json;
 using OrleansGeo.Localities;
 using OrleansGeo.Tests.Unit.Network;
 using OrleansGeo.Tests.Unit.Primitives;
-using Xunit;
 
 namespace OrleansGeo.Tests.Parsers;
 

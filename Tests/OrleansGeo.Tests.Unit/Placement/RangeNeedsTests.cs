@@ -1,5 +1,4 @@
 using OrleansGeo.Placement;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Placement;
 

@@ -1,7 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
 using OrleansGeo.Placement;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Placement;
 
@@ -172,7 +171,7 @@ public sealed class RangePlannerTests
 
     [Fact]
     public void Every_planned_step_is_safe_and_planning_ends() =>
-        PlanningEnds().Check(Config.QuickThrowOnFailure.WithMaxTest(10_000));
+        PlanningEnds().Check(Properties.Cases(10_000));
 
     [Fact]
     public void The_last_voter_does_not_move_back_and_forth_between_regions() =>

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Primitives;
 

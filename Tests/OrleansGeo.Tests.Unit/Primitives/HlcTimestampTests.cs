@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace OrleansGeo.Tests.Unit.Primitives;
 
 public sealed class HlcTimestampTests

@@ -1,7 +1,6 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Ranges;
 

@@ -1,5 +1,4 @@
 using OrleansGeo.Ranges;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Ranges;
 

@@ -3,7 +3,6 @@ using System.Numerics;
 using OrleansGeo.Protocol;
 using OrleansGeo.Tests.Unit.Localities;
 using OrleansGeo.Tests.Unit.Primitives;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Rows;
 

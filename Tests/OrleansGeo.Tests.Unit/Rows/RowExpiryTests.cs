@@ -2,7 +2,6 @@ using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
 using OrleansGeo.Tests.Parsers;
 using OrleansGeo.Wire;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Rows;
 

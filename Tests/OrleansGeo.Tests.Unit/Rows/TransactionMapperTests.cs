@@ -1,7 +1,6 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Tests.Unit.Localities;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Rows;
 

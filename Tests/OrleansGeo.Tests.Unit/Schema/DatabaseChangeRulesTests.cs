@@ -1,5 +1,4 @@
 using OrleansGeo.Schema;
-using Xunit;
 using Change = OrleansGeo.DatabaseChange;
 
 namespace OrleansGeo.Tests.Unit.Schema;

@@ -2,7 +2,6 @@ using OrleansGeo.Consensus;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Schema;
 

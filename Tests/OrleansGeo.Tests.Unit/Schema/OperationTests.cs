@@ -2,7 +2,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
 using OrleansGeo.Tests.Unit.Localities;
-using Xunit;
 using static OrleansGeo.Tests.Unit.Localities.GatewaySetup;
 
 namespace OrleansGeo.Tests.Unit.Schema;

@@ -1,6 +1,5 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Protocol;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Schema;
 

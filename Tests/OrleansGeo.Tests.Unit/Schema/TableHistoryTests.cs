@@ -1,6 +1,5 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Schema;
 

@@ -1,7 +1,6 @@
 using FsCheck;
 using FsCheck.Fluent;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Transactions;
 
@@ -23,7 +22,7 @@ public sealed class IntentTableTests
                 Apply(step, table, model);
                 AssertSame(table, model);
             }
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(500).WithEndSize(40));
+        }).Check(Properties.Cases(500).WithEndSize(40));
 
     [Fact]
     public void Only_intents_of_the_given_span_are_loaded()

@@ -1,5 +1,4 @@
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Transactions;
 

@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace OrleansGeo.Tests.Unit.Transactions;
 
 /// <summary>An ordered reader over a sorted dictionary that counts the movements of its cursors.</summary>

@@ -1,7 +1,6 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Tests.Unit.Network;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Transactions;
 

@@ -1,6 +1,5 @@
 using OrleansGeo.Tests.Unit.Network;
 using OrleansGeo.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Unit.Transactions;
 

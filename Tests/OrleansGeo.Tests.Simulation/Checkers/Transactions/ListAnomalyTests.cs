@@ -1,6 +1,5 @@
 using OrleansGeo.Simulation.Checkers;
 using OrleansGeo.Simulation.Checkers.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Checkers.Transactions;
 

@@ -1,5 +1,4 @@
 using OrleansGeo.Simulation.Checkers.Transactions;
-using Xunit;
 using static OrleansGeo.Tests.Simulation.Checkers.Transactions.ListAnomalyTests;
 
 namespace OrleansGeo.Tests.Simulation.Checkers.Transactions;

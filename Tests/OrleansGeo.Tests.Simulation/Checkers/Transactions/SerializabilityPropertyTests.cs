@@ -2,7 +2,6 @@ using FsCheck;
 using FsCheck.Fluent;
 using OrleansGeo.Simulation.Checkers;
 using OrleansGeo.Simulation.Checkers.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Checkers.Transactions;
 
@@ -27,7 +26,7 @@ public sealed class SerializabilityPropertyTests
                 var report = SerializabilityChecker.Check(history, options);
                 Assert.True(report.Anomalies.Count == 0, $"{options}: {report.Verdict} of\n{Text(history)}");
             }
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(500).WithEndSize(400));
+        }).Check(Properties.Cases(500).WithEndSize(400));
 
     [Theory]
     [InlineData(KeyStyle.Lists, true)]

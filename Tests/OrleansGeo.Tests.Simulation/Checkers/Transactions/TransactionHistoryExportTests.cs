@@ -1,5 +1,4 @@
 using OrleansGeo.Simulation.Checkers.Transactions;
-using Xunit;
 
 namespace OrleansGeo.Tests.Simulation.Checkers.Transactions;
 

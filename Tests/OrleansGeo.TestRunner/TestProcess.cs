@@ -1,0 +1,65 @@
+using System.Diagnostics;
+
+namespace OrleansGeo.TestRunner;
+
+/// <summary>Runs the program of a test project.</summary>
+internal static class TestProcess
+{
+    private static readonly TimeSpan s_progressPeriod = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>Runs the tests to their end, or until <paramref name="stop"/> interrupts them, and returns the exit code.</summary>
+    public static async Task<int> RunAsync(string assembly, IEnumerable<string> filter, ProjectResults results, CancellationToken stop)
+    {
+        // In a session of its own, the process gets Ctrl-C once, from here. After a second one, xunit would leave the servers running.
+        string[] tests = ["dotnet", "exec", assembly, "-noLogo", "-noColor", "-reporter", "json", .. filter];
+        using var process = Process.Start(new ProcessStartInfo("setsid", ["env", "--default-signal=INT", .. tests])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            UseShellExecute = false,
+        })!;
+        process.StandardInput.Close();
+        var gate = new Lock();
+        var outputEnded = new TaskCompletionSource();
+        process.OutputDataReceived += (_, line) => _ = Read(line.Data) || outputEnded.TrySetResult();
+        process.ErrorDataReceived += (_, line) => Read(line.Data);
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+
+        await using var progress = new Timer(_ => PrintProgress(), null, s_progressPeriod, s_progressPeriod);
+        await using var interrupt = stop.Register(() => _ = InterruptAsync(process));
+
+        // A wait without a limit would also wait for the end of the output, which a server that was left behind can keep open.
+        await Task.Run(() => process.WaitForExit(int.MaxValue), CancellationToken.None);
+        await Task.WhenAny(outputEnded.Task, Task.Delay(s_stopTimeout, CancellationToken.None));
+        return process.ExitCode;
+
+        bool Read(string? line)
+        {
+            lock (gate)
+            {
+                results.Read(line ?? "");
+                return line is not null;
+            }
+        }
+
+        void PrintProgress()
+        {
+            lock (gate)
+            {
+                Console.WriteLine($"    {results.Times.Count} tests have ended; running: {string.Join(", ", results.Running)}");
+            }
+        }
+    }
+
+    // Interrupted tests stop the servers that they started, but killed tests do not.
+    private static async Task InterruptAsync(Process process)
+    {
+        await Console.Error.WriteLineAsync("stopping the tests and the servers that they started");
+        using var kill = Process.Start("bash", ["-c", $"kill -INT {process.Id}"]);
+        await Task.Delay(s_stopTimeout);
+        process.Kill(entireProcessTree: true);
+    }
+}

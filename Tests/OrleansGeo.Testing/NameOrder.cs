@@ -1,0 +1,15 @@
+using Xunit.Sdk;
+using Xunit.v3;
+
+namespace OrleansGeo.Testing;
+
+/// <summary>Runs tests in the order of their names. xunit's own order changes with every build, and with the folder of the clone.</summary>
+public sealed class NameOrder : ITestCaseOrderer, ITestCollectionOrderer
+{
+    public IReadOnlyCollection<TTestCase> OrderTestCases<TTestCase>(IReadOnlyCollection<TTestCase> testCases)
+        where TTestCase : notnull, ITestCase => [.. testCases.OrderBy(static test => test.TestCaseDisplayName, StringComparer.Ordinal)];
+
+    public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
+        where TTestCollection : ITestCollection =>
+        [.. testCollections.OrderBy(static collection => collection.TestCollectionDisplayName, StringComparer.Ordinal)];
+}

@@ -1,0 +1,2 @@
+// These tests mostly wait for the disk.
+[assembly: CollectionBehavior(MaxParallelThreads = 6)]

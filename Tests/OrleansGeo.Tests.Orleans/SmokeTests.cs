@@ -1,0 +1,32 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Runtime;
+using Orleans.Storage;
+using OrleansGeo.Sdk;
+using OrleansGeo.Tests.Engine;
+using static OrleansGeo.Tests.Orleans.GeoTestCluster;
+
+namespace OrleansGeo.Tests.Orleans;
+
+/// <summary>The only test of the default tier with real silos. The system tier has the others.</summary>
+public sealed class SmokeTests
+{
+    [Fact]
+    public async Task Three_silos_serve_a_client_REST_and_grain_storage()
+    {
+        await using var cluster = await StartAsync(static silo => silo.AddGeoGrainStorage("geo", static options =>
+            (options.Database, options.CreateTable) = ("geo", true)));
+        Ok(await PutAsync(new RetryingStore(cluster.Client), "Oslo", 7));
+
+        await using var app = await ServeAsync(cluster.Silos[1]);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(app.Urls.Single()) };
+        using var row = await Retry.WhileUnavailableAsync(() => http.GetAsync("/v1/databases/geo/tables/city/rows/Oslo", Cancellation));
+        Assert.Equal("""{"name":"Oslo","pop":7}""", await row.Content.ReadAsStringAsync(Cancellation));
+
+        var (grain, read) = (GrainId.Create("user", "ann"), new GrainState<string>(""));
+        await StorageOn(0).WriteStateAsync("name", grain, new GrainState<string>("Ann"));
+        await StorageOn(2).ReadStateAsync("name", grain, read);
+        Assert.Equal("Ann", read.State);
+
+        IGrainStorage StorageOn(int silo) => cluster.Silos[silo].ServiceProvider.GetRequiredKeyedService<IGrainStorage>("geo");
+    }
+}

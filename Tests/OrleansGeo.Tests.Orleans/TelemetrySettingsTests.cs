@@ -1,0 +1,113 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
+using Microsoft.Extensions.Options;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Trace;
+using OrleansGeo.Api.Observability;
+using OrleansGeo.Grains;
+using OrleansGeo.Silo;
+using OrleansGeo.Tests.Api.Metrics;
+
+namespace OrleansGeo.Tests.Orleans;
+
+/// <summary>The settings of a silo for logs and for the export of its signals.</summary>
+public sealed class TelemetrySettingsTests
+{
+    [Theory]
+    [InlineData("json", "warning", false)]
+    [InlineData("text", "debug", true)]
+    public void Logs_have_the_requested_format_and_level(string format, string level, bool saysDetails)
+    {
+        var settings = new SiloSettings { LogFormat = format, LogLevel = level };
+        Assert.DoesNotContain(settings.Wrong(), static line => line.StartsWith("--log", StringComparison.Ordinal));
+        using var services = new ServiceCollection().AddLogging(logging => SiloLogging.Add(logging, settings)).BuildServiceProvider();
+        Assert.Equal(
+            format == "json" ? ConsoleFormatterNames.Json : ConsoleFormatterNames.Simple,
+            services.GetRequiredService<IOptions<ConsoleLoggerOptions>>().Value.FormatterName);
+        var loggers = services.GetRequiredService<ILoggerFactory>();
+        Assert.Equal(saysDetails, loggers.CreateLogger("OrleansGeo.Grains.NodeLifecycle").IsEnabled(LogLevel.Debug));
+        Assert.False(loggers.CreateLogger("Orleans.Runtime.Silo").IsEnabled(LogLevel.Information));
+        Assert.True(loggers.CreateLogger("Orleans.Runtime.Silo").IsEnabled(LogLevel.Warning));
+    }
+
+    [Fact]
+    public void Audit_log_is_written_to_its_file_at_every_log_level()
+    {
+        var folder = Directory.CreateTempSubdirectory("geo-audit-");
+        var settings = new SiloSettings { LogLevel = "error", AuditLog = Path.Combine(folder.FullName, "audit.log") };
+        using (var services = new ServiceCollection().AddLogging(logging => SiloLogging.Add(logging, settings)).BuildServiceProvider())
+        {
+            new RequestLog(services.GetRequiredService<ILoggerFactory>(), "n1", 0, TimeProvider.System)
+                .Changed(new("dropTable", "shop/orders", "ok", null));
+        }
+
+        Assert.EndsWith(
+            "\"operation\":\"dropTable\",\"target\":\"shop/orders\",\"outcome\":\"ok\",\"node\":\"n1\"}",
+            Assert.Single(File.ReadAllLines(settings.AuditLog)), StringComparison.Ordinal);
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public void Invalid_log_settings_are_refused()
+    {
+        var wrong = new SiloSettings { LogFormat = "xml", LogLevel = "loud" }.Wrong().ToArray();
+        Assert.Contains("--log-format is xml; it must be text or json.", wrong);
+        Assert.Single(wrong, static line => line.StartsWith("--log-level is loud;", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Watchdog_warnings_are_logged_only_after_the_silo_has_started()
+    {
+        var started = () => { };
+        using var services = new ServiceCollection()
+            .AddLogging(logging => started = SiloLogging.Add(logging, new())).BuildServiceProvider();
+        var watchdog = services.GetRequiredService<ILoggerFactory>().CreateLogger("Orleans.Runtime.Watchdog");
+        Assert.Equal((false, true), (watchdog.IsEnabled(LogLevel.Warning), watchdog.IsEnabled(LogLevel.Error)));
+        started();
+        Assert.True(watchdog.IsEnabled(LogLevel.Warning));
+    }
+
+    [Theory]
+    [InlineData("", true, true, true)]
+    [InlineData("TRACES_", true, false, false)]
+    [InlineData("METRICS_", false, true, false)]
+    [InlineData("LOGS_", false, false, true)]
+    public async Task Collector_receives_only_the_signals_whose_endpoint_is_set(string signal, bool traces, bool metrics, bool logs)
+    {
+        const string Source = "Microsoft.Orleans.Storage";
+        await using var receiver = await OtlpReceiver.StartAsync();
+        var path = signal.Length == 0 ? "/" : $"/v1/{signal.TrimEnd('_').ToLowerInvariant()}";
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
+        {
+            [$"OTEL_EXPORTER_OTLP_{signal}ENDPOINT"] = new Uri(receiver.Address, path).ToString(),
+            ["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf",
+        });
+        SiloTelemetry.Add(builder, new() { Name = "n1", Region = "r1", Zone = "r1-a" });
+
+        // A signal that is not configured must have no provider, which would send it to the default address of the exporter.
+        Assert.Equal((traces, metrics), (IsProvided<TracerProvider>(), IsProvided<MeterProvider>()));
+        using (var host = builder.Build())
+        {
+            var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("OrleansGeo.Tests");
+            Assert.Equal(logs, logger.IsEnabled(LogLevel.Warning));
+            logger.Log(LogLevel.Warning, "Node {Name} sends this", "n1");
+            _ = (host.Services.GetService<TracerProvider>(), host.Services.GetService<MeterProvider>());
+            using var source = new ActivitySource(Source);
+            source.StartActivity("read a state")?.Dispose();
+            using var meter = new Meter("OrleansGeo.Tests");
+            meter.CreateCounter<int>("orleansgeo.tests.sent").Add(1);
+        }
+
+        Assert.Equal(traces, receiver.Spans.ContainsKey("read a state"));
+        Assert.Equal(metrics, receiver.Metrics.ContainsKey("orleansgeo.tests.sent"));
+        Assert.Equal(logs, receiver.Logs.ContainsKey("Node n1 sends this"));
+
+        bool IsProvided<T>() => builder.Services.Any(static service => service.ServiceType == typeof(T));
+    }
+}
