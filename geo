@@ -15,6 +15,9 @@ export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_SKIP_FIRST_TIME_EXPE
 export DOTNET_CLI_UI_LANGUAGE=en # Some messages of the build are parsed below.
 # A build server that outlives this script would keep the caller's pipes open.
 export MSBUILDDISABLENODEREUSE=1 DOTNET_CLI_USE_MSBUILD_SERVER=0
+# A build ends before the runtime's profiling and optimising of the compiler would pay back, and needs no collector for servers.
+readonly BUILD_RUNTIME=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=0x400
+  DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x4000000)
 # Simulations allocate much memory and retain little. With 128 MiB between garbage collections they take 1/8 less time.
 readonly SIMULATION_GEN0=0x8000000
 if [[ -z ${HOME:-} ]]; then # dotnet refuses to run without one.
@@ -223,7 +226,8 @@ build_project() {
 # disturbs no other build.
 run_build() {
   local what=$1 configuration=$2 code=0 compiler="geo-$$"; shift 2
-  (cd "$root" && dotnet build "$what" -c "$configuration" -v m -tl:off -nodeReuse:false -p:SharedCompilationId="$compiler" "$@") \
+  (cd "$root" && env "${BUILD_RUNTIME[@]}" \
+    dotnet build "$what" -c "$configuration" -v m -tl:off -nodeReuse:false -p:SharedCompilationId="$compiler" "$@") \
     2>&1 </dev/null | tee "$work/build.log" | show_progress || code=$?
   dotnet exec "$sdk_folder/Roslyn/bincore/VBCSCompiler.dll" -shutdown "-pipename:$compiler" >/dev/null 2>&1 </dev/null || true
   if ((code != 0)); then
@@ -419,7 +423,9 @@ command_verify() {
   git -C "$root" rev-parse --is-inside-work-tree >/dev/null 2>&1 || has_git=0
   if ((has_git)); then before="$(tree_state)"; else say "this is not a git work tree, so changes by the build are not checked."; fi
   say "checking the format"
-  if ! (cd "$root" && dotnet format "$solution" --no-restore --verify-no-changes) </dev/null >&2; then
+  # 'dotnet format' alone would run all analyzers a second time. IMPORTS is the order of using directives, which no analyzer checks.
+  if ! (cd "$root" && export "${BUILD_RUNTIME[@]}" && dotnet format whitespace --folder --exclude artifacts --verify-no-changes \
+      && dotnet format style "$solution" --diagnostics IMPORTS --no-restore --verify-no-changes) </dev/null >&2; then
     say "format: run 'dotnet format $(basename "$solution")'."
     bad=1
   fi
