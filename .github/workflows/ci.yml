@@ -41,3 +41,5 @@ jobs:
           global-json-file: global.json
       # Only root can make the network namespaces in which tests cut regions off.
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" ./geo test long --install
+      - name: Simulate new seeds
+        run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" "GEO_SEED=${GITHUB_RUN_NUMBER}0001" GEO_FACTOR=10 ./geo test default .SeedTests

@@ -31,8 +31,15 @@ internal sealed class ProjectResults(Action<string> print)
         var start = line.IndexOf("{\"$type\":", StringComparison.Ordinal);
         if (start >= 0)
         {
-            Read(JsonElement.Parse(line.AsSpan(start)));
-            return;
+            try
+            {
+                Read(JsonElement.Parse(line.AsSpan(start)));
+                return;
+            }
+            catch (JsonException)
+            {
+                Fail("a message of xunit is damaged, so a result may be missing", [line]);
+            }
         }
 
         _otherLines.Enqueue(line);
@@ -69,7 +76,7 @@ internal sealed class ProjectResults(Action<string> print)
                 Skips.Add(Text("Reason"));
                 break;
             case "test-failed":
-                Fail(_running[Text("TestUniqueID")], [.. Exceptions(message), Text("Output")]);
+                Fail(_running.GetValueOrDefault(Text("TestUniqueID"), "a test"), [.. Exceptions(message), Text("Output")]);
                 break;
             case "test-finished" when _running.Remove(Text("TestUniqueID"), out var name):
                 Times.Add((name, message.GetProperty("ExecutionTime").GetDouble()));
@@ -92,7 +99,8 @@ internal sealed class ProjectResults(Action<string> print)
         message.GetProperty("ExceptionTypes").EnumerateArray().SelectMany((type, i) => (IEnumerable<string>)
         [
             $"{type}: {message.GetProperty("Messages")[i]}",
-            .. $"{message.GetProperty("StackTraces")[i]}".Split('\n').Where(static frame => frame.Contains("OrleansGeo.")).Take(StackLinesMax),
+            .. $"{message.GetProperty("StackTraces")[i]}".Split('\n')
+                .Where(static frame => frame.Contains("OrleansGeo.")).Take(StackLinesMax),
         ]);
 
     private void Fail(string name, IEnumerable<string> details)

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace OrleansGeo.Testing;
 
-/// <summary>The seeds of all tests with random input. Runs with the same <c>GEO_SEED</c> and <c>GEO_FACTOR</c> test the same.</summary>
+/// <summary>The seeds of tests that try many inputs. Runs with the same <c>GEO_SEED</c> and <c>GEO_FACTOR</c> test the same.</summary>
 public static class TestSeeds
 {
     /// <summary>The first seed: <c>GEO_SEED</c>, or 1.</summary>

@@ -37,6 +37,7 @@ public sealed class RunnerTests
     [InlineData(1, "1 passed, 1 failed, 0 skipped", Started, Passed, Ended, FixtureFailed, Finished)]
     [InlineData(1, "1 passed, 1 failed, 0 skipped", Started, Passed, Ended, Finished)]
     [InlineData(0, "1 passed, 1 failed, 0 skipped", Started, Passed, Ended)]
+    [InlineData(0, "1 passed, 1 failed, 0 skipped", Started, Passed, """{"$type":"test-fai""", Finished)]
     [InlineData(0, "0 passed, 1 failed, 1 skipped", Started, Skipped, Ended, Finished)]
     public void Crashes_and_runs_without_tests_count_as_failures(int code, string counts, params string[] lines) =>
         Assert.Equal(counts, Summary.Lines([Read(code, lines, static _ => { })]).Last());

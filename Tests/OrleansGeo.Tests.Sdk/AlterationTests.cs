@@ -6,7 +6,7 @@ namespace OrleansGeo.Tests.Sdk;
 /// <summary>Typed tables of an old and a new version of a program, on a store in another process, while the table changes.</summary>
 public sealed class AlterationTests(EmbeddedFixture cluster) : IClassFixture<EmbeddedFixture>
 {
-    private readonly GeoDatabase _database = EmbeddedFixture.Database(new EncodingStore(cluster.HomeStore));
+    private readonly GeoDatabase _database = cluster.Database(new EncodingStore(cluster.HomeStore));
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 

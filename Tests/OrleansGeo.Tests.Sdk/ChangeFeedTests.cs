@@ -10,7 +10,7 @@ public sealed class ChangeFeedTests(EmbeddedFixture cluster) : IClassFixture<Emb
     [Fact]
     public async Task The_sample_keeps_a_copy_and_continues_in_another_region()
     {
-        var orders = await EmbeddedFixture.Database(cluster.HomeStore).EnsureTableAsync<Order>("orders", cancellation: Cancellation);
+        var orders = await cluster.Database(cluster.HomeStore).EnsureTableAsync<Order>("orders", cancellation: Cancellation);
         var first = new Order("a", "ann", 1m, OrderState.Paid, DateTimeOffset.UnixEpoch);
         var (copy, saved) = (new Dictionary<RowKey, Order>(), (string?)null);
         await orders.PutAsync(first, null, Cancellation);
@@ -19,7 +19,7 @@ public sealed class ChangeFeedTests(EmbeddedFixture cluster) : IClassFixture<Emb
 
         await orders.DeleteAsync("a", null, Cancellation);
         await orders.PutAsync(first with { Id = "b" }, null, Cancellation);
-        await FollowAsync(EmbeddedFixture.Database(cluster.AwayStore).Table<Order>("orders"), changes: 2);
+        await FollowAsync(cluster.Database(cluster.AwayStore).Table<Order>("orders"), changes: 2);
         Assert.Equal([first with { Id = "b" }], copy.Values);
 
         async Task FollowAsync(GeoTable<Order> table, int changes)
@@ -39,7 +39,7 @@ public sealed class ChangeFeedTests(EmbeddedFixture cluster) : IClassFixture<Emb
     [Fact]
     public async Task A_feed_ends_with_an_error_after_the_last_change_of_a_dropped_table()
     {
-        var database = EmbeddedFixture.Database(cluster.HomeStore);
+        var database = cluster.Database(cluster.HomeStore);
         var table = await database.EnsureTableAsync<Order>("dropped", cancellation: Cancellation);
         await using var pages = table.Changes().Pages(Cancellation).GetAsyncEnumerator(Cancellation);
         Assert.True(await pages.MoveNextAsync());

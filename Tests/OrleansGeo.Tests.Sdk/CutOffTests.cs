@@ -11,9 +11,9 @@ public sealed class CutOffTests(EmbeddedFixture cluster) : IClassFixture<Embedde
     public async Task Cut_off_region_serves_stale_reads_of_new_tables_but_no_writes()
     {
         var stale = ReadBound.BoundedStaleness(TimeSpan.FromHours(1), localOnly: true);
-        var home = await EmbeddedFixture.Database(cluster.HomeStore).EnsureTableAsync<City>("cut", cancellation: Cancellation);
+        var home = await cluster.Database(cluster.HomeStore).EnsureTableAsync<City>("cut", cancellation: Cancellation);
         await home.PutAsync(new("a", 1), cancellation: Cancellation);
-        var away = EmbeddedFixture.Database(cluster.AwayStore);
+        var away = cluster.Database(cluster.AwayStore);
         await cluster.UntilAsync("the other region has the row", async () =>
         {
             var seen = await cluster.AwayStore.ReadRowAsync(
@@ -23,7 +23,7 @@ public sealed class CutOffTests(EmbeddedFixture cluster) : IClassFixture<Embedde
 
         await cluster.PartAsync();
         Assert.Equal(1, (await away.Table<City>("cut").GetAsync("a", stale, Cancellation)).Value!.Population);
-        var impatient = new GeoClient(cluster.AwayStore, new() { Timeout = TimeSpan.FromSeconds(1) }).Database("geo").Table<City>("cut");
+        var impatient = cluster.Client(cluster.AwayStore, timeoutSeconds: 1).Database("geo").Table<City>("cut");
 
         // Before the node has detected the loss, it sends the write, and the outcome is unknown. After that, the write certainly has no
         // effect.

@@ -36,9 +36,12 @@ public sealed class EmbeddedFixture : IAsyncLifetime
         Assert.True(made.IsOk, made.Error?.Detail);
     }
 
-    /// <summary>Opens the database through a store, with long timeouts for a busy machine.</summary>
-    public static GeoDatabase Database(IGeoStore store) => new GeoClient(
-        store, new() { Timeout = TimeSpan.FromSeconds(60), AttemptTimeout = TimeSpan.FromSeconds(30) }).Database("geo");
+    /// <summary>Returns a client of a store, in virtual time.</summary>
+    public GeoClient Client(IGeoStore store, int timeoutSeconds = 60) =>
+        new(store, new() { Timeout = TimeSpan.FromSeconds(timeoutSeconds), Time = new ClientTime(_cluster) });
+
+    /// <summary>Opens the database through a store.</summary>
+    public GeoDatabase Database(IGeoStore store) => Client(store).Database("geo");
 
     /// <summary>
     /// Splits the last range of a table at a key. The range comes from the store that made the earlier splits, whose list is current.

@@ -11,8 +11,7 @@ public sealed class ExpiryTests(EmbeddedFixture cluster) : IClassFixture<Embedde
     [Fact]
     public async Task Rows_expire_and_are_deleted_by_a_query()
     {
-        var client = new GeoClient(
-            cluster.HomeStore, new() { Timeout = TimeSpan.FromSeconds(60), AttemptTimeout = TimeSpan.FromSeconds(30) });
+        var client = cluster.Client(cluster.HomeStore);
         var geo = client.Database("geo");
         var logins = await geo.EnsureTableAsync<Login>("logins", cancellation: Cancellation);
         Login[] rows = [new("a", "ann", null), new("b", "bob", DateTimeOffset.UnixEpoch), new("c", "bob", null)];

@@ -7,7 +7,7 @@ public sealed class OpenTransactionTests(EmbeddedFixture cluster) : IClassFixtur
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private GeoDatabase Home => EmbeddedFixture.Database(cluster.HomeStore);
+    private GeoDatabase Home => cluster.Database(cluster.HomeStore);
 
     [Fact]
     public async Task Transaction_reads_and_writes_and_others_see_all_or_none_of_it()
@@ -70,7 +70,7 @@ public sealed class OpenTransactionTests(EmbeddedFixture cluster) : IClassFixtur
         }
 
         await cluster.SplitAsync("open-accounts", "2");
-        var patient = new GeoClient(cluster.HomeStore, new() { Timeout = TimeSpan.FromSeconds(120) }).Database(Home.Name);
+        var patient = cluster.Client(cluster.HomeStore, timeoutSeconds: 120).Database(Home.Name);
         var runs = 0;
         await Task.WhenAll(Enumerable.Range(0, 8).Select(i => patient.RunAsync(
             async t =>
@@ -108,7 +108,7 @@ public sealed class OpenTransactionTests(EmbeddedFixture cluster) : IClassFixtur
     {
         await Home.EnsureTableAsync<City>("open-lossy", cancellation: Cancellation);
         var lossy = ScriptedStore.Over(cluster.HomeStore);
-        var database = EmbeddedFixture.Database(lossy.Store);
+        var database = cluster.Database(lossy.Store);
         var cities = database.Table<City>("open-lossy");
         await cities.PutAsync(new("oslo", 1), cancellation: Cancellation);
         lossy.LosesEveryOtherWrite = true;

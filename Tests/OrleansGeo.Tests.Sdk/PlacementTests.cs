@@ -11,7 +11,7 @@ public sealed class PlacementTests(EmbeddedFixture cluster) : IClassFixture<Embe
     [Fact]
     public async Task EnsureDatabase_creates_a_database_once_and_does_not_change_it()
     {
-        var client = new GeoClient(cluster.HomeStore, new() { Timeout = TimeSpan.FromSeconds(60) });
+        var client = cluster.Client(cluster.HomeStore);
         var spec = new DatabaseSpec("fresh", EmbeddedFixture.Home, [EmbeddedFixture.Home]);
         var made = await client.EnsureDatabaseAsync(spec, Cancellation);
         await made.EnsureTableAsync<City>("cities", cancellation: Cancellation);
@@ -25,8 +25,7 @@ public sealed class PlacementTests(EmbeddedFixture cluster) : IClassFixture<Embe
     [Fact]
     public async Task Dropping_and_adding_a_region_waits_for_the_data()
     {
-        var client = new GeoClient(
-            cluster.HomeStore, new() { Timeout = TimeSpan.FromSeconds(60), AttemptTimeout = TimeSpan.FromSeconds(30) });
+        var client = cluster.Client(cluster.HomeStore);
         var geo = client.Database("geo");
         await geo.EnsureTableAsync<City>("orders", cancellation: Cancellation);
         var dropped = await geo.ChangeAsync(new DatabaseChange.DropRegion(EmbeddedFixture.Away), Cancellation);
@@ -43,8 +42,7 @@ public sealed class PlacementTests(EmbeddedFixture cluster) : IClassFixture<Embe
     [Fact]
     public async Task Adding_an_index_returns_when_the_index_can_be_read()
     {
-        var client = new GeoClient(
-            cluster.HomeStore, new() { Timeout = TimeSpan.FromSeconds(60), AttemptTimeout = TimeSpan.FromSeconds(30) });
+        var client = cluster.Client(cluster.HomeStore);
         var geo = client.Database("geo");
         await geo.EnsureTableAsync<City>("cities-by", cancellation: Cancellation);
         var index = new IndexSpec("by-key", ["id"]);

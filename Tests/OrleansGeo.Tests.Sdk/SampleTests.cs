@@ -18,7 +18,7 @@ public sealed class SampleTests(EmbeddedFixture cluster) : IClassFixture<Embedde
         var (customers, state) = await FromCSharp.RunAsync(new(cluster.HomeStore), now, Cancellation);
         Assert.Equal(["ann b."], customers);
         Assert.Equal(OrderState.Paid, state);
-        var order = await new GeoClient(cluster.HomeStore).Database("shop").Table<Order>("orders").GetAsync("a-1", null, Cancellation);
+        var order = await cluster.Client(cluster.HomeStore).Database("shop").Table<Order>("orders").GetAsync("a-1", null, Cancellation);
         Assert.Equal(new("a-1", "ann b.", 10m, OrderState.Paid, now), order.Value);
     }
 }

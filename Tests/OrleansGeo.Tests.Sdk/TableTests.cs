@@ -8,9 +8,9 @@ public sealed class TableTests(EmbeddedFixture cluster) : IClassFixture<Embedded
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private GeoDatabase Home => EmbeddedFixture.Database(cluster.HomeStore);
+    private GeoDatabase Home => cluster.Database(cluster.HomeStore);
 
-    private GeoDatabase Away => EmbeddedFixture.Database(cluster.AwayStore);
+    private GeoDatabase Away => cluster.Database(cluster.AwayStore);
 
     [Fact]
     public async Task Every_type_is_read_as_it_was_written()
@@ -203,7 +203,7 @@ public sealed class TableTests(EmbeddedFixture cluster) : IClassFixture<Embedded
         var lossy = ScriptedStore.Over(cluster.HomeStore);
         lossy.LosesEveryOtherWrite = true;
         await Home.EnsureTableAsync<City>("once", cancellation: Cancellation);
-        var table = EmbeddedFixture.Database(lossy.Store).Table<City>("once");
+        var table = cluster.Database(lossy.Store).Table<City>("once");
         for (var i = 0; i < 20; i++)
         {
             Assert.True((await table.InsertAsync(new($"{i}", i), cancellation: Cancellation)).Created);

@@ -7,9 +7,9 @@ public sealed class TransactionTests(EmbeddedFixture cluster) : IClassFixture<Em
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private GeoDatabase Home => EmbeddedFixture.Database(cluster.HomeStore);
+    private GeoDatabase Home => cluster.Database(cluster.HomeStore);
 
-    private GeoDatabase Away => EmbeddedFixture.Database(cluster.AwayStore);
+    private GeoDatabase Away => cluster.Database(cluster.AwayStore);
 
     [Fact]
     public async Task Transaction_reads_requires_and_writes_rows_of_several_types()
@@ -78,7 +78,7 @@ public sealed class TransactionTests(EmbeddedFixture cluster) : IClassFixture<Em
     {
         var lossy = ScriptedStore.Over(cluster.HomeStore);
         await Home.EnsureTableAsync<City>("tx-accounts", cancellation: Cancellation);
-        var database = EmbeddedFixture.Database(lossy.Store);
+        var database = cluster.Database(lossy.Store);
         var accounts = database.Table<City>("tx-accounts");
         for (var i = 0; i < 4; i++)
         {
@@ -132,7 +132,7 @@ public sealed class TransactionTests(EmbeddedFixture cluster) : IClassFixture<Em
     [Fact]
     public async Task Table_of_another_database_is_rejected_in_a_transaction()
     {
-        var other = new GeoClient(cluster.HomeStore).Database("other").Table<City>("cities");
+        var other = cluster.Client(cluster.HomeStore).Database("other").Table<City>("cities");
         await Assert.ThrowsAsync<ArgumentException>(() => Home.TransactAsync(t => t.Read(other, "a"), cancellation: Cancellation));
     }
 }

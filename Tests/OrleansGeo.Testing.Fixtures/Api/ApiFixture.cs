@@ -22,13 +22,22 @@ public sealed class ApiFixture : IAsyncDisposable
     private static readonly ConcurrentStack<ApiHost> s_idleHosts = new();
 
     private readonly ApiHost _host;
-    private readonly bool _isReusable;
+    private bool _isReusable;
+    private bool _isDisposed;
 
     private ApiFixture(ApiHost host, bool isReusable) => (_host, _isReusable) = (host, isReusable);
 
     public ModelGeoStore Store => _host.Store;
 
-    public TestServer Server => _host.App.GetTestServer();
+    /// <summary>The server. Requests that bypass this fixture may outlive the test, so its host is not used again.</summary>
+    public TestServer Server
+    {
+        get
+        {
+            _isReusable = false;
+            return _host.App.GetTestServer();
+        }
+    }
 
     public IServiceProvider Services => _host.App.Services;
 
@@ -74,15 +83,18 @@ public sealed class ApiFixture : IAsyncDisposable
             """);
     }
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
-        if (!_isReusable)
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        _isDisposed = true;
+        if (_isReusable)
         {
-            return _host.App.DisposeAsync();
+            s_idleHosts.Push(_host);
         }
-
-        s_idleHosts.Push(_host);
-        return ValueTask.CompletedTask;
+        else
+        {
+            await _host.App.DisposeAsync();
+        }
     }
 
     /// <summary>Sends text as JSON.</summary>
@@ -92,11 +104,12 @@ public sealed class ApiFixture : IAsyncDisposable
     /// <summary>Sends bytes, as JSON unless a header has another type.</summary>
     public async Task<Reply> SendAsync(string method, string target, byte[]? body, params (string Name, string Value)[] headers)
     {
-        var http = await Server.SendAsync(context => Fill(context, method, target, body, WithKey(headers)));
+        var http = await _host.App.GetTestServer().SendAsync(context => Fill(context, method, target, body, WithKey(headers)));
         using var content = new MemoryStream();
         if (http.Response.ContentType?.StartsWith("text/event-stream", StringComparison.Ordinal) == true)
         {
-            // It never ends.
+            // It never ends, and its host keeps what it has watched.
+            _isReusable = false;
             await http.Response.Body.DisposeAsync();
         }
         else

@@ -8,7 +8,7 @@ namespace OrleansGeo.Tests.Engine;
 
 /// <summary>
 /// The engine in the simulator, for callers on any thread. Its time passes only while a call waits for its answer, so a busy machine cannot
-/// make a node miss a heartbeat or a deadline. Calls of one caller always get the same answers; only concurrent calls can change places.
+/// make a node miss a heartbeat or a deadline. Only concurrent callers can arrive in another order, and at other virtual times.
 /// </summary>
 public sealed class VirtualCluster : IWaitClock, IDisposable
 {

@@ -52,7 +52,13 @@ public static class Eventually
         {
             while (clock.Now - began < Limit)
             {
-                (last, hasState) = (await read().WaitAsync(cancellation), true);
+                var reading = read();
+                if (!await EndsAsync(reading, cancellation))
+                {
+                    throw Failure($"a read has taken {Limit.TotalSeconds} s");
+                }
+
+                (last, hasState) = (await reading, true);
                 if (isExpected(last))
                 {
                     return last;
@@ -75,6 +81,13 @@ public static class Eventually
 
         FailException Failure(string why) => FailException.ForFailure(
             $"{why} while waiting until {what}; last state: {(hasState ? describe?.Invoke(last!) ?? $"{last}" : "none was read")}");
+    }
+
+    private static async Task<bool> EndsAsync(Task reading, CancellationToken cancellation)
+    {
+        await reading.WaitAsync(Limit, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        return reading.IsCompleted;
     }
 
     private sealed class RealClock : IWaitClock

@@ -39,9 +39,9 @@ public sealed class RegisterSeedTests(ITestOutputHelper output)
 
     private void RunSeeds(bool restores)
     {
-        var results = Enumerable.Range(1, Seeds).Select(seed => RegisterRun.Run((ulong)seed, null, restores)).ToList();
+        var results = TestSeeds.Take(Seeds).Select(seed => RegisterRun.Run(seed, null, restores)).ToList();
         var (answered, unknown) = (results.Sum(result => result.Answered), results.Sum(result => result.Unknown));
-        output.WriteLine($"{Seeds} seeds, {answered} answered, {unknown} unknown");
+        output.WriteLine($"{results.Count} seeds, {answered} answered, {unknown} unknown");
         var failures = results.Select(result => result.Failure).OfType<string>().ToList();
         Assert.True(failures.Count == 0, $"{failures.Count} seeds failed\n\n{string.Join("\n\n", failures.Take(3))}");
     }

@@ -11,7 +11,7 @@ public sealed class QueryTests(EmbeddedFixture cluster) : IClassFixture<Embedded
     [Fact]
     public async Task Conditions_choose_rows_of_scans_counts_and_transactions()
     {
-        var database = EmbeddedFixture.Database(cluster.AwayStore);
+        var database = cluster.Database(cluster.AwayStore);
         var members = await database.EnsureTableAsync<Member>("members", cancellation: Cancellation);
         await members.PutAsync(new("a", "ann@x.org", new("Oslo", 3)), cancellation: Cancellation);
         await members.PutAsync(new("b", "bob@x.org", new("Rome", 12)), cancellation: Cancellation);
@@ -40,9 +40,9 @@ public sealed class QueryTests(EmbeddedFixture cluster) : IClassFixture<Embedded
     [Fact]
     public async Task Count_continues_until_it_has_the_total()
     {
-        await EmbeddedFixture.Database(cluster.HomeStore).EnsureTableAsync<City>("counted", cancellation: Cancellation);
+        await cluster.Database(cluster.HomeStore).EnsureTableAsync<City>("counted", cancellation: Cancellation);
         var store = ScriptedStore.Over(cluster.HomeStore);
-        var cities = EmbeddedFixture.Database(store.Store).Table<City>("counted");
+        var cities = cluster.Database(store.Store).Table<City>("counted");
         await cities.CheckAsync(Cancellation);
         store.Answer(new RowCount(5, "next")).Answer(new RowCount(8, null));
         Assert.Equal(8, await cities.CountAsync(cancellation: Cancellation));

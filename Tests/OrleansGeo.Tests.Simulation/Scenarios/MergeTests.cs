@@ -104,7 +104,8 @@ public sealed class MergeTests
         var frozenAt = story.Host.NodeOf(RightLeader).Clock.Peek();
         story.Host.RunFor(2_000);
         Assert.True(story.Host.Read(1, Table, "z", new ReadBound.At(frozenAt.AddMillis(-1_000), LocalOnly: true)).IsOk);
-        Assert.False(story.Host.Read(1, Table, "z", new ReadBound.At(frozenAt.AddMillis(100), LocalOnly: true)).IsOk, "a frozen range closed later time");
+        var later = story.Host.Read(1, Table, "z", new ReadBound.At(frozenAt.AddMillis(100), LocalOnly: true));
+        Assert.False(later.IsOk, "a frozen range closed later time");
     }
 
     [Fact]

@@ -28,7 +28,8 @@ public sealed class PlantedStoryTests(ITestOutputHelper output)
             var failure = Record.Exception(() => Run(test, [.. shows.Arguments]));
             Assert.True(failure is not null, $"{test.Name} passes with the bug");
             Assert.True(
-                failure is XunitException or SimFailureException && Words(failure.Message).Contains(shows.Violation, StringComparison.Ordinal),
+                failure is XunitException or SimFailureException
+                && Words(failure.Message).Contains(shows.Violation, StringComparison.Ordinal),
                 $"{test.Name} must fail with '{shows.Violation}', not with {failure}");
         }
         finally

@@ -57,7 +57,7 @@ public sealed class TelemetryTests
                 && text.Contains("orleansgeo_gateway_request_duration_seconds_count{", StringComparison.Ordinal);
         });
 
-        // The other meters belong to the process. They also measure clusters of other tests.
+        // The other meters belong to the process.
         var shown = collector.Render().Split('\n').Where(MetricsList.IsOfNode).ToArray();
         Assert.All(shown, line => Assert.Contains($"{{node=\"{silo.Name}\",", line, StringComparison.Ordinal));
     }

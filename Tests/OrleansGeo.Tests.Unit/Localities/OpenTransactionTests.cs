@@ -44,7 +44,7 @@ public sealed class OpenTransactionTests
     [Fact]
     public void Recording_rows_takes_linear_time()
     {
-        var transaction = Begun();
+        var (transaction, before) = (Begun(), ProcessorTime.OfThread);
         for (var i = 0; i < 40_000; i++)
         {
             var key = new Key([1, (byte)(i >> 8), (byte)i]);
@@ -55,6 +55,7 @@ public sealed class OpenTransactionTests
         }
 
         Assert.Equal(0, transaction.SpansSearched);
+        Assert.InRange(ProcessorTime.OfThread - before, TimeSpan.Zero, TimeSpan.FromSeconds(5));
         transaction.NoteRead(Span(1, 2), new(70));
         Assert.Equal((new(50), new(70)), (transaction.IgnoredAbove(new Key([1, 0, 0])), transaction.IgnoredAbove(new Key([1, 255, 255]))));
     }

@@ -221,7 +221,8 @@ public sealed class PostgresFaultTests(PostgresFixture fixture, ITestOutputHelpe
             });
     }
 
-    [Fact(Explicit = true)]
+    [Fact]
+    [Long]
     public async Task Figures()
     {
         await using var register = await PostgresRegister.Found("figures", Servers);

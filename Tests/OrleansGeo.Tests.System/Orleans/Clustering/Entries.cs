@@ -29,17 +29,12 @@ internal static class Entries
         Assert.True(await table.InsertRow(entry, (await table.ReadAll()).Version.Next()));
 
     /// <summary>Reads and updates the entry until an update succeeds.</summary>
-    public static async Task UpdateAsync(MajorityMembershipTable table, MembershipEntry entry)
-    {
-        while (true)
+    public static Task UpdateAsync(MajorityMembershipTable table, MembershipEntry entry) =>
+        Eventually.HoldsAsync($"the entry of {entry.SiloName} is updated", async () =>
         {
             var (_, tag, version) = await ReadAsync(table, entry);
-            if (await table.UpdateRow(entry, tag, version.Next()))
-            {
-                return;
-            }
-        }
-    }
+            return await table.UpdateRow(entry, tag, version.Next());
+        });
 
     public static async Task<(MembershipEntry Entry, string Tag, TableVersion Version)> ReadAsync(
         MajorityMembershipTable table, MembershipEntry entry)

@@ -42,6 +42,7 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
           local until=$((SECONDS + 60))
           until command dotnet exec "$built/OrleansGeo.Cli.dll" "$@" 2>"$answer"; do
             grep -q 'Try again' "$answer" && ((SECONDS < until)) || { printf '\ngeo %s\n%s' "$*" "$(cat "$answer")" >&2; return 1; }
+            sleep
           done
         }
 

@@ -2,6 +2,7 @@ namespace OrleansGeo.Tests.Orleans.Nine;
 
 /// <summary>The networks of the tests with nine silos.</summary>
 [Collection(NineSiloCluster.Name)]
+[Long]
 public sealed class RegionNetworkTests
 {
     [Fact]
