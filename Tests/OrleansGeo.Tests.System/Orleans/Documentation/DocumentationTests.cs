@@ -20,6 +20,10 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
         curl() {
           local status expected=$refused unknown= until=$((SECONDS + 60))
           refused=
+          if [[ $* == */v1/events ]]; then # The stream never ends.
+              grep -m 1 '^event: ' < <(command curl --noproxy '*' -sf --max-time 60 "$@" 2>/dev/null)
+              return
+          fi
           while true; do
             status=$(command curl --noproxy '*' -sS --max-time 60 --output "$answer" --write-out '%{http_code}' "$@") || true
             if [[ $status == ${expected:-2??} || ( $unknown && ( $status == 409 || $status$* == 404*DELETE* ) ) ]]; then
