@@ -220,8 +220,12 @@ public abstract partial class GeoStoreConformance
     [Fact]
     public async Task Transaction_in_the_past_reads_the_rows_of_its_timestamp()
     {
-        var then = Ok(await WriteAsync(WriteKind.Put, "Oslo", values: ("pop", Number(1)))).Version;
-        await PutPairAsync("a", 1, 1);
+        var first = await WriteAsync(WriteKind.Put, "Oslo", values: ("pop", Number(1)));
+        var then = Ok(first).Version;
+
+        // Only a session orders the timestamps of writes to different rows.
+        var later = Write(WriteKind.Put, [Text("a"), Number(1)], null, ("v", Number(1)));
+        Ok(await Store.WriteRowAsync(Pair, later, Options with { Session = first.Meta.Session }, Cancellation));
         Ok(await WriteAsync(WriteKind.Put, "Oslo", values: ("pop", Number(2))));
         var id = await BeginAsync(new TransactionBegin(AsOf: then));
         var rows = await RowsAsync(id, new("pair", [Text("a"), Number(1)]), new("city", [Text("Oslo")]));
