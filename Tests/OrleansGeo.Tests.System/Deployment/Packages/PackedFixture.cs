@@ -49,6 +49,7 @@ public sealed class PackedFixture : IDisposable
         if (!process.WaitForExit(s_timeout))
         {
             process.Kill(entireProcessTree: true);
+            Assert.Fail($"{s_timeout.TotalSeconds} s have passed while waiting until '{program} {arguments[0]}' ends:\n{output.Result}");
         }
 
         process.WaitForExit();
