@@ -10,6 +10,12 @@ namespace OrleansGeo.Hosting;
 public sealed record ClusterSeed(string ClusterId, ReadOnlyMemory<byte> TokenSecret, ImmutableArray<NodeRecord> Nodes)
 {
     /// <summary>
+    /// The version at which the cluster begins. All seed nodes must write the same records, so only a host that runs all of them may set
+    /// it. Other clusters raise their version when all nodes have started.
+    /// </summary>
+    public ClusterVersion Version { get; init; } = ClusterVersion.Initial;
+
+    /// <summary>
     /// Initialises the empty storage of a seed node, with its replica of the system range if it has one. If the storage was initialised
     /// before, only checks that it belongs to this node. Durable when completed.
     /// </summary>
@@ -17,7 +23,7 @@ public sealed record ClusterSeed(string ClusterId, ReadOnlyMemory<byte> TokenSec
     public async Task InitialiseAsync(IStorageEngine storage, NodeRecord record)
     {
         var system = SystemBootstrap.SystemRange(Nodes);
-        var records = SystemBootstrap.InitialRecords(ClusterId, TokenSecret.Span, Nodes, system);
+        var records = SystemBootstrap.InitialRecords(ClusterId, TokenSecret.Span, Nodes, system, Version);
         var identity = new NodeIdentity(ClusterId, record.Id, record.Name, TokenSecret);
         var regions = Nodes.ToDictionary(node => node.Id, node => node.Region);
         await NodeStore.InitialiseAsync(storage, identity, system, LeaseOrder.FirstChoice(regions, system), records);

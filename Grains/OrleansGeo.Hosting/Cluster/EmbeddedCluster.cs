@@ -19,6 +19,9 @@ public sealed record EmbeddedClusterOptions
     /// <summary>The secret for a new cluster, 32 bytes.</summary>
     public required ReadOnlyMemory<byte> TokenSecret { get; init; }
 
+    /// <summary>The version at which a new cluster begins.</summary>
+    public ClusterVersion Version { get; init; } = ClusterVersions.Newest;
+
     /// <summary>Returns the metrics of a node, the same for all its starts, or null.</summary>
     public Func<NodeRecord, NodeMetrics?> MetricsOf { get; init; } = static _ => null;
 
@@ -190,7 +193,8 @@ public sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEnvi
         }
         else
         {
-            await new ClusterSeed(options.ClusterId, options.TokenSecret, options.Nodes).InitialiseAsync(storage, node.Record);
+            var seed = new ClusterSeed(options.ClusterId, options.TokenSecret, options.Nodes) { Version = options.Version };
+            await seed.InitialiseAsync(storage, node.Record);
         }
     }
 

@@ -28,7 +28,8 @@ public static class SystemBootstrap
 
     /// <summary>Returns the records of a new cluster, by ascending key.</summary>
     public static ImmutableArray<KeyValuePair<Key, byte[]>> InitialRecords(
-        string clusterId, ReadOnlySpan<byte> tokenSecret, IEnumerable<NodeRecord> nodes, RangeDescriptor systemRange)
+        string clusterId, ReadOnlySpan<byte> tokenSecret, IEnumerable<NodeRecord> nodes, RangeDescriptor systemRange,
+        ClusterVersion version = ClusterVersion.Initial)
     {
         var records = new SortedDictionary<Key, byte[]>
         {
@@ -39,6 +40,11 @@ public static class SystemBootstrap
         foreach (var node in nodes)
         {
             records.Add(SystemKeys.Node(node.Id), SystemRecords.Encode(node));
+        }
+
+        if (version > ClusterVersion.Initial)
+        {
+            records.Add(SystemKeys.Version, SystemRecords.Encode(version));
         }
 
         return [.. records];

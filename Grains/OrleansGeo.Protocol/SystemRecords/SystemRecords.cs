@@ -93,6 +93,45 @@ public static class SystemRecords
         return cluster;
     }
 
+    /// <summary>Encodes the version of the cluster.</summary>
+    public static byte[] Encode(ClusterVersion version)
+    {
+        var writer = Begin();
+        writer.WriteInt32((int)version);
+        return writer.ToArray();
+    }
+
+    /// <summary>Decodes the version of the cluster, which may be newer than this build. Null stands for a missing record.</summary>
+    public static ClusterVersion DecodeVersion(byte[]? bytes)
+    {
+        if (bytes is null)
+        {
+            return ClusterVersion.Initial;
+        }
+
+        var reader = Begin(bytes, "the cluster version");
+        var version = (ClusterVersion)reader.ReadInt32();
+        reader.ExpectEnd("the cluster version");
+        return version;
+    }
+
+    /// <summary>Encodes the instance id of the cluster.</summary>
+    public static byte[] EncodeInstanceId(ReadOnlySpan<byte> id)
+    {
+        var writer = Begin();
+        writer.WriteBytes(id);
+        return writer.ToArray();
+    }
+
+    /// <summary>Decodes the instance id of the cluster, as hexadecimal digits.</summary>
+    public static string DecodeInstanceId(ReadOnlySpan<byte> bytes)
+    {
+        var reader = Begin(bytes, "the instance id");
+        var id = Convert.ToHexStringLower(reader.ReadBytes());
+        reader.ExpectEnd("the instance id");
+        return id;
+    }
+
     /// <summary>Encodes the next id to assign.</summary>
     public static byte[] EncodeNextId(long next)
     {

@@ -43,6 +43,15 @@ public sealed record SystemView(
     public ImmutableSortedDictionary<NodeId, NodeLifecycleRecord> NodeLifecycles { get; init; } =
         ImmutableSortedDictionary<NodeId, NodeLifecycleRecord>.Empty;
 
+    /// <summary>The formats that every node reads.</summary>
+    public ClusterVersion Version { get; init; } = ClusterVersion.Initial;
+
+    /// <summary>
+    /// A random id that the running cluster draws once; null until then. A cluster that is installed again from the same cluster file has
+    /// the same <see cref="ClusterId"/>, and assigns the same ids to other tables, but has another instance id.
+    /// </summary>
+    public string? InstanceId { get; init; }
+
     /// <summary>True while a node is being decommissioned.</summary>
     public bool IsLeaving(NodeId node) => NodeLifecycles.GetValueOrDefault(node)?.Action == NodeLifecycleAction.Leave;
 
@@ -115,7 +124,8 @@ public sealed record SystemView(
 /// the next id to assign · 'o' operation id · 'w' node id: its requested lifecycle change · 'm' node name: the node that joined under it ·
 /// 'l' the highest node id assigned by a join · 'x' id of a lost range: its recovery · 'y' id of a lost range, node id: the writes that the
 /// node still has of it · 'z' table id: a dropped table · 'v' the last recovery of the system range.
-/// 'a' database name 0x00 former name of a table: the id of the table · 'b' name: a schedule of backups.
+/// 'a' database name 0x00 former name of a table: the id of the table · 'b' name: a schedule of backups · 'e' the cluster version ·
+/// 'u' the instance id.
 /// </summary>
 public static class SystemKeys
 {
@@ -127,6 +137,12 @@ public static class SystemKeys
 
     /// <summary>The cluster's id.</summary>
     public static Key Cluster { get; } = new([0x10, (byte)'c']);
+
+    /// <summary>The version of the cluster; missing while it is <see cref="ClusterVersion.Initial"/>.</summary>
+    public static Key Version { get; } = new([0x10, (byte)'e']);
+
+    /// <summary>The id of this installation of the cluster.</summary>
+    public static Key InstanceId { get; } = new([0x10, (byte)'u']);
 
     /// <summary>The counter for ids of databases, tables and ranges.</summary>
     public static Key NextId { get; } = new([0x10, (byte)'i']);

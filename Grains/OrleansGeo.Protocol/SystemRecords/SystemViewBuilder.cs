@@ -71,6 +71,10 @@ public sealed class SystemViewBuilder
             case 'c' when change.Value is not null:
                 Cluster = SystemRecords.DecodeCluster(change.Value);
                 return view with { ClusterId = Cluster.ClusterId };
+            case 'e' when rest.IsEmpty:
+                return view with { Version = SystemRecords.DecodeVersion(change.Value) };
+            case 'u' when rest.IsEmpty && change.Value is not null:
+                return view with { InstanceId = SystemRecords.DecodeInstanceId(change.Value) };
             case 'n' when rest.Length == 8:
                 var node = new NodeId((int)SystemKeys.NumberOf(change.Key));
                 return view with

@@ -14,6 +14,7 @@ public static class EnvelopeCodecFormats
         NodeMessageFormat.Of<SnapshotPart>(6, SnapshotPart.Write, SnapshotPart.Read),
         NodeMessageFormat.Of<GlobalReadLeaseRequest>(7, GlobalReadLeaseRequest.Write, GlobalReadLeaseRequest.Read),
         NodeMessageFormat.Of<GlobalReadLeaseUpdate>(8, GlobalReadLeaseUpdate.Write, GlobalReadLeaseUpdate.Read),
+        NodeMessageFormat.Of<VersionReport>(9, VersionReport.Write, VersionReport.Read),
     ];
 
     private static void WriteFetch(CodecWriter writer, SnapshotFetch fetch)

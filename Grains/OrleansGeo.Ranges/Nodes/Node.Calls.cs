@@ -261,6 +261,9 @@ public sealed partial class Node : IGatewayHost
             case GlobalReadLeaseUpdate update:
                 GlobalReadLeases.Take(from, update);
                 break;
+            case VersionReport report:
+                Upgrade.Receive(from, report);
+                break;
             case SnapshotFetch fetch:
                 Snapshots.Answer(from, fetch);
                 break;

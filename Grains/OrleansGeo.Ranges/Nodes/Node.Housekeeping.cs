@@ -34,6 +34,7 @@ public sealed partial class Node
 
         Rebalancer.Run();
         CollectStatistics();
+        Upgrade.Run();
         RunJobs();
         Gateway?.RemoveExpiredRows();
         ReportUnrecoveredWrites();

@@ -197,7 +197,7 @@ public sealed partial class Node
     {
         var write = new KeyWrite(
             WriteKind.Put, SystemKeys.LeftBehind(lost, Id), left.Encode(), Precondition.None with { IfAbsent = true });
-        await CallAsync(leader, SystemKeys.RangeId, OneWrite(write, RandomId()), s_reportTimeout, CancellationToken.None);
+        await CallAsync(leader, SystemKeys.RangeId, SystemWrite(write), s_reportTimeout, CancellationToken.None);
         _isReporting = false;
     }
 

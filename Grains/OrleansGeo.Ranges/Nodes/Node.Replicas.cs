@@ -154,19 +154,18 @@ public sealed partial class Node
         var next = SystemRecords.DecodeNextId(value);
         var write = new KeyWrite(
             WriteKind.Put, SystemKeys.NextId, SystemRecords.EncodeNextId(next + 1), Precondition.None with { IfMatch = [found.Version] });
-        var answer = await CallAsync(leader, SystemKeys.RangeId, OneWrite(write, RandomId()), timeout, CancellationToken.None);
+        var answer = await CallAsync(leader, SystemKeys.RangeId, SystemWrite(write), timeout, CancellationToken.None);
         return answer.Outcome is RangeOutcome.Written ? new RangeId(next) : null;
     }
 
-    private ImmutableArray<byte> RandomId()
+    /// <summary>A write of one system record, with a request id of its own.</summary>
+    internal RangeOperation.Write SystemWrite(KeyWrite write)
     {
-        var id = new byte[16];
-        Prng.Fill(id);
-        return [.. id];
+        var bytes = new byte[16];
+        Prng.Fill(bytes);
+        ImmutableArray<byte> id = [.. bytes];
+        return new([write], id, id, 120_000, false);
     }
-
-    private static RangeOperation.Write OneWrite(KeyWrite write, ImmutableArray<byte> requestId) =>
-        new([write], requestId, requestId, 120_000, false);
 
     private void Load()
     {

@@ -116,6 +116,11 @@ public sealed partial class Node
             }
         }
 
+        if (Upgrade.IsDue)
+        {
+            Timers.At(Clock.Mono(), Upgrade.Run);
+        }
+
         for (var i = _systemWaiters.Count - 1; i >= 0; i--)
         {
             if (_systemWaiters[i].Applied <= view.Applied)

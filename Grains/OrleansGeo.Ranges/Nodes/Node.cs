@@ -57,6 +57,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         GarbageCollector = new(this);
         Rebalancer = new(this);
         Space = new(this);
+        Upgrade = new(this);
         _turn = new(this);
         _lastCall = incarnation.Value << 40;
         _storedLimit = limit;
@@ -112,6 +113,8 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
 
     internal DiskSpace Space { get; }
 
+    internal ClusterUpgrade Upgrade { get; }
+
     internal Prng Prng { get; }
 
     internal INodeEvents Events { get; }
@@ -152,6 +155,14 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         var incarnation = await NodeStore.RaiseIncarnationAsync(parts.Storage);
         var node = new Node(options, identity, incarnation, NodeStore.ReadLimit(parts.Storage), parts);
         node.Load();
+        if (node.System.Version > ClusterVersions.Newest)
+        {
+            node.Dispose();
+            throw new StorageUnavailableException(
+                $"The cluster of node {options.Name} has version {(int)node.System.Version}, and this build reads up to "
+                + $"{(int)ClusterVersions.Newest}; use a newer build.");
+        }
+
         node.ScheduleLiveness();
         node.Timers.At(node.Clock.Mono().AddMicros(options.ClosedPublishMicros), node.PublishClosed);
         node.Timers.At(node.Clock.Mono().AddMicros(options.GlobalReadLeaseMicros), node.RequestGlobalReadLeases);

@@ -110,7 +110,7 @@ public sealed partial class EnvelopeCodecTests
         var folder = Folder(name);
         if (Environment.GetEnvironmentVariable("GEO_REWRITE") == "1")
         {
-            Rewrite(folder, samples, strip);
+            AddMissing(folder, samples, strip);
         }
 
         var files = Directory.GetFiles(folder, "*.bin").Order(StringComparer.Ordinal).ToArray();
@@ -201,15 +201,11 @@ public sealed partial class EnvelopeCodecTests
         Outcome = outcome,
     };
 
-    private static void Rewrite(string folder, List<(string Name, Func<Prng, Envelope> Make)> samples, Func<string, string> strip)
+    // Existing files stay: they are what older builds wrote.
+    private static void AddMissing(string folder, List<(string Name, Func<Prng, Envelope> Make)> samples, Func<string, string> strip)
     {
         Directory.CreateDirectory(folder);
-        foreach (var old in Directory.GetFiles(folder))
-        {
-            File.Delete(old);
-        }
-
-        foreach (var (name, make) in samples)
+        foreach (var (name, make) in samples.Where(sample => !File.Exists(Path.Combine(folder, sample.Name + ".bin"))))
         {
             var envelope = make(new(1));
             File.WriteAllBytes(Path.Combine(folder, name + ".bin"), s_codec.Encode(envelope));

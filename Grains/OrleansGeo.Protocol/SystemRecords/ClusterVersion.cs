@@ -1,0 +1,21 @@
+namespace OrleansGeo.Protocol;
+
+/// <summary>
+/// The formats that every node of a cluster reads. A node writes a message or record that older builds cannot read only from the version
+/// that introduced it. The version never goes back. See docs/adr/0023.
+/// </summary>
+public enum ClusterVersion
+{
+    /// <summary>The formats of builds that know no cluster version.</summary>
+    Initial = 1,
+
+    /// <summary>Adds the fields and kinds of messages whose summaries name this version.</summary>
+    TaggedFields = 2,
+}
+
+/// <summary>The cluster versions of this build.</summary>
+public static class ClusterVersions
+{
+    /// <summary>The newest version that this build reads.</summary>
+    public const ClusterVersion Newest = ClusterVersion.TaggedFields;
+}

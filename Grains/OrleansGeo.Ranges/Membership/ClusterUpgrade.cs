@@ -1,0 +1,103 @@
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Raises the cluster version once every node runs a build that reads it, and draws the instance id of a cluster that has none. Runs on the
+/// leader of the system range. A node that is down holds the version back until it returns or is decommissioned.
+/// </summary>
+internal sealed class ClusterUpgrade(Node node)
+{
+    /// <summary>Test builds only: the version is raised without the report of every node.</summary>
+    public const string BugIgnoresSilentNodes = "versions.ignores-silent-nodes";
+
+    private const long QueryMicros = 5_000_000;
+    private const int InstanceIdBytes = 16;
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
+
+    // Only the answers to the last query count: an operator may have returned a node to its older build since an earlier one.
+    private readonly Dictionary<NodeId, ClusterVersion> _reports = [];
+    private MonoTime _queryAt = MonoTime.Never;
+    private bool _isWriting;
+
+    /// <summary>True if this node must draw the instance id or raise the version.</summary>
+    public bool IsDue => (node.System.InstanceId is null || node.System.Version < ClusterVersions.Newest)
+        && node.Replicas.TryGetValue(SystemKeys.RangeId, out var system) && system.Leads;
+
+    /// <summary>Takes the next step, if there is one.</summary>
+    public void Run()
+    {
+        if (_isWriting || !IsDue)
+        {
+            return;
+        }
+
+        if (node.System.InstanceId is null)
+        {
+            _ = WriteAsync(DrawInstanceIdAsync);
+        }
+        else if (node.Peers.All(ReadsNewest))
+        {
+            _ = WriteAsync(RaiseVersionAsync);
+        }
+        else if (node.Clock.Mono() >= _queryAt)
+        {
+            _queryAt = node.Clock.Mono().AddMicros(QueryMicros);
+            _reports.Clear();
+            foreach (var peer in node.Peers)
+            {
+                Report(peer, isQuery: true);
+            }
+        }
+    }
+
+    /// <summary>Handles the report of another node.</summary>
+    public void Receive(NodeId from, VersionReport report)
+    {
+        if (report.IsQuery)
+        {
+            Report(from, isQuery: false);
+            return;
+        }
+
+        _reports[from] = report.Newest;
+        Run();
+    }
+
+    private void Report(NodeId to, bool isQuery) =>
+        node.Messages.SendAlone(to, new VersionReport { Newest = ClusterVersions.Newest, IsQuery = isQuery });
+
+    private bool ReadsNewest(NodeId peer) =>
+        _reports.GetValueOrDefault(peer) >= ClusterVersions.Newest || PlantedBug.Is(BugIgnoresSilentNodes);
+
+    private async Task WriteAsync(Func<Task> write)
+    {
+        _isWriting = true;
+        await write();
+        _isWriting = false;
+    }
+
+    private Task<CallResult> DrawInstanceIdAsync()
+    {
+        var id = new byte[InstanceIdBytes];
+        node.Prng.Fill(id);
+        KeyWrite write = new(WriteKind.Put, SystemKeys.InstanceId, SystemRecords.EncodeInstanceId(id), Precondition.Absent);
+        return CallAsync(node.SystemWrite(write));
+    }
+
+    // Every join changes the counter of nodes. So the write fails if a node has joined that was not asked.
+    private async Task RaiseVersionAsync()
+    {
+        var read = await CallAsync(new RangeOperation.Get([SystemKeys.Version, SystemKeys.LastNode], null));
+        if (read.Outcome is RangeOutcome.Found { Values: [var version, var lastNode] }
+            && SystemRecords.DecodeVersion(version.Value) < ClusterVersions.Newest && node.Peers.All(ReadsNewest))
+        {
+            var unchanged = KeyCheck.AsFound(version.Key, version.Version).Precondition;
+            var write = node.SystemWrite(new(WriteKind.Put, version.Key, SystemRecords.Encode(ClusterVersions.Newest), unchanged));
+            await CallAsync(write with { Checks = [KeyCheck.AsFound(lastNode.Key, lastNode.Version)] });
+        }
+
+        _reports.Clear();
+    }
+
+    private Task<CallResult> CallAsync(RangeOperation operation) =>
+        node.CallAsync(node.Id, SystemKeys.RangeId, operation, s_timeout, null, CancellationToken.None);
+}
