@@ -36,8 +36,13 @@ public sealed class FolderLocation(string root) : IBackupLocation
         }
     });
 
-    public Task<IReadOnlyList<string>> ListAsync(string folder) => RunAsync<IReadOnlyList<string>>(
-        folder, static full => Directory.Exists(full) ? [.. new DirectoryInfo(full).GetFileSystemInfos().Select(entry => entry.Name)] : []);
+    public Task<IReadOnlyList<string>> ListAsync(string folder) => ListSomeAsync(folder, static _ => true, int.MaxValue);
+
+    public Task<IReadOnlyList<string>> ListSomeAsync(string folder, Func<string, bool> isWanted, int countMax) =>
+        RunAsync<IReadOnlyList<string>>(folder, full => !Directory.Exists(full) ? []
+            : [.. new DirectoryInfo(full).EnumerateFileSystemInfos().Select(static entry => entry.Name).Where(isWanted).Take(countMax)]);
+
+    public Task<bool> ExistsAsync(string path) => RunAsync(path, File.Exists);
 
     public Task DeleteAsync(string path) => RunAsync(path, file =>
     {
@@ -57,6 +62,10 @@ public sealed class FolderLocation(string root) : IBackupLocation
     public Task<T> ComputeAsync<T>(Func<T> work) => _computing.RunAsync(work);
 
     public void Yield() => Thread.Yield();
+
+    // On Unix, the HResult is the number of the error: EEXIST, ENOTDIR, EISDIR and EROFS are the same on all its variants.
+    private static bool IsPermanent(Exception failure) =>
+        failure is UnauthorizedAccessException or PathTooLongException or IOException { HResult: 17 or 20 or 21 or 30 };
 
     private static bool TryDeleteEmpty(string folder)
     {
@@ -108,7 +117,7 @@ public sealed class FolderLocation(string root) : IBackupLocation
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or StorageUnavailableException)
         {
-            throw new BackupLocationException(failure.Message, (failure.InnerException ?? failure) is UnauthorizedAccessException);
+            throw new BackupLocationException(failure.Message, IsPermanent(failure.InnerException ?? failure));
         }
     });
 }

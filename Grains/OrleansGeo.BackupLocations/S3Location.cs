@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -17,30 +19,47 @@ public sealed record S3Address(Uri Endpoint, string Region, string Bucket, strin
 /// Stores backups in S3-compatible storage. It calls only the endpoint of its address, with the keys of its file. The file is read for each
 /// request, so keys can be replaced while the node runs.
 /// </summary>
-public sealed class S3Location(S3Address address) : IBackupLocation
+public sealed class S3Location(S3Address address, TimeProvider time) : IBackupLocation
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(15);
+    private const int PieceBytes = 64 << 10;
     private readonly Connections _connections = new(address.Endpoint);
     private readonly BackgroundWork _background = new();
+    private readonly SilenceLimits _limits = new(time);
 
-    public Task WriteAsync(string path, ArraySegment<byte> content) => CallAsync(async (client, cancellation) =>
+    /// <summary>Creates a location that measures its timeouts in real time.</summary>
+    public S3Location(S3Address address)
+        : this(address, TimeProvider.System)
+    {
+    }
+
+    [SuppressMessage("Security", "CA5351", Justification = "Buckets with Object Lock require this checksum. It protects no secret.")]
+    public Task WriteAsync(string path, ArraySegment<byte> content) => CallAsync(_limits.OfFile(content.Count), async call =>
     {
         using var body = new MemoryStream(content.Array!, content.Offset, content.Count, writable: false);
-        return await client.PutObjectAsync(
-            new() { BucketName = address.Bucket, Key = address.Prefix + path, InputStream = body, UseChunkEncoding = false }, cancellation);
+        var request = new PutObjectRequest
+        {
+            BucketName = address.Bucket,
+            Key = address.Prefix + path,
+            InputStream = body,
+            UseChunkEncoding = false,
+            MD5Digest = Convert.ToBase64String(MD5.HashData(content)),
+        };
+        request.StreamTransferProgress += (_, _) => call.Advance();
+        return await call.Client.PutObjectAsync(request, call.Cancellation);
     });
 
-    public Task<byte[]?> ReadAsync(string path) => CallAsync(async (client, cancellation) =>
+    public Task<byte[]?> ReadAsync(string path) => CallAsync(_limits.OfFile(sentBytes: 0), async call =>
     {
         try
         {
-            using var response = await client.GetObjectAsync(address.Bucket, address.Prefix + path, cancellation);
+            using var response = await call.Client.GetObjectAsync(address.Bucket, address.Prefix + path, call.Cancellation);
             // Without a length in the answer, the buffer must grow.
             using var content = new MemoryStream((int)Math.Clamp(response.ContentLength, 0, IBackupLocation.FileBytesMax));
-            var piece = new byte[64 << 10];
+            var piece = new byte[PieceBytes];
             while (content.Length < IBackupLocation.FileBytesMax
-                && await response.ResponseStream.ReadAsync(piece, cancellation) is > 0 and var read)
+                && await response.ResponseStream.ReadAsync(piece, call.Cancellation) is > 0 and var read)
             {
+                call.Advance();
                 content.Write(piece, 0, (int)Math.Min(read, IBackupLocation.FileBytesMax - content.Length));
             }
 
@@ -52,46 +71,70 @@ public sealed class S3Location(S3Address address) : IBackupLocation
         }
     });
 
-    public Task<IReadOnlyList<string>> ListAsync(string folder) => CallAsync<IReadOnlyList<string>>(async (client, cancellation) =>
-    {
-        var prefix = folder.Length == 0 ? address.Prefix : $"{address.Prefix}{folder}/";
-        var request = new ListObjectsV2Request { BucketName = address.Bucket, Prefix = prefix, Delimiter = "/" };
-        var keys = new List<string>();
-        await foreach (var page in client.Paginators.ListObjectsV2(request).Responses.WithCancellation(cancellation))
-        {
-            keys.AddRange(page.CommonPrefixes ?? []);
-            keys.AddRange((page.S3Objects ?? []).Select(static found => found.Key));
-        }
+    public Task<IReadOnlyList<string>> ListAsync(string folder) => ListSomeAsync(folder, static _ => true, int.MaxValue);
 
-        return [.. keys.Select(key => key[prefix.Length..].TrimEnd('/')).Where(static name => name.Length > 0)];
-    });
+    public Task<IReadOnlyList<string>> ListSomeAsync(string folder, Func<string, bool> isWanted, int countMax) => ListAsync(
+        folder.Length == 0 ? address.Prefix : $"{address.Prefix}{folder}/", name => name.Length > 0 && isWanted(name), countMax);
+
+    // A listing also finds a file in an archive, and needs no further kind of request.
+    public async Task<bool> ExistsAsync(string path) =>
+        (await ListAsync(address.Prefix + path, static rest => rest.Length == 0, 1)).Count > 0;
 
     public Task DeleteAsync(string path) =>
-        CallAsync((client, cancellation) => client.DeleteObjectAsync(address.Bucket, address.Prefix + path, cancellation));
+        CallAsync(SilenceLimits.Fixed, call => call.Client.DeleteObjectAsync(address.Bucket, address.Prefix + path, call.Cancellation));
 
     public Task<T> ComputeAsync<T>(Func<T> work) => _background.RunAsync(work);
 
     public void Yield() => Thread.Yield();
 
-    private Task<T> CallAsync<T>(Func<AmazonS3Client, CancellationToken, Task<T>> call) => Task.Run(async () =>
+    // Some codes of status 400 and 403 say that the request was damaged or delayed on its way, or that its keys are being replaced.
+    private static bool IsPermanent(AmazonServiceException refused) =>
+        refused.StatusCode is HttpStatusCode.NotImplemented or (< HttpStatusCode.InternalServerError
+            and not (HttpStatusCode.RequestTimeout or HttpStatusCode.Conflict or HttpStatusCode.TooManyRequests or (HttpStatusCode)499))
+        && refused.ErrorCode is not ("IncompleteBody" or "BadDigest" or "XAmzContentSHA256Mismatch" or "RequestTimeout" or "SlowDown"
+            or "Throttling" or "RequestTimeTooSkewed" or "ExpiredToken" or "TokenRefreshRequired");
+
+    private Task<IReadOnlyList<string>> ListAsync(string prefix, Func<string, bool> isWanted, int countMax) =>
+        CallAsync<IReadOnlyList<string>>(SilenceLimits.Fixed, async call =>
+        {
+            var request = new ListObjectsV2Request { BucketName = address.Bucket, Prefix = prefix, Delimiter = "/" };
+            var names = new List<string>();
+            await foreach (var page in call.Client.Paginators.ListObjectsV2(request).Responses.WithCancellation(call.Cancellation))
+            {
+                call.Advance();
+                var keys = (page.CommonPrefixes ?? []).Concat((page.S3Objects ?? []).Select(static found => found.Key));
+                names.AddRange(keys.Select(key => key[prefix.Length..].TrimEnd('/')).Where(isWanted).Take(countMax - names.Count));
+                if (names.Count == countMax)
+                {
+                    break;
+                }
+            }
+
+            return names;
+        });
+
+    private Task<T> CallAsync<T>(SilenceLimit limit, Func<Call, Task<T>> work) => Task.Run(async () =>
     {
-        using var timeout = new CancellationTokenSource(s_timeout);
+        using var silence = new CancellationTokenSource(limit.Time, time);
         try
         {
-            using var client = new AmazonS3Client(await ReadKeysAsync(timeout.Token), Configure());
-            return await call(client, timeout.Token);
+            using var client = new AmazonS3Client(await ReadKeysAsync(silence.Token), Configure());
+            return await work(new(client, silence, limit.Time));
         }
         catch (AmazonServiceException refused) when (refused.StatusCode >= HttpStatusCode.MultipleChoices)
         {
             // The message of the server is left out, because it can repeat parts of the credentials.
-            var isPermanent = refused.StatusCode is < HttpStatusCode.InternalServerError
-                    and not (HttpStatusCode.RequestTimeout or HttpStatusCode.Conflict or HttpStatusCode.TooManyRequests)
-                && refused.ErrorCode is not ("RequestTimeout" or "ExpiredToken");
-            throw new BackupLocationException($"the storage answered {(int)refused.StatusCode} {refused.ErrorCode}", isPermanent);
+            throw new BackupLocationException($"the storage answered {(int)refused.StatusCode} {refused.ErrorCode}", IsPermanent(refused));
         }
         catch (Exception failure) when (failure is not BackupLocationException)
         {
-            var reason = timeout.IsCancellationRequested ? $"no answer in {s_timeout.TotalSeconds} seconds" : failure.Message;
+            var reason = failure.GetBaseException().Message;
+            if (silence.IsCancellationRequested)
+            {
+                _limits.Exceeded(limit);
+                reason = $"no answer in {(int)limit.Time.TotalSeconds} seconds";
+            }
+
             throw new BackupLocationException($"the storage cannot be called: {reason}", isPermanent: false);
         }
     });
@@ -108,7 +151,7 @@ public sealed class S3Location(S3Address address) : IBackupLocation
         };
     }
 
-    // The operation repeats what fails. Many compatible servers lack the newer checksums; the signature covers the content already.
+    // The operation repeats what fails. Many compatible servers lack the newer checksums.
     private AmazonS3Config Configure() => new()
     {
         ServiceURL = address.Endpoint.AbsoluteUri,
@@ -116,20 +159,55 @@ public sealed class S3Location(S3Address address) : IBackupLocation
         DefaultConfigurationMode = DefaultConfigurationMode.Standard,
         ForcePathStyle = true,
         MaxErrorRetry = 0,
+        ProgressUpdateInterval = PieceBytes,
         RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
         ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
         HttpClientFactory = _connections,
     };
 
+    // A call is cancelled when it has not advanced for some time.
+    private sealed record Call(AmazonS3Client Client, CancellationTokenSource Silence, TimeSpan Limit)
+    {
+        public CancellationToken Cancellation { get; } = Silence.Token;
+
+        public void Advance()
+        {
+            try
+            {
+                Silence.CancelAfter(Limit);
+            }
+            catch (ObjectDisposedException)
+            {
+                // The SDK may report the progress of an upload after its end.
+            }
+        }
+    }
+
+    // The SDK compares the content with the ETag, and reports a difference like a broken connection. Backups have checksums of their own,
+    // which name the damaged file.
+    private sealed class WithoutETags(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var response = await base.SendAsync(request, cancellationToken);
+            response.Headers.Remove("ETag");
+            return response;
+        }
+    }
+
     // Gives all clients of a location the same connections.
     private sealed class Connections(Uri endpoint) : HttpClientFactory
     {
-        private readonly Lazy<HttpClient> _http = new(() => new(new SocketsHttpHandler
+        private readonly Lazy<HttpClient> _http = new(() => new(new WithoutETags(new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseProxy = !endpoint.IsLoopback,
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        }));
+            ConnectTimeout = TimeSpan.FromSeconds(10),
+        }))
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+        });
 
         public override HttpClient CreateHttpClient(IClientConfig clientConfig) => _http.Value;
 

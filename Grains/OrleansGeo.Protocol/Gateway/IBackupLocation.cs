@@ -24,6 +24,13 @@ public interface IBackupLocation
     /// <summary>Returns the names of the files and folders in a folder; none if it does not exist. The empty path is the root.</summary>
     Task<IReadOnlyList<string>> ListAsync(string folder);
 
+    /// <summary>Returns up to a number of those names that a filter accepts. The filter may run on any thread.</summary>
+    async Task<IReadOnlyList<string>> ListSomeAsync(string folder, Func<string, bool> isWanted, int countMax) =>
+        [.. (await ListAsync(folder)).Where(isWanted).Take(countMax)];
+
+    /// <summary>Returns true if a file exists.</summary>
+    async Task<bool> ExistsAsync(string path) => await ReadAsync(path) is not null;
+
     /// <summary>Deletes a file if it exists, and the folders that this leaves empty.</summary>
     Task DeleteAsync(string path);
 

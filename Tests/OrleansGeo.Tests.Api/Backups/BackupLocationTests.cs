@@ -42,6 +42,8 @@ public sealed class BackupLocationTests : IAsyncLifetime
         Assert.Equal(["1", "2"], (await location.ListAsync("a")).Order());
         Assert.Equal(["w", "x", "y", "z"], (await location.ListAsync("a/1")).Order());
         Assert.Empty(await location.ListAsync("missing"));
+        Assert.Equal(2, (await location.ListSomeAsync("a/1", static _ => true, 2)).Count);
+        Assert.Equal((true, false), (await location.ExistsAsync("a/1/x"), await location.ExistsAsync("a/3/x")));
         Assert.Equal(
             kind == "s3" ? paths.Select(static path => $"geo/one/{path}") : [], _server.Objects.Keys.Order(StringComparer.Ordinal));
 
@@ -117,9 +119,9 @@ public sealed class BackupLocationTests : IAsyncLifetime
     {
         Assert.Equal(("the storage answered 404 NoSuchBucket", true), await FailureAsync(Bucket("other")));
         var location = Bucket();
-        _server.IsBusy = true;
+        _server.Refusal = (503, "SlowDown");
         Assert.Equal(("the storage answered 503 SlowDown", false), await FailureAsync(location));
-        _server.IsBusy = false;
+        _server.Refusal = null;
         Assert.Null(await location.ReadAsync("a"));
         await File.WriteAllLinesAsync(Keys, ["replaced-key", "replaced-secret"], TestContext.Current.CancellationToken);
         Assert.Equal(("the storage answered 403 InvalidAccessKeyId", true), await FailureAsync(location));
@@ -128,6 +130,77 @@ public sealed class BackupLocationTests : IAsyncLifetime
         {
             var failure = await Assert.ThrowsAsync<BackupLocationException>(() => location.ReadAsync("a"));
             return (failure.Message, failure.IsPermanent);
+        }
+    }
+
+    [Theory]
+    [InlineData(400, "IncompleteBody", false)]
+    [InlineData(400, "BadDigest", false)]
+    [InlineData(403, "RequestTimeTooSkewed", false)]
+    [InlineData(403, "InvalidObjectState", true)]
+    [InlineData(501, "NotImplemented", true)]
+    public async Task The_code_of_an_error_decides_whether_it_is_permanent(int status, string code, bool isPermanent)
+    {
+        _server.Refusal = (status, code);
+        Assert.Equal(isPermanent, (await Assert.ThrowsAsync<BackupLocationException>(() => Bucket().ReadAsync("a"))).IsPermanent);
+    }
+
+    [Fact]
+    public async Task A_file_in_the_place_of_a_folder_is_a_permanent_error()
+    {
+        var location = Open(_folder.CreateSubdirectory("root").FullName);
+        await location.WriteAsync("a", new byte[1]);
+        Assert.True((await Assert.ThrowsAsync<BackupLocationException>(() => location.WriteAsync("a/1/x", new byte[1]))).IsPermanent);
+    }
+
+    // The checksums of the backup then name the file. An error here would look like a broken connection, and be repeated.
+    [Fact]
+    public async Task A_file_that_differs_from_its_ETag_is_returned()
+    {
+        _server.Objects["geo/one/a"] = [2];
+        _server.Before = static http =>
+        {
+            (http.Response.Headers.ETag, http.Response.ContentLength) = ($"\"{new string('0', 32)}\"", 1);
+            return Task.CompletedTask;
+        };
+        Assert.Equal([2], await Bucket().ReadAsync("a"));
+    }
+
+    [Fact]
+    public async Task A_list_of_some_files_reads_only_its_pages()
+    {
+        var pages = 0;
+        Assert.All(Enumerable.Range(10, 20), i => _server.Objects[$"geo/one/a/{i}"] = []);
+        _server.Before = _ => Task.FromResult(pages++);
+        Assert.Equal(["11", "12", "13"], await Bucket().ListSomeAsync("a", static name => name != "10", 3));
+        Assert.Equal(2, pages);
+    }
+
+    [Fact]
+    public async Task A_transfer_has_no_time_limit_while_it_advances()
+    {
+        var time = new Timeouts();
+        var location = Bucket(time);
+        await location.WriteAsync("a", new byte[1 << 20]);
+        var written = time.Restarts;
+        await location.ReadAsync("a");
+        Assert.All([written, time.Restarts - written], static restarts => Assert.True(restarts >= 8, $"{restarts} restarts"));
+    }
+
+    [Fact]
+    public async Task A_transfer_gets_twice_the_time_after_a_timeout()
+    {
+        var time = new Timeouts();
+        var location = Bucket(time);
+        _server.Before = http =>
+        {
+            time.Expire();
+            return Task.Delay(Timeout.Infinite, http.RequestAborted);
+        };
+        foreach (var seconds in new[] { 15, 30, 60 })
+        {
+            var failure = await Assert.ThrowsAsync<BackupLocationException>(() => location.ReadAsync("a"));
+            Assert.EndsWith($"no answer in {seconds} seconds", failure.Message, StringComparison.Ordinal);
         }
     }
 
@@ -150,4 +223,30 @@ public sealed class BackupLocationTests : IAsyncLifetime
     }
 
     private IBackupLocation Bucket(string name = S3Mock.Bucket) => Open($"s3://{name}/geo/one?endpoint={_server.Url}&keys={Keys}");
+
+    private S3Location Bucket(TimeProvider time) => new(new(new(_server.Url), "us-east-1", S3Mock.Bucket, string.Empty, Keys), time);
+
+    // Counts how often timers are restarted. The newest one fires only when the test says so.
+    private sealed class Timeouts : TimeProvider, ITimer
+    {
+        private int _restarts;
+
+        public Action Expire { get; private set; } = static () => { };
+
+        public int Restarts => _restarts;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Expire = () => callback(state);
+            return this;
+        }
+
+        public bool Change(TimeSpan dueTime, TimeSpan period) => Interlocked.Increment(ref _restarts) > 0;
+
+        public void Dispose()
+        {
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
 }

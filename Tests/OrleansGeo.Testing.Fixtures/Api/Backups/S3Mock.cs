@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.Builder;
@@ -8,7 +9,8 @@ using Microsoft.AspNetCore.Http;
 namespace OrleansGeo.Tests.Api.Backups;
 
 /// <summary>
-/// A server on loopback with one bucket and the four requests of S3 that backups use. Its lists have two entries per page.
+/// A server on loopback with one bucket and the four requests of S3 that backups use. Its lists have two entries per page. Like a bucket
+/// with Object Lock, it refuses a write without Content-MD5.
 /// </summary>
 internal sealed class S3Mock : IAsyncDisposable
 {
@@ -22,15 +24,22 @@ internal sealed class S3Mock : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         _app = builder.Build();
-        _app.Run(AnswerAsync);
+        _app.Run(async http =>
+        {
+            await Before(http);
+            await (http.Response.HasStarted ? Task.CompletedTask : AnswerAsync(http));
+        });
     }
 
     public ConcurrentDictionary<string, byte[]> Objects { get; } = new(StringComparer.Ordinal);
 
     public string Url => _app.Urls.Single();
 
-    /// <summary>True while every request gets 503.</summary>
-    public bool IsBusy { get; set; }
+    /// <summary>The error that every request gets; null for none.</summary>
+    public (int Status, string Code)? Refusal { get; set; }
+
+    /// <summary>Runs before each answer, which it may delay or write itself.</summary>
+    public Func<HttpContext, Task> Before { get; set; } = static _ => Task.CompletedTask;
 
     public static async Task<S3Mock> StartAsync()
     {
@@ -51,7 +60,7 @@ internal sealed class S3Mock : IAsyncDisposable
 
     private Task AnswerAsync(HttpContext http) => (http.Request.Method, http.Request.Path.Value!.TrimEnd('/').Split('/', 3)) switch
     {
-        _ when IsBusy => RefuseAsync(http, 503, "SlowDown"),
+        _ when Refusal is var (status, code) => RefuseAsync(http, status, code),
         _ when !http.Request.Headers.Authorization.ToString().Contains($"Credential={AccessKey}/", StringComparison.Ordinal) =>
             RefuseAsync(http, 403, "InvalidAccessKeyId"),
         ("GET", [_, Bucket]) => ListAsync(http),
@@ -62,11 +71,16 @@ internal sealed class S3Mock : IAsyncDisposable
         _ => RefuseAsync(http, 404, "NoSuchBucket"),
     };
 
+    [SuppressMessage("Security", "CA5351", Justification = "S3 uses this checksum.")]
     private async Task PutAsync(HttpContext http, string key)
     {
         using var body = new MemoryStream();
         await http.Request.Body.CopyToAsync(body);
-        if (http.Request.Headers["x-amz-content-sha256"] == Convert.ToHexStringLower(SHA256.HashData(body.ToArray())))
+        if (http.Request.Headers.ContentMD5 != Convert.ToBase64String(MD5.HashData(body.ToArray())))
+        {
+            await RefuseAsync(http, 400, "InvalidRequest");
+        }
+        else if (http.Request.Headers["x-amz-content-sha256"] == Convert.ToHexStringLower(SHA256.HashData(body.ToArray())))
         {
             Objects[key] = body.ToArray();
         }
