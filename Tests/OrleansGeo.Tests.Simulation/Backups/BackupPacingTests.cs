@@ -27,26 +27,31 @@ public sealed class BackupPacingTests
         Assert.Equal((PageSize.Small, true), NextPage());
         Assert.Equal((PageSize.Full, true), NextPage(isIncremental: true));
 
-        // Two reads of storage take turns, and the first one of 10 ms is followed by a rest of 90.
-        Assert.InRange(TwoReadsMs(), 110, 115);
+        // Two reads of storage take turns, and the first is followed by a rest of nine times its length.
+        var (bothMs, firstMs) = TwoReads();
+        Assert.InRange(bothMs - (10 * firstMs), 10, 15);
 
         // Writes that stall for a moment must not meet a backup at full speed afterwards.
         Wait(400);
         Assert.Equal((PageSize.Small, true), NextPage());
         Wait(600);
         Assert.Equal((PageSize.Full, false), NextPage());
-        Assert.InRange(TwoReadsMs(), 10, 15);
+        Assert.InRange(TwoReads().BothMs, 10, 15);
 
-        double TwoReadsMs() => host.Measure(() => OnNode(async () =>
+        (double BothMs, double FirstMs) TwoReads()
         {
-            var (first, second) = (throttle.TakeTurnAsync(ReadAsync), throttle.TakeTurnAsync(ReadAsync));
-            return await first && await second;
-        })).Ms;
+            var (lengths, ms) = host.Measure(() =>
+                OnNode(() => Task.WhenAll(throttle.TakeTurnAsync(ReadAsync), throttle.TakeTurnAsync(ReadAsync))));
+            return (ms, lengths[0]);
+        }
 
-        async Task<bool> ReadAsync()
+        // Other work of the node makes a read a little longer than its 10 ms.
+        async Task<double> ReadAsync()
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(10), host.NodeOf(node).Time);
-            return true;
+            var time = host.NodeOf(node).Time;
+            var began = time.GetTimestamp();
+            await Task.Delay(TimeSpan.FromMilliseconds(10), time);
+            return time.GetElapsedTime(began).TotalMilliseconds;
         }
 
         T OnNode<T>(Func<Task<T>> work) => host.World.RunTask(host.Cluster.Cluster.Nodes[node].Scheduler!, work, 1_000_000);
