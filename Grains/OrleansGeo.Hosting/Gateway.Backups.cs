@@ -47,6 +47,8 @@ public sealed partial class Gateway
 
     Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _backups.Worker.AnswerAsync(task);
 
+    BackupStatistics INodeGateway.MeasureBackups() => _backups.Measure();
+
     private Task<GeoResult<OperationInfo>> BeginJob(
         string operation, object change, (RequestOptions Options, CancellationToken Cancellation) request,
         Func<RequestState, Task<CatalogEnd>> begin) =>

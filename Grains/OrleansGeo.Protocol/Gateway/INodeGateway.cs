@@ -11,4 +11,7 @@ public interface INodeGateway : IGeoStore
 
     /// <summary>Executes a task of a backup or restore, and returns the encoded result.</summary>
     Task<byte[]> WorkOnBackupAsync(ImmutableArray<byte> task);
+
+    /// <summary>Returns the state of the cluster's backups, for metrics.</summary>
+    BackupStatistics MeasureBackups();
 }

@@ -63,6 +63,7 @@ public sealed partial class NodeMetrics
             static f => f.Disk is { } disk ? One(disk.LimitBytes) : []);
         ObservePeers();
         ObserveRanges();
+        ObserveBackups();
     }
 
     private void ObservePeers()
@@ -101,6 +102,26 @@ public sealed partial class NodeMetrics
             static f => f.Directory.LostWith.Where(static domain => domain.Zone != DirectoryStatistics.WholeRegion).Select(
                 static domain => new Measurement<double>(
                     domain.Ranges, new("lost_region", domain.Region), new("lost_zone", domain.Zone))));
+    }
+
+    private void ObserveBackups()
+    {
+        Gauge("backup.operations.failed", "{operation}", "Operations on backups that failed in the last hour.",
+            static f => (f.Backups?.RecentFailures ?? []).Select(
+                static kind => new Measurement<double>(kind.Value, new KeyValuePair<string, object?>("kind", kind.Key))));
+        OfSchedules("failed", "{schedule}", "1 if the last backup of the schedule failed or could not begin, else 0.",
+            static schedule => schedule.HasBackupFailed ? 1 : 0);
+        OfSchedules("retention_failed", "{schedule}", "1 if the schedule could not delete its old backups the last time, else 0.",
+            static schedule => schedule.HasDeletionFailed ? 1 : 0);
+        OfSchedules("overdue", "s", "Time since a backup of the schedule should have been complete, else 0.",
+            static schedule => schedule.Overdue.TotalSeconds);
+        OfSchedules("age", "s", "Time since the moment of the last complete backup of the schedule.",
+            static schedule => schedule.Age?.TotalSeconds);
+
+        void OfSchedules(string name, string unit, string description, Func<ScheduleStatistics, double?> read) => Gauge(
+            $"backup.schedule.{name}", unit, description,
+            f => (f.Backups?.Schedules ?? []).Where(schedule => read(schedule) is not null).Select(schedule =>
+                new Measurement<double>(read(schedule)!.Value, new KeyValuePair<string, object?>("schedule", schedule.Name))));
     }
 
     private static IEnumerable<Measurement<double>> One(long value) => [new(value)];

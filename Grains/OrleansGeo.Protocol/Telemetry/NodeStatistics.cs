@@ -27,6 +27,9 @@ internal sealed record NodeStatistics(
 {
     /// <summary>Free disk space and the limit below which ranges take no new data; null where there is none.</summary>
     public (long FreeBytes, long LimitBytes)? Disk { get; init; }
+
+    /// <summary>The backups of the cluster; null while the node has no gateway.</summary>
+    public BackupStatistics? Backups { get; init; }
 }
 
 /// <summary>A peer as this node sees it.</summary>

@@ -46,6 +46,7 @@ internal sealed class NodeStatisticsCollector(Node node)
             LogOf(node.Storage))
         {
             Disk = node.Space.Last is { } space ? (space.FreeBytes, node.Space.LimitBytes) : null,
+            Backups = node.Gateway?.MeasureBackups(),
         };
     }
 

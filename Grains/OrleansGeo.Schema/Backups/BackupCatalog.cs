@@ -79,8 +79,8 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
         return (new(at, SystemRecords.DecodeDatabase(owner.Value, owner.Version), tables.ToImmutable()), null);
     }
 
-    /// <summary>Returns the folders of a location, or those of one name together with their manifests.</summary>
-    public async Task<(ImmutableArray<StoredBackup> Backups, GeoError? Error)> FindAsync(RequestState scope, string location, string? name)
+    /// <summary>Returns the folders of a location, or those of one name together with their manifests. A job gives no scope.</summary>
+    public async Task<(ImmutableArray<StoredBackup> Backups, GeoError? Error)> FindAsync(RequestState? scope, string location, string? name)
     {
         if (name is not null && BackupNames.Check(name, "backup") is { } invalid)
         {
@@ -94,22 +94,33 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
             TaskProblem.NoLocation => new(
                 GeoErrorKind.NotFound, "location-not-found",
                     $"{result.Reason}; nodes get their locations with --backup-location", "location"),
-            TaskProblem.Delayed => new(GeoErrorKind.DeadlineExceeded, "location-unavailable", result.Reason!, RetryAfterMs: 1000),
+            TaskProblem.Delayed => Unavailable(result),
             _ => new(GeoErrorKind.Unprocessable, "location-unusable", result.Reason!, "location"),
         });
     }
 
+    /// <summary>Returns the newest valid manifest of the backups with a name. A backup that it needs may be missing.</summary>
+    public Task<(BackupManifest? Manifest, GeoError? Error)> ReadManifestAsync(RequestState scope, BackupRef backup) =>
+        ReadAsync(scope, backup, null, static stored => stored.Manifest is not null);
+
     /// <summary>Returns the manifest of a complete backup. If several have its name, that in a given folder, or else the newest.</summary>
-    public async Task<(BackupManifest? Manifest, GeoError? Error)> ReadManifestAsync(
-        RequestState scope, BackupRef backup, string? folder = null)
+    public Task<(BackupManifest? Manifest, GeoError? Error)> ReadBaseAsync(RequestState? scope, BackupRef backup, string? folder = null) =>
+        ReadAsync(scope, backup, folder, static stored => stored.Damage is null);
+
+    /// <summary>
+    /// Returns null unless the last file of a part of a base is missing. Rules of the storage that delete old files find that one last.
+    /// </summary>
+    public async Task<GeoError?> CheckFilesAsync(RequestState? scope, BackupRef based, IEnumerable<BackupPart> parts)
     {
-        var (found, error) = await FindAsync(scope, backup.Location, backup.Name);
-        found = found.RemoveAll(stored => folder is not null && stored.Folder != folder);
-        return error is not null ? (null, error)
-            : found.LastOrDefault(static stored => stored.Manifest is not null) is { } complete ? (complete.Manifest, null)
-            : found.IsEmpty ? (null, NoBackup(backup))
-            : (null, new(GeoErrorKind.Unprocessable, "backup-incomplete",
-                $"the backup {backup.Name} cannot be used: {found[^1].Damage}", "backup"));
+        var locations = core.View.Version < ClusterVersion.TaggedFields ? [] : parts.GroupBy(part => part.Location ?? based.Location);
+        var results = await Task.WhenAll(
+            locations.Select(some => tasks.SendAsync(new BackupTask.CheckParts([.. some]) { Location = some.Key }, scope: scope)));
+
+        // A request leaves it to the job to wait for the nodes of a location.
+        var failed = Array.Find(results, result => (result.Problem, scope) is (TaskProblem.Failed, _) or (TaskProblem.NoLocation, null));
+        return failed is not null ? Incomplete(based, failed.Reason)
+            : Array.Find(results, static result => result.Problem == TaskProblem.Delayed) is { } delayed ? Unavailable(delayed)
+            : null;
     }
 
     /// <summary>True if a list has the name or a former name of a table. An empty list means all tables.</summary>
@@ -122,4 +133,20 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
     public static GeoError NoTable(string table, SchemaAtMoment schema) => new(
         GeoErrorKind.NotFound, "table-not-found",
         $"there was no table {DatumText.Quote(table)} in the database {schema.Database.Spec.Name} at {schema.At}", "table");
+
+    private static GeoError Incomplete(BackupRef backup, string? reason) =>
+        new(GeoErrorKind.Unprocessable, "backup-incomplete", $"the backup {backup.Name} cannot be used: {reason}", "backup");
+
+    private static GeoError Unavailable(TaskResult result) =>
+        new(GeoErrorKind.DeadlineExceeded, "location-unavailable", result.Reason!, RetryAfterMs: 1000);
+
+    private async Task<(BackupManifest? Manifest, GeoError? Error)> ReadAsync(
+        RequestState? scope, BackupRef backup, string? folder, Func<StoredBackup, bool> isUsable)
+    {
+        var (found, error) = await FindAsync(scope, backup.Location, backup.Name);
+        found = found.RemoveAll(stored => folder is not null && stored.Folder != folder);
+        return error is not null ? (null, error)
+            : found.LastOrDefault(isUsable) is { } usable ? (usable.Manifest, null)
+            : (null, found.IsEmpty ? NoBackup(backup) : Incomplete(backup, found[^1].Damage));
+    }
 }

@@ -1,7 +1,10 @@
 namespace OrleansGeo.Schema;
 
-/// <summary>The state of a deletion: the backups that are left, newest first, so that none outlives one that it needs.</summary>
-internal sealed record DeleteState(string Location, ImmutableArray<StoredBackup> Backups);
+/// <summary>The state of a deletion.</summary>
+/// <param name="Location">The location of the backups.</param>
+/// <param name="Backups">The backups that are left, newest first, so that none outlives one that it needs.</param>
+/// <param name="Failure">Why a backup stays. The operation fails with this when it has deleted the others.</param>
+internal sealed record DeleteState(string Location, ImmutableArray<StoredBackup> Backups, string? Failure = null);
 
 /// <summary>Deletes backups from all their locations.</summary>
 internal sealed class BackupDeletion(TaskSender tasks) : IOperationJob
@@ -11,11 +14,12 @@ internal sealed class BackupDeletion(TaskSender tasks) : IOperationJob
     public string Kind => Name;
 
     /// <summary>Returns the job that deletes backups.</summary>
-    public static JobState Begin(string location, IEnumerable<StoredBackup> backups, string what)
+    public static JobState Begin(string location, IEnumerable<StoredBackup> backups, string what, string? failure = null)
     {
         var state = new DeleteState(
             location,
-            [.. backups.OrderByDescending(static one => one.Header?.At).Select(static one => new StoredBackup(one.Folder, one.Header))]);
+            [.. backups.OrderByDescending(static one => one.Header?.At).Select(static one => new StoredBackup(one.Folder, one.Header))],
+            failure);
         return new(Name, what, BackupJson.Encode(state)) { Ranges = state.Backups.Length };
     }
 
@@ -24,13 +28,22 @@ internal sealed class BackupDeletion(TaskSender tasks) : IOperationJob
         var (job, state) = (operation.Job!, BackupSteps.StateOf<DeleteState>(operation));
         if (BackupSteps.MustUndo(operation) || state.Backups.IsEmpty)
         {
-            return new(job) { IsLast = true };
+            return new(BackupSteps.MustUndo(operation) ? job : job with { Failure = state.Failure }) { IsLast = true };
         }
 
-        var result = await DeleteSomeAsync(state.Location, state.Backups[0]);
-        return result is { Problem: TaskProblem.None, Progress.IsDone: true }
-            ? BackupSteps.After(job with { RangesDone = job.RangesDone + 1 }, state with { Backups = state.Backups.RemoveAt(0) })
-            : BackupSteps.After(job, state, result);
+        var (backup, others) = (state.Backups[0], state.Backups.RemoveAt(0));
+        var result = await DeleteSomeAsync(state.Location, backup);
+        return result switch
+        {
+            { Problem: TaskProblem.None, Progress.IsDone: true } =>
+                BackupSteps.After(job with { RangesDone = job.RangesDone + 1 }, state with { Backups = others }),
+            { Problem: TaskProblem.None or TaskProblem.Delayed } => BackupSteps.After(job, state, result),
+            _ => BackupSteps.After(job, state with
+            {
+                Backups = others.RemoveAll(other => backup.Header?.Needs.Contains(other.Folder) == true),
+                Failure = state.Failure ?? result.Reason,
+            }),
+        };
     }
 
     /// <summary>

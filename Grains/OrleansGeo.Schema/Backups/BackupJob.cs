@@ -34,24 +34,34 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
         if (BackupSteps.MustUndo(operation))
         {
             // A location that cannot be used must not keep the operation open. What remains there is listed as incomplete.
-            while (await deletion.DeleteSomeAsync(state.Location, new(state.Header.Folder, state.Header)) is
-                { Problem: TaskProblem.None, Progress.IsDone: false })
-            {
-                // Each call deletes more files.
-            }
-
-            return new(job) { IsLast = true };
+            var deleted = await deletion.DeleteSomeAsync(state.Location, new(state.Header.Folder, state.Header));
+            return new(job) { IsLast = deleted is not ({ Problem: TaskProblem.None, Progress.IsDone: false } or { IsRunning: true }) };
         }
 
-        if (RebuiltRanges.Check(core.View, state.Parts.Select(static part => part.Part.Partition), state.Header.At) is { } rebuilt)
+        if ((RebuiltRanges.Check(core.View, state.Parts.Select(static part => part.Part.Partition), state.Header.At) ?? CheckHomes(state))
+            is { } failure)
         {
-            return new(job with { Failure = rebuilt });
+            return new(job with { Failure = failure });
         }
 
-        return !state.HasHeaders ? await WriteHeadersAsync(job, state)
+        var step = !state.HasHeaders ? await WriteHeadersAsync(job, state)
             : state.Parts.Any(static part => !part.Progress.IsDone) ? await ExportAsync(job, state)
             : await WriteManifestAsync(scope, job, state);
+        return step.IsWaiting && step.Job.Failure is null && IsTooLate(state)
+            ? new(step.Job with { Failure = $"the rows of its moment are no longer kept, and it was still waiting: {step.Job.Waits}" })
+            : step;
     }
+
+    private bool IsTooLate(BackupState state) =>
+        state.Header.At.AddMillis(core.Host.VersionRetentionMs) < core.Host.Clock && state.Parts.Any(static part => !part.Progress.IsDone);
+
+    // The nodes and the location of a part were chosen for the home that its rows had at the beginning.
+    private string? CheckHomes(BackupState state) => state.Parts.Where(static part => !part.Progress.IsDone)
+        .Select(part => RowHome.Current(core.View, part.Part.Partition) is { } home && !home.Allows(part.Part.Home)
+            ? $"since the backup began, rows of the table {core.View.TableOf(part.Part.Partition)!.Info.Spec.Name} must stay in "
+                + $"{string.Join(", ", home.Within)}; write a new backup"
+            : null)
+        .FirstOrDefault(static failure => failure is not null);
 
     private async Task<JobStep> WriteHeadersAsync(JobState job, BackupState state)
     {
@@ -125,10 +135,15 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
     private async Task<JobStep> WriteManifestAsync(RequestState scope, JobState job, BackupState state)
     {
         var (schema, error) = await catalog.ReadSchemaAsync(scope, state.Header.Database, state.Header.At);
-        BackupManifest? based = null;
-        if (error is null && state.Header.Needs is [.., var folder])
+        var own = state.Parts.ToLookup(static part => part.Table);
+        Dictionary<long, ImmutableArray<BackupPart>> earlier = [];
+        if (error is null && state.Parts.Any(static part => part.Since is not null))
         {
-            (based, error) = await catalog.ReadManifestAsync(scope, new(state.Location, folder.Split('/')[0]), folder);
+            var name = new BackupRef(state.Location, BackupNames.NameIn(state.Header.Needs[^1]));
+            (var based, error) = await catalog.ReadBaseAsync(null, name, state.Header.Needs[^1]);
+            earlier = (based?.Tables ?? []).Select(static table => (table.DecodeTable().Id, table.Parts))
+                .Where(table => own[table.Id].Any(static part => part.Since is not null)).ToDictionary();
+            error ??= await catalog.CheckFilesAsync(null, name, own.SelectMany(table => earlier.GetValueOrDefault(table.Key, [])));
         }
 
         if (error is not null)
@@ -136,11 +151,9 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
             return BackupSteps.After(job, error);
         }
 
-        var earlier = based?.Tables.ToDictionary(static table => table.DecodeTable().Id, static table => table.Parts);
-        var own = state.Parts.ToLookup(static part => part.Table);
         var tables = schema!.Tables.Where(table => own.Contains(table.Id)).Select(table => ManifestTable.Of(table,
         [
-            .. own[table.Id].First().Since is null ? [] : earlier![table.Id],
+            .. own[table.Id].First().Since is null ? [] : earlier[table.Id],
             .. own[table.Id].Where(static part => part.Progress.File is not null).Select(static part =>
                 part.Part with { LastFile = part.Progress.File, Rows = part.Progress.Rows, Bytes = part.Progress.Bytes }),
         ]));

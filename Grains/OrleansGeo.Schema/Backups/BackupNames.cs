@@ -22,7 +22,23 @@ internal static class BackupNames
         text.Split('-') is [{ Length: 8 } day, { Length: 6 } time, { Length: 12 } operation]
         && (day + time).All(char.IsAsciiDigit) && operation.All(char.IsAsciiHexDigitLower);
 
+    /// <summary>Returns the name of the backup in a folder.</summary>
+    public static string NameIn(string folder) => folder.Split('/')[0];
+
+    /// <summary>Returns the id of the operation that has written a folder.</summary>
+    public static string OperationOf(string folder) => folder.Split('-')[^1];
+
+    /// <summary>Returns the moment of the backup in a folder, in whole seconds.</summary>
+    public static HlcTimestamp MomentOf(string folder) =>
+        DateTimeOffset.TryParseExact(
+            folder.Split('/')[1].AsSpan(0, TimeFormat.Length), TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal,
+            out var time) && time > DateTimeOffset.UnixEpoch
+            ? HlcTimestamp.FromMillis(time.ToUnixTimeMilliseconds()) : HlcTimestamp.Zero;
+
     public static string OfSchedule(string schedule, HlcTimestamp due) => $"{schedule}-{Format(due)}";
+
+    public static bool IsOfSchedule(string name, string schedule) =>
+        name.Length == schedule.Length + 1 + TimeFormat.Length && name.StartsWith($"{schedule}-", StringComparison.Ordinal);
 
     private static string Format(HlcTimestamp at) =>
         DateTimeOffset.FromUnixTimeMilliseconds(at.WallMillis).ToString(TimeFormat, CultureInfo.InvariantCulture);

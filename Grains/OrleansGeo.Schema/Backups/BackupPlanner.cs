@@ -10,6 +10,7 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
 
     // Several nodes work on a partition with several ranges.
     private const int PartsPerPartition = 4;
+    private readonly BackupBases _bases = new(core, catalog);
 
     public async Task<(JobState? Job, GeoError? Error)> PlanAsync(RequestState scope, BackupSpec spec, string id, string? schedule)
     {
@@ -21,12 +22,13 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
 
         var error = BackupNames.Check(name, "name") ?? CheckRegions(source, database.Spec) ?? await CheckFreeAsync(scope, spec.Backup);
         (var based, error) = error is null && spec.Base is not null
-            ? await catalog.ReadManifestAsync(scope, new(location, spec.Base))
+            ? await catalog.ReadBaseAsync(scope, new(location, spec.Base))
             : (null, error);
         (var schema, error) = error is null
             ? await catalog.ChooseMomentAsync(scope, source.Database, source.Tables, spec.At)
             : (null, error);
-        if (schema is null || (error = CheckTables(source, schema) ?? CheckBase(location, based, schema)) is not null)
+        if (schema is null
+            || (error = CheckTables(source, schema) ?? (based is null ? null : _bases.Check(location, based, schema))) is not null)
         {
             return (null, error);
         }
@@ -34,21 +36,22 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
         TableInfo[] tables = [.. schema.Tables.Where(table => BackupCatalog.IsAmong(table, source.Tables))];
         var header = new BackupHeader(
             BackupHeader.CurrentFormat, name, BackupNames.IdOf(schema.At, id), core.View.ClusterId, source.Database, schema.At, [], [],
-                schedule);
+            schedule, Instance: BackupHeader.InstanceOf(core.View));
         ImmutableArray<ExportedPart> parts = [.. tables.SelectMany(table => PartsOf(table, database.Spec, spec, header.Folder))];
         if (CheckParts(parts, source) is { } refused)
         {
             return (null, refused);
         }
 
-        if (based is not null && CanBeBase(based, parts.Length))
+        (var known, error) = based is null ? default : await _bases.ChooseAsync(scope, location, based, parts);
+        if (error is not null)
+        {
+            return (null, error);
+        }
+
+        if (based is not null && known is not null)
         {
             header = header with { Needs = based.Backup.Needs.Add(based.Backup.Folder) };
-
-            // A restore reads all files of a partition in its last home, where the location of an earlier home may be missing.
-            var homes = parts.ToLookup(static part => part.Part.Partition, static part => part.Part.Home);
-            var known = based.Tables.Where(table => table.Parts.All(part => homes[part.Partition].All(part.Home.IsSame)))
-                .Select(static table => table.DecodeTable().Id).ToHashSet();
             parts = [.. parts.Select(part => !known.Contains(part.Table) ? part
                 : part with { Since = based.Backup.At, Part = part.Part with { Layer = header.Needs.Length } })];
         }
@@ -82,27 +85,17 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
     private async Task<GeoError?> CheckFreeAsync(RequestState scope, BackupRef backup)
     {
         var (found, error) = await catalog.FindAsync(scope, backup.Location, backup.Name);
-        return error ?? (found.All(static stored => stored.Header is null) && !BackupUses.IsWritten(core.View, backup) ? null : new(
+        var isTaken = found.Any(static stored => stored.Header is not null || stored.IsUnavailable);
+        return error ?? (!isTaken && !BackupUses.IsWritten(core.View, backup) ? null : new(
             GeoErrorKind.AlreadyExists, "backup-exists", $"the location {backup.Location} has a backup {backup.Name} already", "name"));
     }
-
-    private GeoError? CheckBase(string location, BackupManifest? based, SchemaAtMoment schema) =>
-        based is null ? null
-        : based.Backup.Cluster != core.View.ClusterId || based.DecodeDatabase().Id != schema.Database.Id || based.Backup.At >= schema.At
-            ? new(GeoErrorKind.Unprocessable, "unsuitable-base", $"{based.Backup.Name} is not an earlier backup of this database", "base")
-        : BackupUses.CheckUsable(core.View, location, based.Backup);
-
-    // A recovery from a lost quorum can lose rows without leaving deletions, so the changes since an earlier backup are not known.
-    private bool CanBeBase(BackupManifest based, int parts) =>
-        based.Tables.Sum(static table => table.Parts.Length) + parts <= PartsMax
-        && !core.View.QuorumRecoveries.Values.Any(recovery => recovery.At >= based.Backup.At);
 
     // The rows are where the current records place them, also if the moment is earlier.
     private IEnumerable<ExportedPart> PartsOf(TableInfo table, DatabaseSpec database, BackupSpec spec, string folder)
     {
         foreach (var partition in table.Partitions)
         {
-            var home = RowHome.Of(database, core.View.TableOf(partition.Id)?.Info ?? table, partition.Id);
+            var home = RowHome.Current(core.View, partition.Id) ?? RowHome.Of(database, table, partition.Id);
             var location = spec.Source.RegionLocations.GetValueOrDefault(home.Region);
             var part = new BackupPart(partition.Id, home, folder, 0, location == spec.Backup.Location ? null : location);
             var (rows, ranges) = (TableKeys.Span(partition.Id, TableKeys.PrimaryIndex), new List<RangeDescriptor>());

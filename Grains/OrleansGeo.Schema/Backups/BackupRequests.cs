@@ -75,6 +75,11 @@ internal sealed class BackupRequests(GatewayServices core, OperationBegins begin
             return (null, new(GeoErrorKind.Unprocessable, "backup-in-use", $"the backup {backup.Name} is needed: {reason}", "backup"));
         }
 
+        if (BackupUses.MayBeNeeded(named[0], all.Except(named)) is { } doubt)
+        {
+            return (null, new(GeoErrorKind.Unprocessable, "backup-in-use", doubt, "backup"));
+        }
+
         var job = BackupDeletion.Begin(backup.Location, named, $"delete the backup {backup.Location}/{backup.Name}");
         return (new(named[0].Header?.Database ?? string.Empty, job), null);
     }

@@ -3,10 +3,13 @@ namespace OrleansGeo.Schema;
 /// <summary>The parts of a gateway for backups and restores. ADR 0021 explains how they work together.</summary>
 internal sealed class BackupServices
 {
+    private readonly GatewayServices _core;
+
     public BackupServices(
         GatewayServices core, CatalogReader reader, CatalogCommit commit, SchemaFences fences, FixedTimestampReads fixedReads,
             JobRunner jobs)
     {
+        _core = core;
         var tasks = new TaskSender(core);
         var (catalog, deletion) = (new BackupCatalog(core, tasks), new BackupDeletion(tasks));
         Worker = new(core, new(core, fixedReads));
@@ -28,4 +31,6 @@ internal sealed class BackupServices
     public ScheduleRequests Schedules { get; }
 
     public BackupScheduler Scheduler { get; }
+
+    public BackupStatistics Measure() => BackupHealth.Of(_core.View, _core.Host.WallTime);
 }

@@ -13,7 +13,7 @@ internal static class BackupSteps
     /// <summary>Returns the step that records a state. It fails or waits if one of the tasks did.</summary>
     public static JobStep After<T>(JobState job, T state, params IEnumerable<TaskResult> results)
     {
-        var delay = results.FirstOrDefault(static result => result.Problem == TaskProblem.Delayed);
+        var delay = results.Where(static result => result.Problem == TaskProblem.Delayed).MinBy(static result => result.IsRunning);
         var failure = results.FirstOrDefault(static result => result.Problem is not (TaskProblem.None or TaskProblem.Delayed));
         return new(job with { Data = BackupJson.Encode(state), Waits = delay?.Reason, Failure = failure?.Reason })
         {

@@ -53,8 +53,8 @@ public sealed class BackupGuardTests
     {
         _story.Write(s_table, Put("a", "x"));
         var schedule = new BackupSchedule("often", "* * * * *", "main", new(Database) { RegionLocations = Pairs((East, "europe")) }, 1);
-        var first = RunOnce(schedule);
-        RunOnce(schedule with { Location = "europe", Source = new(Database) }, first);
+        var first = _story.RunOnce(schedule);
+        _story.RunOnce(schedule with { Location = "europe", Source = new(Database) }, first);
         _story.Host.RunFor(5_000);
         Assert.Equal(1, _story.End(_story.BeginVerify(first)).Examined);
     }
@@ -148,8 +148,10 @@ public sealed class BackupGuardTests
         }
 
         var backup = _story.BackUp(Spec("b"));
-        var file = Assert.Single(_story.Main.RowFiles);
-        _story.Main.ExtraDelayMs = path => path == file ? 9_000 : 0;
+        Assert.Single(_story.Main.RowFiles);
+
+        // Preparing the writes of the file takes most of the time of the first task.
+        _story.Main.BeforeCompute = _ => _story.Main.ComputeMs = _story.Main.RowFileReads == 1 ? 9_000 : 1;
         var restore = _story.BeginRestore("b", "copy");
         _story.Host.RunUntil(() => _story.Get(restore).Examined > 0, 60_000, "no rows are restored");
         Assert.InRange(_story.Get(restore).Examined, 1, Rows - 1);
@@ -173,7 +175,7 @@ public sealed class BackupGuardTests
     public void A_schedule_makes_a_full_backup_when_its_location_lists_slowly()
     {
         _story.Main.ExtraDelayMs = static path => path.Length == 0 ? 30_000 : 0;
-        var name = RunOnce(new("often", "* * * * *", "main", new(Database), Keep: 1, FullEvery: 2));
+        var name = _story.RunOnce(new("often", "* * * * *", "main", new(Database), Keep: 1, FullEvery: 2));
         _story.End(_story.BeginVerify(name));
     }
 
@@ -207,16 +209,4 @@ public sealed class BackupGuardTests
 
     private string? Refusal<T>(Func<IGeoStore, RequestOptions, Task<GeoResult<T>>> ask)
         where T : class => _story.Try(ask).Error?.Code;
-
-    // Sets a schedule, moves the clocks to its next time, and returns the name of the backup.
-    private string RunOnce(BackupSchedule schedule, string? last = null)
-    {
-        var next = _story.Do((store, options) => store.SetBackupScheduleAsync(schedule, options, default)).Next;
-        var waitMs = next.WallMillis - ((IGatewayHost)_story.Host.NodeOf(_story.Runner)).WallTime.WallMillis;
-        Assert.All(_story.Host.Nodes, node => _story.Host.Cluster.JumpClock(node, Math.Max(0, waitMs)));
-        _story.Host.RunUntil(() => State().LastBackup is { } name && name != last, 50_000, "no backup is made: ", () => $"{State()}");
-        return State().LastBackup!;
-
-        BackupScheduleInfo State() => _story.Do((store, options) => store.ListBackupSchedulesAsync(options, default)).Items[0];
-    }
 }

@@ -126,6 +126,24 @@ internal sealed class BackupStory
     public OperationInfo BeginVerify(string backup) =>
         Do((store, options) => store.VerifyBackupAsync(new("main", backup), options, default));
 
+    public BackupScheduleInfo Schedule() => Do((store, options) => store.ListBackupSchedulesAsync(options, default)).Items[0];
+
+    /// <summary>Sets a schedule, and moves the clocks to its next time.</summary>
+    public void MakeDue(BackupSchedule schedule)
+    {
+        var next = Do((store, options) => store.SetBackupScheduleAsync(schedule, options, default)).Next;
+        var waitMs = next.WallMillis - ((IGatewayHost)Host.NodeOf(Runner)).WallTime.WallMillis;
+        Assert.All(Host.Nodes, node => Host.Cluster.JumpClock(node, Math.Max(0, waitMs)));
+    }
+
+    /// <summary>Lets a schedule write one backup, and returns its name.</summary>
+    public string RunOnce(BackupSchedule schedule, string? last = null)
+    {
+        MakeDue(schedule);
+        Host.RunUntil(() => Schedule().LastBackup is { } name && name != last, 50_000, "no backup is made: ", () => $"{Schedule()}");
+        return Schedule().LastBackup!;
+    }
+
     /// <summary>Returns all rows of a table as text, by key or by an index.</summary>
     public List<string> Rows(TableRef table, HlcTimestamp? at = null, string? index = null)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Schema;
 using OrleansGeo.Simulation;
 
@@ -32,6 +33,12 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
 
     /// <summary>The name of files whose writes take effect and then fail.</summary>
     public string? Unconfirmed { get; set; }
+
+    /// <summary>Gets the name of a method and its path. Returns the failure with which the call ends without effect, or null.</summary>
+    public Func<string, string, BackupLocationException?> Refusal { get; set; } = static (_, _) => null;
+
+    /// <summary>Changes the content of a file on its way to a node.</summary>
+    public Func<string, byte[]?, byte[]?> InTransit { get; set; } = static (_, content) => content;
 
     public IEnumerable<string> RowFiles => Files.Keys.Where(static path => path.EndsWith(".rows", StringComparison.Ordinal));
 
@@ -77,7 +84,7 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
     {
         public async Task WriteAsync(string path, ArraySegment<byte> content)
         {
-            await storage.CallAsync(node, path, () => storage.Files[path] = [.. content]);
+            await (Refused<byte[]>(path) ?? storage.CallAsync(node, path, () => storage.Files[path] = [.. content]));
             if (Path.GetFileName(path) == storage.Unconfirmed)
             {
                 throw new BackupLocationException("a simulated fault", false);
@@ -87,8 +94,11 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
         public Task<byte[]?> ReadAsync(string path)
         {
             storage.RowFileReads += path.EndsWith(".rows", StringComparison.Ordinal) ? 1 : 0;
-            return storage.CallAsync(node, path, () => storage.Files.GetValueOrDefault(path));
+            return Refused<byte[]?>(path)
+                ?? storage.CallAsync(node, path, () => storage.InTransit(path, storage.Files.GetValueOrDefault(path)));
         }
+
+        public Task<bool> ExistsAsync(string path) => storage.CallAsync(node, string.Empty, () => storage.Files.ContainsKey(path));
 
         public Task<IReadOnlyList<string>> ListAsync(string folder) => storage.CallAsync<IReadOnlyList<string>>(node, folder, () =>
         {
@@ -97,8 +107,12 @@ internal sealed class SimBackupStorage(SimWorld world, Prng prng)
             return [.. below.Select(path => path[prefix.Length..].Split('/')[0]).Distinct()];
         });
 
-        public Task DeleteAsync(string path) => storage.CallAsync(node, string.Empty, () => storage.Files.Remove(path));
+        public Task DeleteAsync(string path) =>
+            Refused<bool>(path) ?? storage.CallAsync(node, string.Empty, () => storage.Files.Remove(path));
 
         public Task<T> ComputeAsync<T>(Func<T> work) => storage.ComputeAsync(node, work);
+
+        private Task<T>? Refused<T>(string path, [CallerMemberName] string method = "") =>
+            storage.Refusal(method, path) is { } failure ? Task.FromException<T>(failure) : null;
     }
 }

@@ -16,9 +16,10 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
     private const string HeaderFile = "backup.json";
     private const string ManifestFile = "manifest.json";
     private const string ChecksumFile = "manifest.sha256";
-    private const int DeletesPerCall = 256;
+    private const int DeletesPerCall = 1_000;
     private const int ParallelDeletes = 16;
     private const int HashedAtOnce = 64 << 10;
+    private Task<byte[]?>? _header;
 
     public IBackupLocation Location => location;
 
@@ -33,11 +34,27 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
         await location.WriteAsync(PathOf(ManifestFile), bytes);
     }
 
-    /// <summary>Reads header and manifest.</summary>
+    /// <summary>Reads header and manifest. Damaged files are read twice, because the damage may have happened on their way.</summary>
     public async Task<StoredBackup> ReadAsync()
     {
-        var files = await Task.WhenAll(new[] { HeaderFile, ManifestFile, ChecksumFile }.Select(file => location.ReadAsync(PathOf(file))));
-        return await location.ComputeAsync(() => Describe(folder, files[0], files[1], files[2]));
+        for (var isLast = false; ; isLast = true)
+        {
+            _header = location.ReadAsync(PathOf(HeaderFile));
+            var files = await Task.WhenAll(_header, location.ReadAsync(PathOf(ManifestFile)), location.ReadAsync(PathOf(ChecksumFile)));
+            var stored = await location.ComputeAsync(() => Describe(folder, files[0], files[1], files[2]));
+            if (isLast || ((files[0] is null || stored.Header is not null) && (files[1] is null || stored.Manifest is not null)))
+            {
+                return stored;
+            }
+        }
+    }
+
+    /// <summary>Describes the folder after <see cref="ReadAsync"/> has failed or taken too long.</summary>
+    public async Task<StoredBackup> DescribeUnreadableAsync(string reason)
+    {
+        var stored = Describe(folder, _header is { IsCompletedSuccessfully: true } ? await _header : null, null, null);
+        var unknown = new BackupInfo(BackupNames.NameIn(folder), string.Empty, BackupNames.MomentOf(folder), false, [], [], 0, 0, null);
+        return stored with { Info = stored.Header is null ? unknown : stored.Info, Damage = reason, IsUnavailable = true };
     }
 
     /// <summary>Writes a file of rows. Returns its checksum and size.</summary>
@@ -53,34 +70,57 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
         return (checksum, bytes.Count);
     }
 
-    /// <summary>Reads a file of rows and compares its checksum.</summary>
+    /// <summary>Reads a file of rows and compares its checksum. Only the second wrong answer counts.</summary>
     /// <exception cref="BackupTaskException">The file is missing or damaged.</exception>
     public async Task<RowFile> ReadRowsAsync(string checksum)
     {
         var path = PathOfRows(checksum);
-        var bytes = await location.ReadAsync(path) ?? throw new BackupTaskException(TaskProblem.Failed, $"the file {path} is missing");
-        return await location.ComputeAsync(() => ChecksumOfRows(bytes) == checksum || PlantedBug.Is(BugTrustsFiles)
-            ? DecodeRows(path, bytes)
-            : throw new BackupTaskException(TaskProblem.Failed, $"the file {path} is damaged: its checksum differs from its name"));
+        for (var isLast = false; ; isLast = true)
+        {
+            var bytes = await location.ReadAsync(path);
+            if (bytes is not null && await location.ComputeAsync(() =>
+                ChecksumOfRows(bytes) == checksum || PlantedBug.Is(BugTrustsFiles) ? DecodeRows(path, bytes) : null) is { } file)
+            {
+                return file;
+            }
+
+            if (isLast)
+            {
+                throw bytes is null ? Missing(path)
+                    : new(TaskProblem.Failed, $"the file {path} is damaged: its checksum differs from its name");
+            }
+        }
     }
+
+    /// <summary>Checks that a file of rows exists, without reading it.</summary>
+    /// <exception cref="BackupTaskException">The file is missing.</exception>
+    public async Task FindRowsAsync(string checksum)
+    {
+        if (!await location.ExistsAsync(PathOfRows(checksum)))
+        {
+            throw Missing(PathOfRows(checksum));
+        }
+    }
+
+    public Task DeleteRowsAsync(string checksum) => location.DeleteAsync(PathOfRows(checksum));
 
     public Task DeleteManifestAsync() => location.DeleteAsync(PathOf(ManifestFile));
 
     /// <summary>Deletes some files of the backup, and no others. Returns true when none is left.</summary>
     public async Task<bool> DeleteSomeAsync()
     {
-        string[] files = [.. (await location.ListAsync(folder)).Where(static file => file != HeaderFile && OwnFile().IsMatch(file))];
-        foreach (var some in files.Take(DeletesPerCall).Chunk(ParallelDeletes))
+        var files = await location.ListSomeAsync(folder, static file => file != HeaderFile && OwnFile().IsMatch(file), DeletesPerCall);
+        foreach (var some in files.Chunk(ParallelDeletes))
         {
             await Task.WhenAll(some.Select(file => location.DeleteAsync(PathOf(file))));
         }
 
-        if (files.Length <= DeletesPerCall)
+        if (files.Count < DeletesPerCall)
         {
             await location.DeleteAsync(PathOf(HeaderFile));
         }
 
-        return files.Length <= DeletesPerCall;
+        return files.Count < DeletesPerCall;
     }
 
     /// <summary>Describes a folder, given the content of its files; null for one that is missing. Never throws.</summary>
@@ -123,6 +163,8 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
         return new(folder, header, info, manifest);
     }
 
+    private static BackupTaskException Missing(string path) => new(TaskProblem.Failed, $"the file {path} is missing");
+
     private static RowFile DecodeRows(string path, byte[] bytes)
     {
         try
@@ -136,8 +178,7 @@ internal sealed partial class BackupFolder(IBackupLocation location, string fold
     }
 
     private static BackupInfo InfoOf(BackupHeader header) => new(
-        header.Name, header.Database, header.At, false, [], [.. header.Needs.Select(static needed => needed.Split('/')[0])], 0, 0,
-        header.Schedule);
+        header.Name, header.Database, header.At, false, [], [.. header.Needs.Select(BackupNames.NameIn)], 0, 0, header.Schedule);
 
     // A write to a folder that was interrupted leaves a file with the ending ".partial".
     [GeneratedRegex(@"^(backup\.json|manifest\.(json|sha256)|[0-9a-f]{64}\.rows)(\.[0-9a-f]{32}\.partial)?\z")]

@@ -13,14 +13,23 @@ namespace OrleansGeo.Schema;
 /// <param name="Needs">The folders of the backups on which it is based, oldest first.</param>
 /// <param name="Schedule">The schedule that made it, or null.</param>
 /// <param name="PartOf">In a location that has only the rows of some regions, the location of the backup itself; otherwise null.</param>
+/// <param name="Instance">
+/// The installation of the cluster, which has its own ids of tables. Null if it was written while a node of the first release ran.
+/// </param>
 internal sealed record BackupHeader(
     int Format, string Name, string Id, string Cluster, string Database, HlcTimestamp At, ImmutableArray<string> Locations,
-    ImmutableArray<string> Needs, string? Schedule = null, string? PartOf = null)
+    ImmutableArray<string> Needs, string? Schedule = null, string? PartOf = null, string? Instance = null)
 {
     public const int CurrentFormat = 1;
 
     [JsonIgnore]
     public string Folder => $"{Name}/{Id}";
+
+    /// <summary>Returns the instance for new backups. Nodes of the first release would write the same manifest without it.</summary>
+    public static string? InstanceOf(SystemView view) => view.Version >= ClusterVersion.TaggedFields ? view.InstanceId : null;
+
+    /// <summary>True if another cluster, or another installation of this one, has certainly written the backup.</summary>
+    public bool IsForeign(SystemView view) => Cluster != view.ClusterId || (Instance is not null && Instance != view.InstanceId);
 }
 
 /// <summary>The last file of a backup. It lists all that a restore reads, including the files of earlier backups.</summary>
@@ -67,27 +76,13 @@ internal sealed record BackupPart(
     long Partition, RowHome Home, string Folder, int Layer, string? Location = null, string? LastFile = null, long Rows = 0,
     long Bytes = 0);
 
-/// <summary>The home region of rows, and the regions that they must not leave; none if they may be anywhere.</summary>
-internal sealed record RowHome(string Region, ImmutableArray<string> Within)
-{
-    public static RowHome Of(DatabaseSpec database, TableInfo table, long partition)
-    {
-        var region = table.HomeOf(partition) is { } own && database.Regions.Contains(own) ? own : table.HomeRegion;
-        return new(
-            region,
-            table.Spec.Locality is TableLocality.Global ? []
-            : database.Placement == PlacementPolicy.Restricted ? [region]
-            : Domicile.GroupOf(database, region)?.Regions ?? []);
-    }
-
-    public bool IsSame(RowHome other) => Region == other.Region && Within.ToHashSet().SetEquals(other.Within);
-}
-
 /// <summary>The content of one folder in a location.</summary>
 /// <param name="Folder">The folder.</param>
 /// <param name="Header">Its header; null if it is missing or damaged.</param>
 /// <param name="Info">Its description for users; null without a header, and for a part of a backup in another location.</param>
-/// <param name="Manifest">Its manifest, if it is complete and the manifest was asked for.</param>
+/// <param name="Manifest">Its manifest, if that is valid and was asked for.</param>
 /// <param name="Damage">Why it is not complete; null if it is.</param>
+/// <param name="IsUnavailable">True if it may be whole, but its files or those of a backup that it needs cannot be used now.</param>
 internal sealed record StoredBackup(
-    string Folder, BackupHeader? Header = null, BackupInfo? Info = null, BackupManifest? Manifest = null, string? Damage = null);
+    string Folder, BackupHeader? Header = null, BackupInfo? Info = null, BackupManifest? Manifest = null, string? Damage = null,
+    bool IsUnavailable = false);

@@ -41,7 +41,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             var original = WithRows(
                 table.DecodeTable(), partition => table.Parts.Any(part => part.Partition == partition && part.Rows > 0));
             var name = spec.Tables.GetValueOrDefault(table.Name, table.Name);
-            error ??= await AddAsync(scope, plan, original, name, table.Parts, (partition, pattern, isShared) =>
+            error ??= await AddAsync(scope, plan, original, name, HomesOf(manifest, table, regions), (partition, pattern, isShared) =>
                 table.Parts.Where(part => part.Partition == partition.Id).SelectMany(part => Passes(part, pattern, isShared)));
         }
 
@@ -76,9 +76,10 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return (null, BackupCatalog.NoTable(name.Table, schema));
         }
 
+        (original, error) = KeptAtHome(WithRows(original, static _ => true), database.Spec);
         var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions);
-        error = await AddAsync(scope, plan, WithRows(original, static _ => true), copy.Name, [], (partition, pattern, _) =>
-            [pattern with { Original = partition.Id }]);
+        error ??= await AddAsync(
+            scope, plan, original, copy.Name, [], (partition, pattern, _) => [pattern with { Original = partition.Id }]);
         var what = OperationText.FormatCopy(name.Table, schema.At, copy.Name);
         return error is null ? (plan.Finish(RestoreJob.Copy, what, schema.At) with { Table = name.Table }, null) : (null, error);
     }
@@ -93,6 +94,36 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         var all = pattern with { Pass = 2 * part.Layer, Location = part.Location, Folder = part.Folder, Progress = new(part.LastFile) };
         return part.Layer == 0 || !isShared || PlantedBug.Is(BugMixesDeletions) ? [all]
             : [all with { Pass = all.Pass - 1, Kinds = RowKinds.Deletions }, all with { Kinds = RowKinds.Rows }];
+    }
+
+    // The locality that a table had at the moment of a copy may let its rows leave the regions to which they are bound now.
+    private (TableInfo Table, GeoError? Error) KeptAtHome(TableInfo original, DatabaseSpec database)
+    {
+        var left = original.Partitions.Select(partition => RowHome.Current(core.View, partition.Id) is { } home
+            && !home.Allows(RowHome.Of(database, original, partition.Id)) ? home : null).FirstOrDefault(static home => home is not null);
+        if (left is null || original.Spec.Locality is TableLocality.RegionalByRow)
+        {
+            return (original, left is null ? null : new(
+                GeoErrorKind.Unprocessable, "rows-leave-region",
+                $"the rows of the table {original.Spec.Name} must stay in {string.Join(", ", left.Within)}, but at that moment it was "
+                + "regional by row; export it as of that moment, and import the rows into another table", "at"));
+        }
+
+        var now = DroppedTables.FitTo(database, core.View.TableOf(original.Id)!.Info).Spec;
+        var locality = now.Locality as TableLocality.Regional ?? new(left.Region);
+        return (original with { Spec = original.Spec with { Locality = locality, Survive = now.Survive, Failover = now.Failover } }, null);
+    }
+
+    // Returns the parts of a table, and each again with its current home if this cluster still has the table. Mapping the region of either
+    // home allows the rows to leave.
+    private ImmutableArray<BackupPart> HomesOf(BackupManifest manifest, ManifestTable table, RegionMapping regions)
+    {
+        var isHere = !manifest.Backup.IsForeign(core.View)
+            && core.View.Databases.GetValueOrDefault(manifest.Backup.Database)?.Id == manifest.DecodeDatabase().Id
+            && core.View.TableOf(table.DecodeTable().Id)?.Info.Database == manifest.Backup.Database;
+        return !isHere ? table.Parts : table.Parts.AddRange(table.Parts.Select(part =>
+            RowHome.Current(core.View, part.Partition) is { } home && !regions.Names(home.Region)
+                ? part with { Home = part.Home with { Within = home.Within } } : part));
     }
 
     private GeoError? Check(RestoreSpec spec, BackupManifest manifest)

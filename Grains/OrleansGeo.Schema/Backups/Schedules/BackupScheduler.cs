@@ -24,21 +24,6 @@ internal sealed class BackupScheduler(
         }
     }
 
-    /// <summary>Returns the backups of a schedule to delete: those beyond the newest complete ones that nothing needs.</summary>
-    private static StoredBackup[] Expired(SystemView view, BackupSchedule schedule, ImmutableArray<StoredBackup> all)
-    {
-        StoredBackup[] own = [.. OwnOf(view, schedule, all)];
-        StoredBackup[] old = [.. own.Except(own.Where(static stored => stored.Damage is null).Take(schedule.Keep))];
-        var needed = BackupUses.Needed(view, schedule.Location, all, all.Except(old));
-        return [.. old.Where(stored => !needed.Contains(stored.Folder))];
-    }
-
-    // Newest first. Another cluster may use the same location and the same name of a schedule.
-    private static IEnumerable<StoredBackup> OwnOf(SystemView view, BackupSchedule schedule, ImmutableArray<StoredBackup> all) => all
-        .Where(stored => stored.Header is { PartOf: null } header
-            && (header.Schedule, header.Cluster, header.Database) == (schedule.Name, view.ClusterId, schedule.Source.Database))
-        .OrderByDescending(static stored => stored.Header!.At);
-
     private async Task RunAsync()
     {
         try
@@ -66,21 +51,31 @@ internal sealed class BackupScheduler(
         var record = ScheduleRecord.Decode(found.Value!);
         var (next, plan) = record switch
         {
+            { Deletion: { } id } when core.View.Operations.GetValueOrDefault(id) is var deletion and not { HasEnded: false } =>
+                (record with { Deletion = null, DeletionFailure = FailureOf(deletion, "the deletion") }, null),
             { Operation: { } id } => (Ended(record, core.View.Operations.GetValueOrDefault(id)), null),
-            { MustPrune: true } => await PruneAsync(scope, record),
+            { MustPrune: true, Deletion: null } => await PruneAsync(scope, record),
             _ when record.Info.Next <= core.Host.WallTime => await BeginAsync(scope, record),
             _ => (record, null),
         };
         return next == record ? null : [.. plan?.Writes ?? [], next.Replace(found)];
     }
 
-    private static ScheduleRecord Ended(ScheduleRecord record, OperationRecord? operation) => operation switch
+    private static string? FailureOf(OperationRecord? operation, string what) =>
+        operation?.State == OperationState.Done ? null : operation?.Job!.Failure ?? $"{what} was cancelled";
+
+    private static ScheduleRecord Ended(ScheduleRecord record, OperationRecord? operation)
     {
-        { HasEnded: false } => record,
-        { State: OperationState.Done } =>
-            new(record.Info with { LastBackup = BackupSteps.StateOf<BackupState>(operation).Header.Name, Failure = null }, MustPrune: true),
-        _ => new(record.Info with { Failure = operation?.Job!.Failure ?? "the backup was cancelled" }),
-    };
+        if (operation is { HasEnded: false })
+        {
+            return record;
+        }
+
+        record = record with { Info = record.Info with { Failure = FailureOf(operation, "the backup") }, Operation = null };
+        return operation is { State: OperationState.Done } && BackupSteps.StateOf<BackupState>(operation).Header is var header
+            ? record with { Info = record.Info with { LastBackup = header.Name }, MustPrune = true, LastAt = header.At, Due = null }
+            : record;
+    }
 
     private async Task<(ScheduleRecord Next, CatalogPlan? Plan)> BeginAsync(RequestState scope, ScheduleRecord record)
     {
@@ -90,7 +85,7 @@ internal sealed class BackupScheduler(
         {
             // After an error the backup is full, and its own plan reports the error.
             var all = schedule.FullEvery > 1 ? (await catalog.FindAsync(scope.Fork(s_baseTimeout), schedule.Location, null)).Backups : [];
-            var last = OwnOf(core.View, schedule, all).FirstOrDefault(static stored => stored.Damage is null)?.Header;
+            var last = ScheduleRetention.OwnOf(core.View, record, all).FirstOrDefault(static stored => stored.Damage is null)?.Header;
             var based = last?.Needs.Length + 1 < schedule.FullEvery ? last!.Name : null;
             var planned = await requests.PlannerOf(scope, spec with { Base = based }, schedule.Name)(id, nextId);
             return planned.Error is { } refused && based is not null && !BackupSteps.IsTemporary(refused)
@@ -99,24 +94,27 @@ internal sealed class BackupScheduler(
         });
         var following = ScheduleRecord.NextAfter(schedule.Cron, HlcTimestamp.Later(core.Host.WallTime, record.Info.Next))
             ?? HlcTimestamp.Max;
-        return error is null ? (new(record.Info with { Next = following }, id), plan)
-            : (new(record.Info with { Next = BackupSteps.IsTemporary(error) ? record.Info.Next : following, Failure = error.Detail }),
-                null);
+        var info = record.Info with
+        {
+            Next = error is not null && BackupSteps.IsTemporary(error) ? record.Info.Next : following,
+            Failure = error?.Detail ?? record.Info.Failure,
+        };
+        return (record with { Info = info, Operation = error is null ? id : null, Due = record.Due ?? record.Info.Next }, plan);
     }
 
     // A failure is not retried: the next backup leads here again.
     private async Task<(ScheduleRecord Next, CatalogPlan? Plan)> PruneAsync(RequestState scope, ScheduleRecord record)
     {
-        var schedule = record.Info.Schedule;
-        var (plan, error) = await begins.PlanAsync(scope, PlacementChanges.NewId(core, string.Empty, null), async (_, _) =>
+        var (schedule, id, failure) = (record.Info.Schedule, PlacementChanges.NewId(core, string.Empty, null), (string?)null);
+        var (plan, error) = await begins.PlanAsync(scope, id, async (_, _) =>
         {
             var (all, unread) = await catalog.FindAsync(scope, schedule.Location, null);
-            var expired = Expired(core.View, schedule, all);
-            var what = $"delete the old backups of the schedule {schedule.Name}";
-            return (expired.Length == 0 ? null : new(schedule.Source.Database, BackupDeletion.Begin(schedule.Location, expired, what)),
-                unread);
+            (var expired, failure) = ScheduleRetention.Expired(core.View, record, all);
+            var job = BackupDeletion.Begin(schedule.Location, expired, $"delete the old backups of the schedule {schedule.Name}", failure);
+            return (expired.Length == 0 ? null : new(schedule.Source.Database, job), unread);
         });
-        return (new(record.Info with { Failure = error is null ? null : $"old backups were not deleted: {error.Detail}" }), plan);
+        record = record with { MustPrune = false };
+        return (plan is null ? record with { DeletionFailure = error?.Detail ?? failure } : record with { Deletion = id }, plan);
     }
 
     private RequestState NewScope() => new(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);

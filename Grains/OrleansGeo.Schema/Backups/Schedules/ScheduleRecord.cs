@@ -8,7 +8,34 @@ namespace OrleansGeo.Schema;
 /// <param name="MustPrune">True if a backup was completed, and the old ones were not deleted yet.</param>
 internal sealed record ScheduleRecord(BackupScheduleInfo Info, string? Operation = null, bool MustPrune = false)
 {
+    /// <summary>When the schedule was first set; null if the first release has written the record.</summary>
+    public HlcTimestamp? Created { get; init; }
+
+    /// <summary>The moment of its last complete backup; null if that is not known.</summary>
+    public HlcTimestamp? LastAt { get; init; }
+
+    /// <summary>The first time that was due since its last complete backup; null if none has passed.</summary>
+    public HlcTimestamp? Due { get; init; }
+
+    /// <summary>The operation that deletes its old backups; null if there is none.</summary>
+    public string? Deletion { get; init; }
+
+    /// <summary>Why old backups were not deleted the last time; null if they were.</summary>
+    public string? DeletionFailure { get; init; }
+
     public static ScheduleRecord Decode(byte[] bytes) => BackupJson.Decode<ScheduleRecord>(bytes);
+
+    /// <summary>Returns the schedule for users, with the failure or delay of its backup, or else of its deletion.</summary>
+    public BackupScheduleInfo Describe(SystemView view)
+    {
+        var undeleted = DeletionFailure ?? WaitsOf(Deletion);
+        return Info with
+        {
+            Failure = Info.Failure ?? WaitsOf(Operation) ?? (undeleted is null ? null : $"old backups were not deleted: {undeleted}"),
+        };
+
+        string? WaitsOf(string? operation) => operation is null ? null : view.Operations.GetValueOrDefault(operation)?.Job?.Waits;
+    }
 
     /// <summary>Returns the first time after another one that matches a cron expression; null if it is invalid or never matches.</summary>
     public static HlcTimestamp? NextAfter(string cron, HlcTimestamp time) =>

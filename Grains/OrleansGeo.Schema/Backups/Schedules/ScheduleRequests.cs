@@ -7,7 +7,7 @@ internal sealed class ScheduleRequests(GatewayServices core, CatalogReader reade
     public const int KeepMax = 1_000;
 
     public Listing<BackupScheduleInfo> List() =>
-        new([.. core.View.BackupSchedules.Values.Select(static found => ScheduleRecord.Decode(found.Value!).Info)]);
+        new([.. core.View.BackupSchedules.Values.Select(found => ScheduleRecord.Decode(found.Value!).Describe(core.View))]);
 
     public async Task<GeoResult<BackupScheduleInfo>> SetAsync(RequestState scope, BackupSchedule schedule)
     {
@@ -27,7 +27,9 @@ internal sealed class ScheduleRequests(GatewayServices core, CatalogReader reade
         var content = Convert.ToHexStringLower(BackupJson.Encode(schedule).AsSpan());
         return await ChangeAsync(scope, schedule.Name, content, found =>
         {
-            var record = found.Value is null ? new(new(schedule, next, null, null)) : ScheduleRecord.Decode(found.Value);
+            var record = found.Value is null
+                ? new(new(schedule, next, null, null)) { Created = core.Host.Clock }
+                : ScheduleRecord.Decode(found.Value);
             return found.Value is null && core.View.BackupSchedules.Count >= SchedulesMax
                 ? (null, new(GeoErrorKind.Unprocessable, "too-many-schedules", $"there are {SchedulesMax} schedules, which is the limit"))
                 : (new([(record with { Info = record.Info with { Schedule = schedule, Next = next } }).Replace(found)]), null);
@@ -60,6 +62,7 @@ internal sealed class ScheduleRequests(GatewayServices core, CatalogReader reade
             var (found, error) = await reader.ReadAsync(scope, key);
             return found is null ? (null, error) : decide(found.Values[0]);
         });
-        return end.Error is { } failed ? scope.Fail<BackupScheduleInfo>(failed) : scope.Ok(ScheduleRecord.Decode(end.Record!).Info);
+        return end.Error is { } failed ? scope.Fail<BackupScheduleInfo>(failed)
+            : scope.Ok(ScheduleRecord.Decode(end.Record!).Describe(core.View));
     }
 }

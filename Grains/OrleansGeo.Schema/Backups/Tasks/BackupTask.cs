@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json.Serialization;
 
 namespace OrleansGeo.Schema;
@@ -9,6 +10,7 @@ namespace OrleansGeo.Schema;
 [JsonDerivedType(typeof(Find), "find")]
 [JsonDerivedType(typeof(WriteHeader), "write-header")]
 [JsonDerivedType(typeof(CheckHeader), "check-header")]
+[JsonDerivedType(typeof(CheckParts), "check-parts")]
 [JsonDerivedType(typeof(WriteManifest), "write-manifest")]
 [JsonDerivedType(typeof(Delete), "delete")]
 [JsonDerivedType(typeof(Export), "export")]
@@ -27,6 +29,12 @@ internal abstract record BackupTask
     /// <summary>True if a node for which the task would be slow may answer <see cref="TaskProblem.Declined"/>.</summary>
     public bool MayDecline { get; init; }
 
+    /// <summary>True if the sender asks again after <see cref="TaskResult.IsRunning"/>, so that the task may take any time.</summary>
+    public bool MayRunLong { get; init; }
+
+    /// <summary>Returns a text that is equal for all repetitions of this task.</summary>
+    public string Fingerprint() => Convert.ToHexStringLower(SHA256.HashData(BackupJson.Encode(this with { MayDecline = false }).AsSpan()));
+
     /// <summary>Describes all backups, or those with a name together with their manifests.</summary>
     public sealed record Find(string? Name = null) : BackupTask;
 
@@ -34,6 +42,9 @@ internal abstract record BackupTask
 
     /// <summary>Fails unless the node sees the header that another node has written.</summary>
     public sealed record CheckHeader(string Folder) : BackupTask;
+
+    /// <summary>Fails unless the last file of each part exists. Nodes of the first release do not know this task.</summary>
+    public sealed record CheckParts(ImmutableArray<BackupPart> Parts) : BackupTask;
 
     public sealed record WriteManifest(BackupManifest Manifest) : BackupTask;
 
@@ -111,6 +122,12 @@ internal sealed record TaskResult(PartProgress Progress, TaskProblem Problem = T
 {
     /// <summary>The result of <see cref="BackupTask.Find"/>.</summary>
     public ImmutableArray<StoredBackup> Backups { get; init; } = [];
+
+    /// <summary>True if the task is delayed only because it still runs. The same node gives its result to a repetition.</summary>
+    public bool IsRunning { get; init; }
+
+    /// <summary>True if the problem is an error of the location.</summary>
+    public bool IsOfLocation { get; init; }
 }
 
 /// <summary>Ends a task with a problem. It never leaves <see cref="BackupWorker"/>.</summary>
@@ -123,6 +140,7 @@ internal sealed class BackupTaskException(TaskProblem problem, string message) :
     {
         { Kind: GeoErrorKind.TooOld } error => new(TaskProblem.TooOld, error.Detail),
         { Code: RangeRequestSender.TableDropped } error => new(TaskProblem.Failed, error.Detail),
+        { Kind: GeoErrorKind.TooLarge } error => new(TaskProblem.Failed, error.Detail),
         var error => new(TaskProblem.Delayed, error.Detail),
     };
 }

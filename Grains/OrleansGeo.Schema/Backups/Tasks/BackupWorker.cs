@@ -1,21 +1,60 @@
 namespace OrleansGeo.Schema;
 
-/// <summary>Executes the tasks that jobs give to this node. A task needs nothing that an earlier one has left here.</summary>
+/// <summary>
+/// Executes the tasks that jobs give to this node. A task needs nothing that an earlier one has left here. A task that takes long, as on a
+/// slow link, continues after its answer, and a repetition gets its result.
+/// </summary>
 internal sealed class BackupWorker(GatewayServices core, FollowerScans scans)
 {
     private const int RunningMax = 32;
-    private const int ParallelFolders = 16;
+    private const int ParallelChecks = 16;
+    private static readonly TimeSpan s_answerTime = TaskSender.Timeout / 2;
     private readonly PartExport _export = new(core.Host.Self.Id, scans, new(core.Host));
     private readonly PartRestore _restore = new(core, scans);
+    private readonly Dictionary<string, Task<TaskResult>> _long = new(StringComparer.Ordinal);
     private int _running;
 
     /// <summary>Executes an encoded <see cref="BackupTask"/>, and returns its encoded <see cref="TaskResult"/>.</summary>
-    public async Task<byte[]> AnswerAsync(ImmutableArray<byte> request) =>
-        [.. BackupJson.Encode(await RunAsync(BackupJson.Decode<BackupTask>(request.AsSpan())))];
+    public async Task<byte[]> AnswerAsync(ImmutableArray<byte> request)
+    {
+        var task = BackupJson.Decode<BackupTask>(request.AsSpan());
+        return [.. BackupJson.Encode(await (task.MayRunLong ? AnswerInTimeAsync(task) : RunAsync(task)))];
+    }
+
+    private async Task<TaskResult> AnswerInTimeAsync(BackupTask task)
+    {
+        var key = task.Fingerprint();
+        var work = _long.GetValueOrDefault(key) ?? RunAsync(task);
+        try
+        {
+            var result = await work.WaitAsync(s_answerTime, core.Host.Time);
+            _long.Remove(key);
+            return result;
+        }
+        catch (TimeoutException) when (!work.IsFaulted)
+        {
+            _ = _long.TryAdd(key, work) ? ForgetAsync(key, work) : Task.CompletedTask;
+            return new(task.Progress, TaskProblem.Delayed, $"a step takes long, and continues ({PlaceOf(task)})") { IsRunning = true };
+        }
+    }
+
+    private async Task ForgetAsync(string key, Task<TaskResult> work)
+    {
+        await work;
+        await Task.Delay(DelayedTasks.KeptTime, core.Host.Time);
+        if (_long.GetValueOrDefault(key) == work)
+        {
+            _long.Remove(key);
+        }
+    }
+
+    private string PlaceOf(BackupTask task) =>
+        task.Location is null ? core.Host.Self.Name : $"{core.Host.Self.Name}, location {task.Location}";
 
     private async Task<TaskResult> RunAsync(BackupTask task)
     {
-        var location = task.Location is { } name ? core.Host.BackupLocation(name) : null;
+        var location = task.Location is { } name && core.Host.BackupLocation(name) is { } known
+            ? new RetryingLocation(known, core.Host.Time) : null;
         if (task.Location is not null && location is null)
         {
             return new(task.Progress, TaskProblem.NoLocation);
@@ -30,7 +69,7 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans)
         _running++;
         try
         {
-            var found = task is BackupTask.Find find ? await FindAsync(location!, find.Name) : [];
+            var found = task is BackupTask.Find find ? await FindAsync(new(location!, core.Host.Time), find.Name) : [];
             await ExecuteAsync(run, task, location!);
             return new(run.Progress) { Backups = found };
         }
@@ -42,8 +81,7 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans)
                 BackupLocationException { IsPermanent: false } => TaskProblem.Delayed,
                 _ => TaskProblem.Failed,
             };
-            var place = task.Location is null ? core.Host.Self.Name : $"{core.Host.Self.Name}, location {task.Location}";
-            return new(run.Progress, problem, $"{stopped.Message} ({place})");
+            return new(run.Progress, problem, $"{stopped.Message} ({PlaceOf(task)})") { IsOfLocation = stopped is BackupLocationException };
         }
         finally
         {
@@ -55,6 +93,7 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans)
     {
         BackupTask.WriteHeader write => new BackupFolder(location, write.Header.Folder).WriteHeaderAsync(write.Header),
         BackupTask.CheckHeader check => OpenAsync(location, check.Folder, static _ => Task.CompletedTask),
+        BackupTask.CheckParts check => CheckAsync(location, check.Parts),
         BackupTask.WriteManifest write =>
             OpenAsync(location, write.Manifest.Backup.Folder, folder => folder.WriteManifestAsync(write.Manifest)),
         BackupTask.Delete delete => DeleteAsync(run, new(location, delete.Folder), delete.IsManifestOnly),
@@ -80,20 +119,14 @@ internal sealed class BackupWorker(GatewayServices core, FollowerScans scans)
         run.Progress = new(IsDone: isManifestOnly || await folder.DeleteSomeAsync());
     }
 
-    // Other files and folders may be in the location too, such as lost+found.
-    private static async Task<ImmutableArray<StoredBackup>> FindAsync(IBackupLocation location, string? name)
+    private static async Task CheckAsync(IBackupLocation location, ImmutableArray<BackupPart> parts)
     {
-        var names = name is null ? (await location.ListAsync(string.Empty)).Where(BackupNames.IsValid) : [name];
-        var found = ImmutableArray.CreateBuilder<StoredBackup>();
-        foreach (var some in names.Order(StringComparer.Ordinal).Chunk(ParallelFolders))
+        foreach (var some in parts.Chunk(ParallelChecks))
         {
-            found.AddRange((await Task.WhenAll(some.Select(ReadAsync))).SelectMany(static attempts => attempts)
-                .Select(stored => name is null ? stored with { Manifest = null } : stored));
+            await Task.WhenAll(some.Select(part => new BackupFolder(location, part.Folder).FindRowsAsync(part.LastFile!)));
         }
-
-        return found.ToImmutable();
-
-        async Task<StoredBackup[]> ReadAsync(string one) => await Task.WhenAll((await location.ListAsync(one)).Where(BackupNames.IsId)
-            .Order(StringComparer.Ordinal).Select(id => new BackupFolder(location, $"{one}/{id}").ReadAsync()));
     }
+
+    private static Task<ImmutableArray<StoredBackup>> FindAsync(BackupSearch search, string? name) =>
+        name is null ? search.FindAllAsync() : search.FindAsync(name);
 }

@@ -30,7 +30,7 @@ internal sealed class PartExport(NodeId self, FollowerScans scans, ExportThrottl
                 await written;
                 if (run.Progress != task.Progress && run.MustReport)
                 {
-                    // The location is slow. After another file, the job would no longer wait for the result, and would repeat both.
+                    // The location is slow. The job records this file first, so that a failure does not repeat it.
                     file.Release();
                     break;
                 }
@@ -43,6 +43,12 @@ internal sealed class PartExport(NodeId self, FollowerScans scans, ExportThrottl
         finally
         {
             await written;
+        }
+
+        if (run.MustReport && run.Progress.File is { } late && late != task.Progress.File && !await folder.HasHeaderAsync())
+        {
+            await folder.DeleteRowsAsync(late);
+            throw new BackupTaskException(TaskProblem.Failed, $"the folder {task.Folder} was deleted while a file was written");
         }
 
         if (run.Progress is { File: { } last, Key: null, IsDone: false })

@@ -8,18 +8,16 @@ internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
     public static Task VerifyAsync(TaskRun run, BackupFolder folder) =>
         ReadFilesAsync(run, folder, static file => Task.FromResult((file.Rows.Count, true)));
 
-    public Task LoadAsync(TaskRun run, BackupFolder folder, BackupTask.Load task)
+    public Task LoadAsync(TaskRun run, BackupFolder folder, BackupTask.Load task) => ReadFilesAsync(run, folder, async file =>
     {
+        run.RenewScope();
         var writer = new PartitionWriter(core, run.Scope, task.Target);
-        return ReadFilesAsync(run, folder, async file =>
-        {
-            var rows = file.Rows.Where(row => task.Kinds.HasFlag(row.Value is null ? RowKinds.Deletions : RowKinds.Rows))
-                .Skip(run.Progress.Offset);
-            var writes = await folder.Location.ComputeAsync(() => rows.Select(writer.RowOf).ToArray());
-            var written = await writer.WriteAsync(writes, () => run.MustReport);
-            return (written, written == writes.Length);
-        });
-    }
+        var rows = file.Rows.Where(row => task.Kinds.HasFlag(row.Value is null ? RowKinds.Deletions : RowKinds.Rows))
+            .Skip(run.Progress.Offset);
+        var writes = await folder.Location.ComputeAsync(() => rows.Select(writer.RowOf).ToArray());
+        var written = await writer.WriteAsync(writes, () => run.MustReport);
+        return (written, written == writes.Length);
+    });
 
     public Task CopyAsync(TaskRun run, BackupTask.Copy task)
     {

@@ -3,14 +3,14 @@ namespace OrleansGeo.Schema;
 /// <summary>The state of a task while a node executes it.</summary>
 internal sealed class TaskRun(IGatewayHost host, PartProgress progress)
 {
-    // Less than the time for which the job waits, so that the job learns why the task is delayed.
+    // After this time without an answer of a range, the job learns why the task is delayed.
     private static readonly TimeSpan s_timeout = TaskSender.Timeout - TimeSpan.FromSeconds(4);
 
     // After a failure, at most this much work is repeated.
     private static readonly TimeSpan s_workTime = TimeSpan.FromSeconds(2);
     private long _began = host.Time.GetTimestamp();
 
-    public RequestState Scope { get; } = new(host, new(s_timeout), HlcTimestamp.Zero, CancellationToken.None);
+    public RequestState Scope { get; private set; } = NewScope(host);
 
     /// <summary>The work that is complete.</summary>
     public PartProgress Progress { get; set; } = progress;
@@ -22,5 +22,14 @@ internal sealed class TaskRun(IGatewayHost host, PartProgress progress)
     public bool MustReport => Scope.Remaining < s_timeout / 2;
 
     /// <summary>Counts the time of work from now. Otherwise a task that was slow to find its position would do almost nothing.</summary>
-    public void BeginWork() => _began = host.Time.GetTimestamp();
+    public void BeginWork()
+    {
+        _began = host.Time.GetTimestamp();
+        RenewScope();
+    }
+
+    /// <summary>Gives the calls to ranges their full time again. The transfer of a file may have used it up.</summary>
+    public void RenewScope() => Scope = NewScope(host);
+
+    private static RequestState NewScope(IGatewayHost host) => new(host, new(s_timeout), HlcTimestamp.Zero, CancellationToken.None);
 }

@@ -10,9 +10,10 @@ internal sealed class TaskSender(GatewayServices core)
     public const string BugIgnoresHome = "backups.ignores-home";
 
     private const int TasksPerRegion = 4;
+    private readonly DelayedTasks _delayed = new(core.Host.Time);
     private int _turn;
 
-    /// <summary>How long a job waits for a task.</summary>
+    /// <summary>How long a job waits for the answer to a task.</summary>
     public static TimeSpan Timeout { get; } = TimeSpan.FromSeconds(20);
 
     /// <summary>Returns the positions of the parts to work on now, given the home of each part that is ready and null for others.</summary>
@@ -30,6 +31,9 @@ internal sealed class TaskSender(GatewayServices core)
     public async Task<TaskResult> SendAsync(
         BackupTask task, RowHome? home = null, Func<NodeId, int>? rank = null, RequestState? scope = null)
     {
+        task = task with { MayRunLong = scope is null };
+        var running = task.MayRunLong ? _delayed.NodeOf(task.Fingerprint()) : null;
+
         // A backup may be verified by a cluster in other regions. Then the locations of its nodes decide.
         var (self, turn, nodes) = (core.Host.Self, _turn++, core.View.Nodes.Values.ToArray());
         home = PlantedBug.Is(BugIgnoresHome) ? null : home;
@@ -37,7 +41,8 @@ internal sealed class TaskSender(GatewayServices core)
         NodeRecord[] allowed = [.. nodes.Where(node => within.Length == 0 || within.Contains(node.Region))];
         NodeRecord[] live =
         [
-            .. allowed.Where(node => core.Host.IsLive(node.Id)).OrderBy(node => node.Region != (home?.Region ?? self.Region))
+            .. allowed.Where(node => core.Host.IsLive(node.Id)).OrderBy(node => node.Id != running)
+                .ThenBy(node => node.Region != (home?.Region ?? self.Region))
                 .ThenBy(node => home is null && node.Id != self.Id).ThenBy(node => rank?.Invoke(node.Id))
                 .ThenBy(node => (uint)(node.Id.Value + turn) * 2654435761u),
         ];
@@ -59,9 +64,9 @@ internal sealed class TaskSender(GatewayServices core)
         }
 
         var where = within.Length == 0 ? string.Empty : $" in {string.Join(", ", within)}";
-        return live.Length < allowed.Length && scope is null
-            ? new(task.Progress, TaskProblem.Delayed, $"no live node{where} can do the next step")
-            : new(task.Progress, TaskProblem.NoLocation, $"no live node{where} has the backup location {DatumText.Quote(task.Location!)}");
+        var lack = task.Location is null ? $"no node{where} is live"
+            : $"no live node{where} has the backup location {DatumText.Quote(task.Location)}";
+        return new(task.Progress, live.Length < allowed.Length && scope is null ? TaskProblem.Delayed : TaskProblem.NoLocation, lack);
     }
 
     /// <summary>Executes a task on all live nodes.</summary>
@@ -72,8 +77,10 @@ internal sealed class TaskSender(GatewayServices core)
     {
         var work = new RangeOperation.BackupWork(BackupJson.Encode(task));
         var call = timeout > TimeSpan.Zero ? await core.Host.CallAsync(node.Id, SystemKeys.RangeId, work, timeout, default) : default;
-        return call.Outcome is RangeOutcome.GatewayAnswered answered
+        var result = call.Outcome is RangeOutcome.GatewayAnswered answered
             ? BackupJson.Decode<TaskResult>(answered.Answer.AsSpan())
             : new(task.Progress, TaskProblem.Delayed, $"{node.Name} did not answer in time");
+        return task.MayRunLong && result.Problem is not (TaskProblem.NoLocation or TaskProblem.Declined)
+            ? _delayed.Record(task.Fingerprint(), node.Id, result) : result;
     }
 }
