@@ -347,3 +347,63 @@ tests:
             exp_annotations:
               summary: 'membership database us-east1 is excluded: Quarantined'
               runbook: docs/metrics.md#alert-membership-database-unfit
+
+  - name: a scheduled backup fails
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_backup_schedule_failed{node="n1",region="us-east1",zone="us-east1-a",schedule="nightly"}'
+        values: '0x20 1x100'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: GeoBackupFailed, exp_alerts: []}
+      - eval_time: 22m
+        alertname: GeoBackupFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, schedule: nightly}
+            exp_annotations:
+              summary: 'the last backup of the schedule nightly failed'
+              runbook: docs/metrics.md#alert-backup-failed
+
+  - name: a scheduled backup does not end
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_backup_schedule_overdue_seconds{node="n1",region="us-east1",zone="us-east1-a",schedule="nightly"}'
+        values: '0x20 900x100'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: GeoBackupOverdue, exp_alerts: []}
+      - eval_time: 22m
+        alertname: GeoBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: critical, schedule: nightly}
+            exp_annotations:
+              summary: 'a backup of the schedule nightly is overdue by 15m 0s'
+              runbook: docs/metrics.md#alert-backup-overdue
+
+  - name: old backups cannot be deleted
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_backup_schedule_retention_failed{node="n1",region="us-east1",zone="us-east1-a",schedule="nightly"}'
+        values: '0x20 1x100'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: GeoBackupRetentionFailed, exp_alerts: []}
+      - eval_time: 22m
+        alertname: GeoBackupRetentionFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, schedule: nightly}
+            exp_annotations:
+              summary: 'the schedule nightly cannot delete its old backups'
+              runbook: docs/metrics.md#alert-backup-retention-failed
+
+  - name: verifications fail
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_backup_operations_failed{node="n1",region="us-east1",zone="us-east1-a",kind="verify-backup"}'
+        values: '0x20 2x100'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: GeoBackupOperationFailed, exp_alerts: []}
+      - eval_time: 22m
+        alertname: GeoBackupOperationFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, kind: verify-backup}
+            exp_annotations:
+              summary: '2 operations of the kind verify-backup failed in the last hour'
+              runbook: docs/metrics.md#alert-backup-operation-failed

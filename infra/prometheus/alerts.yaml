@@ -107,6 +107,38 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has {{ $value }} entries of the audit log that it cannot write'
           runbook: docs/metrics.md#alert-audit-log-not-written
+      - alert: GeoBackupFailed
+        expr: 'max by (schedule) (orleansgeo_backup_schedule_failed) > 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the last backup of the schedule {{ $labels.schedule }} failed'
+          runbook: docs/metrics.md#alert-backup-failed
+      - alert: GeoBackupOverdue
+        expr: 'min by (schedule) (orleansgeo_backup_schedule_overdue_seconds) > 0'
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'a backup of the schedule {{ $labels.schedule }} is overdue by {{ $value | humanizeDuration }}'
+          runbook: docs/metrics.md#alert-backup-overdue
+      - alert: GeoBackupRetentionFailed
+        expr: 'max by (schedule) (orleansgeo_backup_schedule_retention_failed) > 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the schedule {{ $labels.schedule }} cannot delete its old backups'
+          runbook: docs/metrics.md#alert-backup-retention-failed
+      - alert: GeoBackupOperationFailed
+        expr: 'max by (kind) (orleansgeo_backup_operations_failed) > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} operations of the kind {{ $labels.kind }} failed in the last hour'
+          runbook: docs/metrics.md#alert-backup-operation-failed
       - alert: GeoLeadersMove
         expr: 'sum(increase(orleansgeo_replication_leaderships_gained_total[10m])) > max(orleansgeo_cluster_ranges)'
         for: 10m
