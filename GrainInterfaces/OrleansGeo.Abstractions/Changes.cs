@@ -17,6 +17,9 @@ public enum ChangeKind : byte
 
     /// <summary>The row was removed after it had expired.</summary>
     Expire = 5,
+
+    /// <summary>The table was dropped. The change has no key and no row. Only for <see cref="ChangeRequest.WithDrops"/>.</summary>
+    Drop = 6,
 }
 
 /// <summary>Where a change feed begins. Closed.</summary>
@@ -49,7 +52,11 @@ public abstract record ChangeStart
 /// <param name="Table">The table; null for all tables of the database, including those that are created later.</param>
 /// <param name="Start">Where the page begins.</param>
 /// <param name="WithBefore">Whether changes also have the row as it was before.</param>
-public sealed record ChangeRequest(string Database, string? Table, ChangeStart Start, bool WithBefore = false);
+public sealed record ChangeRequest(string Database, string? Table, ChangeStart Start, bool WithBefore = false)
+{
+    /// <summary>Whether the last changes of a dropped table are followed by one of the kind <see cref="ChangeKind.Drop"/>.</summary>
+    public bool WithDrops { get; init; }
+}
 
 /// <summary>A committed change of a row.</summary>
 /// <param name="Table">The name of the table.</param>

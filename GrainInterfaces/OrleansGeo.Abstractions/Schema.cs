@@ -157,6 +157,12 @@ public sealed record TablePartition(long Id, string Region)
 /// <param name="LeftAt">The time after which no node used this state any more; zero while a node may still use it.</param>
 public sealed record EarlierTable(TableInfo Table, HlcTimestamp LeftAt);
 
+/// <summary>The partitions of a table that was regional by row, before one of them lost its region or got another one.</summary>
+/// <param name="Until">The last timestamp at which the partitions had these regions.</param>
+/// <param name="RegionColumnId">The column that held the region.</param>
+/// <param name="Partitions">The partitions that had a region.</param>
+internal sealed record FormerLayout(HlcTimestamp Until, int RegionColumnId, ImmutableArray<TablePartition> Partitions);
+
 /// <summary>A table.</summary>
 /// <param name="Id">The id of the table, which is never reused.</param>
 /// <param name="Database">The name of the database.</param>
@@ -238,22 +244,47 @@ public sealed record TableInfo(
     /// <summary>The id of the expiry column in the stored record, which stays when the column is renamed; zero if none is stored.</summary>
     internal int StoredExpiryColumnId { get; init; }
 
+    /// <summary>Where rows were at earlier timestamps, oldest first.</summary>
+    internal ImmutableArray<FormerLayout> FormerLayouts { get; init; } = [];
+
+    /// <summary>
+    /// The region to which rows move while the table has <see cref="Becomes"/>; null for that of the partition with the id of the table.
+    /// </summary>
+    internal string? GatherRegion { get; init; }
+
+    /// <summary>Returns the partition to which rows move while the table has <see cref="Becomes"/>.</summary>
+    internal TablePartition GatherPartition() => PartitionIn(GatherRegion ?? HomeOf(Id)!)!;
+
+    /// <summary>True if another partition has the same region. Only one of them accepts new rows.</summary>
+    internal bool SharesRegion(TablePartition partition) =>
+        partition.Region.Length > 0 && Partitions.Any(other => other.Id != partition.Id && other.Region == partition.Region);
+
+    /// <summary>Returns the last region of a partition that has none any more; null for other partitions, or if it is not known.</summary>
+    internal string? FormerHomeOf(long partition) => HomeOf(partition) is not { Length: 0 } ? null
+        : FormerLayouts.SelectMany(static layout => layout.Partitions).LastOrDefault(former => former.Id == partition)?.Region;
+
     /// <summary>Returns the position of the column of <see cref="TableSpec.Expiry"/>; -1 if there is none.</summary>
     internal int ExpiryPosition() => Spec.Expiry?.Column is not { } name ? -1
         : StoredExpiryColumnId != 0 ? ColumnIds.IndexOf(StoredExpiryColumnId) : IndexOf(name);
 
-    /// <summary>Returns the partition with this home region; null if there is none.</summary>
+    /// <summary>Returns the partition with this home region; null if there is none. Of two, it is the one that accepts rows.</summary>
     public TablePartition? PartitionIn(string region)
     {
+        TablePartition? closed = null;
         foreach (var partition in Partitions)
         {
             if (string.Equals(partition.Region, region, StringComparison.Ordinal))
             {
-                return partition;
+                if (partition.TakesRows)
+                {
+                    return partition;
+                }
+
+                closed ??= partition;
             }
         }
 
-        return null;
+        return closed;
     }
 
     /// <summary>
@@ -261,7 +292,7 @@ public sealed record TableInfo(
     /// accepts new rows.
     /// </summary>
     public TablePartition? OpenIn(string region) =>
-        PartitionIn(region) is { TakesRows: true } partition && (Becomes is null || partition.Id == Id) ? partition : null;
+        PartitionIn(region) is { TakesRows: true } partition && (Becomes is null || partition == GatherPartition()) ? partition : null;
 
     /// <summary>Returns the home region of a partition; null if the table does not have the partition.</summary>
     public string? HomeOf(long partition)

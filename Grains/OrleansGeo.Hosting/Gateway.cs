@@ -68,7 +68,7 @@ public sealed partial class Gateway : INodeGateway
         _operations = new(_core, _catalog, commit, _placement, progress);
         _operationCleanup = new(_core, commit, progress);
         var fences = new SchemaFences(_core);
-        _partitionJob = new(_core, _catalog, commit, fences, this);
+        _partitionJob = new(_core, _catalog, commit, fences, _placement, this);
         _indexes = new(_core, _catalog, commit);
         _jobs = new(_core, commit);
         var indexJob = new IndexJob(_core, _jobs, fences, new(_core, transactionReads, intentResolver), new(_core, _reads, fixedReads));
@@ -392,9 +392,11 @@ public sealed partial class Gateway : INodeGateway
                 GeoErrorKind.Invalid, "bad-idempotency-key",
                 $"an idempotency key must have 1 to {GeoLimits.IdempotencyKeyCharsMax} characters", "Idempotency-Key");
         }
-        else if (options.Session is { } text && !SessionToken.TryOpen(_host.TokenSecret.Span, text, out session))
+        else if (options.Session is { } text && !TokenKeys.TryOpenSession(_host, text, out session))
         {
-            error = new(GeoErrorKind.Invalid, "bad-session", "the session token is not from this cluster, or was changed", "Geo-Session");
+            error = _host.System.InstanceId is null && _host.System.Version >= ClusterVersion.TaggedFields
+                ? TokenKeys.NotKnownYet
+                : new(GeoErrorKind.Invalid, "bad-session", "the session token is not from this cluster, or was changed", "Geo-Session");
         }
         else if (session > _host.Clock && !_host.TryObserve(session))
         {

@@ -32,6 +32,7 @@ public sealed record RangeNeeds(
     public static RangeNeeds? Of(DatabaseSpec database, TableInfo table, long partition) => table.Spec.Locality switch
     {
         _ when table.HomeOf(partition) is null => null,
+        _ when OfOldVersions(database, table, partition) is { } bound => bound,
         TableLocality.RegionalByRow when database.Regions.Contains(table.HomeOf(partition)!) =>
             Of(database, table, table.HomeOf(partition)!),
         TableLocality.Regional { Region: { } home } => Of(database, table, home),
@@ -64,6 +65,21 @@ public sealed record RangeNeeds(
             database.Placement,
             hasSecondary ? database.SecondaryRegion : null,
             isRegionGoal ? database.WitnessRegion : null);
+    }
+
+    // A partition that its table has left still has old versions of rows. It follows the table only within its super region.
+    private static RangeNeeds? OfOldVersions(DatabaseSpec database, TableInfo table, long partition)
+    {
+        const int RegionsForRegionGoal = 3;
+        if (table.FormerHomeOf(partition) is not { } former
+            || database.SuperRegions.FirstOrDefault(group => group.Regions.Contains(former)) is not { } group
+            || (table.Spec.Locality is not TableLocality.Global && group.Regions.Contains(table.HomeRegion)))
+        {
+            return null;
+        }
+
+        var maySpread = group.Regions.Length >= RegionsForRegionGoal && database.Placement == PlacementPolicy.Default;
+        return Of(database, former, maySpread ? table.Spec.Survive ?? database.Survive : SurvivalGoal.Zone);
     }
 
     /// <summary>Structural equality.</summary>

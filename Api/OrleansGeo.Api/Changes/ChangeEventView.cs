@@ -3,9 +3,10 @@ using System.Text.Json;
 namespace OrleansGeo.Api.Changes;
 
 /// <summary>
-/// An event of a change feed. <c>event</c> is change, resolved or problem. A change has <c>table</c>, <c>operation</c> (initial, insert,
-/// update, delete or expire), <c>key</c>, <c>row</c>, and on request <c>before</c>. After resolved, no change with this version or an
-/// earlier one follows. A problem ends the stream. <c>cursor</c> is the position after the event.
+/// An event of a change feed. <c>event</c> is change, drop, resolved or problem. A change has <c>table</c>, <c>operation</c> (initial,
+/// insert, update, delete or expire), <c>key</c>, <c>row</c>, and on request <c>before</c>. In the feed of a database, drop follows the
+/// last changes of a dropped <c>table</c>. After resolved, no change with this version or an earlier one follows. A problem ends the
+/// stream. <c>cursor</c> is the position after the event.
 /// </summary>
 public sealed record ChangeEventView(
     string Event, string Cursor, string? Table = null, string? Operation = null, JsonElement[]? Key = null, string? Version = null,

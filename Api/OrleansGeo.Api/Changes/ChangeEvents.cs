@@ -56,8 +56,15 @@ internal readonly record struct ChangeEvents(bool AsLines, bool Int64AsString, b
         using var json = new Utf8JsonWriter(output, JsonBuffer.WriterOptions);
         foreach (var change in page.Changes)
         {
-            Begin(output, json, "change", change.Cursor);
+            Begin(output, json, change.Kind == ChangeKind.Drop ? "drop" : "change", change.Cursor);
             json.WriteString("table", change.Table);
+            if (change.Kind == ChangeKind.Drop)
+            {
+                WriteVersion(json, change.Version);
+                End(output, json, change.Cursor);
+                continue;
+            }
+
             json.WriteString("operation", NameOf(change.Kind));
             json.WritePropertyName("key");
             RowJson.WriteKey(json, change.Key, Int64AsString);

@@ -50,7 +50,7 @@ public static class ChangeEndpoints
             return new GeoProblem(invalid);
         }
 
-        var feed = new ChangeRequest(database, table, start, withBefore);
+        var feed = new ChangeRequest(database, table, start, withBefore) { WithDrops = table is null };
         if (request.Query["until"] == "now")
         {
             var now = await store.ReadChangesAsync(feed with { Start = ChangeStart.Now }, request.Options, http.RequestAborted);

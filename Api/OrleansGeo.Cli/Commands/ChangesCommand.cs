@@ -63,7 +63,7 @@ internal static class ChangesCommand
                     return false;
                 }
 
-                if (session.IsJson || item.Text("event") == "change")
+                if (session.IsJson || item.Text("event") is "change" or "drop")
                 {
                     session.Output.WriteLine(session.IsJson ? line : Describe(item));
                     await session.Output.FlushAsync(session.Cancellation);
@@ -97,9 +97,14 @@ internal static class ChangesCommand
 
     private static string Describe(JsonElement change)
     {
+        var time = change.GetProperty("timestamp").GetDateTimeOffset().ToLocalTime();
+        if (change.Text("event") == "drop")
+        {
+            return $"{time:HH:mm:ss.fff}  drop     {change.Text("table")}";
+        }
+
         var row = change.GetProperty("row") is { ValueKind: JsonValueKind.Object } after ? after : change.GetProperty("key");
         var before = change.TryGetProperty("before", out var was) && was.ValueKind == JsonValueKind.Object ? $"  was {was}" : "";
-        var time = change.GetProperty("timestamp").GetDateTimeOffset().ToLocalTime();
         return $"{time:HH:mm:ss.fff}  {change.Text("operation"),-7}  {change.Text("table")}  {row}{before}";
     }
 

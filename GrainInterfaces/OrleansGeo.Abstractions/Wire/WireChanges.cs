@@ -24,10 +24,20 @@ internal static class WireChanges
         }
 
         writer.WriteBool(request.WithBefore);
+
+        // An older node refuses a request with this byte, instead of leaving the drops out.
+        if (request.WithDrops)
+        {
+            writer.WriteBool(true);
+        }
     }
 
     public static ChangeRequest ReadRequest(ref CodecReader reader) =>
-        new(reader.ReadString(), reader.ReadOptionalString(), ReadStart(ref reader), reader.ReadBool());
+        new(reader.ReadString(), reader.ReadOptionalString(), ReadStart(ref reader), reader.ReadBool())
+        {
+            WithDrops = reader.Remaining > 0
+                && (reader.ReadBool() ? true : throw new CodecException("a request for changes has a stray byte")),
+        };
 
     public static void WritePage(CodecWriter writer, ChangePage page)
     {

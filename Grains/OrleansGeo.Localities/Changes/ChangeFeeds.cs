@@ -16,9 +16,6 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     // A version from another node may be ahead of this node's clock, but not by this much.
     private const long AheadMsMax = 60_000;
 
-    // Writes that were in flight when their table was dropped may have versions above that of the drop.
-    private const long DropDelayMs = 2_000;
-
     // Fewer changes are decoded sooner than another thread wakes up.
     private const int BesideChangesMin = 32;
 
@@ -29,6 +26,11 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
     // A page that has advanced ends after this time, so that its reader gets an answer while a large table is searched.
     private static readonly TimeSpan s_pageTime = TimeSpan.FromMilliseconds(500);
+    private static readonly GeoError s_badCursor = new(
+        GeoErrorKind.Invalid, "bad-cursor",
+        "the cursor is damaged, or belongs to the feed of another table, database or cluster; a table that was dropped and created again "
+        + "has another feed, and so has a cluster that was installed again", "cursor");
+
     private readonly SharedPages _pages = new(core.Host.Time);
     private readonly Queue<HlcTimestamp> _recentEnds = [];
     private (HlcTimestamp End, long ChosenAt)? _window;
@@ -49,7 +51,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         }
 
         // The cursor may be that of a table which was created again, and which this node does not know yet.
-        if (given is { } other && other.Feed != feed.Id)
+        if (given is { } other && !feed.IsNamedIn(core.Host, other))
         {
             error = await core.RefreshSystemAsync(scope);
             (feed, error) = error is null ? await FindAsync(scope, request, given) : (null, error);
@@ -59,14 +61,12 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             }
         }
 
-        if (given is not { } cursor || cursor.Feed != feed.Id)
+        if (await CheckAsync(scope, feed, given) is { } foreign)
         {
-            return scope.Fail<ChangePage>(new(
-                GeoErrorKind.Invalid, "bad-cursor",
-                "the cursor is damaged, or belongs to the feed of another table, database or cluster; a table that was dropped and created "
-                + "again has another feed", "cursor"));
+            return scope.Fail<ChangePage>(foreign);
         }
 
+        var cursor = given!.Value with { Feed = feed.IdOn(core.Host) };
         if (IsFarAhead(cursor.UpTo))
         {
             return scope.Fail<ChangePage>(new(
@@ -74,7 +74,8 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
                 RetryAfterMs: 1_000));
         }
 
-        var page = _pages.Get(cursor, request.WithBefore, () => ReadPageAsync(feed, cursor, request.WithBefore));
+        var content = new PageContent(request.WithBefore, request.WithDrops);
+        var page = _pages.Get(cursor, content, () => ReadPageAsync(feed, cursor, content));
         try
         {
             return (await page.WaitAsync(scope.IsOver ? TimeSpan.Zero : scope.Remaining, core.Host.Time, scope.Cancellation)).Result;
@@ -85,29 +86,37 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         }
     }
 
-    private async ValueTask<(Feed? Feed, GeoError? Error)> FindAsync(RequestState scope, ChangeRequest request, ChangeCursor? cursor)
+    private async ValueTask<(ChangeSource? Feed, GeoError? Error)> FindAsync(
+        RequestState scope, ChangeRequest request, ChangeCursor? cursor)
     {
         var (database, error) = await catalog.DatabaseAsync(scope, request.Database);
         if (database is null || request.Table is not { } name)
         {
-            return (database is null ? null : FeedOf(0), error);
+            return (database is null ? null : new(database, 0), error);
         }
 
         // A dropped table has no name any more.
+        var all = new ChangeSource(database, 0);
         if (cursor is { } reader
-            && DroppedAfter(request.Database, reader).FirstOrDefault(table => FeedOf(table.Id).Id == reader.Feed) is { } dropped)
+            && all.DroppedAfter(core.Host, reader).Select(static one => one.Table.Id)
+                .Concat(all.MissedBy(core.Host, reader).Select(static one => one.Table))
+                .Select(table => all with { Table = table }).FirstOrDefault(feed => feed.IsNamedIn(core.Host, reader)) is { } dropped)
         {
-            return (FeedOf(dropped.Id), null);
+            return (dropped, null);
         }
 
         (var found, error) = await catalog.TableAsync(scope, new(request.Database, name), localOnly: false);
-        return (found is null ? null : FeedOf(found.Info.Id), error);
-
-        Feed FeedOf(long table) => new(ChangeCursor.FeedOf(core.Host.TokenSecret.Span, database!.Id, table), request.Database, table);
+        return (found is null ? null : new(database, found.Info.Id), error);
     }
 
+    private async ValueTask<GeoError?> CheckAsync(RequestState scope, ChangeSource feed, ChangeCursor? given) =>
+        given is not { } cursor || !feed.IsNamedIn(core.Host, cursor) ? s_badCursor
+        : cursor.Feed != feed.IdOn(core.Host) && feed.IsUnboundIn(core.Host, cursor)
+            ? await catalog.CheckUnboundAsync(scope, feed.Database.Spec.Name, cursor.UpTo, s_badCursor)
+        : null;
+
     // The first page has no changes, only the cursor.
-    private async Task<GeoResult<ChangePage>> BeginAsync(RequestState scope, Feed feed, ChangeStart start)
+    private async Task<GeoResult<ChangePage>> BeginAsync(RequestState scope, ChangeSource feed, ChangeStart start)
     {
         var (at, error) = start is ChangeStart.Since since ? (since.Timestamp, null) : await LatestAsync(scope, feed);
         if (error is null && IsFarAhead(at))
@@ -116,24 +125,25 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
                 GeoErrorKind.Invalid, "timestamp-in-future", $"{at} is ahead of this node's clock, which is at {core.Host.Clock}", "start");
         }
 
+        var cursor = ChangeCursor.At(feed.IdOn(core.Host), at);
+        error ??= start is ChangeStart.Since ? feed.CheckMissed(core.Host, cursor) : null;
         if ((error ?? (at <= core.Host.Clock ? await scans.CloseAsync(scope, SpansOf(feed), at) : null)) is { } failed)
         {
             return scope.Fail<ChangePage>(failed);
         }
 
-        var cursor = ChangeCursor.At(feed.Id, at);
-        var page = new ChangePageBuilder(start == ChangeStart.Rows ? cursor with { Resolved = null } : cursor, withBefore: false);
+        var page = new ChangePageBuilder(start == ChangeStart.Rows ? cursor with { Resolved = null } : cursor, default);
         return scope.Ok(page.End(), $"at;ts={at}", at);
     }
 
     private bool IsFarAhead(HlcTimestamp at) => at.WallMillis - core.Host.Clock.WallMillis > AheadMsMax;
 
     // A timestamp at or above every acknowledged write.
-    private async Task<(HlcTimestamp At, GeoError? Error)> LatestAsync(RequestState scope, Feed feed)
+    private async Task<(HlcTimestamp At, GeoError? Error)> LatestAsync(RequestState scope, ChangeSource feed)
     {
         var latest = core.Host.Clock;
         var error = await core.RefreshSystemAsync(scope);
-        foreach (var table in TablesOf(feed))
+        foreach (var table in feed.TablesInUse(core.View))
         {
             scope.AddTable(table);
         }
@@ -146,7 +156,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     }
 
     // The page may serve several readers, so it has neither the deadline nor the cancellation of the first.
-    private async Task<SharedPage> ReadPageAsync(Feed feed, ChangeCursor cursor, bool withBefore)
+    private async Task<SharedPage> ReadPageAsync(ChangeSource feed, ChangeCursor cursor, PageContent content)
     {
         if (cursor.IsBetweenWindows ? WindowEnd() <= cursor.UpTo : cursor.UpTo > core.Host.Clock)
         {
@@ -156,14 +166,16 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
         var scope = new RequestState(core.Host, new(s_pageTimeout), HlcTimestamp.Zero, CancellationToken.None);
         var page = new ChangePageBuilder(
-            cursor.IsBetweenWindows && WindowEnd() > cursor.UpTo ? cursor with { UpTo = NextEnd(cursor, withBefore) } : cursor,
-            withBefore);
+            cursor.IsBetweenWindows && WindowEnd() > cursor.UpTo ? cursor with { UpTo = NextEnd(cursor, content) } : cursor,
+            content);
         var at = page.Cursor.UpTo;
         var error = page.Cursor.IsBetweenWindows || at > core.Host.Clock ? null
             : await AwaitCatalogAsync(scope, at) ?? await FillAsync(scope, feed, page);
         if (error is { Kind: GeoErrorKind.TooOld })
         {
-            error = await scans.CloseAsync(scope, SpansOf(feed), cursor.Resolved ?? at) is { Kind: GeoErrorKind.TooOld } all ? all : error;
+            // The reader learns of the oldest timestamp from which the whole feed can be read.
+            var from = feed.MissedBy(core.Host, cursor).Select(static one => one.DroppedAt).Append(cursor.Resolved ?? at).Max();
+            error = await scans.CloseAsync(scope, SpansOf(feed), from) is { Kind: GeoErrorKind.TooOld } all ? all : error;
         }
 
         return error is null
@@ -177,11 +189,16 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved >= at || PlantedBug.Is(BugOldCatalog) ? null
             : await core.RefreshSystemAsync(scope);
 
-    private async Task<GeoError?> FillAsync(RequestState scope, Feed feed, ChangePageBuilder page)
+    private async Task<GeoError?> FillAsync(RequestState scope, ChangeSource feed, ChangePageBuilder page)
     {
         var start = page.Cursor;
-        var tables = feed.Table != 0 ? TablesOf(feed) : TablesOf(feed).Concat(DroppedAfter(feed.Database, start));
-        foreach (var table in tables.Where(table => table.Id >= start.Table).OrderBy(static table => table.Id))
+        var tables = feed.TablesFor(core.Host, start);
+        if (feed.CheckMissed(core.Host, start) is { } missed)
+        {
+            return missed;
+        }
+
+        foreach (var (table, droppedAt) in tables)
         {
             while (page.Cursor.Table <= table.Id)
             {
@@ -192,18 +209,29 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
                 var from = page.Cursor.Table == table.Id ? page.Cursor.Position : ChangePosition.First;
                 var changes = await TableChanges.ReadAsync(scans, scope, table, start.Window, from);
-                if (changes.Error is { } error)
+                if ((changes.Error ?? CheckRegionsKnown(table, changes)) is { } error)
                 {
                     return page.Cursor == start && error.Kind != GeoErrorKind.NotFound ? error : null;
                 }
 
                 await AddAsync(page, table, changes);
             }
+
+            if (droppedAt > start.Resolved && droppedAt <= start.UpTo)
+            {
+                page.AddDrop(table, droppedAt.Value);
+            }
         }
 
-        page.Cursor = ChangeCursor.At(feed.Id, start.UpTo);
+        page.Cursor = ChangeCursor.At(start.Feed, start.UpTo);
         return null;
     }
+
+    private GeoError? CheckRegionsKnown(TableInfo table, StoredChangePage page) =>
+        table.Partitions.Length > 1 && page.Changes.SelectMany(static change => new[] { change.After, change.Before }).OfType<FoundValue>()
+            .Any(row => PastTables.OfRow(table, row.Key, row.Version) is null)
+            ? PastReads.TooOld(table, PastTables.KnownFrom(core.View.TableOf(table.Id) ?? new(table, core.Host.Clock)))
+            : null;
 
     private async Task AddAsync(ChangePageBuilder page, TableInfo table, StoredChangePage changes)
     {
@@ -234,11 +262,11 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
     // A reader that is a little behind reads only up to the first page that others share. Otherwise it would read all changes again, and
     // many such readers would slow each other down so much that none catches up.
-    private HlcTimestamp NextEnd(ChangeCursor cursor, bool withBefore)
+    private HlcTimestamp NextEnd(ChangeCursor cursor, PageContent content)
     {
         var latest = WindowEnd();
         return _recentEnds.FirstOrDefault(
-            end => end > cursor.UpTo && end < latest && _pages.Has(ChangeCursor.At(cursor.Feed, end), withBefore), latest);
+            end => end > cursor.UpTo && end < latest && _pages.Has(ChangeCursor.At(cursor.Feed, end), content), latest);
     }
 
     // All readers of a node get the same ends, so that their cursors become equal.
@@ -261,18 +289,5 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         _window is { } window && s_windowTime - core.Host.Time.GetElapsedTime(window.ChosenAt) is { Ticks: > 0 } left
             ? left : TimeSpan.Zero;
 
-    private IEnumerable<TableInfo> TablesOf(Feed feed) => feed.Table != 0
-        ? core.View.TableOf(feed.Table) is { } table ? [table.Info] : []
-        : core.View.Tables.Values.Select(static table => table.Info)
-            .Where(table => table.Database == feed.Database && !UnfinishedTables.IsName(table.Spec.Name));
-
-    // The dropped tables whose last changes a reader does not have yet.
-    private IEnumerable<TableInfo> DroppedAfter(string database, ChangeCursor cursor) => core.View.Dropped.Values
-        .Where(table => table.Info.Database == database && table.Version > (cursor.Resolved?.AddMillis(-DropDelayMs) ?? cursor.UpTo))
-        .Select(static table => table.Info).Where(table => DroppedTables.MayBeKept(core.View, table));
-
-    private IEnumerable<KeySpan> SpansOf(Feed feed) => TablesOf(feed).SelectMany(TableChanges.SpansOf);
-
-    /// <summary>The feed of a table, or of a whole database if the table is zero.</summary>
-    private sealed record Feed(ulong Id, string Database, long Table);
+    private IEnumerable<KeySpan> SpansOf(ChangeSource feed) => feed.TablesInUse(core.View).SelectMany(TableChanges.SpansOf);
 }

@@ -2,10 +2,13 @@ using System.Runtime.InteropServices;
 
 namespace OrleansGeo.Localities;
 
+/// <summary>The optional parts of a page; see <see cref="ChangeRequest"/>.</summary>
+internal readonly record struct PageContent(bool WithBefore, bool WithDrops);
+
 /// <summary>Builds one page of a change feed from stored changes.</summary>
 /// <param name="start">The position at which the page begins.</param>
-/// <param name="withBefore">Whether changes have the row as it was before.</param>
-internal sealed class ChangePageBuilder(ChangeCursor start, bool withBefore)
+/// <param name="content">Its optional parts.</param>
+internal sealed class ChangePageBuilder(ChangeCursor start, PageContent content)
 {
     private readonly List<CommittedChange> _changes = [];
     private readonly CodecWriter _buffer = new();
@@ -16,13 +19,13 @@ internal sealed class ChangePageBuilder(ChangeCursor start, bool withBefore)
 
     public bool IsFull => _changes.Count >= VersionScans.ChangesMax || _bytes >= VersionScans.BytesMax;
 
-    /// <summary>Adds changes of a table, and moves the cursor behind them. Rows get the table's current columns.</summary>
+    /// <summary>Adds changes of a table, and moves the cursor behind them. Rows get today's columns and their past regions.</summary>
     public void Add(TableInfo table, StoredChangePage page)
     {
-        var (layout, name) = (RowLayout.Of(table), DroppedTables.PlainName(table.Spec.Name));
+        var name = DroppedTables.PlainName(table.Spec.Name);
         foreach (var change in page.Changes)
         {
-            Add(name, layout, change, Cursor with { Table = table.Id, Position = change.Position });
+            Add(name, table, change, Cursor with { Table = table.Id, Position = change.Position });
         }
 
         Cursor = page.Next is { } next
@@ -30,11 +33,20 @@ internal sealed class ChangePageBuilder(ChangeCursor start, bool withBefore)
             : Cursor with { Table = table.Id + 1, Position = ChangePosition.First };
     }
 
+    /// <summary>Adds the drop of a table, after its last changes.</summary>
+    public void AddDrop(TableInfo table, HlcTimestamp at)
+    {
+        if (content.WithDrops)
+        {
+            _changes.Add(new(DroppedTables.PlainName(table.Spec.Name), ChangeKind.Drop, [], at, null, null, Cursor.Format(_buffer)));
+        }
+    }
+
     public ChangePage End() => new([.. _changes], Cursor.Resolved ?? HlcTimestamp.Zero, Cursor.Format(_buffer));
 
-    private void Add(string table, RowLayout layout, StoredChange change, ChangeCursor cursor)
+    private void Add(string name, TableInfo table, StoredChange change, ChangeCursor cursor)
     {
-        var (after, before) = (change.After, change.Before);
+        var (after, before, layout) = (change.After, change.Before, RowLayout.Of(table));
         Invariant.Holds(TableKeys.TryDecodeRow((after ?? before)!.Key.Span, out _, out _, out var key));
         _bytes += change.Position.Row.Length + (after?.Value!.Length ?? 0) + (before?.Value!.Length ?? 0);
         if (Cursor.Resolved is null && layout.Expiry?.IsExpired(after!, Cursor.UpTo) is true)
@@ -48,11 +60,20 @@ internal sealed class ChangePageBuilder(ChangeCursor start, bool withBefore)
             : before is null || wasExpired ? ChangeKind.Insert
             : ChangeKind.Update;
         before = kind == ChangeKind.Insert ? null : before;
+        var at = kind == ChangeKind.Initial ? Cursor.UpTo : change.Position.Version;
         _changes.Add(new(
-            table, kind, ImmutableCollectionsMarshal.AsImmutableArray(key), change.Position.Version,
-            RowOf(layout, key, after), withBefore ? RowOf(layout, key, before) : null, cursor.Format(_buffer)));
+            name, kind, ImmutableCollectionsMarshal.AsImmutableArray(key), change.Position.Version,
+            RowOf(table, key, after, at), content.WithBefore ? RowOf(table, key, before, at) : null, cursor.Format(_buffer)));
     }
 
-    private static Row? RowOf(RowLayout layout, Datum[] key, FoundValue? stored) =>
-        stored is null ? null : layout.ToRow(layout.Decode(key, stored.Key, stored.Value), withNulls: true);
+    private static Row? RowOf(TableInfo table, Datum[] key, FoundValue? stored, HlcTimestamp at)
+    {
+        if (stored is null)
+        {
+            return null;
+        }
+
+        var layout = RowLayout.Of(PastTables.OfRow(table, stored.Key, at)!);
+        return layout.ToRow(layout.Decode(key, stored.Key, stored.Value), withNulls: true);
+    }
 }

@@ -11,27 +11,27 @@ internal sealed class SharedPages(TimeProvider time)
 {
     private const int PagesMax = 64;
     private static readonly TimeSpan s_kept = TimeSpan.FromSeconds(2);
-    private readonly Dictionary<(ChangeCursor, bool), Task<SharedPage>> _pages = [];
+    private readonly Dictionary<(ChangeCursor, PageContent), Task<SharedPage>> _pages = [];
 
     // The pages that were read, oldest first. Those that are being read take no memory yet, and readers wait for them.
-    private readonly List<(ChangeCursor, bool)> _kept = [];
+    private readonly List<(ChangeCursor, PageContent)> _kept = [];
 
-    public bool Has(ChangeCursor cursor, bool withBefore) => _pages.ContainsKey((cursor, withBefore));
+    public bool Has(ChangeCursor cursor, PageContent content) => _pages.ContainsKey((cursor, content));
 
     /// <summary>Returns the page that follows a cursor, and starts to read it if it is not known.</summary>
-    public Task<SharedPage> Get(ChangeCursor cursor, bool withBefore, Func<Task<SharedPage>> read)
+    public Task<SharedPage> Get(ChangeCursor cursor, PageContent content, Func<Task<SharedPage>> read)
     {
-        if (!_pages.TryGetValue((cursor, withBefore), out var page))
+        if (!_pages.TryGetValue((cursor, content), out var page))
         {
-            _pages[(cursor, withBefore)] = page = read();
-            _ = KeepAsync((cursor, withBefore), page);
+            _pages[(cursor, content)] = page = read();
+            _ = KeepAsync((cursor, content), page);
         }
 
         return page;
     }
 
     // A failure, or a page that ends where it began, must not be the answer to the next request.
-    private async Task KeepAsync((ChangeCursor, bool) key, Task<SharedPage> page)
+    private async Task KeepAsync((ChangeCursor, PageContent) key, Task<SharedPage> page)
     {
         await Task.WhenAny(page);
         if (!page.IsCompletedSuccessfully || !(await page).HasAdvanced)
@@ -50,13 +50,13 @@ internal sealed class SharedPages(TimeProvider time)
         _ = RemoveLaterAsync(key);
     }
 
-    private async Task RemoveLaterAsync((ChangeCursor, bool) key)
+    private async Task RemoveLaterAsync((ChangeCursor, PageContent) key)
     {
         await Task.Delay(s_kept, time);
         Remove(key);
     }
 
-    private void Remove((ChangeCursor, bool) key)
+    private void Remove((ChangeCursor, PageContent) key)
     {
         if (_kept.Remove(key))
         {

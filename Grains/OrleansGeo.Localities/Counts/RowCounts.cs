@@ -58,12 +58,12 @@ internal sealed class RowCounts(GatewayServices core, CatalogReader catalog, Tab
         body.WriteByte(TokenVersion);
         body.WriteInt64(count.Rows);
         body.WriteString(count.Next);
-        return SignedTokens.Seal(core.Host.TokenSecret.Span, body.Written);
+        return SignedTokens.Seal(TokenKeys.Current(core.Host), body.Written);
     }
 
     private RowCount? Open(string token)
     {
-        if (!SignedTokens.TryOpen(core.Host.TokenSecret.Span, token, out var body) || body is not [TokenKind, TokenVersion, ..])
+        if (!SignedTokens.TryOpen(TokenKeys.Of(core.Host, token), token, out var body) || body is not [TokenKind, TokenVersion, ..])
         {
             return null;
         }

@@ -16,7 +16,7 @@ internal sealed class RowEstimates(GatewayServices core, CatalogReader catalog)
         var (table, error) = await catalog.TableToReadAsync(scope, name, localOnly: false);
         var (page, span) = ((ScanPageBuilder)null!, default(KeySpan));
         if ((error ?? ScanPageBuilder.TryPlan(
-            table!.Info, name, scan, core.Host.TokenSecret.Span, out page, out span, out _)) is { } invalid)
+            table!.Info, name, scan, core.Host, out page, out span, out _)) is { } invalid)
         {
             return scope.Fail<RowEstimate>(invalid);
         }

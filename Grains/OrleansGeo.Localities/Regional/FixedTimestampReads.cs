@@ -31,6 +31,28 @@ internal readonly record struct FixedReadTimestamp(
 /// </summary>
 internal sealed class FixedTimestampReads(GatewayServices core)
 {
+    /// <summary>Test builds only: a read of the past trusts this node's record of the table, however old the record is.</summary>
+    public const string BugTrustsOldRecord = "locality.reads-past-with-old-record";
+
+    /// <summary>True if no node outside this region may be asked.</summary>
+    public static bool IsLocalOnly(ReadBound bound) =>
+        bound is ReadBound.Bounded { LocalOnly: true } or ReadBound.Exact { LocalOnly: true } or ReadBound.At { LocalOnly: true };
+
+    /// <summary>
+    /// Makes the ranges check the schema version of a read, unless this node knows every change of the table up to its timestamp. A
+    /// change that it has missed may have moved rows to partitions that it does not read.
+    /// </summary>
+    public void RequireSchemaAt(RequestState scope, TableInfo table, HlcTimestamp at)
+    {
+        var isKnown = core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved >= at
+            && core.View.TableOf(table.Id)?.Info.SchemaVersion == table.SchemaVersion;
+        if (!isKnown && !PlantedBug.Is(BugTrustsOldRecord))
+        {
+            (scope.Tables ??= new()).Add(table);
+            scope.ReliesOnSchema = true;
+        }
+    }
+
     /// <summary>Returns the timestamp of a bound that names it.</summary>
     public (FixedReadTimestamp Pin, GeoError? Error) Named(ReadBound bound, RequestState scope)
     {
@@ -188,7 +210,8 @@ internal sealed class FixedTimestampReads(GatewayServices core)
         return nearby.Count > 0 && (isClosed || nearby[0] == core.Host.Self.Id) ? nearby[0] : NodeId.None;
     }
 
-    private const long StalenessMsMax = 100L * 365 * 24 * 3600 * 1000;
+    /// <summary>The highest staleness that a read may name.</summary>
+    public const long StalenessMsMax = 100L * 365 * 24 * 3600 * 1000;
     private const int LocalTimeoutMs = 500;
     private const int LocalRetryTimeoutMs = 50;
     private readonly Dictionary<NodeId, long> _silentSince = [];

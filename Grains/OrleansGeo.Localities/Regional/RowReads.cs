@@ -34,10 +34,21 @@ internal sealed class RowReads(
             return scope.Fail<VersionedRow>(refused);
         }
 
-        return table.Info.Spec.Locality is TableLocality.RegionalByRow
-            ? await Regional.ReadAsync(scope, table.Info, key, rowKey, bound)
-            : await ReadAtAsync(scope, table.Info, key, rowKey, bound);
+        return await (bound is ReadBound.StrongRead || PastReads.IsUnchanged(table)
+            ? ReadAsync(scope, table.Info, key, rowKey, bound)
+            : ReadPastAsync(scope, table, key, rowKey, bound));
     }
+
+    // A method of its own, so that other reads do not allocate the closure.
+    private Task<GeoResult<VersionedRow>> ReadPastAsync(
+        RequestState scope, TableRecord table, ImmutableArray<Datum> key, Key rowKey, ReadBound bound) =>
+        PastReads.RunAsync(core, scope, table, (bound, null), (then, when) => ReadAsync(scope, then, key, rowKey, when));
+
+    private Task<GeoResult<VersionedRow>> ReadAsync(
+        RequestState scope, TableInfo table, ImmutableArray<Datum> key, Key rowKey, ReadBound bound) =>
+        table.Spec.Locality is TableLocality.RegionalByRow
+            ? Regional.ReadAsync(scope, table, key, rowKey, bound)
+            : ReadAtAsync(scope, table, key, rowKey, bound);
 
     /// <summary>Reads the row that is stored under a key.</summary>
     public async Task<GeoResult<VersionedRow>> ReadAtAsync(
@@ -86,9 +97,9 @@ internal sealed class RowReads(
         }
 
         return rowKeys.Length == 0 ? scope.Ok(new Listing<VersionedRow?>([]))
-            : table.Info.Spec.Locality is TableLocality.RegionalByRow
-                ? await Regional.ReadManyAsync(scope, table.Info, rowKeys, keys, bound)
-            : await ReadManyAtAsync(scope, table.Info, rowKeys, keys, bound);
+            : await PastReads.RunAsync(core, scope, table, (bound, null), (then, when) => then.Spec.Locality is TableLocality.RegionalByRow
+                ? Regional.ReadManyAsync(scope, then, rowKeys, keys, when)
+                : ReadManyAtAsync(scope, then, rowKeys, keys, when));
     }
 
     /// <summary>Reads the rows that are stored under some keys.</summary>
@@ -144,7 +155,7 @@ internal sealed class RowReads(
     {
         while (true)
         {
-            var (groups, missing) = await GroupAsync(scope, rowKeys, IsLocalOnly(bound));
+            var (groups, missing) = await GroupAsync(scope, rowKeys, FixedTimestampReads.IsLocalOnly(bound));
             if (missing is not null)
             {
                 return scope.Fail<Listing<VersionedRow?>>(missing);
@@ -158,6 +169,7 @@ internal sealed class RowReads(
                 return scope.Fail<Listing<VersionedRow?>>(error);
             }
 
+            fixedReads.RequireSchemaAt(scope, table, pin.At);
             var end = await AskAllAsync(
                 scope,
                 groups,
@@ -275,14 +287,6 @@ internal sealed class RowReads(
     /// <summary>Returns the error for a row that does not exist.</summary>
     public static GeoError NoRow(TableInfo table) =>
         new(GeoErrorKind.NotFound, "row-not-found", $"{table.Spec.Name} has no row with this key", "key");
-
-    private static bool IsLocalOnly(ReadBound bound) => bound switch
-    {
-        ReadBound.Bounded bounded => bounded.LocalOnly,
-        ReadBound.Exact exact => exact.LocalOnly,
-        ReadBound.At at => at.LocalOnly,
-        _ => false,
-    };
 
     /// <summary>The keys of a read that one range holds.</summary>
     private sealed class KeyGroup(RangeDescriptor range, ImmutableArray<Key> keys, List<int> positions)

@@ -9,6 +9,7 @@ internal sealed class ScanPageBuilder
     // The maximum number of rows that are read at a time for index entries.
     private const int LookedUpMax = 1_000;
 
+    private readonly IGatewayHost _host;
     private readonly TableInfo _table;
     private readonly ScanRequest _scan;
     private readonly RowFilter _filter;
@@ -24,9 +25,9 @@ internal sealed class ScanPageBuilder
     private bool _isFull;
 
     private ScanPageBuilder(
-        TableInfo table, TableRef name, ScanRequest scan, RowFilter filter, ImmutableArray<TablePartition> partitions)
+        IGatewayHost host, TableInfo table, TableRef name, ScanRequest scan, RowFilter filter, ImmutableArray<TablePartition> partitions)
     {
-        Partitions = partitions;
+        (_host, Partitions) = (host, partitions);
         (_table, _scan, _filter, _layout) = (table, scan, filter, RowLayout.Of(table));
         _queryHash = PageToken.HashOf(name, scan);
         _index = scan.Index is { } index ? _layout.IndexOf(index) : null;
@@ -41,6 +42,11 @@ internal sealed class ScanPageBuilder
                 || Enumerable.Range(0, _wanted.Length).Any(position => _wanted[position] && !_index.Holds(position));
         }
     }
+
+    /// <summary>The error for a page token that this cluster has not issued for the query.</summary>
+    public static GeoError BadPage { get; } = new(
+        GeoErrorKind.Invalid, "bad-page",
+        "the page token belongs to another query or cluster; send it with the parameters of the first page", "page");
 
     /// <summary>The index entries do not have all values, so their rows have to be read too.</summary>
     public bool NeedsRows { get; }
@@ -62,8 +68,8 @@ internal sealed class ScanPageBuilder
 
     public bool Descending => _scan.Descending;
 
-    /// <summary>The table's name.</summary>
-    public string TableName => _table.Spec.Name;
+    /// <summary>The table.</summary>
+    public TableInfo Table => _table;
 
     /// <summary>The partitions that are read in parallel; empty unless the table is regional by row.</summary>
     public ImmutableArray<TablePartition> Partitions { get; }
@@ -101,12 +107,12 @@ internal sealed class ScanPageBuilder
     /// <param name="table">The table.</param>
     /// <param name="name">Its name.</param>
     /// <param name="scan">The request.</param>
-    /// <param name="secret">The cluster's secret, which page tokens are signed with.</param>
+    /// <param name="host">The node, whose keys sign page tokens.</param>
     /// <param name="page">An empty page.</param>
     /// <param name="span">The span that is left to read.</param>
     /// <param name="pinned">The timestamp of the previous pages; null for the first page.</param>
     public static GeoError? TryPlan(
-        TableInfo table, TableRef name, ScanRequest scan, ReadOnlySpan<byte> secret, out ScanPageBuilder page, out KeySpan span,
+        TableInfo table, TableRef name, ScanRequest scan, IGatewayHost host, out ScanPageBuilder page, out KeySpan span,
         out HlcTimestamp? pinned)
     {
         (page, span, pinned) = (null!, default, null);
@@ -122,18 +128,23 @@ internal sealed class ScanPageBuilder
             return senseless;
         }
 
-        page = new(table, name, scan, filter, partitions);
+        page = new(host, table, name, scan, filter, partitions);
         if (scan.PageToken is not { } text)
         {
             return null;
         }
 
-        if (PageToken.TryOpen(secret, text) is not { } token || token.TableId != table.Id
+        if (PageToken.TryOpen(TokenKeys.Of(host, text), text) is not { } token || token.TableId != table.Id
             || !token.QueryHash.AsSpan().SequenceEqual(page._queryHash.AsSpan()) || token.SchemaVersion > table.SchemaVersion)
         {
+            return BadPage;
+        }
+
+        if (!token.ColumnIds.IsEmpty && !token.ColumnIds.SequenceEqual(page.NamedColumnIds()))
+        {
             return new(
-                GeoErrorKind.Invalid, "bad-page", "the page token belongs to another query; send it with the parameters of the first page",
-                "page");
+                GeoErrorKind.Unprocessable, "column-replaced",
+                "another column has taken a name that the scan uses since its first page; begin the scan again", "page");
         }
 
         (span, pinned) = (token.Rest, token.At);
@@ -289,9 +300,19 @@ internal sealed class ScanPageBuilder
 
     public ScanPage End() => new([], null);
 
-    public ScanPage End(KeySpan? rest, HlcTimestamp at, ReadOnlySpan<byte> secret) => new(
-        [.. _rows],
-        rest is { IsEmpty: false } left ? new PageToken(_table.Id, _table.SchemaVersion, _queryHash, at, left).Seal(secret) : null);
+    public ScanPage End(KeySpan? rest, HlcTimestamp at) => new([.. _rows], rest is not { IsEmpty: false } left ? null
+        : new PageToken(_table.Id, _table.SchemaVersion, _queryHash, at, left)
+        {
+            ColumnIds = _host.System.Version >= ClusterVersion.TaggedFields ? NamedColumnIds() : [],
+        }.Seal(TokenKeys.Current(_host)));
+
+    private ImmutableArray<int> NamedColumnIds()
+    {
+        var names = _scan.Where.SelectMany(NamesIn).Concat(_scan.Columns).Distinct();
+        return [.. names.Select(name => _table.ColumnIds[_layout.PositionOf(name)])];
+
+        static IEnumerable<string> NamesIn(ScanCondition one) => one.IsGroup ? one.Operands.SelectMany(NamesIn) : [one.Column];
+    }
 
     private static GeoError? CheckLimit(ScanRequest scan) => scan.Limit is >= 1 and <= GeoLimits.PageRowsMax
         ? null

@@ -96,20 +96,29 @@ public static class SessionToken
 public sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray<byte> QueryHash, HlcTimestamp At, KeySpan Rest)
 {
     private const byte Version = 1;
+    private const byte WithColumns = 2;
     private const byte Kind = (byte)'p';
+
+    /// <summary>The ids of the columns that the query names; none before <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    public ImmutableArray<int> ColumnIds { get; init; } = [];
 
     /// <summary>Returns the token as text.</summary>
     public string Seal(ReadOnlySpan<byte> secret)
     {
         var body = new CodecWriter();
         body.WriteByte(Kind);
-        body.WriteByte(Version);
+        body.WriteByte(ColumnIds.IsEmpty ? Version : WithColumns);
         body.WriteInt64(TableId);
         body.WriteInt32(SchemaVersion);
         body.WriteBytes(QueryHash.AsSpan());
         body.WriteTimestamp(At);
         body.WriteKey(Rest.Start);
         body.WriteKey(Rest.End);
+        if (!ColumnIds.IsEmpty)
+        {
+            body.WriteList(ColumnIds, static (writer, id) => writer.WriteInt32(id));
+        }
+
         return SignedTokens.Seal(secret, body.Written);
     }
 
@@ -124,13 +133,16 @@ public sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray<b
         try
         {
             var reader = new CodecReader(body.AsSpan(1));
-            reader.ReadVersion("a page token", Version);
+            var format = reader.ReadVersion("a page token", WithColumns);
             var token = new PageToken(
                 reader.ReadInt64(),
                 reader.ReadInt32(),
                 [.. reader.ReadBytes()],
                 reader.ReadTimestamp(),
-                new(reader.ReadKey(), reader.ReadKey()));
+                new(reader.ReadKey(), reader.ReadKey()))
+            {
+                ColumnIds = format == WithColumns ? reader.ReadList(static (ref reader) => reader.ReadInt32()) : [],
+            };
             reader.ExpectEnd("a page token");
             return token;
         }

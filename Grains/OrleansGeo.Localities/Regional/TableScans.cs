@@ -23,12 +23,25 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             return scope.Fail<ScanPage>(error!);
         }
 
-        if (ScanPageBuilder.TryPlan(
-            table.Info, name, scan, core.Host.TokenSecret.Span, out var page, out var span, out var pinned) is { } invalid)
+        var token = scan.PageToken is { } text ? PageToken.TryOpen(TokenKeys.Of(core.Host, text), text) : null;
+        if (token is not null && TokenKeys.AreBound(core.View) && TokenKeys.IsUnbound(core.Host, scan.PageToken!)
+            && await catalog.CheckUnboundAsync(scope, name.Database, token.At, ScanPageBuilder.BadPage) is { } foreign)
         {
-            var mayBeBehind = bound is ReadBound.StrongRead && invalid.Code is ("index-not-ready" or "unknown-index");
-            return mayBeBehind && await IsBehindAsync(scope, name, table)
-                ? await ScanAsync(scope, name, scan, bound) : scope.Fail<ScanPage>(invalid);
+            return scope.Fail<ScanPage>(foreign);
+        }
+
+        var page = await PastReads.RunAsync(
+            core, scope, table, (bound, token?.At), (then, when) => ScanAsync(scope, then, name, scan, when));
+        var mayBeBehind = token?.SchemaVersion > table.Info.SchemaVersion
+            || (bound is ReadBound.StrongRead && page.Error?.Code is "index-not-ready" or "unknown-index");
+        return mayBeBehind && await IsBehindAsync(scope, name, table) ? await ScanAsync(scope, name, scan, bound) : page;
+    }
+
+    private async Task<GeoResult<ScanPage>> ScanAsync(RequestState scope, TableInfo table, TableRef name, ScanRequest scan, ReadBound bound)
+    {
+        if (ScanPageBuilder.TryPlan(table, name, scan, core.Host, out var page, out var span, out var pinned) is { } invalid)
+        {
+            return scope.Fail<ScanPage>(invalid);
         }
 
         scope.ReliesOnSchema |= scan.Index is not null || !page.Partitions.IsEmpty;
@@ -42,7 +55,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             // The scan can match only one row, so one partition that has it is enough. Try this region first, without a wide-area hop.
             if (bound is ReadBound.StrongRead && page is { IsOfOneRow: true, Partitions.Length: > 1 }
                 && page.Partitions.Any(partition => partition.Region == core.Host.Self.Region)
-                && await ScanAsync(scope, name, scan with { Region = core.Host.Self.Region }, bound) is var near
+                && await ScanAsync(scope, table, name, scan with { Region = core.Host.Self.Region }, bound) is var near
                 && (!near.IsOk || !near.Value.Rows.IsEmpty))
             {
                 return near;
@@ -58,14 +71,14 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 
         // The timestamp of the token takes precedence over that of the session: all pages are one read, and the session has seen later
         // timestamps in other reads.
-        var consistency = $"at;ts={at}{(IsLocalOnly(bound) ? ";local-only" : string.Empty)}";
-        var pin = new FixedReadTimestamp(at, IsLocalOnly(bound), consistency, 0, core.Host.Clock.WallMillis);
+        var consistency = $"at;ts={at}{(FixedTimestampReads.IsLocalOnly(bound) ? ";local-only" : string.Empty)}";
+        var pin = new FixedReadTimestamp(at, FixedTimestampReads.IsLocalOnly(bound), consistency, 0, core.Host.Clock.WallMillis);
         return at < page.ReadableFrom
             ? scope.Fail<ScanPage>(page.TooYoung())
             : await FillAsync(scope, page, span, pin, isNextStrongPage: bound is ReadBound.StrongRead);
     }
 
-    // An index may have become ready a moment ago, and other nodes may know that already.
+    // Other nodes may know of a change already: an index may have become ready, or the previous page had a newer schema.
     private async Task<bool> IsBehindAsync(RequestState scope, TableRef name, TableRecord known) =>
         await core.RefreshSystemAsync(scope) is null
         && core.View.FindTable(name)?.Version > known.Version;
@@ -167,6 +180,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
         {
             if (scanned is null)
             {
+                fixedReads.RequireSchemaAt(scope, page.Table, pin.At);
                 var end = await AskPinnedAsync(scope, page, todo, pin);
                 if (end.Outcome is RangeOutcome.Moved && !scope.IsOver)
                 {
@@ -209,7 +223,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 
         scope.AddTimestamp(pin.At);
         var staleness = pin.Consistency == "strong" ? 0 : fixedReads.StalenessMs(pin);
-        return scope.Ok(page.End(rest, pin.At, core.Host.TokenSecret.Span), pin.Consistency, pin.At, staleness);
+        return scope.Ok(page.End(rest, pin.At), pin.Consistency, pin.At, staleness);
     }
 
     private Task<CallEnd> AskPinnedAsync(RequestState scope, ScanPageBuilder page, KeySpan span, FixedReadTimestamp pin) =>
@@ -300,12 +314,4 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 
         return latest;
     }
-
-    private static bool IsLocalOnly(ReadBound bound) => bound switch
-    {
-        ReadBound.Bounded bounded => bounded.LocalOnly,
-        ReadBound.Exact exact => exact.LocalOnly,
-        ReadBound.At at => at.LocalOnly,
-        _ => false,
-    };
 }

@@ -30,11 +30,21 @@ internal static class Domicile
     public static SuperRegion? GroupOf(DatabaseSpec spec, string region) =>
         spec.SuperRegions.FirstOrDefault(group => group.Regions.Contains(region));
 
+    /// <summary>Returns the regions that data with a home must not leave; none if it may be stored everywhere.</summary>
+    public static ImmutableArray<string> RegionsOf(DatabaseSpec spec, string home) =>
+        spec.Placement == PlacementPolicy.Restricted ? [home] : GroupOf(spec, home)?.Regions ?? [];
+
     // Empty when a key may be stored everywhere; null when this node does not know.
     private static string? Of(GatewayServices core, Key key)
     {
         if (core.Router.Find(core.View, key) is not { } range || core.View.TableOf(range.PartitionId) is not { Info: var table }
             || !core.View.Databases.TryGetValue(table.Database, out var database))
+        {
+            return null;
+        }
+
+        // Such a partition has just got its region, and its ranges may still be in the earlier one.
+        if (range.PartitionId == table.Id && table.Partitions[0] is { TakesRows: false } main && table.SharesRegion(main))
         {
             return null;
         }

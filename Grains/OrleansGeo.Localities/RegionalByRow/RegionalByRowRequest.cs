@@ -129,6 +129,11 @@ internal sealed class RegionalByRowRequest
     /// <summary>All rows of the request, each once, in a fixed order.</summary>
     public IEnumerable<RowLocations> Rows => _rows.Values.OrderBy(row => row.Name);
 
+    /// <summary>The preconditions of its writes, followed by those of its conditions, each with its row.</summary>
+    public IEnumerable<(RowLocations Row, Precondition Precondition)> Preconditions =>
+        _mapped.Writes.Select(write => (_rows[write.Key], write.Precondition))
+            .Concat(_mapped.Conditions.Select(condition => (_rows[condition.Check.Key], condition.Check.Precondition)));
+
     /// <summary>The request is a single write and not a transaction, so its errors refer to the write.</summary>
     public bool IsOneWrite { get; init; }
 
@@ -270,6 +275,16 @@ internal sealed class RegionalByRowRequest
         }
 
         return plan;
+    }
+
+    /// <summary>Returns the request with other <see cref="Preconditions"/>, in the same order.</summary>
+    public RegionalByRowRequest With(List<Precondition> preconditions)
+    {
+        var writes = _mapped.Writes.Select((write, i) => write with { Precondition = preconditions[i] });
+        var conditions = _mapped.Conditions.Select(
+            (one, i) => one with { Check = one.Check with { Precondition = preconditions[_mapped.Writes.Length + i] } });
+        var mapped = _mapped with { Writes = [.. writes], Conditions = [.. conditions] };
+        return new(_request, mapped, _tables, _regional) { IsOneWrite = IsOneWrite };
     }
 
     /// <summary>Returns the answer after the plan was written.</summary>

@@ -49,7 +49,12 @@ internal sealed partial class RegionalByRowRequests(
     /// <param name="scope">The state of the request.</param>
     /// <param name="request">The request.</param>
     /// <param name="name">The request's id and body hash; null without an idempotency key.</param>
-    public async Task<RegionalByRowAnswer> RunAsync(RequestState scope, RegionalByRowRequest request, RequestName? name)
+    /// <param name="rehomed">
+    /// If the request rehomes a row, its stored key. Each attempt is then named after the version that it moves: see
+    /// <see cref="RehomedVersions"/>.
+    /// </param>
+    public async Task<RegionalByRowAnswer> RunAsync(
+        RequestState scope, RegionalByRowRequest request, RequestName? name, Key? rehomed = null)
     {
         scope.ReliesOnSchema = true;
         foreach (var table in request.Tables)
@@ -60,7 +65,7 @@ internal sealed partial class RegionalByRowRequests(
         var round = 0;
         for (; !scope.IsOver; round++)
         {
-            if (await AttemptAsync(scope, request, name, round == 0) is { } ended)
+            if (await AttemptAsync(scope, request, name, rehomed, round == 0) is { } ended)
             {
                 return ended;
             }
@@ -127,7 +132,8 @@ internal sealed partial class RegionalByRowRequests(
     }
 
     // Null when the request has to be tried again.
-    private async Task<RegionalByRowAnswer?> AttemptAsync(RequestState scope, RegionalByRowRequest request, RequestName? name, bool isFirst)
+    private async Task<RegionalByRowAnswer?> AttemptAsync(
+        RequestState scope, RegionalByRowRequest request, RequestName? name, Key? rehomed, bool isFirst)
     {
         var origin = request.OriginOf(core.Host.Self.Region, scope.Region, name is not null);
         var (found, latest, at, error) = await FindAsync(scope, request, origin, isFirst);
@@ -146,6 +152,13 @@ internal sealed partial class RegionalByRowRequests(
         else if (hasExpiry && await RemoveExpiredAsync(scope, found, at) is (true, var unremoved))
         {
             return unremoved is null ? null : new(null, null, unremoved);
+        }
+
+        (request, error) = await AcceptMovesAsync(scope, request, found);
+        name = rehomed is { } from ? RehomedVersions.NameOfMove(request.Rows.First(), from, found) : name;
+        if (error is not null || (rehomed is not null && name is null))
+        {
+            return new(null, null, error ?? RowReads.NoRow(request.Tables.First()));
         }
 
         var plan = request.Decide(found, origin, isContended: !isFirst);
@@ -187,6 +200,29 @@ internal sealed partial class RegionalByRowRequests(
             : body.RecordedRefusal is { } recorded ? new(null, null, request.ErrorOf(recorded))
             : body.HasConflict ? null
             : new(null, null, made.Error);
+    }
+
+    private async ValueTask<(RegionalByRowRequest Request, GeoError? Error)> AcceptMovesAsync(
+        RequestState scope, RegionalByRowRequest request, Dictionary<Key, FoundValue> found)
+    {
+        if (!request.Preconditions.Any(static one => RehomedVersions.Concerns(one.Row.Table, one.Precondition)))
+        {
+            return (request, null);
+        }
+
+        var (versions, extended) = (new RehomedVersions(core, rows), new List<Precondition>());
+        foreach (var (row, given) in request.Preconditions)
+        {
+            var (precondition, error) = await versions.ExtendAsync(scope, row, row.FoundIn(found), given);
+            if (error is not null)
+            {
+                return (request, error);
+            }
+
+            extended.Add(precondition);
+        }
+
+        return (request.With(extended), null);
     }
 
     // Reads the likely places first, and the other places only for rows that were not there. The rows of the last read are valid at one

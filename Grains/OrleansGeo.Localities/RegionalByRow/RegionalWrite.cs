@@ -107,12 +107,7 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
     // Rows that are already in a partition that accepts no new rows can still be written.
     private static GeoError? CheckOpen(RowRegions regions, RowWrite write, TablePartition? home) =>
         home is not { TakesRows: false } || write.Kind is WriteKind.Delete or WriteKind.Increment
-            || (write.Kind == WriteKind.Merge && regions.FollowsFromKey) ? null : new(
-            GeoErrorKind.Conflict,
-            "region-closed",
-            $"{home.Region} accepts no new rows now: the region is being added, or was dropped, or the table is changing its locality",
-            regions.Name,
-            RetryAfterMs: 1000);
+            || (write.Kind == WriteKind.Merge && regions.FollowsFromKey) ? null : regions.Closed(home.Region);
 
     private static Datum Given(RowRegions regions, RowLayout layout, RowWrite write)
     {

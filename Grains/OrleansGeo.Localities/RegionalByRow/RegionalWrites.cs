@@ -102,10 +102,15 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
         write.Key,
         new RangeOperation.Write([write], name.Id, name.BodyHash, name.RetainMs, isNamed)
         {
-            Checks = mustBeThere ? [new(write.Key, Precondition.Exists, null, false)] : [],
+            Checks = mustBeThere ? [new(write.Key, GuardOf(table, write), null, false)] : [],
             ChecksAreGuards = mustBeThere && isNamed,
             Expiry = RowLayout.Of(table).Expiry,
         });
+
+    // The range must not refuse a version that the row had before it was rehomed.
+    private static Precondition GuardOf(TableInfo table, KeyWrite write) => RehomedVersions.Concerns(table, write.Precondition)
+        ? Precondition.Exists with { IfMatch = write.Precondition.IfMatch }
+        : Precondition.Exists;
 
     // The answer is not final if the row is not there, if an attempt over several ranges has claimed the request, or if the range cannot be
     // reached: the row may be in another region.

@@ -1,9 +1,12 @@
+using OrleansGeo.Transactions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Moves rows to the region that uses them, if their table asks for that. A row moves here once callers of this node have used it several
 /// times without a write by others in between. The move runs in the background and delays no answer. A row that left this region a moment
-/// ago stays away for a while, so that two regions that use it equally do not pass it back and forth.
+/// ago stays away for a while, so that two regions that use it equally do not pass it back and forth. No row leaves its super
+/// region in this way.
 /// </summary>
 internal sealed class Rehoming(GatewayServices core, RegionalByRowRequests regionalByRow, RegionalReads reads)
 {
@@ -24,7 +27,7 @@ internal sealed class Rehoming(GatewayServices core, RegionalByRowRequests regio
         var regions = RowLayout.Of(table).Regions!;
         if (policy == RehomePolicy.Never || (policy == RehomePolicy.OnWrite && before is null)
             || table.PartitionIn(core.Host.Self.Region) is not { } here || regions.PartitionOf(row.Key) == here
-            || DroppedTables.IsKeptName(table.Spec.Name))
+            || DroppedTables.IsKeptName(table.Spec.Name) || !MayLeave(table, regions.PartitionOf(row.Key).Region))
         {
             return;
         }
@@ -32,27 +35,30 @@ internal sealed class Rehoming(GatewayServices core, RegionalByRowRequests regio
         var nowMs = (long)core.Host.Time.GetElapsedTime(0).TotalMilliseconds;
         if (_counter.Note(regions.NameOf(row.Key), before ?? row.Version, row.Version, nowMs) && _moving < MovingMax)
         {
-            _ = MoveAsync(table, key, regions.NameOf(row.Key), here);
+            _ = MoveAsync(table, key, row.Key, here);
         }
     }
 
-    private async Task MoveAsync(TableInfo table, ImmutableArray<Datum> key, Key name, TablePartition here)
+    private bool MayLeave(TableInfo table, string home) => core.View.Databases.TryGetValue(table.Database, out var database)
+        && Domicile.GroupOf(database.Spec, home)?.Regions.Contains(core.Host.Self.Region) is not false;
+
+    private async Task MoveAsync(TableInfo table, ImmutableArray<Datum> key, Key from, TablePartition here)
     {
         _moving++;
         try
         {
             var scope = new RequestState(core.Host, new(s_timeout), HlcTimestamp.Zero, CancellationToken.None);
-            if (await reads.WasHereAsync(scope, table, key, name, here, StayAwayMs))
+            var regions = RowLayout.Of(table).Regions!;
+            if (await reads.WasHereAsync(scope, table, key, regions.NameOf(from), here, StayAwayMs))
             {
                 return;
             }
 
-            var regions = RowLayout.Of(table).Regions!;
             var move = new RowWrite(
                 WriteKind.Merge, key, [new(regions.Name, Datum.FromString(here.Region))], Precondition.Exists);
             if (RegionalWrite.TryMap(table, move, RowWrites.Unnamed(core).Id.AsSpan(), here, out var mapped) is null)
             {
-                await regionalByRow.RunAsync(scope, RegionalByRowRequest.Of(table, move, mapped), null);
+                await regionalByRow.RunAsync(scope, RegionalByRowRequest.Of(table, move, mapped), RequestName.None, from);
             }
         }
         finally

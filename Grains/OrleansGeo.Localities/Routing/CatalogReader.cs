@@ -39,6 +39,19 @@ internal sealed class CatalogReader(GatewayServices core)
         return end.Outcome is RangeOutcome.Found found ? (found, null) : (null, end.Error ?? Unexpected(end.Outcome));
     }
 
+    /// <summary>
+    /// Checks an unbound token (see <see cref="TokenKeys"/>). This installation of the cluster can have issued it only if it had the
+    /// database at the timestamp of the token. Returns null if so, else the given refusal or the error that prevents the check.
+    /// </summary>
+    public async Task<GeoError?> CheckUnboundAsync(RequestState scope, string database, HlcTimestamp at, GeoError refusal)
+    {
+        var key = SystemKeys.Database(database);
+        var end = await core.AskAsync(scope, key, new RangeOperation.Get([key], HlcTimestamp.Earlier(at, core.Host.Clock)));
+        return end.Outcome is not RangeOutcome.Found found ? end.Error ?? Unexpected(end.Outcome)
+            : found.Values[0].Value is null ? refusal
+            : null;
+    }
+
     /// <summary>Reads a span of the system range strongly, in pages.</summary>
     public async Task<(List<FoundValue> Rows, GeoError? Error)> ScanAsync(RequestState scope, KeySpan span)
     {

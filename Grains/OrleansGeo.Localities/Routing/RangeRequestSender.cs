@@ -82,14 +82,14 @@ internal sealed class RangeRequestSender
             var range = _before ? _core.Router.FindBefore(_core.View, _route) : _core.Router.Find(_core.View, _route);
             if (_scope.IsOver || (_isOnce && _hasOpenAttempt))
             {
-                return AtDeadline(range);
+                return _scope.Ended(AtDeadline(range));
             }
 
             if (range is null)
             {
                 if (await FindRangeAsync() is { } error)
                 {
-                    return new(null, error);
+                    return _scope.Ended(new(null, error));
                 }
 
                 continue;
@@ -97,7 +97,7 @@ internal sealed class RangeRequestSender
 
             if (!_hasOpenAttempt && _isWrite && _core.Availability.KnownLoss(range) is { } loss)
             {
-                return new(null, WithEffect(loss));
+                return _scope.Ended(new(null, WithEffect(loss)));
             }
 
             var target = NextTarget(range);
@@ -105,7 +105,7 @@ internal sealed class RangeRequestSender
             {
                 if (await EndRoundAsync(range) is { } end)
                 {
-                    return end;
+                    return _scope.Ended(end);
                 }
 
                 continue;
@@ -119,7 +119,7 @@ internal sealed class RangeRequestSender
             }
             else if (HandleAnswer(range, target, result) is { } end)
             {
-                return end;
+                return _scope.Ended(end);
             }
         }
     }

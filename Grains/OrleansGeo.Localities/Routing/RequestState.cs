@@ -22,6 +22,7 @@ internal sealed class RequestState
     private CallTimer _slowestCall;
     private TimeSpan _slowestCallTime;
     private TimeSpan _pauses;
+    private GeoError? _lastError;
     private int _calls;
 
     public RequestState(IGatewayHost host, RequestOptions options, HlcTimestamp session, CancellationToken cancellation)
@@ -77,6 +78,9 @@ internal sealed class RequestState
         get => _whole._rowsToRemove;
         set => _whole._rowsToRemove = value;
     }
+
+    /// <summary>The error of the last call to a range that ended without an outcome; null if there was none. All parts share it.</summary>
+    public GeoError? LastError => _whole._lastError;
 
     /// <summary>The client's cancellation.</summary>
     public CancellationToken Cancellation { get; }
@@ -201,6 +205,13 @@ internal sealed class RequestState
     /// <summary>Measures a call to a replica until the result is disposed.</summary>
     public CallTimer TimeCall(RangeOperation operation, RangeId range, NodeId node) => new(_whole, operation, range, node);
 
+    /// <summary>Records how a call to a range has ended, and returns that.</summary>
+    public CallEnd Ended(CallEnd end)
+    {
+        _whole._lastError = end.Error ?? _whole._lastError;
+        return end;
+    }
+
     /// <summary>Records a pause before a retry.</summary>
     public void AddPause(TimeSpan pause) => _whole._pauses += pause;
 
@@ -238,7 +249,7 @@ internal sealed class RequestState
             CausalPath.RoundTrips(Path),
             _host.Time.GetElapsedTime(_started).TotalMilliseconds,
             CausalPath.OutboundLegs(Path, view),
-            Seen == HlcTimestamp.Zero ? null : SessionToken.Seal(_host.TokenSecret.Span, Seen))
+            Seen == HlcTimestamp.Zero ? null : SessionToken.Seal(TokenKeys.Current(_host), Seen))
         {
             Route = Route,
         };

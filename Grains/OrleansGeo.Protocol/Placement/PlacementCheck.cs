@@ -29,7 +29,7 @@ public sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNode
     /// </summary>
     internal static RangeNeeds? NeedsOf(SystemView view, RangeDescriptor range) =>
         view.TableOf(range.PartitionId) is { Info: var table } && view.Databases.TryGetValue(table.Database, out var database)
-        && (!view.Dropped.ContainsKey(table.Id) || DroppedTables.HasHome(view, table))
+        && !IsOutdated(table, range) && (!view.Dropped.ContainsKey(table.Id) || DroppedTables.HasHome(view, table))
             ? RangeNeeds.Of(
                 database.Spec, view.Dropped.ContainsKey(table.Id) ? DroppedTables.FitTo(database.Spec, table) : table, range.PartitionId)
             : null;
@@ -46,6 +46,10 @@ public sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNode
             PreferencesToday = now.LeasePreferences,
             Move = move,
         });
+
+    // The partition may have got another region since, and rows that must not follow it back to the earlier one.
+    private static bool IsOutdated(TableInfo table, RangeDescriptor range) => table.Spec.Locality is TableLocality.RegionalByRow
+        && range.MinSchemaVersion > table.SchemaVersion && range.MinSchemaVersion != RangeDescriptor.DroppedSchema;
 
     // Such a move adds a non-voter in a region that has a replica, and exchanges the two in a joint configuration. The voters before and
     // after the exchange are both right.

@@ -62,7 +62,8 @@ public sealed class RowIndex
         }
 
         // If the values determine the partition of the row, or the row itself, they have to be compared only there.
-        IsUniqueInPartition = layout.Regions is not { } regions || _restOfKey.Length == 0 || regions.FollowsFrom(exact);
+        IsUniqueInPartition = layout.Regions is not { } regions || _restOfKey.Length == 0
+            || (regions.FollowsFrom(exact) && !regions.Partitions.Any(layout.Table.SharesRegion));
     }
 
     /// <summary>The definition of the index.</summary>
@@ -133,7 +134,7 @@ public sealed class RowIndex
             row[_values[i]] = stored[i].IsNull ? row[_values[i]] : stored[i];
         }
 
-        if (_layout.Regions is { } regions)
+        if (_layout.Regions is { Position: >= 0 } regions)
         {
             row[regions.Position] = Datum.FromString(regions.PartitionOf(entry).Region);
         }

@@ -39,7 +39,7 @@ public sealed class RowLayout
         }
 
         Regions = table.Spec.Locality is TableLocality.RegionalByRow locality
-            ? new(table, locality, KeyPositions, name => _positions[name])
+            ? new(table, locality, KeyPositions, PositionOf)
             : null;
 
         // The region follows from where the row is stored, and is not stored with it. Ids ascend with positions, because new columns are
@@ -144,7 +144,7 @@ public sealed class RowLayout
     public Datum[] Decode(ReadOnlySpan<Datum> key, Key stored, ReadOnlySpan<byte> value)
     {
         var row = Decode(key, value);
-        if (Regions is { IsInKey: false } regions)
+        if (Regions is { IsInKey: false, Position: >= 0 } regions)
         {
             row[regions.Position] = Datum.FromString(regions.PartitionOf(stored).Region);
         }

@@ -28,11 +28,11 @@ public sealed class RowRegions
         _prefixes = [.. table.Partitions.Select(partition => TableKeys.Prefix(partition.Id).Array)];
     }
 
-    /// <summary>The region column's position in the table.</summary>
+    /// <summary>The region column's position in the table; -1 in a former layout whose region column was dropped since.</summary>
     public int Position { get; }
 
     /// <summary>The region column's name.</summary>
-    public string Name => _table.Spec.Columns[Position].Name;
+    public string Name => Position < 0 ? string.Empty : _table.Spec.Columns[Position].Name;
 
     /// <summary>True when the region column is part of the key.</summary>
     public bool IsInKey => _inKey >= 0;
@@ -133,11 +133,22 @@ public sealed class RowRegions
 
     /// <summary>Returns the partition of a region, or an error when the table has none there.</summary>
     public (TablePartition? Partition, GeoError? Error) PartitionIn(string region) =>
-        _table.PartitionIn(region) is { } partition ? (partition, null) : (null, new(
+        _table.PartitionIn(region) is { } partition ? (partition, null)
+        : _table.GatherRegion is not null ? (null, Closed(region))
+        : (null, new(
             GeoErrorKind.Unprocessable,
             "region-not-in-database",
-            $"{DatumText.Quote(region)} is not a region of the database: {string.Join(", ", Partitions.Select(one => one.Region))}",
+            $"{DatumText.Quote(region)} is not a region of the database: "
+            + string.Join(", ", Partitions.Select(static one => one.Region).Where(static one => one.Length > 0).Distinct()),
             Name));
+
+    /// <summary>The error for a write that would bring a row to a region that accepts none.</summary>
+    public GeoError Closed(string region) => new(
+        GeoErrorKind.Conflict,
+        "region-closed",
+        $"{region} accepts no new rows now: the region is being added, or was dropped, or the table is changing its locality",
+        Name,
+        RetryAfterMs: 1000);
 
     /// <summary>The error for a write that contains another region than the computed one.</summary>
     public GeoError NotComputed(string? region) => new(

@@ -19,6 +19,9 @@ public sealed record OperationRecord(
     private const byte WithIndex = 2;
     private const byte WithJob = 3;
 
+    // The obstacle, followed by a record of another format.
+    private const byte WithObstacle = 4;
+
     /// <summary>The change of the database; null when a table was changed.</summary>
     public DatabaseChange? Change { get; init; }
 
@@ -37,6 +40,9 @@ public sealed record OperationRecord(
     /// <summary>The state of the job that executes the operation; null for changes of placement and work on indexes.</summary>
     public JobState? Job { get; init; }
 
+    /// <summary>The error that ended its last step; null if there was none. Needs <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    public string? Obstacle { get; init; }
+
     /// <summary>True when the operation changes the placement of data, which the leaders of the ranges then move.</summary>
     public bool MovesData => Index is null && Job is null;
 
@@ -53,6 +59,12 @@ public sealed record OperationRecord(
     public byte[] Encode()
     {
         var writer = new CodecWriter();
+        if (Obstacle is not null && !HasEnded)
+        {
+            writer.WriteByte(WithObstacle);
+            writer.WriteString(Obstacle);
+        }
+
         writer.WriteByte(Job is not null ? WithJob : Index is not null ? WithIndex : Plain);
         writer.WriteString(Id);
         writer.WriteString(Database);
@@ -81,7 +93,9 @@ public sealed record OperationRecord(
     public static OperationRecord Decode(ReadOnlySpan<byte> bytes, HlcTimestamp version)
     {
         var reader = new CodecReader(bytes);
-        var format = reader.ReadVersion("an operation record", WithJob);
+        var format = reader.ReadVersion("an operation record", WithObstacle);
+        var obstacle = format == WithObstacle ? reader.ReadString() : null;
+        format = obstacle is null ? format : reader.ReadVersion("an operation record", WithJob);
         var (id, database, table) = (reader.ReadString(), reader.ReadString(), reader.ReadOptionalString());
         var state = reader.ReadEnum<OperationState>("operation state");
         var operation = new OperationRecord(id, database, table, state, reader.ReadTimestamp(), reader.ReadOptionalTimestamp())
@@ -93,6 +107,7 @@ public sealed record OperationRecord(
             Ranges = reader.ReadInt32(),
             Index = format == WithIndex ? IndexJobState.Read(ref reader) : null,
             Job = format == WithJob ? JobState.Read(ref reader) : null,
+            Obstacle = obstacle,
             Version = version,
         };
         reader.ExpectEnd("an operation record");

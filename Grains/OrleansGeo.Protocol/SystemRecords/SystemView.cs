@@ -81,6 +81,9 @@ public sealed record SystemView(
     /// <summary>Dropped tables that still have ranges, by id. See <see cref="DroppedTables"/>.</summary>
     public ImmutableSortedDictionary<long, TableRecord> Dropped { get; init; } = ImmutableSortedDictionary<long, TableRecord>.Empty;
 
+    /// <summary>The traces of tables that are being removed or are gone, by id.</summary>
+    public ImmutableSortedDictionary<long, RemovedTable> Removed { get; init; } = ImmutableSortedDictionary<long, RemovedTable>.Empty;
+
     /// <summary>The ids of renamed tables, by their former names.</summary>
     public ImmutableSortedDictionary<(string Database, string Table), long> FormerTableNames { get; init; } =
         ImmutableSortedDictionary<(string, string), long>.Empty.WithComparers(TableNameComparer.Instance);
@@ -125,7 +128,7 @@ public sealed record SystemView(
 /// 'l' the highest node id assigned by a join · 'x' id of a lost range: its recovery · 'y' id of a lost range, node id: the writes that the
 /// node still has of it · 'z' table id: a dropped table · 'v' the last recovery of the system range.
 /// 'a' database name 0x00 former name of a table: the id of the table · 'b' name: a schedule of backups · 'e' the cluster version ·
-/// 'u' the instance id.
+/// 'u' the instance id · 'g' table id: the trace of a removed table.
 /// </summary>
 public static class SystemKeys
 {
@@ -202,6 +205,9 @@ public static class SystemKeys
 
     /// <summary>A dropped table that still has ranges.</summary>
     public static Key Dropped(long table) => WithNumber('z', table);
+
+    /// <summary>The trace of a table that is being removed or is gone.</summary>
+    public static Key Removed(long table) => WithNumber('g', table);
 
     /// <summary>The number in the key of a node or range.</summary>
     public static long NumberOf(Key key) => global::System.Buffers.Binary.BinaryPrimitives.ReadInt64BigEndian(key.Span[2..]);

@@ -117,6 +117,8 @@ public sealed class SystemViewBuilder
                 return view with { Recovery = SystemRecoveryRecord.Decode(change.Value) };
             case 'x' or 'y':
                 return ApplyRecovery(view, change);
+            case 'g' when rest.Length == 8:
+                return ApplyRemoved(view, SystemKeys.NumberOf(change.Key), change.Value);
             case 'z' when rest.Length == 8:
                 return ApplyDropped(view, SystemKeys.NumberOf(change.Key), change);
             default:
@@ -155,6 +157,9 @@ public sealed class SystemViewBuilder
             FormerTableNames = change.Value is null ? view.FormerTableNames.Remove((database, table))
                 : view.FormerTableNames.SetItem((database, table), SystemRecords.DecodeNextId(change.Value)),
         };
+
+    private static SystemView ApplyRemoved(SystemView view, long id, byte[]? value) =>
+        view with { Removed = value is null ? view.Removed.Remove(id) : view.Removed.SetItem(id, RemovedTable.Decode(value)) };
 
     private static SystemView ApplyDropped(SystemView view, long id, SystemChange change)
     {

@@ -30,6 +30,12 @@ internal static class TableTags
         new(
             3, static table => !table.FormerNames.IsEmpty, static (writer, table) => writer.WriteStrings(table.FormerNames),
             static (ref reader, table) => table with { FormerNames = reader.ReadStrings() }),
+        new(
+            4, static table => !table.FormerLayouts.IsEmpty, static (writer, table) => writer.WriteList(table.FormerLayouts, WriteLayout),
+            static (ref reader, table) => table with { FormerLayouts = reader.ReadList(ReadLayout) }),
+        new(
+            5, static table => table.GatherRegion is not null, static (writer, table) => writer.WriteString(table.GatherRegion!),
+            static (ref reader, table) => table with { GatherRegion = reader.ReadString() }),
         RowExpiry.Tag,
     ];
 
@@ -61,4 +67,14 @@ internal static class TableTags
 
         return table;
     }
+
+    private static void WriteLayout(CodecWriter writer, FormerLayout layout)
+    {
+        writer.WriteTimestamp(layout.Until);
+        writer.WriteInt32(layout.RegionColumnId);
+        LocalityCodec.WritePartitions(writer, layout.Partitions);
+    }
+
+    private static FormerLayout ReadLayout(ref CodecReader reader) =>
+        new(reader.ReadTimestamp(), reader.ReadInt32(), LocalityCodec.ReadPartitions(ref reader));
 }

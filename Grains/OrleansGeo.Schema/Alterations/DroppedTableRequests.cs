@@ -36,7 +36,7 @@ internal sealed class DroppedTableRequests(
         var body = RequestIds.Hash($"purge table {dropped.Database} {dropped.Table}");
         var end = await commit.RunAsync(scope, new(dropped.Database, SystemKeys.Dropped(id), idempotencyKey, body), async () =>
             await core.RefreshSystemAsync(scope) is { } late ? (null, late)
-            : DroppedTables.Find(core.View, dropped) is { } table ? (new([DroppedTableCleanup.Purge(table)]), null)
+            : DroppedTables.Find(core.View, dropped) is { } table ? (new(DroppedTableCleanup.Purge(table)), null)
             : (null, NotKept(dropped)));
         return end.Error is { } failed ? scope.Fail<TableInfo>(failed) : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
     }

@@ -61,7 +61,7 @@ internal sealed class RowDeletionJob(
     };
 
     private GeoError? TryPlan(TableInfo table, RowSelection rows, out ScanPageBuilder page, out KeySpan span) => ScanPageBuilder.TryPlan(
-        table, new(table.Database, table.Spec.Name), ScanOf(table, rows), core.Host.TokenSecret.Span, out page, out span, out _);
+        table, new(table.Database, table.Spec.Name), ScanOf(table, rows), core.Host, out page, out span, out _);
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, RowSelection rows, string id)
     {
@@ -162,7 +162,8 @@ internal sealed class RowDeletionJob(
             await throttle.RestAsync();
         }
 
-        return (deleted, found.Value.Next is { } token ? PageToken.TryOpen(core.Host.TokenSecret.Span, token)!.Rest.Start : span.End, null);
+        var next = found.Value.Next is { } token ? PageToken.TryOpen(TokenKeys.Of(core.Host, token), token)!.Rest.Start : span.End;
+        return (deleted, next, null);
 
         bool IsWanted(FoundValue row, HlcTimestamp at) => PlantedBug.Is(BugNoRecheck)
             || filter.Matches(layout.Decode(RowMapper.KeyOf(row.Key).AsSpan(), row.Key, row.Value));

@@ -47,7 +47,7 @@ internal sealed class ExplainedReads(GatewayServices core, FixedTimestampReads p
     {
         var name = new TableRef(table.Database, table.Spec.Name);
         if (ScanPageBuilder.TryPlan(
-            table, name, scan, core.Host.TokenSecret.Span, out var page, out var span, out var pinned) is { } invalid)
+            table, name, scan, core.Host, out var page, out var span, out var pinned) is { } invalid)
         {
             return Planned.Refused(invalid);
         }

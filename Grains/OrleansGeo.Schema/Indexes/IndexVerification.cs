@@ -17,6 +17,8 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
             return new(job with { At = HlcTimestamp.Later(core.Host.Clock, index.State.ReadableFrom) }, false);
         }
 
+        table = PastTables.At(table, job.At);
+        index = RowLayout.Of(table).IndexOf(index.Spec.Name)!;
         var throttle = new IndexJobThrottle(core);
         var pin = new FixedReadTimestamp(job.At, false, $"at;ts={job.At}", 0, core.Host.Clock.WallMillis);
         foreach (var span in IndexSpans.All(table, job.IndexId, job.Next))

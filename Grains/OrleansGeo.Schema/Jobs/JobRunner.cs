@@ -14,6 +14,7 @@ internal sealed class JobRunner(GatewayServices core, CatalogCommit commit)
     // After this time, another operation of the same kind gets its turn.
     private static readonly TimeSpan s_turnTime = TimeSpan.FromSeconds(3);
     private readonly List<Turns> _kinds = [];
+    private readonly OperationObstacles _obstacles = new(core, commit);
 
     /// <summary>Adds the job for a kind of operation.</summary>
     public void Add(IOperationJob job) => Add(
@@ -78,7 +79,7 @@ internal sealed class JobRunner(GatewayServices core, CatalogCommit commit)
         {
             while (core.Host.Time.GetElapsedTime(began) < s_turnTime
                 && core.View.Operations.TryGetValue(id, out var operation) && IsOpen(operation)
-                && await kind.StepAsync(NewScope(), operation))
+                && await StepAsync(kind, operation))
             {
                 // The record determines the next step.
             }
@@ -87,6 +88,24 @@ internal sealed class JobRunner(GatewayServices core, CatalogCommit commit)
         {
             kind.IsBusy = false;
         }
+    }
+
+    // A step that records its progress removes the obstacle with it. A job that has recorded what it waits for needs no second reason.
+    private async Task<bool> StepAsync(Turns kind, OperationRecord operation)
+    {
+        var scope = NewScope();
+        if (await kind.StepAsync(scope, operation with { Obstacle = null }))
+        {
+            return true;
+        }
+
+        if (core.View.Operations.GetValueOrDefault(operation.Id)?.Version == operation.Version)
+        {
+            var error = scope.LastError?.Detail;
+            await _obstacles.RecordAsync(operation.Id, error != operation.Job?.Waits ? error : null);
+        }
+
+        return false;
     }
 
     private async Task<bool> RecordAsync(OperationRecord operation, JobStep step)

@@ -20,6 +20,7 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
 {
+    private const int TracesRemovedMax = 100;
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(5);
     private long _last;
     private bool _isBusy;
@@ -42,10 +43,20 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
         }
     }
 
-    /// <summary>Returns the write that begins the removal of a kept table.</summary>
-    public static KeyWrite Purge(TableRecord table) => new(
-        WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(DroppedTables.Purged(table.Info)),
-        Precondition.VersionIs(table.Version));
+    /// <summary>Returns the writes that begin the removal of a kept table.</summary>
+    public static ImmutableArray<KeyWrite> Purge(TableRecord table) =>
+    [
+        new(
+            WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(DroppedTables.Purged(table.Info)),
+            Precondition.VersionIs(table.Version)),
+        WriteTrace(table.Info.Id, new(table.Info.Database, table.Version)),
+    ];
+
+    private static KeyWrite WriteTrace(long table, RemovedTable trace) =>
+        new(WriteKind.Put, SystemKeys.Removed(table), trace.Encode(), Precondition.None);
+
+    // No feed has the rows of a table that was being restored.
+    private bool HasFeed(TableInfo table) => core.View.Databases.ContainsKey(table.Database) && !UnfinishedTables.IsName(table.Spec.Name);
 
     private bool IsKept(TableRecord table) =>
         DroppedTables.MayBeKept(core.View, table.Info) && core.Host.Clock < table.Version.AddMillis(core.Host.VersionRetentionMs);
@@ -91,6 +102,13 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
 
     private async Task RemoveAsync(RequestState scope, TableRecord table)
     {
+        var trace = RemovedTable.Of(core.View, table);
+        if (HasFeed(table.Info) && DroppedTables.HasHome(core.View, table.Info)
+            && core.Host.Clock < trace.DroppedAt.AddMillis(RemovedTable.GraceMs))
+        {
+            return;
+        }
+
         var (entries, unread) = await catalog.ScanAsync(scope, SystemKeys.Ranges);
         if (unread is not null)
         {
@@ -102,6 +120,13 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
         writes.Add(new(WriteKind.Delete, SystemKeys.Dropped(table.Info.Id), default, Precondition.VersionIs(table.Version)));
         writes.AddRange(entries.Where(entry => table.Info.HomeOf(RangeDescriptor.Decode(entry.Value).PartitionId) is not null)
             .Select(static entry => new KeyWrite(WriteKind.Delete, entry.Key, default, Precondition.VersionIs(entry.Version))));
+        writes.Add(HasFeed(table.Info) ? WriteTrace(table.Info.Id, trace) : KeyWrite.Nothing(SystemKeys.Removed(table.Info.Id)));
+        writes.AddRange(core.View.Removed.Where(other => !core.View.Dropped.ContainsKey(other.Key) && IsObsolete(other.Value))
+            .Take(TracesRemovedMax).Select(static other => KeyWrite.Nothing(SystemKeys.Removed(other.Key))));
         await commit.WriteOnceAsync(scope, writes.ToImmutable());
+
+        bool IsObsolete(RemovedTable other) => !core.View.Databases.ContainsKey(other.Database)
+            || (HasFeed(table.Info) && other.Database == trace.Database && other.DroppedAt <= trace.DroppedAt
+                && other.DroppedAt.AddMillis(core.Host.VersionRetentionMs) < core.Host.Clock);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class OperationProgress(GatewayServices core)
         {
             return new(
                 operation.Id, state.Kind, operation.Database, operation.Table, state.What, operation.State, operation.Begun,
-                operation.Ended, state.Ranges, state.RangesDone, state.Waits)
+                operation.Ended, state.Ranges, state.RangesDone, WithObstacle(state.Waits, operation))
             {
                 Examined = state.Examined,
                 Failure = state.Failure,
@@ -27,17 +27,17 @@ internal sealed class OperationProgress(GatewayServices core)
         }
 
         var (kind, what) = operation.Change is { } change
-            ? DatabaseChanges.Describe(change) : ("change-table", TableLocalityChanges.Describe(operation.Move ?? new()));
-        var (ranges, done, waits) = (0, 0, (string?)null);
+            ? DatabaseChanges.Describe(change) : (TableLocalityChanges.Kind, TableLocalityChanges.Describe(operation.Move ?? new()));
+        var (ranges, done, waits, pending) = (0, 0, (string?)null, (string?)null);
         var lost = ImmutableArray.CreateBuilder<LostRange>();
         var placement = CheckPlacement();
         foreach (var (range, table) in operation.HasEnded ? [] : RangesOf(operation))
         {
             ranges++;
+            pending ??= PendingChange(table);
             if (Difference(range, placement, operation) is not { } difference)
             {
                 done++;
-                waits ??= PendingChange(table);
                 continue;
             }
 
@@ -50,6 +50,7 @@ internal sealed class OperationProgress(GatewayServices core)
             }
         }
 
+        waits = pending is null ? waits : waits is null ? WithObstacle(pending, operation) : $"{WithObstacle(pending, operation)}; {waits}";
         return new(
             operation.Id, kind, operation.Database, operation.Table, what, operation.State, operation.Begun, operation.Ended,
             operation.HasEnded ? operation.Ranges : ranges, operation.HasEnded ? operation.Ranges : done, waits)
@@ -74,7 +75,7 @@ internal sealed class OperationProgress(GatewayServices core)
             operation.Id, kind, operation.Database, operation.Table, what, operation.State, operation.Begun, operation.Ended,
             operation.HasEnded ? operation.Ranges : ranges.Length,
             operation.HasEnded ? operation.Ranges : ranges.Count(range => range.Span.End <= job.Next),
-            operation.HasEnded ? null : WaitsFor(operation, job))
+            operation.HasEnded ? null : WithObstacle(WaitsFor(operation, job), operation))
         {
             Index = job.Work.Name,
             Examined = job.Examined,
@@ -83,6 +84,9 @@ internal sealed class OperationProgress(GatewayServices core)
             Findings = job.Findings,
         };
     }
+
+    private static string? WithObstacle(string? step, OperationRecord operation) =>
+        operation.Obstacle is not { } obstacle ? step : step is null ? obstacle : $"{step}: {obstacle}";
 
     private string WaitsFor(OperationRecord operation, IndexJobState job)
     {

@@ -10,12 +10,12 @@ namespace OrleansGeo.Schema;
 /// </para>
 /// </summary>
 internal sealed class PartitionJob(
-    GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences, IGeoStore store)
+    GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences, PlacementChanges placement, IGeoStore store)
 {
-    private const int RowsPerStep = 200;
-    private const int ParallelMoves = 20;
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_announceTimeout = TimeSpan.FromSeconds(2);
+    private readonly RowGathering _gathering = new(core, store);
+    private readonly OperationObstacles _obstacles = new(core, commit);
     private string _last = string.Empty;
     private bool _isBusy;
 
@@ -39,7 +39,7 @@ internal sealed class PartitionJob(
             if (view.Databases.TryGetValue(database, out var owner) && TableLocalityChanges.Opened(table.Info, owner.Spec) is not null
                 && await fences.RaiseAsync(scope, table.Info) is null)
             {
-                await WriteAsync(scope, table);
+                await WriteAsync(scope, table, spec => NextRecord(table.Info, spec));
             }
         }
     }
@@ -65,20 +65,20 @@ internal sealed class PartitionJob(
         return first;
     }
 
-    // Returns the next record of a table. It may be written once the ranges reject requests that use a record older than the current one.
+    // Returns the next record of a table whose locality is not changing. It may be written once the ranges reject requests that use a
+    // record older than the current one.
     private TableInfo? NextRecord(TableInfo table, DatabaseSpec database)
     {
         var settled = TableHistory.Settled(table, core.Host.Clock);
-        var step = table.Becomes is null
-            ? TableLocalityChanges.Opened(settled ?? table, database)
-            : PartitionMerge.Next(settled ?? table, database);
-        return step is null ? settled : TableHistory.Keep(table, step);
+        return TableLocalityChanges.Opened(settled ?? table, database) is { } opened ? TableHistory.Keep(table, opened) : settled;
     }
 
     private static string NameOf(TableInfo table) => $"{table.Database}\0{table.Spec.Name}";
 
-    private bool IsPaused(TableInfo table) => core.View.Operations.Values.Any(
-        operation => operation is { State: OperationState.Paused, MovesData: true }
+    private bool IsPaused(TableInfo table) => OperationsOn(table).Any(static operation => operation.State == OperationState.Paused);
+
+    private IEnumerable<OperationRecord> OperationsOn(TableInfo table) => core.View.Operations.Values.Where(
+        operation => operation is { HasEnded: false, MovesData: true }
             && operation.Database == table.Database && (operation.Table ?? table.Spec.Name) == table.Spec.Name);
 
     private async Task StepAsync(TableRecord table)
@@ -88,9 +88,19 @@ internal sealed class PartitionJob(
         {
             // The ranges do not reject requests of a node that learns of the change in time.
             await commit.AwaitEverywhereAsync(scope.Fork(s_announceTimeout), core.View.Applied);
-            if (await fences.RaiseAsync(scope, table.Info) is null && (table.Info.Becomes is null || await MergeAsync(scope, table.Info)))
+            var obstacle = (await fences.RaiseAsync(scope, table.Info))?.Detail;
+            if (obstacle is null && table.Info.Becomes is null)
             {
-                await WriteAsync(scope, table);
+                await WriteAsync(scope, table, database => NextRecord(table.Info, database));
+            }
+            else
+            {
+                obstacle ??= await GatherAsync(scope, table);
+            }
+
+            foreach (var operation in OperationsOn(table.Info))
+            {
+                await _obstacles.RecordAsync(operation.Id, obstacle);
             }
         }
         finally
@@ -99,70 +109,54 @@ internal sealed class PartitionJob(
         }
     }
 
+    // Returns null, or why the step could not be completed.
+    private async Task<string?> GatherAsync(RequestState scope, TableRecord table)
+    {
+        if (core.View.Databases.GetValueOrDefault(table.Info.Database)?.Spec is not { } database)
+        {
+            return null;
+        }
+
+        var step = await _gathering.StepAsync(scope, TableHistory.Settled(table.Info, core.Host.Clock) ?? table.Info, database);
+        if (step.Next is { } next)
+        {
+            await WriteAsync(scope, table, now => DatabaseChanges.AreSame(now, database) ? TableHistory.Keep(table.Info, next) : null);
+        }
+
+        return step.Failure is { } failure ? await FailAsync(table.Info, failure) : step.Obstacle;
+    }
+
+    // Returns null, or why the operation has not ended yet.
+    private async Task<string?> FailAsync(TableInfo table, string failure)
+    {
+        var scope = new RequestState(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
+        var (plan, error) = await placement.PlanFailureAsync(
+            scope, table, [.. OperationsOn(table).Where(static operation => operation.Move?.Locality is not null)], failure);
+        if (plan is not null && (await commit.WriteOnceAsync(scope, plan.Writes)).Outcome is RangeOutcome.Written written)
+        {
+            await commit.AwaitEverywhereAsync(scope, written.Index);
+        }
+
+        return plan is null ? $"{failure}; the change cannot be reverted now: {error!.Detail}" : null;
+    }
+
     // The write replaces the very record that the ranges enforce, so nothing has changed since.
-    private async Task WriteAsync(RequestState scope, TableRecord table)
+    private async Task WriteAsync(RequestState scope, TableRecord table, Func<DatabaseSpec, TableInfo?> nextRecord)
     {
         var key = SystemKeys.Database(table.Info.Database);
-        if (await catalog.ReadAsync(scope, key) is { Found.Values: [{ Value: { } owner } found] })
+        if (await catalog.ReadAsync(scope, key) is { Found.Values: [{ Value: { } owner } found] }
+            && nextRecord(SystemRecords.DecodeDatabase(owner, found.Version).Spec) is { } next)
         {
-            var database = SystemRecords.DecodeDatabase(owner, found.Version).Spec;
-            if (NextRecord(table.Info, database) is { } next)
+            var end = await commit.WriteOnceAsync(
+                scope,
+                new(
+                    WriteKind.Put, SystemKeys.Table(next.Database, next.Spec.Name), SystemRecords.Encode(next),
+                    Precondition.VersionIs(table.Version)),
+                CatalogChanges.Touch(key, found));
+            if (end.Outcome is RangeOutcome.Written written)
             {
-                var end = await commit.WriteOnceAsync(
-                    scope,
-                    new(
-                        WriteKind.Put, SystemKeys.Table(next.Database, next.Spec.Name), SystemRecords.Encode(next),
-                        Precondition.VersionIs(table.Version)),
-                    CatalogChanges.Touch(key, found));
-                if (end.Outcome is RangeOutcome.Written written)
-                {
-                    await commit.AwaitEverywhereAsync(scope, written.Index);
-                }
+                await commit.AwaitEverywhereAsync(scope, written.Index);
             }
-        }
-    }
-
-    // Moves each row like a client that changes its region, so reads and writes continue. Returns true when no row is left to move.
-    private async Task<bool> MergeAsync(RequestState scope, TableInfo table)
-    {
-        scope.AddTable(table);
-        foreach (var partition in table.Partitions.Where(partition => partition.Id != table.Id))
-        {
-            KeySpan? rest = TableKeys.Span(partition.Id, TableKeys.PrimaryIndex);
-            while (rest is { IsEmpty: false } todo)
-            {
-                var end = await core.AskAsync(
-                    scope, todo.Start, new RangeOperation.Scan(todo, null, false, RowsPerStep, GeoLimits.PageBytesMax));
-                if (end.Outcome is not RangeOutcome.Scanned scanned)
-                {
-                    return false;
-                }
-
-                if (!scanned.Rows.IsEmpty)
-                {
-                    await MoveAsync(table, scanned.Rows);
-                    return false;
-                }
-
-                rest = scanned.Resume;
-            }
-        }
-
-        return true;
-    }
-
-    private async Task MoveAsync(TableInfo table, ImmutableArray<FoundValue> rows)
-    {
-        var region = KeyValuePair.Create(
-            ((TableLocality.RegionalByRow)table.Spec.Locality).Column, Datum.FromString(table.HomeOf(table.Id)!));
-        foreach (var some in rows.Chunk(ParallelMoves))
-        {
-            // A row that cannot be moved now, because it was deleted or is being written, is read again by the next run.
-            await Task.WhenAll(some.Select(row => TableKeys.TryDecodeRow(row.Key.Span, out _, out _, out var key)
-                ? store.WriteRowAsync(
-                    new(table.Database, table.Spec.Name), new(WriteKind.Merge, [.. key], [region], Precondition.None),
-                    new(s_stepTimeout), CancellationToken.None)
-                : Task.CompletedTask));
         }
     }
 }

@@ -16,6 +16,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     // Differs from all positions that number the decisions of a request.
     private const int IdPosition = int.MinValue;
     private readonly PlacementPlanner _planner = new(core);
+    private readonly GatheringChecks _gathering = new(core);
 
     public Task<CatalogEnd> ChangeDatabaseAsync(RequestState scope, string database, DatabaseChange change, string? idempotencyKey)
     {
@@ -59,6 +60,30 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
                 "cannot-be-undone",
                 "this operation cannot be reverted, because its earlier state is not known any more: make a new change instead",
                 "operation")));
+    }
+
+    /// <summary>Returns the writes that end a change from regional by row as failed. Rows that have moved stay where they are.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="table">The table with its future locality.</param>
+    /// <param name="operations">The open operations that change its locality; none if it was dropped and brought back since.</param>
+    /// <param name="failure">Why the change cannot be completed.</param>
+    public async Task<(CatalogPlan? Plan, GeoError? Error)> PlanFailureAsync(
+        RequestState scope, TableInfo table, ImmutableArray<OperationRecord> operations, string failure)
+    {
+        var (name, move) = (new TableRef(table.Database, table.Spec.Name), new TableMove(table.Becomes));
+        var job = new JobState(TableLocalityChanges.Kind, TableLocalityChanges.Describe(move), []) { Failure = failure };
+        KeyWrite[] ends = operations.IsEmpty
+            ? [Begin(Failed(new(NewId(core, name.Database, null), name.Database, name.Table, default, core.Host.Clock, null)))]
+            : [.. operations.Select(operation => OperationQueries.Write(Failed(operation)))];
+
+        // The rule that computed the region does not come back, because the rows that have moved would violate it.
+        var before = operations.Select(static operation => operation.UndoMove?.Locality).OfType<TableLocality.RegionalByRow>();
+        var back = (TableLocality.RegionalByRow)table.Spec.Locality with { Rehome = before.FirstOrDefault()?.Rehome ?? RehomePolicy.Never };
+        var (plan, error) = await PlanAsync(scope, name, new TableMove(back), _ => ends[0], move);
+        return (plan is null ? null : new(plan.Writes.AddRange(ends[1..])), error);
+
+        OperationRecord Failed(OperationRecord operation) =>
+            operation with { State = OperationState.Failed, Ended = core.Host.Clock, Job = job };
     }
 
     /// <summary>Returns the writes that bring a dropped table back. It follows the changes of its database since the drop.</summary>
@@ -190,6 +215,12 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             return (null, refused);
         }
 
+        if (move.Locality is not null && moved.Becomes is not null
+            && await _gathering.CheckAsync(scope, table.Info, moved, database) is { } prevented)
+        {
+            return (null, prevented);
+        }
+
         plan.Writes.Add(operation(table.Info.Spec));
         if (!PlantedBug.Is(BugMovesAlone))
         {
@@ -247,25 +278,16 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
         foreach (var table in tables.Where(table => table.Info.Spec.Locality is TableLocality.RegionalByRow))
         {
             scope.AddTable(table.Info);
-            KeySpan? rest = table.Info.PartitionIn(region) is { } partition
-                ? TableKeys.Span(partition.Id, TableKeys.PrimaryIndex) : null;
-            while (rest is { IsEmpty: false } todo)
+            foreach (var partition in table.Info.Partitions.Where(partition => partition.Region == region))
             {
-                var end = await core.AskAsync(scope, todo.Start, new RangeOperation.Scan(todo, null, false, 1, GeoLimits.PageBytesMax));
-                if (end.Outcome is not RangeOutcome.Scanned scanned)
+                var (rows, _, error) = await _gathering.ReadFirstAsync(scope, TableKeys.Span(partition.Id, TableKeys.PrimaryIndex), 1);
+                if (error is not null || !rows.IsEmpty)
                 {
-                    return end.Error ?? CatalogReader.Unexpected(end.Outcome);
-                }
-
-                if (!scanned.Rows.IsEmpty)
-                {
-                    return PlacementRules.Refusal(
+                    return error ?? PlacementRules.Refusal(
                         "region-has-rows",
                         $"rows of {table.Info.Spec.Name} are in {region}: give them another region first, or delete them",
                         "region");
                 }
-
-                rest = scanned.Resume;
             }
         }
 

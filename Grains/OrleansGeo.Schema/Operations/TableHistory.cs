@@ -68,6 +68,7 @@ public static class TableHistory
         // Which partitions accept rows, and which region is the primary one, matters only if the region is part of the key.
         return one.As is null != other.As is null
             || !a.Partitions.Select(NameOf).SequenceEqual(b.Partitions.Select(NameOf))
+            || a.Partitions.Any(partition => a.PartitionIn(partition.Region)?.Id != b.PartitionIn(partition.Region)?.Id)
             || (a.IsKey(one.Column) && (a.HomeRegion != b.HomeRegion || !a.Partitions.SequenceEqual(b.Partitions)));
 
         static (long Id, string Region) NameOf(TablePartition partition) => (partition.Id, partition.Region);

@@ -6,6 +6,9 @@ namespace OrleansGeo.Schema;
 /// </summary>
 public static class TableLocalityChanges
 {
+    /// <summary>The stable word for the operation.</summary>
+    internal const string Kind = "change-table";
+
     /// <summary>Returns the specification after a change.</summary>
     public static TableSpec Apply(TableSpec spec, TableMove move) => spec with
     {
@@ -57,6 +60,7 @@ public static class TableLocalityChanges
                 Spec = spec,
                 ColumnIds = table.ColumnIds.AddRange(added),
                 Becomes = move.Locality is null ? table.Becomes : null,
+                GatherRegion = move.Locality is null ? table.GatherRegion : null,
             },
             database, ref nextId);
         if (PlacementRules.CheckGoals(database, [after]) is { } unmet)
@@ -113,7 +117,8 @@ public static class TableLocalityChanges
         ImmutableArray<TablePartition> opened =
         [
             .. table.Partitions.Select(partition =>
-                database.Regions.Contains(partition.Region) ? partition with { TakesRows = true } : partition),
+                database.Regions.Contains(partition.Region) && table.PartitionIn(partition.Region) == partition
+                    ? partition with { TakesRows = true } : partition),
         ];
         return opened.SequenceEqual(table.Partitions) ? null : table with { Partitions = opened, SchemaVersion = table.SchemaVersion + 1 };
     }
@@ -124,7 +129,7 @@ public static class TableLocalityChanges
         var partitions = table.Partitions.ToBuilder();
         for (var i = 0; i < partitions.Count; i++)
         {
-            var isMergeTarget = table.Becomes is not null && partitions[i].Id == table.Id;
+            var isMergeTarget = table.Becomes is not null && partitions[i].Id == table.GatherPartition().Id;
             partitions[i] = partitions[i] with
             {
                 TakesRows = isMergeTarget || (partitions[i].TakesRows && database.Regions.Contains(partitions[i].Region)),

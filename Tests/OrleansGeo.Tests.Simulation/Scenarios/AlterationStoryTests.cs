@@ -67,7 +67,7 @@ public sealed class AlterationStoryTests
         Ok(Host.Ask(1, store => store.SteerOperationAsync(check.Id, OperationCommand.Cancel, s_patient, default)));
         _story.LoseNothing();
         Assert.Equal(OperationState.Cancelled, EndOf(check).State);
-        Ok(Host.Ask(1, store => store.WriteRowAsync(s_table, Clear("k"), s_patient, default)));
+        Ok(Host.Ask(Leader, store => store.WriteRowAsync(s_table, Clear("k"), s_patient, default)));
     }
 
     [Fact]

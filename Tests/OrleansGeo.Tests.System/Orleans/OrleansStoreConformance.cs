@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using OrleansGeo.Localities;
 using OrleansGeo.Requests;
 using OrleansGeo.Tests.Api.Conformance;
 using OrleansGeo.Tests.Engine;
@@ -61,8 +60,10 @@ public abstract class SiloStoreConformance(IGeoStore shared) : GeoStoreConforman
         {
             var own = options.IdempotencyKey is { } key ? options with { IdempotencyKey = $"{key}-{_test:N}" } : options;
             var result = await request.CallAsync(store, own, cancellation);
-            if (result.Meta.Session is { } session && SessionToken.TryOpen(GeoTestCluster.Seed.TokenSecret.Span, session, out var seen))
+            if (result.Meta.Session is { } session)
             {
+                // The timestamp follows the kind and the format of the token.
+                var seen = new CodecReader(System.Buffers.Text.Base64Url.DecodeFromChars(session).AsSpan(2)).ReadTimestamp();
                 lock (_lock)
                 {
                     Seen = HlcTimestamp.Later(Seen, seen);

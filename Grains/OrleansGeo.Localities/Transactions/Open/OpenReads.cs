@@ -110,7 +110,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
                 : page.Merge(parts.Select((part, i) => (page.Partitions[i], part.Rows, part.Resume)), todo);
             var behind = page.ToLookUp(rows);
             var (there, unread) = await ReadAsync(
-                scope, transaction, behind.ToDictionary(row => row.Key, row => (page.TableName, row.Value)));
+                scope, transaction, behind.ToDictionary(row => row.Key, row => (page.Table.Spec.Name, row.Value)));
             if (there is null)
             {
                 return (rest, unread);

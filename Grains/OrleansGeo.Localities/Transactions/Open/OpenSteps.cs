@@ -12,6 +12,7 @@ internal sealed class OpenSteps(
 
     private readonly OpenReads _reads = new(core, transactionReads);
     private readonly TransactionRowLocator _locator = new(core, new(core, transactionReads));
+    private readonly RehomedVersions _rehomed = new(core, rowReads);
     private readonly OpenEntries _entries = new(new(core, transactionReads));
 
     /// <summary>Checks whether a transaction can begin. Returns null, or the error that prevents it.</summary>
@@ -113,7 +114,7 @@ internal sealed class OpenSteps(
         var (table, error) = await catalog.TableAsync(scope, name, localOnly: false);
         var (builder, span) = ((ScanPageBuilder)null!, default(KeySpan));
         if ((error ?? ScanPageBuilder.TryPlan(
-            table!.Info, name, scan.Request, core.Host.TokenSecret.Span, out builder, out span, out _)) is { } refused)
+            table!.Info, name, scan.Request, core.Host, out builder, out span, out _)) is { } refused)
         {
             return Fail(scope, refused);
         }
@@ -131,7 +132,7 @@ internal sealed class OpenSteps(
         var (rest, unread) = await _reads.ScanAsync(scope, transaction, builder, span);
         return unread is null
             ? Ok(scope, transaction, new TransactionAnswer.Page(
-                builder.End(rest, transaction.ReadAt!.Value, core.Host.TokenSecret.Span)))
+                builder.End(rest, transaction.ReadAt!.Value)))
             : Fail(scope, unread);
     }
 
@@ -230,6 +231,18 @@ internal sealed class OpenSteps(
         if (found is null)
         {
             return unread;
+        }
+
+        for (var i = 0; i < all.Length; i++)
+        {
+            var (row, write, _) = all[i];
+            (var precondition, unread) = await _rehomed.ExtendAsync(scope, row, row.FoundIn(found), write.Precondition);
+            if (unread is not null)
+            {
+                return unread;
+            }
+
+            all[i] = all[i] with { Write = write with { Precondition = precondition } };
         }
 
         var before = transaction.Writes;

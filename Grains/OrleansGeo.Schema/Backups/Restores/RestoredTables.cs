@@ -58,6 +58,8 @@ internal static class RestoredTables
             IndexStates = [.. spec.Indexes.Select(_ => new IndexState(next++, IndexPhase.Ready))],
             MinSchemaVersion = 0,
             Becomes = null,
+            GatherRegion = null,
+            FormerLayouts = [],
             Earlier = [],
             FormerNames = [],
             ColumnHistories = [.. original.ColumnHistories.Select(static history => history with { NullCheck = null })],

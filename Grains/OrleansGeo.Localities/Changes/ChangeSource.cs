@@ -1,0 +1,78 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>A table whose changes a feed reads.</summary>
+/// <param name="Table">The table.</param>
+/// <param name="DroppedAt">When it was dropped; null if it is in use.</param>
+internal readonly record struct FeedTable(TableInfo Table, HlcTimestamp? DroppedAt);
+
+/// <summary>The tables of a change feed, as a view of the catalog has them.</summary>
+/// <param name="Database">The database.</param>
+/// <param name="Table">The id of the table; zero for the feed of the whole database.</param>
+internal sealed record ChangeSource(DatabaseRecord Database, long Table)
+{
+    /// <summary>Test builds only: a feed goes on although a table with unread changes was removed.</summary>
+    public const string BugSkipsRemoved = "changes.skips-removed-table";
+
+    // Writes that were in flight when their table was dropped may have versions above that of the drop.
+    private const long DropDelayMs = 2_000;
+
+    /// <summary>Returns the identity of the feed in new cursors.</summary>
+    public ulong IdOn(IGatewayHost host) => ChangeCursor.FeedOf(TokenKeys.Current(host), Database.Id, Table);
+
+    /// <summary>True if a cursor names this feed, and is not bound to an installation of the cluster.</summary>
+    public bool IsUnboundIn(IGatewayHost host, ChangeCursor cursor) =>
+        cursor.Feed == ChangeCursor.FeedOf(host.TokenSecret.Span, Database.Id, Table);
+
+    /// <summary>True if a cursor names this feed.</summary>
+    public bool IsNamedIn(IGatewayHost host, ChangeCursor cursor) =>
+        cursor.Feed == ChangeCursor.FeedOf(TokenKeys.Bound(host), Database.Id, Table) || IsUnboundIn(host, cursor);
+
+    /// <summary>Returns the tables that are in use.</summary>
+    public IEnumerable<TableInfo> TablesInUse(SystemView view) => Table != 0
+        ? view.TableOf(Table) is { } table && !view.Dropped.ContainsKey(Table) ? [table.Info] : []
+        : view.Tables.Values.Select(static table => table.Info).Where(Has);
+
+    /// <summary>Returns the tables that a reader has yet to read in its window, in the order of their ids.</summary>
+    public FeedTable[] TablesFor(IGatewayHost host, ChangeCursor cursor) =>
+    [
+        .. TablesInUse(host.System).Select(static table => new FeedTable(table, null)).Concat(DroppedAfter(host, cursor))
+            .Where(one => one.Table.Id >= cursor.Table).OrderBy(static one => one.Table.Id),
+    ];
+
+    /// <summary>Returns the dropped tables that can still be read, and whose last changes a reader does not have yet.</summary>
+    public IEnumerable<FeedTable> DroppedAfter(IGatewayHost host, ChangeCursor cursor) => host.System.Dropped.Values
+        .Where(table => Has(table.Info) && IsReadable(host, table))
+        .Select(table => new FeedTable(table.Info, RemovedTable.Of(host.System, table).DroppedAt))
+        .Where(one => one.DroppedAt > (cursor.Resolved?.AddMillis(-DropDelayMs) ?? cursor.UpTo));
+
+    /// <summary>Returns the tables that cannot be read any more, and that were dropped after the position of a reader.</summary>
+    public IEnumerable<(long Table, HlcTimestamp DroppedAt)> MissedBy(IGatewayHost host, ChangeCursor cursor)
+    {
+        var (view, from) = (host.System, cursor.Resolved ?? cursor.UpTo);
+        var gone = view.Removed.Where(one => Has(one.Key, one.Value.Database) && !view.Dropped.ContainsKey(one.Key))
+            .Select(static one => (Table: one.Key, one.Value.DroppedAt));
+        var going = view.Dropped.Values.Where(table => Has(table.Info) && !IsReadable(host, table))
+            .Select(table => (Table: table.Info.Id, RemovedTable.Of(view, table).DroppedAt));
+
+        // The trace of a table stands for older ones too, once these are as old as versions are kept.
+        var isRecent = cursor.Resolved?.AddMillis(host.VersionRetentionMs) > host.Clock;
+        return gone.Concat(going).Where(one => one.DroppedAt > from && !PlantedBug.Is(BugSkipsRemoved)
+            && !(isRecent && one.Table < cursor.Table && one.DroppedAt <= cursor.UpTo));
+    }
+
+    /// <summary>Returns the error for a reader that has missed changes of a removed table; null if it has missed none.</summary>
+    public GeoError? CheckMissed(IGatewayHost host, ChangeCursor cursor) =>
+        MissedBy(host, cursor).Max(static one => (HlcTimestamp?)one.DroppedAt) is not { } oldest ? null
+        : CatalogReader.Unexpected(new RangeOutcome.TooOld(oldest)) with
+        {
+            Detail = $"a table was removed before its last changes were read; the oldest timestamp that can be read is {oldest}",
+        };
+
+    private static bool IsReadable(IGatewayHost host, TableRecord dropped) => DroppedTables.MayBeKept(host.System, dropped.Info)
+        || host.Clock < RemovedTable.Of(host.System, dropped).DroppedAt.AddMillis(RemovedTable.GraceMs);
+
+    private bool Has(TableInfo table) => Has(table.Id, table.Database) && !UnfinishedTables.IsName(table.Spec.Name);
+
+    // A table with a lower id belonged to an earlier database of this name.
+    private bool Has(long table, string database) => Table != 0 ? table == Table : database == Database.Spec.Name && table > Database.Id;
+}

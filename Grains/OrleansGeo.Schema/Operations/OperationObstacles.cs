@@ -1,0 +1,24 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>Records why an operation cannot continue, so that every node can report it.</summary>
+internal sealed class OperationObstacles(GatewayServices core, CatalogCommit commit)
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Records the error of the last step, or with null that it had none. If the write fails, the next step repeats it.</summary>
+    public async Task RecordAsync(string id, string? obstacle)
+    {
+        if (core.View.Version < ClusterVersion.TaggedFields
+            || core.View.Operations.GetValueOrDefault(id) is not { HasEnded: false } operation || operation.Obstacle == obstacle)
+        {
+            return;
+        }
+
+        var scope = new RequestState(core.Host, new(s_timeout), HlcTimestamp.Zero, CancellationToken.None);
+        var end = await commit.WriteOnceAsync(scope, OperationQueries.Write(operation with { Obstacle = obstacle }));
+        if (end.Outcome is RangeOutcome.Written written)
+        {
+            await core.AwaitViewAsync(scope, written.Index);
+        }
+    }
+}
