@@ -261,7 +261,7 @@ internal sealed partial class RangeReplica
             },
             operation is RangeOperation.Scan or RangeOperation.TransactionalScan);
 
-        static KeySpan Around(ImmutableArray<Key> keys) => new(keys.Min(), keys.Max().Successor);
+        static KeySpan? Around(ImmutableArray<Key> keys) => keys.IsEmpty ? null : new(keys.Min(), keys.Max().Successor);
     }
 
     public void SplitAnswered() => _splitAsked = false;

@@ -284,6 +284,23 @@ public sealed class SplitTests
             3_000_000);
     }
 
+    // Gateways send such reads to find a leaseholder or to wait for the system data.
+    [Fact]
+    public void A_busy_range_answers_reads_without_keys()
+    {
+        var host = new ScenarioHost(45, static options => options with { SplitReadsPerSecond = 1 }, syncMicros: 200);
+        var (range, leader) = (host.RangeOf(ScenarioHost.Zonal).Id, host.LeaseholderOf(ScenarioHost.Zonal));
+        for (var i = 0; i < 30; i++)
+        {
+            Assert.True(host.Write(1, ScenarioHost.Zonal, "a", "1").IsOk);
+            var read = host.World.RunTask(
+                host.Cluster.Driver, () => host.Cluster.CallAsync(leader, range, new RangeOperation.Get([], null), TimeSpan.FromSeconds(1)),
+                3_000_000);
+            Assert.IsType<RangeOutcome.Found>(read.Outcome);
+            host.RunFor(100);
+        }
+    }
+
     /// <summary>Clients in the home region that use a table more than its range may be used without a split.</summary>
     private sealed class BusyTable
     {
