@@ -78,7 +78,7 @@ var report = SeedRunner.Run(scenario, from, seeds, bug, result =>
         Console.WriteLine(
             $"seed {result.Seed}: {world.Events} events, {world.NowMicros / 1_000_000.0:F1} s virtual, digest {world.Digest:x16}, "
             + string.Join(", ", world.Counts.Select(count => $"{count.Value} {count.Key}")));
-        Console.WriteLine((result.Simulation as SimRun)?.Plan);
+        Console.WriteLine(result.Simulation?.Describe());
     }
 });
 Console.WriteLine($"{report}\n{clock.Elapsed.TotalSeconds:F1} s");

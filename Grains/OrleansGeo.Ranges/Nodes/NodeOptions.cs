@@ -27,11 +27,6 @@ public sealed record NodeOptions
     /// <summary>How often closed timestamps are published.</summary>
     public long ClosedPublishMicros { get; init; } = 100_000;
 
-    /// <summary>
-    /// Whether a node that leads no range also publishes closed timestamps. For simulations whose seeds are older than this rule.
-    /// </summary>
-    public bool SendsEmptyClosedUpdates { get; init; }
-
     /// <summary>How often a regional read replica of global ranges renews its lease for strong reads.</summary>
     public long GlobalReadLeaseMicros { get; init; } = 250_000;
 

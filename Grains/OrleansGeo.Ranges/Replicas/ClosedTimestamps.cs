@@ -93,7 +93,7 @@ internal sealed class ClosedTimestamps(Node node)
 
         // Peers count the updates, so either all of them get one or none does.
         _emptyUpdates = _led.Count + _changed.Count + _resync.Count == 0 ? _emptyUpdates + 1 : 0;
-        if (_emptyUpdates > EmptyUpdatesMax && !node.Options.SendsEmptyClosedUpdates)
+        if (_emptyUpdates > EmptyUpdatesMax)
         {
             return;
         }

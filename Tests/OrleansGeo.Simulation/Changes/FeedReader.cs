@@ -33,6 +33,9 @@ public sealed class FeedReader(SimCluster cluster, TimeProvider time, ChangeRequ
     /// <summary>Whether changes may be collected before they are read. The reader then begins again with all rows.</summary>
     public bool MayFallBehind { get; init; }
 
+    /// <summary>The tables whose changes are checked and kept; null for all.</summary>
+    public IReadOnlyCollection<string>? Tables { get; init; }
+
     /// <summary>The probability that a page is read only in part.</summary>
     public double StopsEarly { get; init; } = 0.3;
 
@@ -97,7 +100,7 @@ public sealed class FeedReader(SimCluster cluster, TimeProvider time, ChangeRequ
     private void Take(ChangePage page)
     {
         var count = page.Changes.Length > 0 && _prng.Chance(StopsEarly) ? (int)_prng.Between(1, page.Changes.Length) : (int?)null;
-        foreach (var change in page.Changes.Take(count ?? int.MaxValue))
+        foreach (var change in page.Changes.Take(count ?? int.MaxValue).Where(change => Tables?.Contains(change.Table) != false))
         {
             Take(change);
         }

@@ -8,6 +8,14 @@ public sealed class History
 {
     private readonly List<Operation> _operations = [];
 
+    /// <summary>An empty history.</summary>
+    public History()
+    {
+    }
+
+    /// <summary>Creates a history of known operations. Their ids must be their positions.</summary>
+    public History(IEnumerable<Operation> operations) => _operations.AddRange(operations);
+
     /// <summary>Every operation, by id.</summary>
     public IReadOnlyList<Operation> Operations => _operations;
 

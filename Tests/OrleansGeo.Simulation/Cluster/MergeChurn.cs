@@ -29,7 +29,8 @@ public static class MergeChurn
             if (cluster.Cluster.Nodes.Values.ElementAt(prng.Below(cluster.Cluster.Nodes.Count)).Store is { } store
                 && (await store.ListRangesAsync(table, options, CancellationToken.None)).Value?.Items is { IsEmpty: false } ranges)
             {
-                await store.SplitRangeAsync(ranges[prng.Below(ranges.Length)].Id, [Datum.FromString(key)], options, CancellationToken.None);
+                var at = Datum.FromString(Domiciles.WithoutMark(key));
+                await store.SplitRangeAsync(ranges[prng.Below(ranges.Length)].Id, [at], options, CancellationToken.None);
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(prng.Between(10, 400)), time);

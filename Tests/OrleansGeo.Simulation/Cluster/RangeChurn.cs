@@ -51,9 +51,7 @@ public sealed class RangeChurn(SimRun run)
         switch (_prng.Below(6))
         {
             case 0:
-                // All nodes know where ranges begin, so a split key must not contain the mark of a super region.
-                var at = key[..^Domiciles.MarkOf(key).Length];
-                await store.SplitRangeAsync(range.Id, [Datum.FromString(at)], options, CancellationToken.None);
+                await store.SplitRangeAsync(range.Id, [Datum.FromString(Domiciles.WithoutMark(key))], options, CancellationToken.None);
                 break;
             case < 3 when !run.Options.SuperRegions.IsEmpty:
                 await ChangeRecordsAsync(store, options);

@@ -9,11 +9,12 @@ internal sealed class RecoveryCheck(SimRun run)
     /// <summary>Waits until the cluster works again. Returns the remaining problem if that takes too long.</summary>
     public string? Check()
     {
-        var until = run.World.NowMicros + (run.Options.Fleet ? 900_000_000 : 60_000_000);
+        var until = run.World.NowMicros + (run.Options.Fleet ? 900_000_000 : run.Options.Features.IsEmpty ? 60_000_000 : 120_000_000);
         var waiting = "no check has run";
         while (run.World.NowMicros < until)
         {
-            waiting = run.World.RunTask(run.Cluster.Driver, FirstUnservedAsync, 120_000_000);
+            waiting = run.Options.Features.Select(static feature => feature.FirstUnsettled()).FirstOrDefault(static one => one is not null)
+                ?? run.World.RunTask(run.Cluster.Driver, FirstUnservedAsync, 120_000_000);
             if (waiting.Length == 0 && run.Options.Witness)
             {
                 waiting = SimWatch.FirstMisplaced(run.Cluster) ?? SimWatch.FirstWitnessWithData(run.Cluster) ?? string.Empty;
@@ -71,30 +72,33 @@ internal sealed class RecoveryCheck(SimRun run)
             return misplaced;
         }
 
-        foreach (var node in run.Cluster.Cluster.Nodes.Values.Where(node => !run.Lost.Contains(node.Record.Id)))
+        var nodes = run.Cluster.Cluster.Nodes.Values.Where(node => !run.Lost.Contains(node.Record.Id));
+        return (await Task.WhenAll(nodes.Select(FirstUnservedAsync))).FirstOrDefault(static problem => problem is not null) ?? string.Empty;
+    }
+
+    private async Task<string?> FirstUnservedAsync(EmbeddedNode node)
+    {
+        if (node.Store is not { } store)
         {
-            if (node.Store is null)
-            {
-                return $"{node.Record.Name} is not running ({node.Failure?.Message})";
-            }
+            return $"{node.Record.Name} is not running ({node.Failure?.Message})";
+        }
 
-            if (run.Cluster.Cluster.Nodes.Keys.Any(member => !run.Lost.Contains(member) && !FollowsSystem(node, member)))
-            {
-                return $"{node.Record.Name} does not list every node as a member of the system range";
-            }
+        if (run.Cluster.Cluster.Nodes.Keys.Any(member => !run.Lost.Contains(member) && !FollowsSystem(node, member)))
+        {
+            return $"{node.Record.Name} does not list every node as a member of the system range";
+        }
 
-            foreach (var (table, key) in run.Keys)
+        foreach (var (table, key) in run.Keys)
+        {
+            var read = await store.ReadRowAsync(
+                table, [Datum.FromString(key)], ReadBound.Strong, new(TimeSpan.FromSeconds(2)), CancellationToken.None);
+            if (!read.IsOk && read.Error.Code != "row-not-found")
             {
-                var read = await node.Store.ReadRowAsync(
-                    table, [Datum.FromString(key)], ReadBound.Strong, new(TimeSpan.FromSeconds(2)), CancellationToken.None);
-                if (!read.IsOk && read.Error.Code != "row-not-found")
-                {
-                    return $"{node.Record.Name} answers {key} of {table.Table} with {read.Error}";
-                }
+                return $"{node.Record.Name} answers {key} of {table.Table} with {read.Error}";
             }
         }
 
-        return string.Empty;
+        return null;
     }
 
     private static bool FollowsSystem(EmbeddedNode seenFrom, NodeId member) =>

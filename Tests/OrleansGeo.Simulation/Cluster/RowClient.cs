@@ -145,14 +145,15 @@ public sealed class RowClient(SimRun run, int id, NodeId home)
     private ImmutableArray<KeyValuePair<string, Datum>> Values(TableRef table, string key, string value)
     {
         var homes = run.Domiciles.HomesOf(key);
-        return !homes.IsEmpty || (HasRegions(table) && _prng.Chance(0.25))
-            ? [new("v", Datum.FromString(value)), new("home", Datum.FromString(Draw(homes.IsEmpty ? run.Regions : homes)))]
+        return RegionColumnOf(table) is { } column && (!homes.IsEmpty || _prng.Chance(0.25))
+            ? [new("v", Datum.FromString(value)), new(column, Datum.FromString(Draw(homes.IsEmpty ? run.Regions : homes)))]
             : [new("v", Datum.FromString(value))];
     }
 
     private string Draw(ImmutableArray<string> regions) => regions[_prng.Below(regions.Length)];
 
-    private bool HasRegions(TableRef table) => run.LocalityOf(table.Table) is TableLocality.RegionalByRow;
+    private string? RegionColumnOf(TableRef table) =>
+        (run.Cluster.View.FindTable(table)?.Info.Spec.Locality as TableLocality.RegionalByRow)?.Column;
 
     // With an idempotency key the client retries through any running node until it knows the outcome. Without one it stops at the first
     // unknown outcome.
@@ -161,7 +162,7 @@ public sealed class RowClient(SimRun run, int id, NodeId home)
         var mayHaveArrived = false;
         var homes = run.Domiciles.HomesOf(write.Key[0].AsString());
         var region = !homes.IsEmpty ? homes[id % homes.Length]
-            : HasRegions(table) && _prng.Chance(0.5) ? run.Regions[id % run.Regions.Length] : null;
+            : RegionColumnOf(table) is not null && _prng.Chance(0.5) ? run.Regions[id % run.Regions.Length] : null;
         var knownUntil = run.World.NowMicros + KeyKeptMicros;
         for (var attempt = 0; attempt < 8 && run.World.NowMicros < knownUntil; attempt++)
         {

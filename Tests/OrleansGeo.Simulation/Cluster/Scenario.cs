@@ -1,6 +1,7 @@
 using OrleansGeo.Simulation.Changes;
 using OrleansGeo.Simulation.ManyRanges;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Simulation.Swarm;
 
 namespace OrleansGeo.Simulation;
 
@@ -158,13 +159,17 @@ public sealed class Scenario
         Seeds = 1,
     };
 
+    /// <summary>A random subset of all features and faults; see <see cref="SwarmFeatures"/>.</summary>
+    public static Scenario Swarm { get; } = OfTables(
+        "swarm", "each seed draws a random subset of all features and of all faults", SwarmFeatures.Draw, [.. SwarmFeatures.Events]);
+
     /// <summary>All scenarios.</summary>
     public static ImmutableArray<Scenario> All { get; } =
     [
         Rows, Transactions, Global, GlobalTransactions, ByRow, ByRowTransactions, SuperRegions, Witness, WitnessTransactions, Indexes,
         ChangingIndexes, ChangingColumns, Busy, Operations, LostRegions, Fleet, Sleeps, RepeatedRequests, CatchUp, Overtaken,
         ChangeFeeds, MillionChanges,
-        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges,
+        FailingReplicas, CarriedRequests, Merges, LostMerges, ManyRanges, Swarm,
     ];
 
     /// <summary>Its name on the command line.</summary>

@@ -8,7 +8,8 @@ namespace OrleansGeo.Simulation;
 
 /// <summary>
 /// An <see cref="EmbeddedCluster"/> in a <see cref="SimWorld"/>: the production engine with virtual time, a simulated network, and disks
-/// that can fail. The run fails if a node breaks an invariant or stops itself without a disk fault.
+/// that can fail. The run fails if a node breaks an invariant, stops itself without a disk fault, or stores data that must stay in other
+/// regions.
 /// </summary>
 public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
 {
@@ -22,13 +23,8 @@ public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
     private readonly SimNetwork _network;
     private readonly SimTimeProvider _driverTime;
     private readonly Prng _prng;
+    private SystemView _view = SystemView.Empty;
     private int _fills;
-
-    /// <summary>
-    /// Up to this seed, nodes that lead no range publish closed timestamps, so that older seeds still produce the same runs. Above it,
-    /// nodes behave as in production.
-    /// </summary>
-    public const ulong IdleUpdatesSeedMax = 1_000_000;
 
     /// <summary>Creates a cluster with the nodes of the topology. Nothing runs yet.</summary>
     public SimCluster(SimWorld world, WanTopology topology, Func<NodeOptions, NodeOptions>? tune = null)
@@ -62,13 +58,24 @@ public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
                         Region = record.Region,
                         Zone = record.Zone,
                         VerifiesRecords = true,
-                        SendsEmptyClosedUpdates = world.Seed <= IdleUpdatesSeedMax,
                     };
                     return tune?.Invoke(options) ?? options;
                 },
             },
             this);
+        Residency = new(this);
+        Writing += Residency.Check;
     }
+
+    /// <summary>Raised with the key and the value of every pair that a node writes to its disk.</summary>
+    internal event Action<EmbeddedNode, ReadOnlySpan<byte>, ReadOnlySpan<byte>> Writing;
+
+    /// <summary>Checks that rows stay in their super region.</summary>
+    public Residency Residency { get; }
+
+    /// <summary>The newest system data that a running node has, or had at an earlier call.</summary>
+    public SystemView View => _view = Cluster.Nodes.Values.Select(static node => node.Node?.System).OfType<SystemView>().Append(_view)
+        .MaxBy(static view => view.Applied)!;
 
     /// <summary>The world.</summary>
     public SimWorld World { get; }
@@ -144,7 +151,8 @@ public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
     public TimeProvider TimeOf(NodeId node) => _machines[node].Process!.Time;
 
     /// <inheritdoc />
-    public IStorageEngine OpenStorage(NodeId node) => _disks[node].Open(_machines[node].Process!.Time);
+    public IStorageEngine OpenStorage(NodeId node) =>
+        new ObservedStorage(_disks[node].Open(_machines[node].Process!.Time), (key, value) => Writing(Cluster.Nodes[node], key, value));
 
     /// <inheritdoc />
     public void CrashStorage(NodeId node) => _disks[node].Crash(_prng);

@@ -15,5 +15,7 @@ public sealed record SimResult(Scenario Scenario, string? Bug, string? Failure, 
     public string Replay => $"./geo sim {Scenario} --seeds 1 --from {Seed}" + (Bug is null ? "" : " --bug " + Bug);
 
     /// <inheritdoc />
-    public override string ToString() => Failure is null ? $"{Scenario} {Seed} is good" : $"{Failure}\nreplay: {Replay}";
+    public override string ToString() => Failure is null
+        ? $"{Scenario} {Seed} is good"
+        : string.Join('\n', new[] { Failure, Simulation?.Describe(), $"replay: {Replay}" }.OfType<string>());
 }

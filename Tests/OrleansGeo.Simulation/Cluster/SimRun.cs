@@ -3,6 +3,7 @@ using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Changes;
 using OrleansGeo.Simulation.Checkers;
 using OrleansGeo.Simulation.Checkers.Transactions;
+using OrleansGeo.Simulation.Swarm;
 using OrleansGeo.Simulation.Workloads;
 
 namespace OrleansGeo.Simulation;
@@ -27,6 +28,7 @@ public sealed class SimRun : ISimulation, ITransactionSite
     private readonly SimWatch _watch;
     private readonly TransactionWorkload? _workload;
     private readonly List<string> _tables = [];
+    private readonly List<string> _notes = [];
     private int _working;
 
     /// <summary>Creates a run without starting it.</summary>
@@ -43,8 +45,14 @@ public sealed class SimRun : ISimulation, ITransactionSite
         }
 
         _workload = options.Transactions?.Invoke();
-        Domiciles = new(Cluster, options.SuperRegions);
+        Domiciles = new(options.SuperRegions);
+        Cluster.Residency.Marked = options.SuperRegions;
+        Versions = new(Cluster);
         Time = new SimTimeProvider(World, new(World, 0), Cluster.Driver);
+        foreach (var feature in options.Features)
+        {
+            feature.Attach(this);
+        }
     }
 
     /// <summary>Settings of the run.</summary>
@@ -74,6 +82,9 @@ public sealed class SimRun : ISimulation, ITransactionSite
     /// <summary>The regions of the database.</summary>
     public ImmutableArray<string> Regions => [.. Cluster.Network.Topology.Nodes.Select(node => node.Region).Distinct()];
 
+    /// <summary>The tables that clients work on.</summary>
+    public ImmutableArray<TableRef> Tables => [.. _tables.Select(static name => new TableRef(Database, name))];
+
     /// <summary>The keys clients work on.</summary>
     public ImmutableArray<(TableRef Table, string Key)> Keys { get; private set; } = [];
 
@@ -83,8 +94,11 @@ public sealed class SimRun : ISimulation, ITransactionSite
     /// <summary>The plan of faults.</summary>
     public FaultPlan? Plan { get; private set; }
 
-    /// <summary>Checks that rows stay in their super region.</summary>
+    /// <summary>The regions that may store the rows of keys.</summary>
     public Domiciles Domiciles { get; }
+
+    /// <summary>All versions of the rows.</summary>
+    public RowVersions Versions { get; }
 
     /// <summary>Nodes that were lost permanently.</summary>
     public SortedSet<NodeId> Lost { get; } = [];
@@ -113,6 +127,13 @@ public sealed class SimRun : ISimulation, ITransactionSite
         }
     }
 
+    /// <summary>Records an action for the report of a failure.</summary>
+    public void Note(string action) => _notes.Add($"{World.NowMicros / 1000,8} ms  {action}");
+
+    /// <inheritdoc />
+    public string Describe() =>
+        string.Join('\n', new[] { SwarmFeatures.Describe(Options), Plan?.ToString() }.OfType<string>().Concat(_notes));
+
     private NodeOptions Tune(NodeOptions options)
     {
         var tuned = options with
@@ -127,6 +148,7 @@ public sealed class SimRun : ISimulation, ITransactionSite
             CollectMicros = Options.SleepMicros > 0 ? 500_000 : options.CollectMicros,
         };
         tuned = Options.Merges ? MergeChurn.Tune(tuned) : tuned;
+        tuned = Options.Features.Aggregate(tuned, static (before, feature) => feature.Tune(before));
         return !Options.Fleet ? tuned : tuned with
         {
             SupportMicros = 6_000_000,
@@ -158,6 +180,7 @@ public sealed class SimRun : ISimulation, ITransactionSite
             World.RunTask(Cluster.Driver, () => SetUpWorkloadAsync(_workload), 60_000_000);
         }
 
+        ForEachFeature(static feature => feature.SetUpAsync());
         var start = World.NowMicros;
         if (Options.Faults is { } faults)
         {
@@ -175,11 +198,36 @@ public sealed class SimRun : ISimulation, ITransactionSite
             Cluster.Driver.Post(_ => _ = Guard(work()), null);
         }
 
-        var feed = !Options.ReadsChanges ? null
-            : new FeedReader(Cluster, Time, new(Database, null, ChangeStart.Rows), 0) { MayFallBehind = Options.VersionRetentionMs > 0 };
+        var feed = !Options.ReadsChanges ? null : new FeedReader(Cluster, Time, new(Database, null, ChangeStart.Rows), 0)
+        {
+            MayFallBehind = Options.VersionRetentionMs > 0,
+            Tables = _tables,
+        };
         Begin(feed is not null, () => feed!.RunAsync(() => IsOver));
+        BeginChanges();
+        World.RunFor(Options.EndMicros);
+        IsOver = true;
+
+        // Running requests end at their own deadlines.
+        var waitMicros = Options.Fleet ? 1_800_000_000 : Options.Features.IsEmpty ? 70_000_000 : 300_000_000;
+        if (!World.RunUntil(() => _working == 0, World.NowMicros + waitMicros))
+        {
+            return "a client still waits for an answer long after its deadline";
+        }
+
+        ForEachFeature(static feature => feature.AfterFaultsAsync());
+        if ((new RecoveryCheck(this).Check() ?? Judge()) is { } problem)
+        {
+            return problem;
+        }
+
+        ForEachFeature(static feature => feature.CheckAsync());
+        return feed is null ? null : FeedCheck.Check(Cluster, feed, Tables, FeedCheck.WritesOf(History));
+    }
+
+    private void BeginChanges()
+    {
         Begin(Options.Churn, () => new RangeChurn(this).RunAsync());
-        Begin(!Options.SuperRegions.IsEmpty, WatchDomicilesAsync);
         Begin(Options.Merges, () => MergeChurn.SplitAsync(Cluster, Time, Keys, () => IsOver));
         Begin(Options.Fleet, () => new FleetChurn(this).RunAsync());
         Begin(Options.LeadersSleep, () => new LeaderSleeps(this).RunAsync());
@@ -191,18 +239,24 @@ public sealed class SimRun : ISimulation, ITransactionSite
             Cluster.Driver.Post(_ => _ = Guard(joiner.RunAsync()), null);
         }
 
-        World.RunFor(Options.EndMicros);
-        IsOver = true;
-
-        // Running requests end at their own deadlines.
-        if (!World.RunUntil(() => _working == 0, World.NowMicros + (Options.Fleet ? 1_800_000_000 : 70_000_000)))
+        foreach (var feature in Options.Features)
         {
-            return "a client still waits for an answer long after its deadline";
+            Begin(true, feature.RunAsync);
         }
-
-        return new RecoveryCheck(this).Check() ?? Judge() ?? (feed is null ? null
-            : FeedCheck.Check(Cluster, feed, _tables.Select(static name => new TableRef(Database, name)), FeedCheck.WritesOf(History)));
     }
+
+    private void ForEachFeature(Func<SwarmFeature, Task> phase) => World.RunTask(
+        Cluster.Driver,
+        async () =>
+        {
+            foreach (var feature in Options.Features)
+            {
+                await phase(feature);
+            }
+
+            return true;
+        },
+        900_000_000);
 
     private Func<Task> ClientAsync(int id, NodeId home)
     {
@@ -275,18 +329,6 @@ public sealed class SimRun : ISimulation, ITransactionSite
         return true;
     }
 
-    private async Task WatchDomicilesAsync()
-    {
-        while (!IsOver)
-        {
-            await Task.Delay(TimeSpan.FromSeconds(1), Time);
-            if (Domiciles.FirstMisplacedData() is { } misplaced)
-            {
-                World.Fail(misplaced);
-            }
-        }
-    }
-
     private void Begin(bool isWanted, Func<Task> work)
     {
         if (isWanted)
@@ -342,7 +384,7 @@ public sealed class SimRun : ISimulation, ITransactionSite
     }
 
     private string MarkOf(string table, int key) => Options.SuperRegions is { IsEmpty: false } groups && !IsWide(table)
-        ? Domiciles.MarkOf(groups[key % groups.Length]) : string.Empty;
+        ? Domiciles.MarkOf(Options.OnlyHome ?? groups[key % groups.Length]) : string.Empty;
 
     private static bool IsWide(string table) => table == "regional";
 
@@ -356,7 +398,8 @@ public sealed class SimRun : ISimulation, ITransactionSite
         LocalityOf(name),
         goal)
     {
-        Indexes = Options.SuperRegions.IsEmpty || IsWide(name) ? [] : [new("by-value", ["v"], Unique: World.Seed % 2 == 0)],
+        Indexes = Options.SuperRegions.IsEmpty || IsWide(name) ? []
+            : [new("by-value", ["v"], Unique: World.Seed % 2 == 0 && _workload is null)],
     };
 
     private T Expect<T>(GeoResult<T> result)
@@ -378,27 +421,30 @@ public sealed class SimRun : ISimulation, ITransactionSite
     }
 
     private long WellTimedUntilMicros =>
-        Options.LeadersSleep || Options.SleepMicros > 0 ? 0 : Plan?.WellTimedUntilMicros ?? long.MaxValue;
+        Options.LeadersSleep || Options.SleepMicros > 0 || Options.IsBadlyTimed ? 0 : Plan?.WellTimedUntilMicros ?? long.MaxValue;
 
     private string? Judge()
     {
+        var moves = new RowMoves([.. Tables.SelectMany(Versions.MovesOf)]);
         if (_workload is not null)
         {
-            var workload = _workload.Check(Transactions);
+            var workload = _workload.Check(moves.Without(Transactions));
             return _watch.CompareReplicas() ?? (workload.IsGood ? null : workload.ToString());
         }
 
-        var final = new FinalState(ReadFinalState(), true);
-        if ((Domiciles.FirstMisplacedData() ?? _watch.CompareReplicas()) is { } difference)
+        var state = ReadFinalState();
+        var final = new FinalState(state, true);
+        var written = new FinalState(state.ToDictionary(static key => key.Key, key => moves.Without(key.Key, key.Value)), true);
+        if (_watch.CompareReplicas() is { } difference)
         {
             return difference;
         }
 
         var verdict = Verdict.Worst(
         [
-            LinearizabilityChecker.Check(History),
+            LinearizabilityChecker.Check(moves.Without(History)),
             LostWriteChecker.Check(History, final),
-            ExactlyOnceChecker.CheckVersions(History, final),
+            ExactlyOnceChecker.CheckVersions(History, written),
             StalenessChecker.Check(History, StaleReads, final, StalenessChecker.NewsMs, WellTimedUntilMicros),
         ]);
         return verdict.IsGood ? null : verdict.ToString();
@@ -413,7 +459,7 @@ public sealed class SimRun : ISimulation, ITransactionSite
         var state = new SortedDictionary<string, IReadOnlyList<KeyVersion>>(StringComparer.Ordinal);
         foreach (var (table, key) in Keys)
         {
-            state[table.Table + "/" + key] = _watch.VersionsOf(table, key);
+            state[table.Table + "/" + key] = Versions.Of(table, key);
         }
 
         return state;

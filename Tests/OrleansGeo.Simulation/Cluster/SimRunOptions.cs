@@ -1,4 +1,5 @@
 using OrleansGeo.Simulation.Checkers.Transactions;
+using OrleansGeo.Simulation.Swarm;
 using OrleansGeo.Simulation.Workloads;
 
 namespace OrleansGeo.Simulation;
@@ -23,6 +24,15 @@ public sealed record SimRunOptions
     /// region may store data of its row (see <see cref="Domiciles"/>).
     /// </summary>
     public ImmutableArray<SuperRegion> SuperRegions { get; init; } = [];
+
+    /// <summary>The super region to which all those keys belong; null to spread them over all super regions.</summary>
+    public SuperRegion? OnlyHome { get; init; }
+
+    /// <summary>Whether clocks are wrong or messages are late, apart from the plan of faults.</summary>
+    public bool IsBadlyTimed { get; init; }
+
+    /// <summary>The features of the swarm that were drawn for the run.</summary>
+    public ImmutableArray<SwarmFeature> Features { get; init; } = [];
 
     /// <summary>How long a node must be silent before its replicas are rebuilt elsewhere; null for the default.</summary>
     public long? TimeUntilDeadMicros { get; init; }
@@ -191,6 +201,10 @@ public sealed record SimRunOptions
     /// <summary>The options of a seed for change feeds: as for merges, but half of the runs merge, and some pause leaders.</summary>
     public static SimRunOptions DrawChanges(ulong seed) =>
         (seed % 16 == 15 ? DrawSleeps(seed) : DrawMerges(seed) with { Merges = seed / 16 % 2 == 1 }) with { ReadsChanges = true };
+
+    /// <summary>The same options without one kind of fault.</summary>
+    public SimRunOptions Without(FaultKind kind) =>
+        this with { Faults = Faults is null ? null : Faults with { Allowed = [.. Faults.Allowed.Where(other => other != kind)] } };
 
     private SimRunOptions InThreeRegions() => this with { ThreeRegions = true, Faults = Faults is { Relays: true } ? new() : Faults };
 

@@ -3,7 +3,6 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Placement;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
-using OrleansGeo.Simulation.Checkers;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Simulation;
@@ -25,7 +24,6 @@ public sealed class SimWatch
     private readonly SimCluster _cluster;
     private readonly Dictionary<(RangeId Range, Term Term), NodeId> _leaders = [];
     private readonly Dictionary<(RangeId Range, LogIndex Index, Term Term), ulong> _entries = [];
-    private readonly Dictionary<(RangeId Range, LogIndex Index), (Term Term, byte[]? Payload)> _writes = [];
     private readonly Dictionary<RangeId, LogIndex> _committed = [];
     private long _promisesCheckedAt;
 
@@ -35,89 +33,6 @@ public sealed class SimWatch
         _cluster = cluster;
         cluster.Net.Observer = Observe;
     }
-
-    /// <summary>
-    /// All versions of a row, read from the replicas that have applied the most entries. When a row moves, it disappears from one partition
-    /// and appears in another at the same timestamp. The run fails if a key has two rows at one timestamp.
-    /// </summary>
-    public IReadOnlyList<KeyVersion> VersionsOf(TableRef table, string key)
-    {
-        var node = _cluster.Cluster.Nodes.Values.First(n => n.Node is not null).Node!;
-        var info = node.System.Tables[(table.Database, table.Table)].Info;
-        var all = new SortedDictionary<HlcTimestamp, KeyVersion>();
-        var ends = new List<(HlcTimestamp From, HlcTimestamp To)>();
-        foreach (var partition in info.Partitions)
-        {
-            var versions = VersionsOf(TableKeys.Row(partition.Id, TableKeys.PrimaryIndex, Datum.FromString(key)));
-            for (var i = 0; i < versions.Count; i++)
-            {
-                var version = versions[i];
-                all[version.Version] = all.TryGetValue(version.Version, out var other) && version.Value is null ? other : version;
-                if (version.Value is not null)
-                {
-                    ends.Add((version.Version, i + 1 < versions.Count ? versions[i + 1].Version : HlcTimestamp.Max));
-                }
-            }
-        }
-
-        ends.Sort();
-        for (var i = 1; i < ends.Count; i++)
-        {
-            if (ends[i].From < ends[i - 1].To)
-            {
-                throw new SimFailureException($"{key} of {table.Table} has rows in two regions at {ends[i].From}");
-            }
-        }
-
-        return [.. all.Values];
-    }
-
-    private List<KeyVersion> VersionsOf(Key row)
-    {
-        var best = Replicas(row).OrderByDescending(replica => (replica.Status.Descriptor.Generation, replica.Status.Applied)).First();
-        var reader = _cluster.Cluster.Nodes[best.Node].Storage!;
-        var versions = new SortedDictionary<HlcTimestamp, KeyVersion>();
-        foreach (var v in MvccVersions.List(reader, KeySpan.Of(row), HlcTimestamp.Zero, HlcTimestamp.Max, int.MaxValue, null).Versions)
-        {
-            versions.Add(v.Timestamp, VersionOf(v.Timestamp, v.IsTombstone ? null : v.Bytes));
-        }
-
-        AddCollected(row, versions);
-        return [.. versions.Values];
-    }
-
-    // Versions that were collected are restored from the logs. If there were several entries at one index, the entry that the latest leader
-    // sent is the committed one. It is not always the entry of the latest term.
-    private void AddCollected(Key row, SortedDictionary<HlcTimestamp, KeyVersion> versions)
-    {
-        // A range that was merged away has no replicas any more.
-        var applied = new Dictionary<RangeId, LogIndex>(_committed);
-        foreach (var node in _cluster.Cluster.Nodes.Values)
-        {
-            foreach (var range in node.Node?.ReplicasHere() ?? [])
-            {
-                var index = node.Node!.LocalReplica(range)?.Applied ?? default;
-                applied[range] = LogIndex.Max(index, applied.GetValueOrDefault(range));
-            }
-        }
-
-        foreach (var ((range, index), (_, payload)) in _writes)
-        {
-            if (payload is null || index > applied.GetValueOrDefault(range))
-            {
-                continue;
-            }
-
-            var write = RangeCommand.ReadWrite(payload);
-            foreach (var (_, value) in write.Operations.Where(operation => operation.Key == row))
-            {
-                versions.TryAdd(write.Timestamp, VersionOf(write.Timestamp, value));
-            }
-        }
-    }
-
-    private static KeyVersion VersionOf(HlcTimestamp at, byte[]? value) =>
-        new(at, value is null ? null : RowCodec.Decode(value)[0].Value.AsString());
 
     /// <summary>
     /// The first range whose replicas are not placed correctly, and why, according to a running node; null if there is none.
@@ -183,7 +98,7 @@ public sealed class SimWatch
         foreach (var range in views)
         {
             var digests = new SortedDictionary<(LogIndex Applied, long Generation), (NodeId Node, ulong Digest)>();
-            foreach (var (id, status) in Replicas(range.Span.Start))
+            foreach (var (id, status) in ReplicasOf(_cluster, range.Span.Start))
             {
                 var digest = DigestOf(id, status.Descriptor.Span);
                 var at = (status.Applied, status.Descriptor.Generation);
@@ -199,9 +114,10 @@ public sealed class SimWatch
         return null;
     }
 
-    private IEnumerable<(NodeId Node, LocalReplicaStatus Status)> Replicas(Key key)
+    /// <summary>The replicas of running nodes that contain a key.</summary>
+    internal static IEnumerable<(NodeId Node, LocalReplicaStatus Status)> ReplicasOf(SimCluster cluster, Key key)
     {
-        foreach (var node in _cluster.Cluster.Nodes.Values)
+        foreach (var node in cluster.Cluster.Nodes.Values)
         {
             foreach (var range in node.Node?.ReplicasHere() ?? [])
             {
@@ -273,8 +189,6 @@ public sealed class SimWatch
                 {
                     _cluster.World.Fail($"{message.Range} has two entries at {entry.Index} in {entry.Term}");
                 }
-
-                Remember(message.Range, message.Term, entry);
             }
         }
     }
@@ -346,15 +260,6 @@ public sealed class SimWatch
         }
 
         _cluster.World.IsObserved = false;
-    }
-
-    private void Remember(RangeId range, Term sentIn, LogEntry entry)
-    {
-        var isWrite = IsOfKind(entry, CommandKind.Write);
-        if (!_writes.TryGetValue((range, entry.Index), out var known) || known.Term <= sentIn)
-        {
-            _writes[(range, entry.Index)] = (sentIn, isWrite ? entry.Payload.ToArray() : null);
-        }
     }
 
     private static bool IsOfKind(LogEntry entry, CommandKind kind) =>

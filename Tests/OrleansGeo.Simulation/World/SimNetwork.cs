@@ -55,6 +55,9 @@ public sealed class SimNetwork
     /// </summary>
     public Func<object, long>? Delays { get; set; }
 
+    /// <summary>Larger envelopes are lost.</summary>
+    public int EnvelopeBytesMax { get; set; } = int.MaxValue;
+
     /// <summary>Connects a new process of a node and replaces the earlier one.</summary>
     public ITransport Connect(NodeId node, IEnvelopeReceiver receiver, SimNodeScheduler scheduler)
     {
@@ -84,7 +87,7 @@ public sealed class SimNetwork
         Sent++;
         SentBytes += _writer.Length;
         var delivery = Model.Decide(envelope.From, envelope.To, envelope.Lane, _writer.Length, new(_world.NowMicros), _prng);
-        if (delivery.IsLost)
+        if (delivery.IsLost || _writer.Length > EnvelopeBytesMax)
         {
             Lost++;
             return;

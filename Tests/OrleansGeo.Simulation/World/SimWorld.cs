@@ -131,6 +131,15 @@ public sealed class SimWorld
         return task.GetAwaiter().GetResult();
     }
 
+    /// <summary>Reads the state of nodes from outside; see <see cref="IsObserved"/>.</summary>
+    public T Observe<T>(Func<T> read)
+    {
+        IsObserved = true;
+        var value = read();
+        IsObserved = false;
+        return value;
+    }
+
     /// <summary>Mixes a number into the digest.</summary>
     public void Trace(ulong value) => Digest = (Digest ^ value) * 0x9E3779B97F4A7C15UL ^ (Digest >> 29);
 

@@ -15,6 +15,8 @@ public sealed class LeavingByRowTests
     private static readonly IndexSpec s_code = new("code", ["region", "v"], Unique: true);
     private readonly LocalityStory _story = new();
 
+    public LeavingByRowTests() => _story.Host.Cluster.Residency.Marked = [Eu];
+
     private TableInfo Record => _story.Host.NodeOf(new(1)).System.FindTable(Table)!.Info;
 
     [Theory]
@@ -120,11 +122,5 @@ public sealed class LeavingByRowTests
         Assert.All(operations, operation => Assert.True(_story.EndOf(operation) is { State: OperationState.Done, Waits: null }));
     }
 
-    private void RunWatched(Func<bool> isOver)
-    {
-        var domiciles = new Domiciles(_story.Host.Cluster, [Eu]);
-        _story.Host.RunUntil(
-            () => domiciles.FirstMisplacedData() is { } misplaced ? throw new SimFailureException(misplaced) : isOver(),
-            60_000, "the change did not end");
-    }
+    private void RunWatched(Func<bool> isOver) => _story.Host.RunUntil(isOver, 60_000, "the change did not end");
 }

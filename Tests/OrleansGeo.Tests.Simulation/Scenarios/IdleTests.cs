@@ -29,13 +29,16 @@ public sealed class IdleTests(ITestOutputHelper output)
         // 72 ordered pairs of nodes, each with one heartbeat and its answer every 300 ms.
         Assert.InRange(many.Heartbeats, 0, 72 * 2 * ((IdleMs / 300) + 1));
         Assert.InRange(many.Heartbeats, few.Heartbeats * 0.98, few.Heartbeats * 1.02);
-        Assert.InRange(many.Envelopes, 0, few.Envelopes * 1.02);
+
+        // A node that leads any range sends one update to each of its 8 peers every 100 ms.
+        Assert.InRange(many.ClosedUpdates, 0, many.Publishers.Count * 8 * ((IdleMs / 100) + 1));
+        Assert.InRange(many.Envelopes - many.ClosedUpdates, 0, (few.Envelopes - few.ClosedUpdates) * 1.02);
     }
 
     [Fact]
     public void Nodes_that_lead_no_range_publish_no_closed_timestamps()
     {
-        var host = new ScenarioHost(SimCluster.IdleUpdatesSeedMax + 31, syncMicros: 200);
+        var host = new ScenarioHost(31, syncMicros: 200);
         host.RunFor(5_000);
         var leaders = host.Nodes.Where(node => host.NodeOf(node).Replicas.Values.Any(static replica => replica.Leads));
         Assert.Equal(leaders, Listen(host).Publishers);
@@ -62,6 +65,8 @@ public sealed class IdleTests(ITestOutputHelper output)
 
         public long Envelopes { get; private set; }
 
+        public long ClosedUpdates { get; private set; }
+
         public long Bytes { get; set; }
 
         // The system range removes its own expired request records once a minute. All other ranges are idle.
@@ -72,6 +77,7 @@ public sealed class IdleTests(ITestOutputHelper output)
             if (envelope.Messages.Any(static message => message is ClosedUpdate))
             {
                 Publishers.Add(envelope.From);
+                ClosedUpdates++;
             }
 
             foreach (var message in envelope.Consensus)

@@ -42,9 +42,6 @@ public sealed partial class SeedTests(ITestOutputHelper output)
         ("merges", 1, 64),
         ("changes", 1, 32),
         ("lost-merges", 1, 6),
-        ("rows", 1_000_001, 60),
-        ("transactions", 1_000_001, 40),
-        ("global", 1_000_001, 24),
     ];
 
     public static TheoryData<string, int, int> Series => [.. s_series];

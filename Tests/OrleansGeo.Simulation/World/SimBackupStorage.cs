@@ -1,14 +1,14 @@
 using System.Runtime.CompilerServices;
+using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
-using OrleansGeo.Simulation;
 
-namespace OrleansGeo.Tests.Simulation.Backups;
+namespace OrleansGeo.Simulation;
 
 /// <summary>
 /// The files of one backup location in virtual time. A call takes effect after a random delay, even if its node has crashed since. A call
 /// that fails may have taken effect.
 /// </summary>
-internal sealed class SimBackupStorage(SimWorld world, Prng prng)
+public sealed class SimBackupStorage(SimWorld world, Prng prng)
 {
     public SortedDictionary<string, byte[]> Files { get; } = new(StringComparer.Ordinal);
 

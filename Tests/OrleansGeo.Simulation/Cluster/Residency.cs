@@ -1,0 +1,131 @@
+using System.Text;
+using OrleansGeo.Hosting;
+using OrleansGeo.Protocol;
+using OrleansGeo.Ranges;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Simulation;
+
+/// <summary>
+/// Checks at every write to a disk that data stays in its super region, or in its home region under restricted placement.
+/// <para>
+/// The log entries, versions, index entries, intents and records of a partition may be stored only in a region that the catalog allows for
+/// it, or allowed earlier: replicas follow a change of the catalog with a delay. This holds for a snapshot too.
+/// </para>
+/// <para>
+/// That rule misses a row that the cluster copies to another partition or table, and a key that it stores beside another one. So clients
+/// can mark their keys and values (see <see cref="Domiciles"/>). No pair outside the super region may contain its mark.
+/// </para>
+/// </summary>
+public sealed class Residency(SimCluster cluster)
+{
+    private const int ShownBytesMax = 200;
+
+    private readonly List<SystemView> _catalogs = [];
+    private readonly Dictionary<NodeId, SystemView> _lastCatalogs = [];
+    private readonly HashSet<(long Partition, string Region)> _allowed = [];
+    private bool _hasRules;
+
+    /// <summary>The super regions whose rows have marks.</summary>
+    public ImmutableArray<SuperRegion> Marked { get; set; } = [];
+
+    /// <summary>Whether system data may contain marks. An operation on an index records the key that it has reached, by design.</summary>
+    public bool AllowsMarksInSystemData { get; set; }
+
+    /// <summary>Fails the run if a node must not store a pair.</summary>
+    internal void Check(EmbeddedNode node, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        NoteCatalog(node);
+        if (!_hasRules)
+        {
+            return;
+        }
+
+        var (partition, region) = (PartitionOf(node, key), node.Record.Region);
+        if (partition is > 0 and { } id && !IsAllowed(id, region))
+        {
+            var table = _catalogs.Select(catalog => catalog.TableOf(id)).Last(static table => table is not null)!.Info;
+            Fail(node, $"{table.Database}.{table.Spec.Name} whose home is {table.HomeOf(id)}", key, value);
+        }
+
+        foreach (var group in partition == 0 && AllowsMarksInSystemData ? [] : Marked)
+        {
+            var mark = Encoding.UTF8.GetBytes(Domiciles.MarkOf(group));
+            if (!group.Regions.Contains(region) && (key.IndexOf(mark) >= 0 || value.IndexOf(mark) >= 0))
+            {
+                Fail(node, group.Name, key, value);
+            }
+        }
+    }
+
+    // A node acts on a change of the catalog only after it has written the change, and writes again before another node follows.
+    private void NoteCatalog(EmbeddedNode node)
+    {
+        if (node.Node?.System is not { } view || (_lastCatalogs.TryGetValue(node.Record.Id, out var last)
+            && ReferenceEquals(last.Databases, view.Databases) && ReferenceEquals(last.TablesByPartition, view.TablesByPartition)))
+        {
+            return;
+        }
+
+        _lastCatalogs[node.Record.Id] = view;
+        _catalogs.Add(view);
+        _hasRules = _hasRules || view.Databases.Values.Any(
+            static database => database.Spec is { Placement: PlacementPolicy.Restricted } or { SuperRegions.IsEmpty: false });
+    }
+
+    // Zero for system data; null for the records of the node itself.
+    private static long? PartitionOf(EmbeddedNode node, ReadOnlySpan<byte> key) => key[0] switch
+    {
+        RequestRecordKey.Prefix or MvccKey.Prefix or IntentKey.Prefix or TransactionRecordKey.Prefix =>
+            TableKeys.TableOf(EscapedKey.Read(key[1..], out _).Span),
+        _ when key.Length == LocalKeys.LogKeyLength && key.StartsWith(LocalKeys.ReplicasStart) =>
+            node.Node?.Replicas.GetValueOrDefault(LocalKeys.RangeOf(key))?.Descriptor?.PartitionId,
+        _ => null,
+    };
+
+    private bool IsAllowed(long partition, string region)
+    {
+        if (_allowed.Contains((partition, region)))
+        {
+            return true;
+        }
+
+        var answers = _catalogs.Select(catalog => Allows(catalog, partition, region)).OfType<bool>().ToList();
+        return answers.Count == 0 || (answers.Contains(true) && _allowed.Add((partition, region)));
+    }
+
+    // Null if the catalog does not have the partition. This repeats the rule of the manual, and calls no code of placement.
+    private static bool? Allows(SystemView catalog, long partition, string region)
+    {
+        if (catalog.TableOf(partition)?.Info is not { } table
+            || catalog.Databases.GetValueOrDefault(table.Database)?.Spec is not { } database)
+        {
+            return null;
+        }
+
+        var home = table.Spec.Locality switch
+        {
+            TableLocality.RegionalByRow when database.Regions.Contains(table.HomeOf(partition)!) => table.HomeOf(partition)!,
+            TableLocality.Regional { Region: { } named } => named,
+            _ => database.PrimaryRegion,
+        };
+        return table.Spec.Locality is TableLocality.Global
+            || (database.Placement == PlacementPolicy.Restricted
+                ? region == home
+                : database.SuperRegions.All(group => !group.Regions.Contains(home) || group.Regions.Contains(region)));
+    }
+
+    private void Fail(EmbeddedNode node, string owner, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        cluster.World.Fail($"{node.Record.Id} in {node.Record.Region} stores data of {owner}: {Show(key)} = {Show(value)}");
+
+    private static string Show(ReadOnlySpan<byte> bytes)
+    {
+        var text = new StringBuilder();
+        foreach (var b in bytes[..Math.Min(bytes.Length, ShownBytesMax)])
+        {
+            text.Append(b is >= 0x20 and < 0x7F ? $"{(char)b}" : $"\\{b:x2}");
+        }
+
+        return text.ToString();
+    }
+}

@@ -1,0 +1,36 @@
+using OrleansGeo.Protocol;
+using OrleansGeo.Ranges;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Simulation.Swarm;
+
+/// <summary>After the faults, every operation ends, every range is in its place, every replica catches up, and no intent is left.</summary>
+internal sealed class Settling : SwarmFeature
+{
+    public override double Chance => 1;
+
+    public override string? FirstUnsettled() =>
+        Cluster.View.Operations.Values.Where(static operation => operation.Ended is null)
+            .Select(static operation => $"an operation has not ended: {operation}")
+            .Concat(Cluster.View.RangesByStart.Values.Select(FirstBehind))
+            .Concat(Running.Select(static node => HasIntent(node) ? $"{node.Id} still has an intent" : null))
+            .FirstOrDefault(static problem => problem is not null)
+        ?? SimWatch.FirstMisplaced(Cluster);
+
+    private string? FirstBehind(RangeDescriptor range)
+    {
+        var replicas = Running.Select(node => (node.Id, Replica: node.Replicas.GetValueOrDefault(range.Id)))
+            .Where(static held => held.Replica?.Descriptor is not null).ToDictionary(static held => held.Id, static held => held.Replica!);
+        return replicas.Values.FirstOrDefault(static replica => replica.Leads) is not { } leader
+            ? $"{range.Id} has no leader"
+            : leader.Descriptor!.Configuration.Members().Except(Run.Lost)
+                .Where(member => !replicas.TryGetValue(member, out var replica) || replica.Applied < leader.Applied)
+                .Select(member => $"the replica of {range.Id} on {member} has not caught up").FirstOrDefault();
+    }
+
+    private static bool HasIntent(Node node)
+    {
+        using var cursor = node.Storage.OpenCursor([IntentKey.Prefix], [IntentKey.Prefix + 1]);
+        return cursor.SeekAtOrAfter([IntentKey.Prefix]);
+    }
+}

@@ -1,0 +1,161 @@
+using OrleansGeo.Protocol;
+using OrleansGeo.Ranges;
+
+namespace OrleansGeo.Simulation.Swarm;
+
+/// <summary>
+/// A feature of the product, a fault or a check that the swarm can draw. An instance belongs to one run, which calls the virtual methods in
+/// the order in which they are declared here. A feature reports a violation with <see cref="Fail"/>.
+/// </summary>
+public abstract class SwarmFeature
+{
+    private const long PatienceMicros = 120_000_000;
+    private int _requests;
+
+    /// <summary>The name in reports.</summary>
+    public string Name => GetType().Name;
+
+    /// <summary>The probability that a seed draws the feature.</summary>
+    public virtual double Chance => 0.25;
+
+    /// <summary>
+    /// Counters that many seeds must raise, which shows that the feature does its work (see <see cref="SimWorld.Count"/>).
+    /// </summary>
+    public virtual IEnumerable<string> Events => [];
+
+    /// <summary>The random generator of this feature.</summary>
+    protected internal Prng Prng { get; internal set; } = null!;
+
+    /// <summary>The run. It does not exist yet in <see cref="Configure"/>.</summary>
+    protected SimRun Run { get; private set; } = null!;
+
+    /// <summary>The cluster.</summary>
+    protected SimCluster Cluster => Run.Cluster;
+
+    /// <summary>The nodes that run and have not stopped themselves.</summary>
+    protected IReadOnlyList<Node> Running =>
+        [.. Cluster.Cluster.Nodes.Values.Select(static node => node.Node).OfType<Node>().Where(static node => !node.IsStopped)];
+
+    /// <summary>True if versions may be collected during the run.</summary>
+    protected bool CollectsVersions => Run.Options.VersionRetentionMs is not null;
+
+    /// <summary>Changes the options of the run. Returns null if the feature cannot be combined with those before it in the list.</summary>
+    public virtual SimRunOptions? Configure(SimRunOptions options) => options;
+
+    /// <summary>Changes the settings of a node, at each of its starts.</summary>
+    public virtual NodeOptions Tune(NodeOptions options) => options;
+
+    /// <summary>Runs after the tables were created, before clients and faults begin.</summary>
+    public virtual Task SetUpAsync() => Task.CompletedTask;
+
+    /// <summary>Runs beside the clients, the faults and the other features.</summary>
+    public virtual Task RunAsync() => Task.CompletedTask;
+
+    /// <summary>Runs alone, after the clients and the plan of faults have ended.</summary>
+    public virtual Task AfterFaultsAsync() => Task.CompletedTask;
+
+    /// <summary>Describes what the cluster must still do by itself; null if there is nothing. The run waits two minutes for null.</summary>
+    public virtual string? FirstUnsettled() => null;
+
+    /// <summary>Runs alone, when the cluster has settled and the history of the clients was found correct.</summary>
+    public virtual Task CheckAsync() => Task.CompletedTask;
+
+    internal void Attach(SimRun run)
+    {
+        Run = run;
+        run.World.Count(Name);
+    }
+
+    /// <summary>Fails the run.</summary>
+    protected void Fail(string violation) => Run.World.Fail($"{Name}: {violation}");
+
+    /// <summary>Picks one of some items.</summary>
+    protected T Pick<T>(IReadOnlyList<T> items) => items[Prng.Below(items.Count)];
+
+    /// <summary>Waits for a random time.</summary>
+    protected Task DelayAsync(long fromMs, long toMs) => Task.Delay(TimeSpan.FromMilliseconds(Prng.Between(fromMs, toMs)), Run.Time);
+
+    /// <summary>Repeats a step with random pauses until the clients end.</summary>
+    protected async Task RepeatAsync(long pauseMsMax, Func<Task> step)
+    {
+        await DelayAsync(1, pauseMsMax);
+        while (!Run.IsOver)
+        {
+            await step();
+            await DelayAsync(1, pauseMsMax);
+        }
+    }
+
+    /// <summary>Sends a request to random nodes, always with the same idempotency key, until it is executed or refused.</summary>
+    protected async Task<GeoResult<T>> AskAsync<T>(Func<IGeoStore, RequestOptions, Task<GeoResult<T>>> ask)
+        where T : class
+    {
+        var options = new RequestOptions(TimeSpan.FromSeconds(3), $"{Name}-{++_requests}");
+        for (var until = Run.World.NowMicros + PatienceMicros; ; await DelayAsync(20, 200))
+        {
+            var result = Pick([.. Cluster.Cluster.Nodes.Values]).Store is { } store ? await ask(store, options) : null;
+            if (result is not null && IsFinal(result.Error))
+            {
+                return result;
+            }
+
+            if (result is not null && Run.World.NowMicros > until)
+            {
+                Fail($"a request for a {typeof(T).Name} is not executed within two minutes: {result.Error}");
+            }
+        }
+    }
+
+    /// <summary>As <see cref="AskAsync"/>, but a refusal fails the run.</summary>
+    protected async Task<T> MustAsync<T>(Func<IGeoStore, RequestOptions, Task<GeoResult<T>>> ask)
+        where T : class
+    {
+        var result = await AskAsync(ask);
+        if (!result.IsOk)
+        {
+            Fail($"a request for a {typeof(T).Name} was refused: {result.Error}");
+
+            // The run ends with the current event.
+            await Task.Delay(Timeout.InfiniteTimeSpan, Run.Time);
+        }
+
+        return result.Value!;
+    }
+
+    /// <summary>
+    /// Requests a change that the current state may not allow, and records it for the report. Returns null if it is refused.
+    /// </summary>
+    protected async Task<T?> TryAsync<T>(string change, Func<IGeoStore, RequestOptions, Task<GeoResult<T>>> ask)
+        where T : class
+    {
+        Run.Note(change);
+        var result = await AskAsync(ask);
+        Run.Note($"{change}: {result.Error?.Code ?? "accepted"}");
+        return result.Value;
+    }
+
+    /// <summary>Waits for the end of an operation.</summary>
+    protected async Task<OperationInfo> EndOfAsync(OperationInfo operation)
+    {
+        for (var until = Run.World.NowMicros + PatienceMicros; operation.Ended is null;)
+        {
+            await DelayAsync(200, 600);
+            operation = await MustAsync((store, options) => store.GetOperationAsync(operation.Id, options, default));
+            if (Run.World.NowMicros > until)
+            {
+                Fail($"an operation does not end within two minutes: {operation}");
+            }
+        }
+
+        return operation;
+    }
+
+    /// <summary>The newest record of a table that any node knows.</summary>
+    protected TableInfo RecordOf(TableRef table) => Cluster.View.FindTable(table)!.Info;
+
+    /// <summary>A scan of a whole table.</summary>
+    protected static ScanRequest Scan(int limit = GeoLimits.PageRowsMax) => new([], null, null, [], false, limit, null);
+
+    private static bool IsFinal(GeoError? error) => error?.Kind
+        is null or GeoErrorKind.TooOld or GeoErrorKind.StorageFull or (< GeoErrorKind.IdempotencyInFlight and not GeoErrorKind.Conflict);
+}

@@ -1,0 +1,64 @@
+namespace OrleansGeo.Simulation.Swarm;
+
+/// <summary>
+/// The swarm: each seed draws a random subset of all features and faults (Groce et al., "Swarm Testing", 2012). Most bugs lie where two
+/// features meet, and a run with all features at once would give none of them the time to get far.
+/// </summary>
+public static class SwarmFeatures
+{
+    /// <summary>Creates all features. Each of them sees the options that those before it have set.</summary>
+    public static ImmutableArray<SwarmFeature> Create() =>
+    [
+        new TransactionClients(), new GlobalTables(), new TablesByRow(), new Witnesses(), new SuperRegions(), new ChangeFeed(),
+        new ShortRetention(), new LocalityChanges(), new RegionChanges(), new IndexChanges(), new ColumnChanges(), new ExpiringRows(),
+        new Backups(), new TableCopies(), new RangeChanges(), new Merges(), new SplitsByLoad(), new LargeTransactions(),
+        new CarriedRequests(), new OvertakenMessages(), new LostLargeMessages(), new FailingReplicas(), new MissedSplits(),
+        new WrongClock(), new DiskFullOfOtherFiles(), new DiskFullOfRows(), new DeadNodes(), new JoiningNodes(), new LeavingNode(),
+        new PastReads(), new Settling(),
+    ];
+
+    /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>
+    public static IEnumerable<string> Events => Create().SelectMany(static feature => feature.Events.Prepend(feature.Name));
+
+    /// <summary>The options of a seed.</summary>
+    public static SimRunOptions Draw(ulong seed)
+    {
+        var options = DrawBase(new(seed ^ 0x5A4A3));
+        foreach (var feature in Create())
+        {
+            // The generator depends on the name, so that a new feature does not change which other features a seed draws.
+            feature.Prng = new(feature.Name.Aggregate(seed, static (hash, letter) => (hash * 1099511628211UL) ^ letter));
+            if (feature.Prng.Chance(feature.Chance) && feature.Configure(options) is { } changed)
+            {
+                options = changed with { Features = changed.Features.Add(feature) };
+            }
+        }
+
+        return options;
+    }
+
+    /// <summary>Lists what a seed drew; null for a run of another scenario.</summary>
+    public static string? Describe(SimRunOptions options) => options.Features.IsEmpty ? null
+        : $"features: {string.Join(", ", options.Features.Select(static feature => feature.Name))}\n"
+            + $"settings: {(options.ThreeRegions ? "three regions" : "one region")}, {options.Locality.GetType().Name} tables, "
+            + $"{options.Clients} clients, {options.Transactions?.Invoke().Name ?? "single rows"}, logs of {options.LogKeepBytes} bytes";
+
+    private static SimRunOptions DrawBase(Prng prng) => new()
+    {
+        ThreeRegions = prng.Chance(0.3),
+        Clients = (int)prng.Between(3, 6),
+        KeysPerTable = (int)prng.Between(2, 6),
+        ThinkMsMax = (int)prng.Between(50, 300),
+        EndMicros = 22_000_000,
+        Churn = false,
+        LogKeepBytes = prng.Chance(0.15) ? 4 << 20 : 1 << (int)prng.Between(10, 13),
+        ClosedTargetMs = prng.Chance(0.8) ? 500 : prng.Between(100, 300),
+        Faults = new()
+        {
+            Allowed = prng.Chance(0.1) ? [] : [.. FaultSettings.AllThatHeal.Where(_ => prng.Chance(0.4))],
+            GapMicrosMean = prng.Between(700_000, 4_000_000),
+            DurationMicrosMax = 6_000_000,
+            KeepQuorum = prng.Chance(0.4) ? SurvivalGoal.Zone : null,
+        },
+    };
+}

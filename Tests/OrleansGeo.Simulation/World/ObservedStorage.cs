@@ -1,0 +1,40 @@
+using OrleansGeo.Storage;
+
+namespace OrleansGeo.Simulation;
+
+/// <summary>A storage engine that shows the key and the value of every pair to an observer before it writes them.</summary>
+internal sealed class ObservedStorage(IStorageEngine inner, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observe) : IStorageEngine
+{
+    public Exception? Failure => inner.Failure;
+
+    public void Write(WriteBatch batch)
+    {
+        foreach (var operation in batch)
+        {
+            if (operation.Kind == Storage.WriteKind.Put)
+            {
+                observe(operation.Key, operation.Value);
+            }
+        }
+
+        inner.Write(batch);
+    }
+
+    public bool TryGet(ReadOnlySpan<byte> key, out byte[] value) => inner.TryGet(key, out value);
+
+    public IOrderedCursor OpenCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => inner.OpenCursor(start, end);
+
+    public ValueTask SyncAsync() => inner.SyncAsync();
+
+    public IStorageSnapshot OpenSnapshot(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => inner.OpenSnapshot(start, end);
+
+    public void Checkpoint(string folder) => inner.Checkpoint(folder);
+
+    public long EstimateBytes(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => inner.EstimateBytes(start, end);
+
+    public StorageSpace? MeasureSpace() => inner.MeasureSpace();
+
+    public void ReclaimSpace() => inner.ReclaimSpace();
+
+    public void Dispose() => inner.Dispose();
+}
