@@ -11,6 +11,13 @@ public static class PlacementRules
     public static GeoError? CheckSuperRegions(DatabaseSpec spec)
     {
         const string Field = "superRegions";
+        if (spec is { WitnessRegion: { } witness, SuperRegions: [var first, ..] })
+        {
+            return Refusal("super-region-has-witness",
+                $"the witness region {witness} stores the log of every range, so data would leave the super region {first.Name}: "
+                + "make it a full region of the database and of the super region", Field);
+        }
+
         for (var i = 0; i < spec.SuperRegions.Length; i++)
         {
             var group = spec.SuperRegions[i];
