@@ -76,9 +76,9 @@ public sealed class S3Location(S3Address address, TimeProvider time) : IBackupLo
     public Task<IReadOnlyList<string>> ListSomeAsync(string folder, Func<string, bool> isWanted, int countMax) => ListAsync(
         folder.Length == 0 ? address.Prefix : $"{address.Prefix}{folder}/", name => name.Length > 0 && isWanted(name), countMax);
 
-    // A listing also finds a file in an archive, and needs no further kind of request.
+    // A listing also finds a file in an archive. Not every server lists a key that equals the prefix, so that is one character shorter.
     public async Task<bool> ExistsAsync(string path) =>
-        (await ListAsync(address.Prefix + path, static rest => rest.Length == 0, 1)).Count > 0;
+        (await ListAsync(address.Prefix + path[..^1], rest => rest == path[^1..], 1)).Count > 0;
 
     public Task DeleteAsync(string path) =>
         CallAsync(SilenceLimits.Fixed, call => call.Client.DeleteObjectAsync(address.Bucket, address.Prefix + path, call.Cancellation));
