@@ -197,11 +197,13 @@ public sealed class ResourceTests : IAsyncLifetime
     [Fact]
     public async Task Metrics_count_requests_by_route_and_never_by_key()
     {
-        await _api.SendAsync("PUT", $"{ApiFixture.Rows}/Oslo", "{}");
-        await _api.SendAsync("PUT", $"{ApiFixture.Rows}/Bergen", "{}");
-        await _api.SendAsync("GET", $"{ApiFixture.Rows}/Tromso");
-        await _api.SendAsync("FROB", "/nowhere");
-        var text = (await _api.SendAsync("GET", "/metrics")).Is(200).Text;
+        // A host that is used again has counted the requests of earlier tests.
+        await using var api = await ApiFixture.StartAsync(services: static _ => { });
+        await api.SendAsync("PUT", $"{ApiFixture.Rows}/Oslo", "{}");
+        await api.SendAsync("PUT", $"{ApiFixture.Rows}/Bergen", "{}");
+        await api.SendAsync("GET", $"{ApiFixture.Rows}/Tromso");
+        await api.SendAsync("FROB", "/nowhere");
+        var text = (await api.SendAsync("GET", "/metrics")).Is(200).Text;
         const string Route = "http_route=\"/v1/databases/{db}/tables/{table}/rows/{**key}\"";
         var counts = text.Split('\n')
             .Where(static line => line.StartsWith("http_server_request_duration_seconds_count", StringComparison.Ordinal)).ToArray();
