@@ -52,12 +52,11 @@ public sealed class ScanTests : IAsyncLifetime
     [InlineData("prefix=%20x,0", " x")]
     [InlineData("from=%20x&to=%20y", " x")]
     [InlineData("prefix=%20%27%20x%27%20", " x")]
-    [InlineData("where=v=%20lead", " x")]
-    [InlineData("where=v%20=%20%20lead", " x")]
+    [InlineData("where=v=%2520lead", " x")]
+    [InlineData("where=v%20=%20%27%20lead%27", " x")]
     [InlineData("where=v=lead", "")]
-    [InlineData("where=v=trail%20", "  ")]
     [InlineData("where=v=%27trail%20%27,%20b=0", "  ")]
-    [InlineData("where=v=trail%20,b=0", "  ")]
+    [InlineData("where=v=trail%2520,b=0", "  ")]
     public async Task Spaces_are_part_of_a_string_value(string query, string names)
     {
         foreach (var (a, v) in new[] { (" x", " lead"), ("  ", "trail ") })

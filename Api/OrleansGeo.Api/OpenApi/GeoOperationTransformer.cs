@@ -28,6 +28,7 @@ public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
             + "themselves are not read, and their version is null.",
         ["where"] = "Conditions that a row must all satisfy: comma-separated 'column op literal', where op is one of = != < <= > >=. "
             + "The format of literals is that of prefix, by the column's type. One space on each side of the operator is ignored. "
+            + "A literal without single quotes is refused if it has spaces around it or looks like code, such as \"a\" or a && b. "
             + "A null satisfies only 'column is null'; the opposite is 'column is not null'. Conditions can be combined with or, and, and "
             + "parentheses; put text in single quotes then. 'column.member.member' names a value inside a json column.",
         ["all"] = "true to confirm that all rows of the table are to be deleted. Needed without prefix and where, and refused with them.",

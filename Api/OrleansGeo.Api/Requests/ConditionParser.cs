@@ -14,6 +14,7 @@ namespace OrleansGeo.Api.Requests;
 /// </code>
 /// A text that is valid as a <i>plain list</i> is read as one: a plain list has only commas and comparisons of whole columns, and its
 /// literals without quotes end only at a comma. So <c>title=war or peace</c> is one comparison, as clients have always relied on.
+/// A literal without quotes must be ordinary text: see <see cref="ForeignSyntax"/>.
 /// </summary>
 public ref struct ConditionParser
 {
@@ -25,6 +26,8 @@ public ref struct ConditionParser
     private bool _isPlainList = true;
     private bool _hasKeywordInLiteral;
     private string? _literalWithParenthesis;
+    private string? _foreignSyntax;
+    private string? _columnAsLiteral;
     private int _comparisons;
     private int _depth;
 
@@ -41,13 +44,7 @@ public ref struct ConditionParser
     /// <param name="error">Null if the text is valid.</param>
     public static ImmutableArray<ScanCondition> Parse(string text, TableInfo table, string field, out GeoError? error)
     {
-        var parser = new ConditionParser(text, table, field, expectsPlainList: true);
-        var conditions = parser.ReadText();
-        if (parser._error is not null || !parser._isPlainList)
-        {
-            parser = new(text, table, field, expectsPlainList: false);
-            conditions = parser.ReadText();
-        }
+        var parser = Read(text, table, field, out var conditions);
 
         // Such a parenthesis may have closed a group, so it is also the likely cause of any other error.
         error = parser is { _isPlainList: false, _literalWithParenthesis: { } literal }
@@ -55,23 +52,38 @@ public ref struct ConditionParser
                 field, "bad-condition",
                 $"'{field}' has a parenthesis in a text without quotes, at {DatumText.Quote(literal)}. Put the text in single quotes, "
                 + "as in city='Halle (Saale)'.")
+            : parser._foreignSyntax is { } fault ? Ambiguous(field, fault)
             : parser._error;
         return error is null ? conditions : [];
     }
 
     /// <summary>
-    /// Returns an error for a plain list with a keyword in a literal without quotes, such as <c>city=Oslo or city=Rome</c>. Exports, and
-    /// requests that do not return the rows, refuse such a text, because their caller would not notice the mistake.
+    /// Returns an error for a valid text that may be a mistake: <c>city!=Oslo or Rome</c>, or <c>home!=work</c> where work is a column.
+    /// Exports, and requests that do not return the rows, refuse such a text, because their caller would not notice the mistake.
     /// </summary>
     public static GeoError? CheckAmbiguity(string? text, TableInfo table, string field)
     {
-        var plain = new ConditionParser(text ?? "", table, field, expectsPlainList: true);
-        return !plain.ReadText().IsEmpty && plain._isPlainList && plain._hasKeywordInLiteral
-            ? Refusal.Malformed(
-                field, "ambiguous-condition",
-                $"'{field}' has a text without quotes that contains 'or' or 'and'. Put each text in single quotes, as in "
-                + "city='Oslo' or city='Rome'.")
+        var parser = Read(text ?? "", table, field, out _);
+        return parser._hasKeywordInLiteral
+            ? Ambiguous(field, $"a text without quotes contains 'or' or 'and'. {ForeignSyntax.JoinAdvice}")
+            : parser._columnAsLiteral is { } column
+            ? Ambiguous(field, $"{column} is a column, but two columns cannot be compared. If it is a text, write '{column}'.")
             : null;
+    }
+
+    private static GeoError Ambiguous(string field, string fault) => Refusal.Malformed(field, "ambiguous-condition", $"'{field}': {fault}");
+
+    private static ConditionParser Read(string text, TableInfo table, string field, out ImmutableArray<ScanCondition> conditions)
+    {
+        var parser = new ConditionParser(text, table, field, expectsPlainList: true);
+        conditions = parser.ReadText();
+        if (parser._error is not null || !parser._isPlainList)
+        {
+            parser = new(text, table, field, expectsPlainList: false);
+            conditions = parser.ReadText();
+        }
+
+        return parser;
     }
 
     private ImmutableArray<ScanCondition> ReadText()
@@ -148,18 +160,25 @@ public ref struct ConditionParser
     private ScanCondition? ReadComparison()
     {
         _rest = _rest.TrimStart(' ');
+        var start = _rest;
         var name = TakeName();
         if (name.Length == 0 || !TryTakePath(out var path))
         {
             return Expected(name.Length == 0 ? "the name of a column" : "the name of a member, or a position");
         }
 
-        var literal = (Text: "", IsQuoted: false);
+        var literal = (Text: "", Bare: default(string));
         var comparison = TakeOperator();
+        var before = start[..^_rest.Length];
         var testsNull = comparison is ScanOperator.IsNull or ScanOperator.IsNotNull;
         if (comparison is null || (!testsNull && !TryTakeLiteral(out literal)))
         {
-            return Expected(comparison is null ? "one of = != < <= > >=, 'is null' or 'is not null'" : "a value");
+            return literal.Bare?.Contains('%') == true
+                ? Fail(Refusal.Malformed(
+                    _field, "bad-condition",
+                    $"'{_field}': {DatumText.Quote(literal.Bare)} has a % that begins no escape. Conditions have no patterns. If it is a "
+                    + "text, put it in single quotes, or write % as %25."))
+                : Expected(comparison is null ? "one of = != < <= > >=, 'is null' or 'is not null'" : "a value");
         }
 
         if (_table.IndexOf(name) is not (>= 0 and var position))
@@ -171,13 +190,34 @@ public ref struct ConditionParser
         var why = !path.IsEmpty && type != DatumType.Json ? $"only a json column has members, and its type is {SchemaWords.Of(type)}"
             : testsNull ? null
             : path.IsEmpty ? ParseValue(type, literal.Text, out value)
-            : ParseMemberValue(literal.Text, literal.IsQuoted, out value);
+            : ParseMemberValue(literal.Text, isQuoted: literal.Bare is null, out value);
+
+        // Valid JSON and valid values of other types than text have only one meaning.
+        if (literal.Bare is { } bare && (type is DatumType.String or DatumType.Bytes || ParseValue(type, literal.Text, out _) is not null))
+        {
+            CheckBare(type == DatumType.String || !path.IsEmpty ? bare : bare.Trim(' '), type, before, comparison.Value);
+        }
 
         // A request that is repeated after its column was widened must stay the same request.
         value = _table.HistoryOf(position)?.FormerType is { } former ? DatumWidening.Back(former, value) : value;
         return why is null
             ? new ScanCondition(name, comparison.Value, value).At(path)
             : Fail(Refusal.Wrong(_field, "wrong-type", $"'{_field}', column {name}: {why}."));
+    }
+
+    private void CheckBare(string literal, DatumType type, ReadOnlySpan<char> before, ScanOperator comparison)
+    {
+        // These quotes and brackets are those of JSON, whose own error is more exact.
+        if (type == DatumType.Json && literal is ['"' or '[' or '{', ..] && !ForeignSyntax.HasJoinOperator(literal))
+        {
+            return;
+        }
+
+        _foreignSyntax ??= type == DatumType.Json && ForeignSyntax.HasJoinOperator(literal)
+            ? $"{DatumText.Quote(literal)} has && or ||. {ForeignSyntax.JoinAdvice}"
+            : ForeignSyntax.Describe(
+                literal, before.ToString().Replace(" ", "", StringComparison.Ordinal), comparison == ScanOperator.Equal, _table);
+        _columnAsLiteral ??= comparison == ScanOperator.NotEqual && _table.IndexOf(literal) >= 0 ? literal : null;
     }
 
     // Spaces belong to the value of a string. Around a number, a time or a uuid they are ignored.
@@ -242,7 +282,7 @@ public ref struct ConditionParser
         {
             ['<', '=', ..] => (ScanOperator.LessOrEqual, 2),
             ['>', '=', ..] => (ScanOperator.GreaterOrEqual, 2),
-            ['!', '=', ..] => (ScanOperator.NotEqual, 2),
+            ['!', '=', ..] or ['<', '>', ..] => (ScanOperator.NotEqual, 2),
             ['<', ..] => (ScanOperator.Less, 1),
             ['>', ..] => (ScanOperator.Greater, 1),
             ['=', ..] => (ScanOperator.Equal, 1),
@@ -255,10 +295,11 @@ public ref struct ConditionParser
         return comparison;
     }
 
-    private bool TryTakeLiteral(out (string Text, bool IsQuoted) literal)
+    // Bare is the literal as it is written; null if it has quotes.
+    private bool TryTakeLiteral(out (string Text, string? Bare) literal)
     {
-        literal.IsQuoted = _rest.TrimStart(' ') is ['\'', ..];
-        if (literal.IsQuoted)
+        literal = ("", null);
+        if (_rest.TrimStart(' ') is ['\'', ..])
         {
             _rest = _rest.TrimStart(' ');
             return LiteralScanner.TryTakeQuoted(ref _rest, out literal.Text);
@@ -280,8 +321,8 @@ public ref struct ConditionParser
 
         var bare = _rest[length..] is [] or [',', ..] ? _rest[..length] : _rest[..length].TrimEnd(' ');
         _rest = _rest[length..];
-        _literalWithParenthesis ??= bare.ContainsAny('(', ')') ? bare.ToString() : null;
-        literal.Text = "";
+        literal.Bare = bare.ToString();
+        _literalWithParenthesis ??= bare.ContainsAny('(', ')') ? literal.Bare : null;
         return !bare.IsEmpty && PercentText.TryDecode(bare, plusIsSpace: false, out literal.Text);
     }
 

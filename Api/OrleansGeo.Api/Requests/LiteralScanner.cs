@@ -5,7 +5,7 @@ namespace OrleansGeo.Api.Requests;
 /// <summary>
 /// Reads the comma-separated literals of <c>prefix</c>, <c>from</c> and <c>to</c>. In a literal without quotes, spaces count, and <c>,</c>
 /// and <c>%</c> are percent-encoded once more. In a literal in single quotes, only <c>''</c> has a special meaning: a quote. Spaces next to
-/// the quotes are ignored.
+/// the quotes are ignored. A literal in other quotes is malformed, because they would become part of the value.
 /// </summary>
 public ref struct LiteralScanner(ReadOnlySpan<char> text)
 {
@@ -33,7 +33,8 @@ public ref struct LiteralScanner(ReadOnlySpan<char> text)
         var bare = comma < 0 ? _rest : _rest[..comma];
         _rest = comma < 0 ? [] : _rest[(comma + 1)..];
         literal = "";
-        return !bare.IsEmpty && !(comma >= 0 && IsAtEnd) && PercentText.TryDecode(bare, plusIsSpace: false, out literal);
+        return !bare.IsEmpty && !(comma >= 0 && IsAtEnd) && !ForeignSyntax.IsInOtherQuotes(bare)
+            && PercentText.TryDecode(bare, plusIsSpace: false, out literal);
     }
 
     private bool TryTakeQuoted(out string literal)

@@ -146,7 +146,7 @@ public static class ScanEndpoints
                 error = Refusal.Malformed(
                     name, "bad-literal",
                     $"'{name}' must be a comma-separated list of key values. Within a value, write a comma as %2C and a percent sign as "
-                    + "%25, or put the value in single quotes.");
+                    + "%25, or put the value in single quotes. Other quotes are not allowed around a value.");
                 return null;
             }
 

@@ -70,10 +70,34 @@ public sealed class QueryTests(EngineApi engine) : IClassFixture<EngineApi>, IAs
     public async Task Keywords_in_a_plain_list_are_text_in_scans_and_refused_elsewhere()
     {
         Assert.Equal(["d"], await KeysAsync($"{Rows}?where=city=war+or+peace"));
-        Assert.Empty(await KeysAsync($"{Rows}?where=city=Oslo+or+city=Rome"));
+        (await SendAsync("GET", $"{Rows}:count?where=city=war+or+peace")).IsProblem(400, "ambiguous-condition", "where");
+        (await SendAsync("GET", $"{Rows}?where=city=Oslo+or+city=Rome")).IsProblem(400, "ambiguous-condition", "where");
         (await SendAsync("GET", $"{Rows}:count?where=city=Oslo+or+city=Rome")).IsProblem(400, "ambiguous-condition", "where");
         (await RequireAsync('a', "\"where\":\"city!=Oslo or n=1\"")).IsProblem(400, "ambiguous-condition", "conditions[0].where");
     }
+
+    [Theory]
+    [InlineData("city!=\"Oslo\"")]
+    [InlineData("city!=Oslo && n>6")]
+    [InlineData("city!= Oslo")]
+    public async Task Every_request_with_a_condition_refuses_the_syntax_of_other_languages(string where)
+    {
+        var query = $"where={Uri.EscapeDataString(where)}";
+        foreach (var (method, action) in new[] { ("GET", ""), ("GET", ":count"), ("GET", ":export"), ("POST", ":delete") })
+        {
+            (await SendAsync(method, $"{Rows}{action}?{query}")).IsProblem(400, "ambiguous-condition", "where");
+        }
+
+        (await RequireAsync('a', $"\"where\":{JsonSerializer.Serialize(where)}"))
+            .IsProblem(400, "ambiguous-condition", "conditions[0].where");
+        (await SendAsync("POST", "/v1/explain", $$"""{"operation":"scan","database":"d","table":"people","query":"{{query}}"}""")).Is(400);
+    }
+
+    [Theory]
+    [InlineData("prefix", "\"a\"")]
+    [InlineData("from", "“b”")]
+    public async Task Bounds_in_other_quotes_are_refused(string name, string value) =>
+        (await SendAsync("GET", $"{Rows}?{name}={Uri.EscapeDataString(value)}")).IsProblem(400, "bad-literal", name);
 
     [Theory]
     [InlineData("n is", 400, "bad-condition")]
