@@ -50,7 +50,7 @@ public sealed class ExpiryTests(EngineApi engine) : IClassFixture<EngineApi>
     [InlineData("?all=true&prefix=a", null, 400, "filter-with-all", "all")]
     [InlineData("?where=nothing=1", null, 422, "unknown-column", "where")]
     [InlineData("?prefix=a&limit=1", null, 400, "unknown-parameter", "limit")]
-    [InlineData("?prefix=a", """{"where": "k=b"}""", 400, "unexpected-body", null)]
+    [InlineData("?prefix=a", """{"where": "k=b"}""", 400, "unexpected-body", "body")]
     public async Task A_deletion_without_a_clear_filter_is_refused(string query, string? body, int status, string code, string? field) =>
         (await SendAsync("POST", $"{Tables}/t/rows:delete{query}", body)).IsProblem(status, code, field);
 

@@ -21,6 +21,8 @@ public sealed class JsonBody : IDisposable
     /// <summary>The limit for all other bodies.</summary>
     public const long SpecBytesMax = 1024 * 1024;
 
+    private const long NoContentBytesMax = 1024;
+
     // A JSON column may have 64 levels. In a batch, further levels enclose it: writes, write, row.
     private static readonly JsonDocumentOptions s_options = new() { MaxDepth = 72 };
 
@@ -64,6 +66,27 @@ public sealed class JsonBody : IDisposable
                 415);
         }
 
+        return await DecodeAsync(http, bytesMax, allowEmpty);
+    }
+
+    /// <summary>
+    /// Reads the body of a request that takes none, and returns whether it has content. Many clients send <c>{}</c> or <c>null</c> in place
+    /// of no body, with any media type.
+    /// </summary>
+    internal static async ValueTask<bool> HasContentAsync(HttpContext http)
+    {
+        using var body = await DecodeAsync(http, NoContentBytesMax, allowEmpty: true);
+        return !body.IsEmpty && (!body.IsOk || body.Root.ValueKind switch
+        {
+            JsonValueKind.Null => false,
+            JsonValueKind.Object => body.Root.GetPropertyCount() > 0,
+            JsonValueKind.Array => body.Root.GetArrayLength() > 0,
+            _ => body.Root.GetRawText() != "\"\"",
+        });
+    }
+
+    private static async ValueTask<JsonBody> DecodeAsync(HttpContext http, long bytesMax, bool allowEmpty)
+    {
         var encoding = http.Request.Headers.ContentEncoding.ToString();
         if (encoding.Length == 0 || encoding.Equals("identity", StringComparison.OrdinalIgnoreCase))
         {
@@ -138,7 +161,7 @@ public sealed class JsonBody : IDisposable
     {
         try
         {
-            if (bytes.IsEmpty)
+            if (bytes.IsEmpty || (allowEmpty && !bytes.Span.ContainsAnyExcept(" \t\r\n"u8)))
             {
                 return new(
                     null, allowEmpty ? null : Refusal.Malformed("body", "body-expected", "The request needs a JSON body."), 0);

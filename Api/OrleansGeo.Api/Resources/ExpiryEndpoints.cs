@@ -61,13 +61,6 @@ public static class ExpiryEndpoints
             return new GeoProblem(Refusal.Malformed("all", "bad-parameter", "'all' must be true or false."));
         }
 
-        // A filter in the body would be ignored, and more rows would be deleted than the caller means.
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax, allowEmpty: true);
-        if (!body.IsEmpty)
-        {
-            return new GeoProblem(Refusal.Malformed(null, "unexpected-body", "This request has no body: give the filter in the query."));
-        }
-
         var found = await store.FindTableAsync(new(db, table), ReadBound.Strong, request.Options, http.RequestAborted);
         if (!found.IsOk)
         {
