@@ -14,6 +14,9 @@ internal sealed record CliHost
     /// <summary>True if messages appear on a terminal, where a line can be overwritten to show progress.</summary>
     public bool ShowsProgress { get; init; }
 
+    /// <summary>True if a user on a terminal sees the messages and types the input.</summary>
+    public bool CanAsk { get; init; }
+
     /// <summary>The directory of the user's profiles.</summary>
     public required string ConfigurationDirectory { get; init; }
 

@@ -12,6 +12,7 @@ return await GeoCli.RunAsync(args, new()
     Output = output,
     Error = error,
     ShowsProgress = !Console.IsErrorRedirected,
+    CanAsk = !Console.IsInputRedirected && !Console.IsErrorRedirected,
     ConfigurationDirectory = Path.Combine(
         Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify), "geo"),
     Variable = Environment.GetEnvironmentVariable,

@@ -19,6 +19,9 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
 
     public bool IsJson { get; } = options.IsJson(parsed);
 
+    /// <summary>True if requests are printed instead of sent.</summary>
+    public bool IsCurl => options.IsCurl(parsed);
+
     public CancellationToken Cancellation => cancellation;
 
     /// <summary>Returns the value of an argument.</summary>
@@ -29,6 +32,17 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
 
     /// <summary>Prints a message for users to standard error, separate from the data.</summary>
     public void Say(string message) => host.Error.WriteLine(message);
+
+    /// <summary>Asks a question on the terminal, and returns whether the answer is yes.</summary>
+    public async Task<bool> ConfirmAsync(string question)
+    {
+        await host.Error.WriteAsync($"{question} [y/N] ");
+        using var reader = new StreamReader(host.Input, leaveOpen: true);
+
+        // A read of the terminal cannot be cancelled.
+        var answer = await reader.ReadLineAsync(cancellation).AsTask().WaitAsync(cancellation);
+        return answer?.Trim().ToUpperInvariant() is "Y" or "YES";
+    }
 
     /// <summary>Sends a request, also with <c>--curl</c>. For what a command must know before it can make its own request.</summary>
     public Task<RestReply> SendAsync(RestRequest request) => (_client ??= new(_target.Value)).SendAsync(request, cancellation);
@@ -68,7 +82,7 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     /// <summary>With <c>--curl</c>, prints the request and returns true.</summary>
     public bool PrintsCurl(RestRequest request)
     {
-        if (options.IsCurl(parsed))
+        if (IsCurl)
         {
             Output.WriteLine(CurlCommand.Of(request, _target.Value));
             return true;

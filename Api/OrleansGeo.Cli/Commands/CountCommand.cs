@@ -19,7 +19,11 @@ internal static class CountCommand
             var parameters = filters.Select(filter => (Name: filter.Name[2..], Value: session.Get(filter))).ToArray();
             if (!session.Get(estimate))
             {
-                await CountAsync(session, name.Path("rows") + ":count", parameters, consistency);
+                if (await CountAsync(session, name, parameters, consistency) is { } total)
+                {
+                    session.Show(total, root => session.Output.WriteLine(root.Text("count")));
+                }
+
                 return;
             }
 
@@ -34,22 +38,23 @@ internal static class CountCommand
         }, [table, .. filters, estimate, .. read.All]);
     }
 
-    // Only the last answer is printed, so that the output is one number or one JSON object.
-    private static async Task CountAsync(CliSession session, string path, (string, string?)[] parameters, string? consistency)
+    /// <summary>Counts rows, and returns the last response, which has the total. Returns null if the request was only printed.</summary>
+    public static async Task<RestReply?> CountAsync(CliSession session, TableName table, (string, string?)[] filters, string? consistency)
     {
+        var path = table.Path("rows") + ":count";
         RestReply? reply = null;
         do
         {
-            var request = RestRequest.Get(RestPath.WithQuery(path, [.. parameters, ("page", reply?.Root.Text("next"))]))
+            var request = RestRequest.Get(RestPath.WithQuery(path, [.. filters, ("page", reply?.Root.Text("next"))]))
                 .With("Geo-Consistency", consistency);
             if (session.PrintsCurl(request))
             {
-                return;
+                return null;
             }
 
             reply = await session.SendAsync(request);
         }
         while (reply.Root.Has("next"));
-        session.Show(reply, root => session.Output.WriteLine(root.Text("count")));
+        return reply;
     }
 }

@@ -112,17 +112,33 @@ internal static class ExpiryCommands
         };
         var where = new Option<string?>("--where") { Description = "only rows that match, as for 'geo scan'", HelpName = "CONDITIONS" };
         var all = new Option<bool>("--all") { Description = "delete all rows of the table" };
-        return cli.New("delete-rows", "delete rows by prefix or conditions, in the background", session =>
+        var yes = new Option<bool>("--yes") { Description = "on a terminal, do not count the rows and ask before deleting them" };
+        return cli.New("delete-rows", "delete rows by prefix or conditions, in the background", async session =>
         {
             if (session.Get(all) == (session.Get(prefix) is not null || session.Get(where) is not null))
             {
                 throw CommandFailedException.Usage("give --prefix or --where to delete some rows, or only --all to delete all rows");
             }
 
-            var path = RestPath.WithQuery(
-                $"{session.Get(table).Path()}/rows:delete",
-                ("prefix", session.Get(prefix)), ("where", session.Get(where)), ("all", session.Get(all) ? "true" : null));
-            return OperationCommands.BeginAsync(session, RestRequest.Post(path), wait);
-        }, table, prefix, where, all, wait);
+            var name = session.Get(table);
+            (string, string?)[] filters = [("prefix", session.Get(prefix)), ("where", session.Get(where))];
+            if (session.Host.CanAsk && !session.Get(yes) && !session.IsCurl)
+            {
+                await ConfirmDeletionAsync(session, name, filters);
+            }
+
+            var path = RestPath.WithQuery($"{name.Path()}/rows:delete", [.. filters, ("all", session.Get(all) ? "true" : null)]);
+            await OperationCommands.BeginAsync(session, RestRequest.Post(path), wait);
+        }, table, prefix, where, all, yes, wait);
+    }
+
+    private static async Task ConfirmDeletionAsync(CliSession session, TableName table, (string, string?)[] filters)
+    {
+        var count = (await CountCommand.CountAsync(session, table, filters, null))!.Root.GetProperty("count").GetInt64();
+        var question = count == 1 ? $"1 row of {table} matches. Delete it?" : $"{count:N0} rows of {table} match. Delete them?";
+        if (!await session.ConfirmAsync(question))
+        {
+            throw new CommandFailedException(ExitCodes.Failed, "nothing was deleted");
+        }
     }
 }

@@ -18,6 +18,9 @@ public sealed class Geo(string? url) : IDisposable
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>True if the input stands for what a user types on a terminal.</summary>
+    public bool HasTerminal { get; init; }
+
     public string Folder => _files.FullName;
 
     public void Dispose() => _files.Delete(recursive: true);
@@ -51,6 +54,7 @@ public sealed class Geo(string? url) : IDisposable
             Output = output,
             Error = errors,
             ShowsProgress = onText is not null,
+            CanAsk = HasTerminal,
             ConfigurationDirectory = Path.Combine(Folder, "configuration"),
             Variable = Variables.GetValueOrDefault,
             Time = Time,
