@@ -9,6 +9,9 @@ public sealed class FileRefusedException(string code, string message) : Exceptio
     /// <summary>The code of a wrong option.</summary>
     public const string OptionCode = "bad-parameter";
 
+    /// <summary>The code of a file that is too large for the free space of the disk.</summary>
+    public const string NoRoomCode = "no-room-for-file";
+
     /// <summary>A stable word for programs.</summary>
     public string Code => code;
 

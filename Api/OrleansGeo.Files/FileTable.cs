@@ -20,7 +20,7 @@ public enum FileFormat
 /// <param name="Name">The name.</param>
 /// <param name="Type">The type.</param>
 /// <param name="IsNullable">Whether the column can be null.</param>
-/// <param name="HasDefault">Whether the store fills in a value that a row lacks.</param>
+/// <param name="HasDefault">Whether the store fills in a value that a row lacks. In a proposed table, it is a random UUID.</param>
 public sealed record FileColumn(string Name, DatumType Type, bool IsNullable = true, bool HasDefault = false)
 {
     /// <summary>The names that the column had before it was renamed. Files can still use them.</summary>
@@ -31,7 +31,11 @@ public sealed record FileColumn(string Name, DatumType Type, bool IsNullable = t
 /// <param name="Name">The name, for messages.</param>
 /// <param name="Columns">The columns.</param>
 /// <param name="Key">The positions of the key columns.</param>
-public sealed record FileTable(string Name, ImmutableArray<FileColumn> Columns, ImmutableArray<int> Key);
+public sealed record FileTable(string Name, ImmutableArray<FileColumn> Columns, ImmutableArray<int> Key)
+{
+    /// <summary>Returns the names of the key columns, for messages.</summary>
+    public string DescribeKey() => string.Join(", ", Key.Select(at => Columns[at].Name));
+}
 
 /// <summary>The value for the column at a position of the table.</summary>
 public readonly record struct FileValue(int Position, Datum Value);

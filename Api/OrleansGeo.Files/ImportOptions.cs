@@ -56,7 +56,10 @@ public sealed class ImportOptions
             "put", "insert", "merge", "increment"),
         new("create", "create the table from the columns of the file, unless it exists", "false", "true"),
         new("dryRun", "write no rows, but show how the file is understood", "false", "true"),
-        new("primaryKey", "the key columns of a new table, separated by commas; by default the column id, or else the first column"),
+        new(
+            "primaryKey",
+            "the key columns of a new table, separated by commas; by default the column id, or else the first column. If that repeats in "
+                + "the file, further columns are added, or the key is generated"),
         new("types", "the types of columns of a new table, such as zip:string,price:decimal; by default found from the values"),
         new("format", "the format of the file; by default found from its content", "csv", "tsv", "ndjson", "json"),
         new("encoding", "the encoding of a file without a byte order mark, such as windows-1250"),
@@ -76,7 +79,7 @@ public sealed class ImportOptions
     ];
 
     /// <summary>The kind of the writes: put, insert, merge or increment.</summary>
-    /// <remarks>The key of a new table is a guess. Inserts report rows with the same key, where puts would replace them.</remarks>
+    /// <remarks>Inserts generate missing keys, and report rows with the same key, where puts would replace them.</remarks>
     public string Mode => _given("mode") ?? (Creates ? "insert" : "put");
 
     /// <summary>True if a missing table is created.</summary>
@@ -84,6 +87,16 @@ public sealed class ImportOptions
 
     /// <summary>True if no rows are written.</summary>
     public bool IsDryRun => IsOn("dryRun");
+
+    /// <summary>Creates a file that is removed when it is closed. The keys of a large file are sorted in it.</summary>
+    public Func<Stream> CreateScratchFile { get; init; } = static () =>
+        new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0, FileOptions.DeleteOnClose);
+
+    /// <summary>Returns whether the scratch file may grow by a number of bytes.</summary>
+    public Func<long, bool> HasScratchRoom { get; init; } = static _ => true;
+
+    /// <summary>True unless a mode is given that needs the key of each row.</summary>
+    internal bool MayGenerateKey => _given("mode") is null or "insert";
 
     internal FileFormat? Format { get; }
 
@@ -130,6 +143,24 @@ public sealed class ImportOptions
 
     internal FileRefusedException Wrong(string name, string advice) =>
         FileRefusedException.WrongOption(name, $"{Spell(name, DatumText.Quote(_given(name)))} is not possible: {advice}");
+
+    /// <summary>Throws if the options ask for another key or other types than an existing table has: they could not take effect.</summary>
+    internal void CheckFit(FileTable table)
+    {
+        var names = new ColumnNames(table);
+        if (!PrimaryKey.IsEmpty && !PrimaryKey.Select(names.Find).Distinct().SequenceEqual(table.Key))
+        {
+            throw Wrong("primaryKey", $"{table.Name} exists with the key ({table.DescribeKey()}); drop it first, or use another table");
+        }
+
+        foreach (var (name, type) in Types)
+        {
+            if (names.Find(name) is >= 0 and var at && table.Columns[at].Type is var has && has != type && !DatumWidening.Widens(type, has))
+            {
+                throw Wrong("types", $"{table.Name} exists, and the type of {name} is {WordOf(has)}; drop it first, or use another table");
+            }
+        }
+    }
 
     private bool IsOn(string name) => _given(name) == "true";
 

@@ -24,7 +24,8 @@ public sealed class RowFile
 
     private RowFile(TextFile text, RecordSource source, FileTable table, bool isProposed, ImportOptions options)
     {
-        (_source, _options, _names, _mode, Table) = (source, options, new(table), options.Mode, table);
+        (_source, _options, _names, Table) = (source, options, new(table), table);
+        _mode = isProposed && table.Columns[table.Key[0]].HasDefault ? "insert" : options.Mode;
         (_isProposed, Encoding) = (isProposed, text.Encoding.WebName);
         _readers = [.. table.Columns.Select(column => new ColumnReader(column, options, isPointUsual: Delimiter is null or ','))];
     }
@@ -47,6 +48,9 @@ public sealed class RowFile
     /// <summary>Sentences about what was left out or kept, although the user may not expect it.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
+    /// <summary>The number of rows that have the key of an earlier row. Increments are not counted, because each takes effect.</summary>
+    public long Repeated { get; private set; }
+
     /// <summary>Opens a file for a table. Throws <see cref="FileRefusedException"/> if the file is ambiguous or cannot be read.</summary>
     /// <param name="content">The bytes. The stream must be seekable, and stays open.</param>
     /// <param name="table">The table.</param>
@@ -67,14 +71,37 @@ public sealed class RowFile
 
     private static RowFile Open(Stream content, string name, FileTable? table, ImportOptions options, CancellationToken cancellation)
     {
+        if (table is not null)
+        {
+            options.CheckFit(table);
+        }
+
         var text = TextFile.Open(content, options, cancellation);
         var head = text.ReadHead();
         RecordSource source = options.Format is FileFormat.Json or FileFormat.Ndjson
             || (options.Format is null && JsonSource.Recognises(head))
             ? new JsonSource(text, head, table, options)
             : new CsvSource(text, new CsvLayoutFinder(head, table, options).Find());
-        var file = OpenFor(table ?? TableGuess.Make(name, source, options, cancellation));
-        return table is null && TableGuess.Narrow(file, options, cancellation) is { } narrower ? OpenFor(narrower) : file;
+        var file = table is null ? Propose(generatesKey: false) : OpenFor(table);
+        var repeated = options.Mode == "increment" ? default : RepeatedKeys.Find(file.Read(), file.Table.Key, options, cancellation);
+        if (repeated.Count == 0)
+        {
+            return file;
+        }
+
+        var other = table is not null || !options.PrimaryKey.IsEmpty ? null
+            : KeyGuess.Extend(file, options, cancellation) is { } extended ? OpenFor(extended)
+            : options.MayGenerateKey ? Propose(generatesKey: true)
+            : null;
+        file.Repeated = repeated.Count;
+        (other ?? file)._notes.Add($"{repeated.Describe(file.Table)} {other?.DescribeOtherKey() ?? file.DescribeLostRows()}");
+        return other ?? file;
+
+        RowFile Propose(bool generatesKey)
+        {
+            var wide = OpenFor(TableGuess.Make(name, source, generatesKey, options, cancellation));
+            return TableGuess.Narrow(wide, options, cancellation) is { } narrower ? OpenFor(narrower) : wide;
+        }
 
         RowFile OpenFor(FileTable target)
         {
@@ -84,6 +111,19 @@ public sealed class RowFile
             return opened;
         }
     }
+
+    private string DescribeOtherKey() =>
+        (Table.Columns[Table.Key[0]].HasDefault
+            ? $"So the key is the generated column {Table.DescribeKey()}, and later imports need {_options.Spell("mode", "insert")}."
+            : $"So the key is ({Table.DescribeKey()}).")
+        + $" To choose another key, use {_options.Spell("primaryKey", "NAME,NAME")}.";
+
+    private string DescribeLostRows() => _mode switch
+    {
+        "insert" => "Only the first line with each key is written; the others fail.",
+        "merge" => "The values of the last line with each key replace those of the others.",
+        _ => "The last line with each key replaces the others, so the table gets fewer rows than the file has.",
+    };
 
     private int PositionOf(int field)
     {

@@ -6,8 +6,8 @@ namespace OrleansGeo.Files;
 /// <summary>Proposes a table for a file: a column for each name, with the type that all its values have.</summary>
 internal static class TableGuess
 {
-    /// <summary>Reads the whole file, and returns the table.</summary>
-    public static FileTable Make(string name, RecordSource source, ImportOptions options, CancellationToken cancellation)
+    /// <summary>Reads the whole file, and returns the table. Its key is generated, given in the options, or the first choice.</summary>
+    public static FileTable Make(string name, RecordSource source, bool generatesKey, ImportOptions options, CancellationToken cancellation)
     {
         var guesses = new Dictionary<int, TypeGuess>();
         foreach (var cell in source.Read().SelectMany(static record => record.Cells))
@@ -30,11 +30,13 @@ internal static class TableGuess
         }
 
         var names = new ColumnNames(new(name, [.. fields.Select(static one => new FileColumn(one.Name, DatumType.String))], []));
-        ImmutableArray<int> key = options.PrimaryKey.IsEmpty
-            ? [Math.Max(0, names.Find("id"))]
+        ImmutableArray<int> key = generatesKey ? []
+            : options.PrimaryKey.IsEmpty ? [Math.Max(0, names.Find("id"))]
             : [.. options.PrimaryKey.Select(column => Find("primaryKey", column)).Distinct()];
         var given = options.Types.ToLookup(one => Find("types", one.Name), static one => one.Type);
-        return new(name, [.. fields.Select((one, at) => new FileColumn(one.Name, TypeOf(one.Field, at), !key.Contains(at)))], key);
+        var table = new FileTable(
+            name, [.. fields.Select((one, at) => new FileColumn(one.Name, TypeOf(one.Field, at), !key.Contains(at)))], key);
+        return generatesKey ? KeyGuess.AddGenerated(table) : table;
 
         DatumType TypeOf(int field, int at) => given[at].LastOrDefault(guesses.GetValueOrDefault(field, new()).TypeFor(key.Contains(at)));
 

@@ -26,7 +26,7 @@ public sealed class NewTableTests
     [InlineData("|", "string")]
     public void Type_holds_every_value_without_loss(string values, string type)
     {
-        var file = Sample.Open("id;v\n" + string.Concat(values.Split('|').Select(static value => $"a;{value}\n")), null);
+        var file = Sample.Open("id;v\n" + string.Concat(values.Split('|').Select(static (value, i) => $"a{i};{value}\n")), null);
         Assert.Equal($"id:string,v:{type}", Describe(file));
         Assert.All(file.Read(), static row => Assert.Null(row.Error));
     }
@@ -41,7 +41,7 @@ public sealed class NewTableTests
     [InlineData("[1]|{}", "json")]
     public void Json_values_keep_their_types(string values, string type) => Assert.Equal(
         $"id:int64,v:{type}",
-        Describe(Sample.Open(string.Concat(values.Split('|').Select(static value => $"{{\"id\":1,\"v\":{value}}}\n")), null)));
+        Describe(Sample.Open(string.Concat(values.Split('|').Select(static (value, i) => $"{{\"id\":{i},\"v\":{value}}}\n")), null)));
 
     [Theory]
     [InlineData("Report;;\n\nFirst Name;Größe (cm);2nd\na;1,5;x\nb;2,5;y\n", "", "First_Name:string,Grosse_cm:decimal,column_2nd:string")]
@@ -58,6 +58,33 @@ public sealed class NewTableTests
     [InlineData("a,ID,c", "primaryKey=c,a", "2,0")]
     public void Key_is_given_or_is_id_or_the_first_column(string text, string options, string key) =>
         Assert.Equal(key, string.Join(',', Sample.Open(text, null, options).Table.Key));
+
+    [Theory]
+    [InlineData("a,b,c\nx,1,p\nx,2,p\n", "", "a,b")]
+    [InlineData("a,b,c\nx,1,p\nx,1,q\n", "", "a,b,c")]
+    [InlineData("a,id,c\nx,1,p\ny,1,p\n", "", "id,a")]
+    [InlineData("a,gap,price,c\nx,,0.5,p\nx,1,1.5,q\n", "", "a,c")]
+    [InlineData("day,b\n2024-01-31,x\n31.01.2024,y\n", "", "day,b")]
+    [InlineData("a,price\nx,0.5\nx,1.5\n", "", "id")]
+    [InlineData("ID,b\nx,1\nx,1\n", "", "row_id")]
+    [InlineData("{\"a\":1}\n{\"a\":1}\n", "", "id")]
+    [InlineData("a,b\nx,1\nx,1\n", "mode=put", "a")]
+    [InlineData("a,b\nx,1\nx,2\n", "primaryKey=a", "a")]
+    public void Repeated_key_is_replaced_unless_options_prevent_it_and_has_a_note(string text, string options, string key)
+    {
+        var file = Sample.Open(text, null, options);
+        Assert.Equal(key, string.Join(',', file.Table.Key.Select(at => file.Table.Columns[at].Name)));
+        Assert.Contains(" repeats line ", Assert.Single(file.Notes), StringComparison.Ordinal);
+        Assert.All(file.Read(), static row => Assert.Null(row.Error));
+    }
+
+    [Fact]
+    public void Increments_may_repeat_their_key()
+    {
+        var file = Sample.Open("a,b\nx,1\nx,2\n", null, "mode=increment");
+        Assert.Equal(0, Assert.Single(file.Table.Key));
+        Assert.Empty(file.Notes);
+    }
 
     [Theory]
     [InlineData("a,1\nb,2\n", "header")]

@@ -29,7 +29,12 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
     {
         try
         {
-            var options = new ImportOptions(OptionOf);
+            await using var upload = new Upload(http);
+            var options = new ImportOptions(OptionOf)
+            {
+                CreateScratchFile = upload.Folder.CreateFile,
+                HasScratchRoom = upload.Folder.HasRoomFor,
+            };
             if (_request.Query["onError"] is not (null or "continue" or "stop"))
             {
                 return new GeoProblem(Refusal.Malformed("onError", "bad-parameter", "'onError' must be continue or stop."));
@@ -41,7 +46,6 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
                 return refused;
             }
 
-            await using var upload = new Upload(http);
             return await upload.ReceiveAsync() ?? await RunAsync(upload, found, options);
         }
         catch (FileRefusedException refusal)
@@ -52,6 +56,11 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
 
     private static GeoError ToError(FileRefusedException refusal)
     {
+        if (refusal.Code == FileRefusedException.NoRoomCode)
+        {
+            return new(GeoErrorKind.StorageFull, refusal.Code, $"Nothing was written: {refusal.Message}. Send the file in parts.", "body");
+        }
+
         if (refusal.Line is not { } line)
         {
             return Refusal.Malformed(refusal.Option, refusal.Code, refusal.Message);
@@ -154,7 +163,11 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
     private Task<GeoResult<TableInfo>> CreateAsync(FileTable table)
     {
         var spec = new TableSpec(
-            name.Table, [.. table.Columns.Select(static column => new ColumnSpec(column.Name, column.Type, column.IsNullable))],
+            name.Table,
+            [
+                .. table.Columns.Select(static column => new ColumnSpec(
+                    column.Name, column.Type, column.IsNullable, DefaultFunction: column.HasDefault ? "gen_random_uuid()" : null)),
+            ],
             [.. table.Key.Select(at => table.Columns[at].Name)], new TableLocality.Regional());
         var key = $"import-{Guid.NewGuid():N}";
         return new Retries(http).RunAsync(

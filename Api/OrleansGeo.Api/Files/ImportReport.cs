@@ -101,7 +101,10 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
             new(
                 tableState, [.. columns.Select((one, at) => new ImportColumnView(one.Name, SchemaWords.Of(one.Type), file.SourceOf(at)))],
                 [.. file.Table.Key.Select(at => columns[at].Name)]),
-            preview);
+            preview)
+        {
+            Repeated = file.Repeated,
+        };
         await SendAsync(new(Report: view));
         return _isStream
             ? Results.Empty

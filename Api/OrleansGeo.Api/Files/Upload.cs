@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.RequestDecompression;
 using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
+using OrleansGeo.Files;
 using OrleansGeo.Primitives;
 using ZstdSharp;
 
@@ -19,9 +20,11 @@ internal sealed class Upload(HttpContext http) : IAsyncDisposable
     private const int PieceBytes = 64 * 1024;
     private const long CheckedBytes = 4 * 1024 * 1024;
 
-    private readonly ImportFolder _folder = http.RequestServices.GetService<ImportFolder>() ?? new(Path.GetTempPath());
     private long _length;
     private long _checkedLength = InMemoryBytesMax;
+
+    /// <summary>The folder for a large body.</summary>
+    public ImportFolder Folder { get; } = http.RequestServices.GetService<ImportFolder>() ?? new(Path.GetTempPath());
 
     /// <summary>The decompressed bytes.</summary>
     public Stream Content { get; private set; } = new MemoryStream();
@@ -80,7 +83,7 @@ internal sealed class Upload(HttpContext http) : IAsyncDisposable
             if (_length > _checkedLength && !await MakeRoomAsync())
             {
                 return new(new GeoError(
-                    GeoErrorKind.StorageFull, "no-room-for-file",
+                    GeoErrorKind.StorageFull, FileRefusedException.NoRoomCode,
                     "The node has too little free disk space to hold the file; nothing was written. Send it in parts, "
                     + "or use geo import.", "body"));
             }
@@ -96,14 +99,14 @@ internal sealed class Upload(HttpContext http) : IAsyncDisposable
     private async Task<bool> MakeRoomAsync()
     {
         _checkedLength += CheckedBytes;
-        if (!_folder.HasRoomFor(Math.Max(CheckedBytes, (http.Request.ContentLength ?? 0) - _length)))
+        if (!Folder.HasRoomFor(Math.Max(CheckedBytes, (http.Request.ContentLength ?? 0) - _length)))
         {
             return false;
         }
 
         if (Content is MemoryStream memory)
         {
-            Content = _folder.CreateFile();
+            Content = Folder.CreateFile();
             await Content.WriteAsync(memory.GetBuffer().AsMemory(0, (int)memory.Length), http.RequestAborted);
         }
 

@@ -16,7 +16,11 @@ namespace OrleansGeo.Api.Views;
 public sealed record ImportView(
     long Rows, long Written, long Created, long Failed, ImmutableArray<ImportFailureView> Failures, ImmutableArray<string> Notes,
     ImportFileView File, ImportTableView Table,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImmutableArray<JsonElement>? Preview = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImmutableArray<JsonElement>? Preview = null)
+{
+    /// <summary>The number of rows that have the key of an earlier row of the file; 0 for increments.</summary>
+    public long Repeated { get; init; }
+}
 
 /// <summary>A row that failed. The column is null if no single one is the cause.</summary>
 public sealed record ImportFailureView(long Line, string? Column, string Code, string Detail);

@@ -36,7 +36,7 @@ internal static class ImportCommand
             }
             catch (FileRefusedException refusal)
             {
-                throw CommandFailedException.Usage($"nothing was written: {Cell.Printable(refusal.Message)}");
+                throw CommandFailedException.Usage($"nothing was written: {PrintableText.Of(refusal.Message)}");
             }
         }, [table, file, lines, run, .. given.All]);
     }
@@ -52,7 +52,7 @@ internal static class ImportCommand
         var rows = file.Read().Where(row => chosen.Contains(checked((int)row.Line)));
         foreach (var note in file.Notes)
         {
-            session.Say(Cell.Printable(note));
+            session.Say(PrintableText.Of(note));
         }
 
         if (options.IsDryRun)
@@ -96,7 +96,8 @@ internal static class ImportCommand
             body.WriteStartArray("columns");
             foreach (var column in table.Columns)
             {
-                ColumnText.Write(body, $"{column.Name}:{ImportOptions.WordOf(column.Type)}");
+                var generated = column.HasDefault ? $"={ColumnText.RandomUuid}" : "";
+                ColumnText.Write(body, $"{column.Name}:{ImportOptions.WordOf(column.Type)}{generated}");
             }
 
             body.WriteEndArray();
@@ -108,7 +109,7 @@ internal static class ImportCommand
         }
 
         var created = await Patience.SendOnceAsync(session, request);
-        session.Say($"{name} was created with the key {string.Join(", ", table.Key.Select(at => table.Columns[at].Name))}.");
+        session.Say($"{name} was created with the key {table.DescribeKey()}.");
         return new(name, created.Root);
     }
 
@@ -149,7 +150,7 @@ internal static class ImportCommand
             count++;
             if (row.Error is not null)
             {
-                wrong.Add($"  line {row.Line}: {Cell.Printable(row.Error)}");
+                wrong.Add($"  line {row.Line}: {PrintableText.Of(row.Error)}");
             }
         }
 
@@ -289,7 +290,7 @@ internal static class ImportCommand
                 if (result.Has("problem"))
                 {
                     progress.Clear();
-                    session.Say($"line {line}: {Cell.Printable(result.GetProperty("problem").Text("detail"))}");
+                    session.Say($"line {line}: {PrintableText.Of(result.GetProperty("problem").Text("detail"))}");
                     _refused.Add(line);
                 }
                 else if (IsEarlier(result))

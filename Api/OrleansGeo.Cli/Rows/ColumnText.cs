@@ -7,7 +7,7 @@ internal static class ColumnText
 {
     public const string Form = "NAME:TYPE[:required][=DEFAULT], such as born:int64 or paid:bool=false";
 
-    private const string RandomUuid = "gen_random_uuid()";
+    public const string RandomUuid = "gen_random_uuid()";
 
     /// <summary>Writes the column as JSON for a request. The text must be valid.</summary>
     public static void Write(Utf8JsonWriter writer, string text)

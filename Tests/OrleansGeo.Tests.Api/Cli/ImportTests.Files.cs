@@ -27,6 +27,16 @@ public sealed partial class ImportTests
     }
 
     [Fact]
+    public async Task Repeated_keys_get_a_generated_key_or_are_reported()
+    {
+        await CreateAsync("twice", ["t", "id:string", "n:int64"]);
+        var file = _geo.File("t.csv", "id,n\na,1\na,1\n");
+        await _geo.OkAsync("import", "twice.new", file, "--create");
+        Assert.Equal("2", (await _geo.OkAsync("count", "twice.new")).Trim());
+        Assert.Contains("line 3 repeats line 2", (await _geo.RunAsync(["import", "twice.t", file])).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Endpoint_takes_a_file_above_the_limit_of_other_bodies()
     {
         await CreateAsync("large", ["t", "id:string", "n:int64"]);
