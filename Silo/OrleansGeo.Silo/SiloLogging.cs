@@ -45,6 +45,8 @@ internal static class SiloLogging
         else
         {
             logging.AddSimpleConsole(static console => console.SingleLine = true);
+            logging.AddConsole(static console => console.FormatterName = Text);
+            logging.Services.AddSingleton<ConsoleFormatter, TextLogFormatter>();
         }
 
         // A program that reads the log too slowly must not stop the node.

@@ -23,6 +23,16 @@ public sealed class RequestLogTests : ILoggerFactory
     }
 
     [Fact]
+    public void Control_characters_of_requests_are_escaped()
+    {
+        const string Sent = "a\r\n\u001B[2J\u0085\u2028\u202E";
+        var log = new RequestLog(this, "n1", 1, TimeProvider.System);
+        log.Changed(new("dropTable", Sent, "not-allowed", new(Sent, null, null, null)));
+        log.Slow(new("read-row", Sent, "ok", ResponseMeta.Local(2), 0, null, 0, 0, new(Sent, null, null, null)));
+        Assert.All(_log.Lines, static line => Assert.Equal(3, line.Split(@"a\r\n\u001b[2J\u0085\u2028\u202e").Length));
+    }
+
+    [Fact]
     public void Only_some_slow_requests_are_logged_in_a_second_and_the_others_are_counted()
     {
         var time = new HandTime();

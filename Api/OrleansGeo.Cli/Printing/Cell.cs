@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 
 namespace OrleansGeo.Cli.Printing;
@@ -24,32 +23,8 @@ internal static class Cell
     /// <summary>Returns a value as text on one line. Strings have no quotes, and the items of a list are separated by commas.</summary>
     public static string Of(JsonElement value) => value.ValueKind switch
     {
-        JsonValueKind.String => Printable(value.GetString()!),
+        JsonValueKind.String => PrintableText.Of(value.GetString()!),
         JsonValueKind.Array => string.Join(", ", value.EnumerateArray().Select(Of)),
-        _ => Printable(value.GetRawText()),
+        _ => PrintableText.Of(value.GetRawText()),
     };
-
-    /// <summary>Replaces control characters, so that stored text can neither break a table nor control the terminal.</summary>
-    public static string Printable(string text)
-    {
-        if (!text.Any(char.IsControl))
-        {
-            return text;
-        }
-
-        var shown = new StringBuilder(text.Length + 8);
-        foreach (var c in text)
-        {
-            _ = c switch
-            {
-                '\n' => shown.Append("\\n"),
-                '\r' => shown.Append("\\r"),
-                '\t' => shown.Append("\\t"),
-                _ when char.IsControl(c) => shown.Append($"\\u{(int)c:x4}"),
-                _ => shown.Append(c),
-            };
-        }
-
-        return shown.ToString();
-    }
 }

@@ -29,7 +29,7 @@ internal sealed record Problem(string Code, string Detail, string? Field, bool I
         problem.Text("code"), problem.Text("detail"), problem.Has("field") ? problem.Text("field") : null,
         problem.IsTrue("retryable"), request.Path);
 
-    public CommandFailedException ToException() => new(ExitCodes.Failed, Cell.Printable(Detail), Next())
+    public CommandFailedException ToException() => new(ExitCodes.Failed, PrintableText.Of(Detail), Next())
     {
         Field = Field,
         IsTemporary = IsRetryable,

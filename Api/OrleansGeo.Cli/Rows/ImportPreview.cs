@@ -19,7 +19,7 @@ internal static class ImportPreview
         {
             columns.Add(
                 column.Name, ImportOptions.WordOf(column.Type), file.Table.Key.Contains(at) ? "yes" : "",
-                Cell.Printable(file.SourceOf(at) ?? ""));
+                PrintableText.Of(file.SourceOf(at) ?? ""));
         }
 
         columns.WriteTo(output);
@@ -31,7 +31,7 @@ internal static class ImportPreview
             Array.Fill(cells, "");
             foreach (var (position, value) in row.Values)
             {
-                cells[position] = Cell.Printable(value.ToString());
+                cells[position] = PrintableText.Of(value.ToString());
             }
 
             first.Add(cells);

@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
+using OrleansGeo.Primitives;
 using OrleansGeo.Requests;
 
 namespace OrleansGeo.Grains;
@@ -18,8 +20,8 @@ internal sealed partial class RequestLog(ILoggerFactory loggers, string node, in
     /// <summary>The number of slow requests that are logged in a second.</summary>
     public const int SlowPerSecondMax = 10;
 
-    // Names in requests that were refused may have any length.
-    private const int TargetCharsMax = 256;
+    // Names in requests that were refused may have any length and any characters.
+    private const int NameCharsMax = 256;
 
     private const string None = "-";
 
@@ -36,9 +38,9 @@ internal sealed partial class RequestLog(ILoggerFactory loggers, string node, in
     /// <inheritdoc />
     public void Changed(ChangeEntry entry)
     {
-        var target = entry.Target.Length <= TargetCharsMax ? entry.Target : entry.Target[..TargetCharsMax] + "…";
         IgnoreFailures(() => LogChange(
-            _audit, entry.Operation, target, entry.Outcome, entry.Source?.Key, entry.Source?.Address?.ToString(), node, entry.Source?.Id));
+            _audit, entry.Operation, Show(entry.Target), entry.Outcome, Show(entry.Source?.Key), entry.Source?.Address?.ToString(), node,
+            entry.Source?.Id));
     }
 
     /// <inheritdoc />
@@ -51,11 +53,15 @@ internal sealed partial class RequestLog(ILoggerFactory loggers, string node, in
 
         var meta = request.Meta;
         IgnoreFailures(() => LogSlow(
-            _slow, request.Operation, request.Table ?? None, Math.Round(meta.ElapsedMs, 1), request.Outcome, meta.RoundTrips,
+            _slow, request.Operation, Show(request.Table ?? None), Math.Round(meta.ElapsedMs, 1), request.Outcome, meta.RoundTrips,
             meta.WanPath.IsDefaultOrEmpty ? None : string.Join(',', meta.WanPath), request.Calls, Math.Round(request.SlowestCallMs, 1),
-            request.SlowestCall ?? None, Math.Round(request.PausesMs, 1), request.Source?.Key ?? None, node, request.Source?.Id ?? None,
-            skipped));
+            request.SlowestCall ?? None, Math.Round(request.PausesMs, 1), Show(request.Source?.Key ?? None), node,
+            request.Source?.Id ?? None, skipped));
     }
+
+    [return: NotNullIfNotNull(nameof(name))]
+    private static string? Show(string? name) =>
+        name is null ? null : PrintableText.Of(name.Length <= NameCharsMax ? name : name[..NameCharsMax] + "…");
 
     // A host may have log targets of its own. If one fails, the logger throws, but the request must not fail.
     private static void IgnoreFailures(Action log)

@@ -1,3 +1,5 @@
+using OrleansGeo.Primitives;
+
 namespace OrleansGeo.Demo.Silos;
 
 /// <summary>Shows the user the errors that the product logs. Orleans' own logs are left out.</summary>
@@ -22,7 +24,8 @@ public sealed class SiloLog(Action<string> tell) : ILoggerProvider
         {
             if (IsEnabled(logLevel))
             {
-                tell(exception is null ? formatter(state, exception) : $"{formatter(state, exception)} {exception.Message}");
+                var message = formatter(state, exception);
+                tell(PrintableText.Of(exception is null ? message : $"{message} {exception.Message}"));
             }
         }
     }
