@@ -1,14 +1,16 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Trace;
-using OrleansGeo.Api.Observability;
+using OrleansGeo.Api;
 using OrleansGeo.Grains;
 using OrleansGeo.Silo;
 using OrleansGeo.Tests.Api.Metrics;
@@ -26,13 +28,23 @@ public sealed class TelemetrySettingsTests
         var settings = new SiloSettings { LogFormat = format, LogLevel = level };
         Assert.DoesNotContain(settings.Wrong(), static line => line.StartsWith("--log", StringComparison.Ordinal));
         using var services = new ServiceCollection().AddLogging(logging => SiloLogging.Add(logging, settings)).BuildServiceProvider();
-        Assert.Equal(
-            format == "json" ? ConsoleFormatterNames.Json : ConsoleFormatterNames.Simple,
-            services.GetRequiredService<IOptions<ConsoleLoggerOptions>>().Value.FormatterName);
+        Assert.StartsWith(format == "json" ? "{" : "warn: test[0] message", Format(services, "message", null), StringComparison.Ordinal);
         var loggers = services.GetRequiredService<ILoggerFactory>();
         Assert.Equal(saysDetails, loggers.CreateLogger("OrleansGeo.Grains.NodeLifecycle").IsEnabled(LogLevel.Debug));
         Assert.False(loggers.CreateLogger("Orleans.Runtime.Silo").IsEnabled(LogLevel.Information));
         Assert.True(loggers.CreateLogger("Orleans.Runtime.Silo").IsEnabled(LogLevel.Warning));
+    }
+
+    [Theory]
+    [InlineData("text")]
+    [InlineData("json")]
+    public void Log_entry_is_one_line_without_control_characters(string format)
+    {
+        using var services = new ServiceCollection()
+            .AddLogging(logging => SiloLogging.Add(logging, new() { LogFormat = format })).BuildServiceProvider();
+        var line = Format(services, "a\rb\u001B[2J", new InvalidOperationException("c\nd\u009Be")).TrimEnd();
+        Assert.Matches("a.+b.+2J.+c.+d.+e", line);
+        Assert.DoesNotContain(line, char.IsControl);
     }
 
     [Fact]
@@ -82,7 +94,9 @@ public sealed class TelemetrySettingsTests
         const string Source = "Microsoft.Orleans.Storage";
         await using var receiver = await OtlpReceiver.StartAsync();
         var path = signal.Length == 0 ? "/" : $"/v1/{signal.TrimEnd('_').ToLowerInvariant()}";
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        builder.Services.AddGeoApi();
         builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
         {
             [$"OTEL_EXPORTER_OTLP_{signal}ENDPOINT"] = new Uri(receiver.Address, path).ToString(),
@@ -92,16 +106,17 @@ public sealed class TelemetrySettingsTests
 
         // A signal that is not configured must have no provider, which would send it to the default address of the exporter.
         Assert.Equal((traces, metrics), (IsProvided<TracerProvider>(), IsProvided<MeterProvider>()));
-        using (var host = builder.Build())
+        await using (var host = builder.Build())
         {
+            await host.StartAsync(TestContext.Current.CancellationToken);
             var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("OrleansGeo.Tests");
             Assert.Equal(logs, logger.IsEnabled(LogLevel.Warning));
             logger.Log(LogLevel.Warning, "Node {Name} sends this", "n1");
-            _ = (host.Services.GetService<TracerProvider>(), host.Services.GetService<MeterProvider>());
             using var source = new ActivitySource(Source);
             source.StartActivity("read a state")?.Dispose();
             using var meter = new Meter("OrleansGeo.Tests");
             meter.CreateCounter<int>("orleansgeo.tests.sent").Add(1);
+            await host.StopAsync(TestContext.Current.CancellationToken);
         }
 
         Assert.Equal(traces, receiver.Spans.ContainsKey("read a state"));
@@ -109,5 +124,16 @@ public sealed class TelemetrySettingsTests
         Assert.Equal(logs, receiver.Logs.ContainsKey("Node n1 sends this"));
 
         bool IsProvided<T>() => builder.Services.Any(static service => service.ServiceType == typeof(T));
+    }
+
+    private static string Format(IServiceProvider services, string message, Exception? exception)
+    {
+        var name = services.GetRequiredService<IOptions<ConsoleLoggerOptions>>().Value.FormatterName;
+        services.GetRequiredService<IOptionsMonitor<SimpleConsoleFormatterOptions>>().CurrentValue.ColorBehavior =
+            LoggerColorBehavior.Disabled;
+        using var output = new StringWriter();
+        services.GetServices<ConsoleFormatter>().Single(formatter => formatter.Name == name)
+            .Write(new LogEntry<string>(LogLevel.Warning, "test", 0, message, exception, static (text, _) => text), null, output);
+        return output.ToString();
     }
 }

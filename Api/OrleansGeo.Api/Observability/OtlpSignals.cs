@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.Metrics;
 using OpenTelemetry;
 using OpenTelemetry.Logs;
 using OpenTelemetry.Metrics;
@@ -50,6 +51,12 @@ public static class OtlpSignalsExtensions
         if (!signals.Metrics)
         {
             telemetry.Services.RemoveAll<MeterProvider>();
+
+            // The host creates its listeners when it starts, and OpenTelemetry's listener needs the provider.
+            foreach (var listener in telemetry.Services.Where(IsMetricsListener).ToArray())
+            {
+                telemetry.Services.Remove(listener);
+            }
         }
 
         if (!signals.Logs)
@@ -59,4 +66,7 @@ public static class OtlpSignalsExtensions
 
         return telemetry;
     }
+
+    private static bool IsMetricsListener(ServiceDescriptor service) =>
+        service.ServiceType == typeof(IMetricsListener) && service.ImplementationType?.Assembly == typeof(OpenTelemetrySdk).Assembly;
 }
