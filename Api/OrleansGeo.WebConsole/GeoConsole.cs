@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Resources;
 using OrleansGeo.Api.Watching;
 using OrleansGeo.WebConsole.Pages;
 
@@ -87,7 +88,7 @@ public static class GeoConsole
         }
 
         var page = new PageContext(
-            state,
+            state with { Operations = [.. state.Operations.Select(operation => OperationEndpoints.Visible(http, operation))] },
             watch.Events,
             http.RequestServices.GetRequiredService<ClusterSource>(),
             http.RequestServices.GetService<IDemo>(),

@@ -64,7 +64,7 @@ public static class OperationEndpoints
     /// Returns an operation as the caller may see it. Findings and failures contain keys of rows, so only callers that may read all rows
     /// get them.
     /// </summary>
-    private static OperationInfo Visible(HttpContext http, OperationInfo info) =>
+    internal static OperationInfo Visible(HttpContext http, OperationInfo info) =>
         ApiKeyAuthentication.Refusal(http, EndpointRight.ReadAll, null) is null ? info : GuardedStore.WithoutRows(info);
 
     private static OperationView Show(HttpContext http, OperationInfo info) => OperationView.Of(Visible(http, info));
