@@ -157,7 +157,8 @@ function morph(old, now) {
   }
   // What was typed belongs to the row that was shown.
   if (old.tagName === 'FORM' && old.dataset.send !== now.dataset.send) return old.replaceWith(now);
-  if (old.tagName === 'INPUT' && old.defaultValue !== now.defaultValue) old.value = now.defaultValue;
+  if (/INPUT|TEXTAREA/.test(old.tagName) && old.defaultValue !== now.defaultValue) old.value = now.defaultValue;
+  if (old.tagName === 'OPTION' && old.defaultSelected !== now.defaultSelected) old.selected = now.defaultSelected;
   for (const { name } of [...old.attributes]) if (!now.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of now.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   // The script fills these elements itself.
@@ -211,12 +212,14 @@ function moveMark(flow, request, [from, to], delay) {
 async function send(element, body) {
   const [method, path] = element.dataset.send.split(' ');
   const headers = element.dataset.ifMatch ? { 'If-Match': element.dataset.ifMatch } : {};
-  $('.note.refused', element)?.remove();
-  for (const input of $$('[aria-invalid]', element)) input.removeAttribute('aria-invalid');
+  clearRefusal(element);
   try {
     const { response, content } = await ask(method, path, body, headers);
     note({ method, path, headers, body: body && JSON.stringify(body), status: response.status, rtt: response.headers.get('Geo-Rtt') });
-    if (!response.ok) return refuse(element, response, content);
+    if (!response.ok) {
+      const changed = response.status === 412 && 'Somebody else has changed this row. Read it again to see how.';
+      return refuse(element, changed || (content.detail ?? `The request failed with ${response.status}.`), content.field);
+    }
     if (element.dataset.done) say(element.dataset.done + cost(response));
     if (element.dataset.then) location.hash = element.dataset.then.replace('{name}', body?.name);
     load();
@@ -225,12 +228,16 @@ async function send(element, body) {
   }
 }
 
-// The text stands beside the field that the problem names, as "columns[1].name" or one of its parents.
-function refuse(form, response, problem) {
-  const text = response.status === 412 ? 'Somebody else has changed this row. Read it again to see how.' : problem.detail ?? `The request failed with ${response.status}.`;
+function clearRefusal(form) {
+  $('.note.refused', form)?.remove();
+  for (const input of $$('[aria-invalid]', form)) input.removeAttribute('aria-invalid');
+}
+
+// The text stands beside the field with the name, such as "columns[1].name", or beside one of its parents.
+function refuse(form, text, name) {
   if (form.tagName !== 'FORM') return say(text);
   const notice = make('p', { className: 'note refused', role: 'alert' }, text);
-  let name = problem.field ?? '', field = null;
+  let field = null;
   while (name && !(field = form.elements.namedItem(name))) name = name.slice(0, Math.max(0, name.search(/[.[][^.[]*$/)));
   if (field instanceof RadioNodeList) [field] = field;
   field?.setAttribute('aria-invalid', 'true');
@@ -240,27 +247,43 @@ function refuse(form, response, problem) {
 // Reads JSON without rounding its numbers.
 const exact = text => JSON.parse(text, (_, value, at) => typeof value === 'number' && JSON.rawJSON && at ? JSON.rawJSON(at.source) : value);
 
-// A PATCH merges objects (RFC 7396), so a member that was removed is sent as null.
 const isObject = value => value !== null && typeof value === 'object' && !Array.isArray(value) && !JSON.isRawJSON?.(value);
-const patch = (old, now) => !isObject(old) || !isObject(now) ? now : Object.fromEntries(
-  [...new Set([...Object.keys(old), ...Object.keys(now)])].map(name => [name, Object.hasOwn(now, name) ? patch(old[name], now[name]) : null]));
 
-// Only what was changed is sent. An empty field of a type other than string is null.
+// A PATCH merges objects (RFC 7396), and a null in it removes a member. So it has only the members that changed, and cannot store a null.
+function patch(old, now) {
+  if (!isObject(now)) return now;
+  const before = new Map(Object.entries(isObject(old) ? old : {}));
+  const removed = [...before.keys()].filter(name => !Object.hasOwn(now, name));
+  const changed = Object.entries(now).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(before.get(name)));
+  if (changed.some(([, value]) => value === null)) throw new Error('The editor cannot set a member to null. Remove it, or write the row with PUT.');
+  return Object.fromEntries([...removed.map(name => [name, null]), ...changed.map(([name, value]) => [name, patch(before.get(name), value)])]);
+}
+
+const unescaped = text => text.replace(/\\(?:u[0-9a-fA-F]{4}|[r\\])/g, escape => JSON.parse(`"${escape}"`));
+
+// An empty field of a type other than string is null. Numbers are sent as text, so that the browser does not round them.
+function valueOf({ value, defaultValue, dataset: { type = 'string' } }) {
+  if (type === 'string') return value;
+  if (type === 'escaped') return unescaped(value);
+  if (value.trim() === '') return null;
+  if (type === 'json') return patch(defaultValue ? exact(defaultValue) : null, exact(value));
+  return type === 'bool' && /^\s*(true|false)\s*$/.test(value) ? JSON.parse(value) : value.trim();
+}
+
+// Returns only what was changed; null if a value cannot be sent.
 function changes(form) {
   const body = {};
   for (const input of form.elements) {
     if (!input.name || input.disabled) continue;
-    // Browsers remove line breaks from the value of an input.
     const before = input.tagName === 'SELECT' ? ([...input.options].find(option => option.defaultSelected) ?? input.options[0])?.value
-      : input.defaultValue.replace(/[\r\n]/g, '');
+      : input.defaultValue;
     if (input.value === before) continue;
-    const type = input.dataset.type ?? 'string';
     try {
-      body[input.name] = type === 'string' || input.tagName === 'SELECT' ? input.value : input.value === '' ? null
-        : type === 'json' ? patch(input.defaultValue ? exact(input.defaultValue) : null, exact(input.value))
-        : ['bool', 'float64'].includes(type) ? JSON.parse(input.value) : input.value;
-    } catch {
-      body[input.name] = input.value;
+      body[input.name] = valueOf(input);
+    } catch (error) {
+      clearRefusal(form);
+      refuse(form, error instanceof SyntaxError ? `This is not JSON: ${error.message}` : error.message, input.name);
+      return null;
     }
   }
   return body;
@@ -316,6 +339,7 @@ document.addEventListener('submit', event => {
     if (to === location.hash) load(); else location.hash = to;
   } else if (form.dataset.send) {
     const body = 'create' in form.dataset ? creation(form) : changes(form);
+    if (!body) return;
     if (Object.keys(body).length) send(form, body); else say('Nothing was changed.');
   }
 });
