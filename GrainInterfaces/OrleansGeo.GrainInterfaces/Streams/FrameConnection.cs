@@ -41,6 +41,9 @@ public enum FrameKind : byte
 
     /// <summary>The request with this id was not executed, because too many others are in progress.</summary>
     Busy = 11,
+
+    /// <summary>A long frame is still arriving. Only the side that accepted the stream sends it; older builds skip it.</summary>
+    Receiving = 12,
 }
 
 /// <summary>Receives the frames of a connection, one after the other.</summary>
@@ -53,6 +56,15 @@ public interface IFrameReceiver
 
     /// <summary>Processes a frame. The payload is valid only during the call.</summary>
     void Receive(FrameKind kind, long id, ReadOnlySpan<byte> payload);
+
+    /// <summary>
+    /// More of a frame has arrived, but not its end. The peer cannot see that, and would give up a slow connection as silent, so tell it.
+    /// </summary>
+    void ReceivingPart(FrameConnection connection)
+    {
+        connection.Write(FrameKind.Receiving, 0, []);
+        connection.Flush();
+    }
 
     /// <summary>The connection has ended. Called once, after the last frame.</summary>
     void Ended();
@@ -69,6 +81,7 @@ public sealed class FrameConnection(IDuplexPipe transport, IFrameReceiver receiv
     public const int PayloadBytesMax = 128 << 20;
 
     private const int HeaderBytes = 13;
+    private const int PartBytes = 16 << 10;
     private const int BufferBytesMin = 4 << 10;
     private const int KeptBufferBytesMax = 1 << 20;
 
@@ -77,6 +90,8 @@ public sealed class FrameConnection(IDuplexPipe transport, IFrameReceiver receiv
     private byte[] _leaving = [];
     private int _count;
     private int _leavingCount;
+    private long _partBytes;
+    private long _unreadBytes;
     private bool _isSending;
     private volatile bool _isClosed;
 
@@ -262,7 +277,14 @@ public sealed class FrameConnection(IDuplexPipe transport, IFrameReceiver receiv
         {
         }
 
+        (_partBytes, _unreadBytes) = (rest.IsEmpty ? 0 : _partBytes + read.Buffer.Length - _unreadBytes, rest.Length);
         transport.Input.AdvanceTo(rest.Start, rest.End);
+        if (_partBytes >= PartBytes)
+        {
+            _partBytes = 0;
+            receiver.ReceivingPart(this);
+        }
+
         if (read.IsCompleted || read.IsCanceled)
         {
             Close();

@@ -139,7 +139,7 @@ public sealed class OutgoingStream : IFrameReceiver
         }
         else if (!TryRemove(id, out var waiting))
         {
-            // The caller no longer waits.
+            // The caller no longer waits, or the frame only shows that the peer is receiving.
         }
         else if (kind is FrameKind.Response or FrameKind.Confirmed)
         {
@@ -152,6 +152,8 @@ public sealed class OutgoingStream : IFrameReceiver
                 : new IOException("the peer does not know the outcome of the request"));
         }
     }
+
+    void IFrameReceiver.ReceivingPart(FrameConnection connection) => Volatile.Write(ref _hasReceived, true);
 
     void IFrameReceiver.Ended()
     {

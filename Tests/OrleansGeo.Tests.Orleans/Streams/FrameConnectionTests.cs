@@ -65,6 +65,26 @@ public sealed class FrameConnectionTests
     }
 
     [Fact]
+    public async Task Sender_is_told_of_each_part_of_a_long_frame()
+    {
+        var output = new Pipe();
+        var connection = new FrameConnection(new Transport(_wire.Reader, output.Writer), _recorder);
+        var run = connection.RunAsync();
+        await _wire.Writer.WriteAsync((byte[])[.. BitConverter.GetBytes(1 << 20), (byte)FrameKind.Content, .. new byte[8]], Cancellation);
+        for (var part = 0; part < 5; part++)
+        {
+            await _wire.Writer.WriteAsync(new byte[20_000], Cancellation);
+            var told = await output.Reader.ReadAtLeastAsync(13, Cancellation);
+            Assert.Equal([0, 0, 0, 0, (byte)FrameKind.Receiving, .. new byte[8]], System.Buffers.BuffersExtensions.ToArray(told.Buffer));
+            output.Reader.AdvanceTo(told.Buffer.End);
+        }
+
+        connection.Close();
+        await run;
+        Assert.Empty(_recorder.Frames);
+    }
+
+    [Fact]
     public async Task Closed_connection_stops_receiving_and_drops_frames()
     {
         var output = new Pipe();

@@ -142,6 +142,30 @@ public sealed class OutgoingStreamTests : IAsyncDisposable
         Assert.True(stream.IsClosed);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Stream_stays_open_while_a_long_frame_is_arriving_at_either_end(bool isAtPeer)
+    {
+        var (stream, peer) = await OpenAsync();
+        IFrameReceiver receiver = stream;
+        stream.Send([1]);
+        for (var i = 0; i < 2 * OutgoingStream.SilentChecksMax; i++)
+        {
+            if (isAtPeer)
+            {
+                receiver.Receive(FrameKind.Receiving, 0, []);
+            }
+            else
+            {
+                receiver.ReceivingPart(peer.Connection);
+            }
+
+            stream.Check();
+            Assert.False(stream.IsClosed);
+        }
+    }
+
     [Fact]
     public async Task Stream_to_a_leaving_peer_is_left_but_gets_its_responses()
     {
