@@ -96,10 +96,24 @@ internal sealed class GatewayServices
     /// Returns true when a request has to start again: a range rejected its outdated schema version, and this node now has the newer one.
     /// </summary>
     public ValueTask<bool> FollowSchemaAsync(RequestState scope, GeoError? error) =>
-        IsOutdated(error) && !scope.IsOver ? new(CatchUpAsync(scope)) : new(false);
+        error is null || scope.IsOver ? new(false)
+        : IsOutdated(error) ? new(CatchUpAsync(scope))
+        : error.Code == RowMapper.NullNotAllowed && ChecksForNulls() ? new(HaveTablesChangedAsync(scope))
+        : new(false);
 
     /// <summary>Returns true when a range rejected a request because of an outdated schema version.</summary>
     public static bool IsOutdated(GeoError? error) => error is { Code: OutdatedCode };
+
+    // A check for nulls ends by itself. So its client may have learned from another node that nulls are allowed again.
+    private bool ChecksForNulls() =>
+        View.Tables.Values.Any(static table => table.Info.ColumnHistories.Any(static column => column.NullCheck is not null));
+
+    private async Task<bool> HaveTablesChangedAsync(RequestState scope)
+    {
+        var before = View.Tables;
+        (scope.Tables, scope.ReliesOnSchema) = (null, false);
+        return await RefreshSystemAsync(scope) is null && !ReferenceEquals(before, View.Tables);
+    }
 
     private async Task<bool> CatchUpAsync(RequestState scope)
     {

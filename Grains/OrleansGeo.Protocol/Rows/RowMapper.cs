@@ -10,6 +10,9 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 public static class RowMapper
 {
+    /// <summary>The code of the error for a null in a column that accepts none.</summary>
+    public const string NullNotAllowed = "null-not-allowed";
+
     /// <summary>Converts a write and fills in defaults. Returns null on success.</summary>
     /// <param name="table">The table.</param>
     /// <param name="write">The write of the user.</param>
@@ -257,7 +260,7 @@ public static class RowMapper
             if (value.IsNull ? !layout.AcceptsNull(position) : !layout.Accepts(position, value.Type))
             {
                 return value.IsNull
-                    ? new(GeoErrorKind.Unprocessable, "null-not-allowed", $"the column {name} must not be null", name)
+                    ? new(GeoErrorKind.Unprocessable, NullNotAllowed, $"the column {name} must not be null", name)
                     : WrongType(column, value);
             }
 
@@ -342,7 +345,7 @@ public static class RowMapper
             if (values[position].IsNull)
             {
                 return new(
-                    GeoErrorKind.Unprocessable, "null-not-allowed", $"null cannot be added to the column {column.Name}", column.Name);
+                    GeoErrorKind.Unprocessable, NullNotAllowed, $"null cannot be added to the column {column.Name}", column.Name);
             }
 
             patches.Add(new(

@@ -1,3 +1,4 @@
+using OrleansGeo.Consensus;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Simulation.Scenarios;
@@ -66,8 +67,12 @@ public sealed class AlterationStoryTests
         Assert.Equal("table-busy", rename.Error?.Code);
         Ok(Host.Ask(1, store => store.SteerOperationAsync(check.Id, OperationCommand.Cancel, s_patient, default)));
         _story.LoseNothing();
+
+        // The node of the write learns of the end later than the client.
+        var late = new NodeId(9);
+        Host.Cluster.Net.Delays = message => message is Message { Range.Value: 1 } sent && sent.To == late ? 1_000_000 : 0;
         Assert.Equal(OperationState.Cancelled, EndOf(check).State);
-        Ok(Host.Ask(Leader, store => store.WriteRowAsync(s_table, Clear("k"), s_patient, default)));
+        Ok(Host.Ask(late.Value, store => store.WriteRowAsync(s_table, Clear("k"), s_patient, default)));
     }
 
     [Fact]
