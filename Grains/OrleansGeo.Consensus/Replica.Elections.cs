@@ -174,6 +174,13 @@ public sealed partial class Replica
             return;
         }
 
+        // An older build may have stored a limit by its wrong clock. The leader would start above it, and carry all clocks along.
+        if (reply.Bound.WallMillis > _support.DurableLimit.WallMillis + HlcClock.DefaultMaxAheadMillis
+            && !PlantedBug.Is(TrustedWallClock.BugTrustsOwnClock))
+        {
+            return;
+        }
+
         RecordVote(new(reply.From, !reply.Reject, reply.Reject ? reply.RemainingMicros : 0, reply.Bound));
         if (reply.Reject && reply.Leader.IsSome && reply.Leader != Self && !_askedToResume)
         {

@@ -154,6 +154,7 @@ public sealed partial class Replica
         _transfer = null;
         _pendingTransferTo = NodeId.None;
         _holders.Clear();
+        _commitWatch.End();
         _leaseCheckAt = _leaveJointAt = MonoTime.Forever;
         _votedBound = _exposedBound = HlcTimestamp.Zero;
         _uncommittedBytes = 0;

@@ -9,6 +9,7 @@ public sealed partial class Replica
 
     private const long SnapshotRetryMicros = 1_000_000;
     private readonly List<PeerProgress> _peers = [];
+    private readonly CommitWatch _commitWatch;
     private LogEntry[] _slice = [];
     private LogIndex _sliceFrom;
     private long _uncommittedBytes;
@@ -18,6 +19,13 @@ public sealed partial class Replica
     private readonly struct MatchValues(Replica replica) : INodeValue
     {
         public long Of(NodeId node) => node == replica.Self ? replica._durable.Value : replica.FindPeer(node)?.Match.Value ?? 0;
+    }
+
+    // The peers that could elect one of themselves.
+    private readonly struct SuccessorValues(Replica replica, MonoTime now) : INodeValue
+    {
+        public long Of(NodeId node) =>
+            replica.FindPeer(node) is { } peer && peer.Match >= replica._commit && replica.Heard(node, now) ? 1 : 0;
     }
 
     /// <summary>
@@ -70,6 +78,7 @@ public sealed partial class Replica
         }
 
         _hasUnsent = false;
+        WatchCommits(now);
         foreach (var peer in _peers)
         {
             SendDue(peer, now);
@@ -312,6 +321,33 @@ public sealed partial class Replica
         else
         {
             TryLeaveJoint(now);
+        }
+    }
+
+    private void WatchCommits(MonoTime now)
+    {
+        if (_commit < LastIndex)
+        {
+            _commitWatch.Begin(_commit, _log[_commit.Next].Payload.Length, now);
+        }
+        else
+        {
+            _commitWatch.End();
+        }
+    }
+
+    // A leader that the others cannot replace stays, because it still serves reads. One that steps down has the longest log and would win
+    // again, so it lets the others campaign first.
+    private void WakeCommitWatch(MonoTime now)
+    {
+        if (_commitWatch.HasStalled(_commit, now) && Quorum.Has(Configuration!, new SuccessorValues(this, now)))
+        {
+            StepDown(now);
+            ArmElection(now, _settings.WitnessDelayMicros + (2 * ElectionWait()));
+        }
+        else
+        {
+            WatchCommits(now);
         }
     }
 

@@ -43,6 +43,7 @@ public sealed partial class Replica
         _support = support;
         _prng = prng;
         _log = new(restored);
+        _commitWatch = new(settings.StalledLeaderMicros);
         _hard = restored.HardState;
         Invariant.Holds(restored.Applied >= restored.Truncated && restored.Applied <= _log.LastIndex);
         Invariant.Holds(_hard.Term >= _log.LastTerm);
@@ -115,7 +116,7 @@ public sealed partial class Replica
         {
             var wake = MonoTime.Min(MonoTime.Min(_electionAt, _resumeAt), MonoTime.Min(_defortifyAt, _leaseCheckAt));
             wake = MonoTime.Min(wake, MonoTime.Min(_leaveJointAt, _transfer?.WakeAt ?? MonoTime.Forever));
-            wake = MonoTime.Min(wake, NextGrantWake());
+            wake = MonoTime.Min(wake, MonoTime.Min(NextGrantWake(), _commitWatch.NextWake));
             foreach (var peer in _peers)
             {
                 wake = MonoTime.Min(wake, MonoTime.Min(peer.RetransmitAt, MonoTime.Min(peer.FortifyAt, peer.StateAt)));
@@ -208,6 +209,11 @@ public sealed partial class Replica
         if (IsLeader)
         {
             WakeTransfer(now);
+        }
+
+        if (IsLeader)
+        {
+            WakeCommitWatch(now);
         }
 
         if (IsLeader)

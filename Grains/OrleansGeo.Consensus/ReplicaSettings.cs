@@ -24,6 +24,9 @@ public sealed record ReplicaSettings(RangeId Range, NodeId Self)
     /// <summary>Base of the random wait before a campaign when no leader is known; the wait is one to two times as long.</summary>
     public long ElectionMicros { get; init; } = 1_000_000;
 
+    /// <summary>How long a leader may commit nothing although entries wait; see <see cref="CommitWatch"/>.</summary>
+    public long StalledLeaderMicros { get; init; } = 10_000_000;
+
     /// <summary>How long a witness waits to campaign, in addition to the wait for its rank.</summary>
     public long WitnessDelayMicros { get; init; } = 2_000_000;
 

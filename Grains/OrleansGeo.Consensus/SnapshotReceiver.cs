@@ -20,6 +20,9 @@ public abstract record SnapshotReceiverEffect
     /// <summary>Request the part after a position, of a given snapshot or, with id 0, of a new one that reaches an index.</summary>
     public sealed record Ask(NodeId Source, long Snapshot, LogIndex AtLeast, ReadOnlyMemory<byte> Position) : SnapshotReceiverEffect;
 
+    /// <summary>Tell the source that it need not send a snapshot any more.</summary>
+    public sealed record Cancel(NodeId Source, long Snapshot) : SnapshotReceiverEffect;
+
     /// <summary>Delete the staged parts.</summary>
     public sealed record Discard : SnapshotReceiverEffect;
 
@@ -126,6 +129,21 @@ public sealed class SnapshotReceiver
 
         _atLeast = LogIndex.Max(_atLeast, index.Next);
         return Begin(now, rttMicros);
+    }
+
+    /// <summary>
+    /// Handles a part of a snapshot that cannot be installed now. Gives the snapshot up: the source sends one at a time, and the obstacle
+    /// may go away only with one of the others.
+    /// </summary>
+    public IReadOnlyList<SnapshotReceiverEffect> Refused(NodeId from, long snapshot)
+    {
+        if (!IsReceiving || from != _source || (_snapshot != 0 && snapshot != _snapshot))
+        {
+            return [];
+        }
+
+        End();
+        return [new SnapshotReceiverEffect.Discard(), new SnapshotReceiverEffect.Cancel(from, snapshot)];
     }
 
     /// <summary>Repeats the request, or gives up after too many attempts.</summary>

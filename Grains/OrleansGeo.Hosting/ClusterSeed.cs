@@ -19,13 +19,17 @@ public sealed record ClusterSeed(string ClusterId, ReadOnlyMemory<byte> TokenSec
     /// Initialises the empty storage of a seed node, with its replica of the system range if it has one. If the storage was initialised
     /// before, only checks that it belongs to this node. Durable when completed.
     /// </summary>
+    /// <param name="storage">The storage.</param>
+    /// <param name="record">The node.</param>
+    /// <param name="disk">A random number, by which the other seeds distinguish this storage from an earlier one of the node.</param>
     /// <exception cref="StorageUnavailableException">The storage belongs to another node or cluster, or has a newer format.</exception>
-    public async Task InitialiseAsync(IStorageEngine storage, NodeRecord record)
+    public async Task InitialiseAsync(IStorageEngine storage, NodeRecord record, ulong disk)
     {
         var system = SystemBootstrap.SystemRange(Nodes);
         var records = SystemBootstrap.InitialRecords(ClusterId, TokenSecret.Span, Nodes, system, Version);
         var identity = new NodeIdentity(ClusterId, record.Id, record.Name, TokenSecret);
         var regions = Nodes.ToDictionary(node => node.Id, node => node.Region);
-        await NodeStore.InitialiseAsync(storage, identity, system, LeaseOrder.FirstChoice(regions, system), records);
+        await NodeStore.InitialiseAsync(
+            storage, identity, system, LeaseOrder.FirstChoice(regions, system), records, Nodes.Length > 1 ? disk : null);
     }
 }

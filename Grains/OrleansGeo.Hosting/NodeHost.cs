@@ -275,7 +275,7 @@ public sealed class NodeHost : IDisposable
             var members = ImmutableArray<NodeRecord>.Empty;
             if (settings.Seed is { } seed && seed.Nodes.FirstOrDefault(node => node.Name == settings.Node.Name) is { } record)
             {
-                await seed.InitialiseAsync(storage, record);
+                await seed.InitialiseAsync(storage, record, DrawNumber());
             }
             else if (settings.Join is { } join)
             {
@@ -284,10 +284,9 @@ public sealed class NodeHost : IDisposable
 
             Node? node = null;
             var transport = new PeerTransport(settings.Node.Region, Find, settings.Carrier, settings.Limits, settings.Metrics);
-            var chance = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8));
             node = await Node.StartAsync(
                 settings.Node,
-                new(storage, transport, scheduler, settings.Time, chance, settings.Events, Gateway.RecoveryOf, settings.Metrics));
+                new(storage, transport, scheduler, settings.Time, DrawNumber(), settings.Events, Gateway.RecoveryOf, settings.Metrics));
             CheckLabels(node, settings.Node);
             var requests = new PeerRequests(node, settings.Carrier, settings.Limits);
             var gateway = new Gateway(node) { Log = settings.Log };
@@ -305,6 +304,8 @@ public sealed class NodeHost : IDisposable
             throw;
         }
     }
+
+    private static ulong DrawNumber() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
     // The cluster places replicas by the labels that it has recorded, so the configured ones must be equal.
     private static void CheckLabels(Node node, NodeOptions options)

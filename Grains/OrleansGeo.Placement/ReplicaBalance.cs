@@ -58,6 +58,13 @@ public static class ReplicaBalance
         return Draw(range, fullest, emptiest) < share ? new(fullest.Id, emptiest.Id) : null;
     }
 
+    /// <summary>The move of a replica from a node that lacks space to the emptiest node that can take its place, or null.</summary>
+    public static ReplicaMove? MoveFrom(PlacementNode from, ReplicaSet replicas, ImmutableArray<PlacementNode> nodes) => nodes
+        .Where(to => to.TakesNew && !replicas.Has(to.Id) && string.Equals(from.Region, to.Region, StringComparison.Ordinal)
+            && KeepsZonesApart(from, to, replicas, nodes))
+        .OrderBy(static to => to.Replicas).ThenBy(static to => to.Id)
+        .Select(to => new ReplicaMove(from.Id, to.Id)).FirstOrDefault();
+
     private static bool IsClearlyFuller(PlacementNode from, PlacementNode to) =>
         from.Keeps && to.TakesNew && from.Replicas - to.Replicas >= Math.Max(DifferenceMin, from.Replicas / 5)
         && string.Equals(from.Region, to.Region, StringComparison.Ordinal);

@@ -20,7 +20,7 @@ public sealed record SurvivalRange(
 
 /// <summary>
 /// Finds which failures some ranges survive. A range keeps its data and continues to serve while a majority of its voters is left. Voters
-/// on nodes that are down count as missing. Pure.
+/// that could not acknowledge a write now count as missing. Pure.
 /// </summary>
 public static class SurvivalCheck
 {

@@ -16,7 +16,7 @@ internal static class RunCommand
         var data = Text("--data", "directory of the node's data");
         var first = new Option<bool>("--first-start")
         {
-            Description = "allows an empty data directory. Never use it for a node that lost its data: its votes would be forgotten",
+            Description = "allows a seed node to start with an empty data directory. The other seeds refuse one that lost its data",
         };
         var join = Join();
         var advertised = Text("--advertise-http", "for a node that joins: address of its REST interface for others, as http://HOST:PORT");

@@ -36,7 +36,7 @@ public static class HealthChecks
             : new(true, []);
     }
 
-    /// <summary>Checks whether this node reaches a leaseholder of every range, and all replicas are on live nodes.</summary>
+    /// <summary>Checks whether this node reaches a leaseholder of every range, and all replicas are live.</summary>
     public static async Task<Readiness> CheckClusterAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation)
     {
         var leaseholders = await store.GetReadinessAsync(options, cancellation);
@@ -51,18 +51,28 @@ public static class HealthChecks
             return No(ranges.Error.Detail);
         }
 
+        var nodes = await store.ListNodesAsync(options, cancellation);
+        if (!nodes.IsOk)
+        {
+            return No(nodes.Error.Detail);
+        }
+
+        var answering = nodes.Value.Items.Where(static node => node.Live).Select(static node => node.Name).ToHashSet(StringComparer.Ordinal);
         string[] reasons =
         [
             .. leaseholders.Value.Reasons,
-            .. ranges.Value.Items.Where(static range => range.Replicas.Any(static replica => !replica.Live)).Select(static range =>
-                $"range {range.Id} of {range.Table} is under-replicated: "
-                + $"{string.Join(", ", range.Replicas.Where(static replica => !replica.Live).Select(static replica => replica.Node))} "
-                + "does not answer"),
+            .. ranges.Value.Items.Where(static range => range.Replicas.Any(static replica => !replica.Live)).Select(range =>
+                $"range {range.Id} of {range.Table} is under-replicated: {DescribeMissing(range, answering)}"),
         ];
         return new(
             leaseholders.Value.Ready && reasons.Length == 0,
             reasons.Length <= ReasonsMax ? [.. reasons] : [.. reasons[..ReasonsMax], $"and {reasons.Length - ReasonsMax} more"]);
     }
+
+    private static string DescribeMissing(RangeInfo range, HashSet<string> answering) => string.Join("; ", range.Replicas
+        .Where(static replica => !replica.Live).Select(static replica => replica.Node).GroupBy(answering.Contains)
+        .Select(static nodes =>
+            $"{string.Join(", ", nodes)} {(nodes.Key ? "is behind, has failed or lacks disk space" : "does not answer")}"));
 
     private static Readiness No(string reason) => new(false, [reason]);
 }

@@ -29,7 +29,7 @@ public sealed partial class ClusterJoinClient(SiloDirectory silos, PeerServiceCl
     }
 
     /// <summary>
-    /// Asks all other silos for the cluster of their node. Returns an empty result as soon as one of them belongs to the caller's own
+    /// Asks all other silos for the cluster of their node. Returns as soon as one of them belongs to the caller's own
     /// cluster. Otherwise it waits for all answers.
     /// </summary>
     public async Task<FoundClusters> FindClustersAsync(SiloAddress self, string own, CancellationToken cancellation)
@@ -40,7 +40,7 @@ public sealed partial class ClusterJoinClient(SiloDirectory silos, PeerServiceCl
             var (silo, clusterId, isSilent) = await asked;
             if (clusterId == own)
             {
-                return default;
+                return new(null, null, silo);
             }
 
             found = clusterId is not null ? found with { Other = (silo, clusterId) }
@@ -91,7 +91,8 @@ public sealed partial class ClusterJoinClient(SiloDirectory silos, PeerServiceCl
     private partial void LogNoAnswer(string failure, SiloAddress silo);
 }
 
-/// <summary>The clusters of the other silos of an Orleans cluster, if none of them belongs to the caller's cluster.</summary>
+/// <summary>The clusters of the other silos of an Orleans cluster.</summary>
 /// <param name="Other">A silo whose node belongs to another cluster, and the id of that cluster; null if there is none.</param>
 /// <param name="Silent">A silo that was active but does not answer; null if there is none.</param>
-public readonly record struct FoundClusters((SiloAddress Silo, string ClusterId)? Other, SiloAddress? Silent);
+/// <param name="Own">A silo whose node belongs to the caller's cluster. If there is one, the other fields are null.</param>
+public readonly record struct FoundClusters((SiloAddress Silo, string ClusterId)? Other, SiloAddress? Silent, SiloAddress? Own);

@@ -39,7 +39,7 @@ public record GeoNodeSettings
 
     /// <summary>
     /// Allows the node to start with an empty data directory. Set it for the very first start only: a node that lost its data has forgotten
-    /// its votes, and acknowledged writes could be lost.
+    /// its votes. The other seeds refuse such a node, but a node that is the only seed would begin an empty cluster.
     /// </summary>
     public bool FirstStart { get; set; }
 

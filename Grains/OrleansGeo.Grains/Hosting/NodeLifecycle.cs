@@ -25,9 +25,9 @@ public sealed partial class NodeLifecycle(
 
     void INodeEvents.NodeFailed(Node failed, Exception reason)
     {
-        if (reason is RecoveryMissedException)
+        if (reason is NodeExcludedException)
         {
-            LogRecoveryMissed(reason.Message);
+            LogExcluded(reason.Message);
         }
         else
         {
@@ -43,6 +43,11 @@ public sealed partial class NodeLifecycle(
 
     void INodeEvents.ClockRefused(Node of, NodeId peer, TimeSpan ahead) => LogClock(
         of.System.Nodes.TryGetValue(peer, out var record) ? record.Name : peer.ToString(), (long)ahead.TotalSeconds, of.Identity.Name);
+
+    void INodeEvents.ClockIgnored(Node of, TimeSpan ahead) =>
+        LogClockIgnored(of.Identity.Name, (long)ahead.Duration().TotalSeconds, ahead > TimeSpan.Zero ? "ahead of" : "behind");
+
+    void INodeEvents.SeedsAwaited(Node of, IReadOnlyList<string> seeds) => LogSeedsAwaited(of.Identity.Name, string.Join(", ", seeds));
 
     private async Task StartAsync(CancellationToken cancellation)
     {
@@ -84,6 +89,14 @@ public sealed partial class NodeLifecycle(
         }
 
         var found = await members.FindClustersAsync(silo.SiloAddress, own, cancellation);
+        if (found.Own is { } member && options is { IsFirstStart: true, Seed.Nodes: [var only] } && only.Name == options.Node.Name)
+        {
+            // No other seed can refuse this one. But other nodes can only have joined while it ran.
+            throw new NodeRefusedException(
+                $"Node {only.Name} is the only seed of cluster {own} and has no data, but the node on silo {member} already belongs to that "
+                + "cluster. Start it with its data, or replace it by a node with a new name.");
+        }
+
         if (found.Other is (var at, var other))
         {
             if (options.IsFirstStart)
@@ -209,7 +222,15 @@ public sealed partial class NodeLifecycle(
     private partial void LogOtherCluster(string name, string own, SiloAddress silo, string other);
 
     [LoggerMessage(9, LogLevel.Critical, "{Reason}")]
-    private partial void LogRecoveryMissed(string reason);
+    private partial void LogExcluded(string reason);
+
+    [LoggerMessage(10, LogLevel.Error, "The clock of node {Name} is {Seconds} s {Direction} the clocks of the majority. The node uses their "
+        + "time until its clock is corrected.")]
+    private partial void LogClockIgnored(string name, long seconds, string direction);
+
+    [LoggerMessage(11, LogLevel.Warning, "Node {Name} starts for the first time and waits for a majority of the other seed nodes. These "
+        + "have not answered: {Seeds}.")]
+    private partial void LogSeedsAwaited(string name, string seeds);
 
     [LoggerMessage(5, LogLevel.Error, "Unhandled exception, which is a bug.")]
     private partial void LogBug(Exception bug);

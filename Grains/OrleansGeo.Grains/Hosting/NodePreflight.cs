@@ -85,8 +85,8 @@ internal static class NodePreflight
         {
             throw new NodeRefusedException(
                 $"The data directory {settings.Data} is empty. The very first start of a node needs "
-                + $"{settings.NameOf(nameof(settings.FirstStart))}. Never use it for a node that ran before: without its data it would "
-                + "forget its votes, and acknowledged writes could be lost.");
+                + $"{settings.NameOf(nameof(settings.FirstStart))}. A node that ran before needs its data; if that is lost, replace "
+                + "it by a node with a new name.");
         }
     }
 

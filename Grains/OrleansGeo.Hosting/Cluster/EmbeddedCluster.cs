@@ -159,6 +159,10 @@ public sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEnvi
 
     void INodeEvents.ClockRefused(Node node, NodeId peer, TimeSpan ahead) => options.Events?.ClockRefused(node, peer, ahead);
 
+    void INodeEvents.ClockIgnored(Node node, TimeSpan ahead) => options.Events?.ClockIgnored(node, ahead);
+
+    void INodeEvents.SeedsAwaited(Node node, IReadOnlyList<string> seeds) => options.Events?.SeedsAwaited(node, seeds);
+
     private async Task StartOnSchedulerAsync(EmbeddedNode node, NodeScheduler scheduler)
     {
         var id = node.Record.Id;
@@ -194,7 +198,7 @@ public sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEnvi
         else
         {
             var seed = new ClusterSeed(options.ClusterId, options.TokenSecret, options.Nodes) { Version = options.Version };
-            await seed.InitialiseAsync(storage, node.Record);
+            await seed.InitialiseAsync(storage, node.Record, environment.NextSeed());
         }
     }
 

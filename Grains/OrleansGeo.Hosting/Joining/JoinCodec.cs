@@ -10,26 +10,38 @@ internal static class JoinCodec
 {
     private const byte Version = 1;
 
+    // A request with the newest cluster version that the node reads.
+    private const byte WithClusterVersion = 2;
+
     public static byte[] Encode(JoinRequest join)
     {
         var writer = new CodecWriter();
-        writer.WriteByte(Version);
+        var hasVersion = join.Newest != ClusterVersion.Initial;
+        writer.WriteByte(hasVersion ? WithClusterVersion : Version);
         writer.WriteString(join.ClusterId);
         writer.WriteString(join.Name);
         writer.WriteString(join.Region);
         writer.WriteString(join.Zone);
         writer.WriteOptional(join.HttpAddress);
         writer.WriteBytes(join.Token.AsSpan());
+        if (hasVersion)
+        {
+            writer.WriteInt32((int)join.Newest);
+        }
+
         return writer.ToArray();
     }
 
     public static JoinRequest ReadRequest(ReadOnlySpan<byte> bytes)
     {
         var reader = new CodecReader(bytes);
-        reader.ReadVersion("a request to join", Version);
+        var format = reader.ReadVersion("a request to join", WithClusterVersion);
         var join = new JoinRequest(
             reader.ReadString(), reader.ReadString(), reader.ReadString(), reader.ReadString(), reader.ReadOptionalString(),
-            [.. reader.ReadBytes()]);
+            [.. reader.ReadBytes()])
+        {
+            Newest = format >= WithClusterVersion ? (ClusterVersion)reader.ReadInt32() : ClusterVersion.Initial,
+        };
         reader.ExpectEnd("a request to join");
         return join;
     }

@@ -46,14 +46,14 @@ internal static class NodeJoining
         }
 
         var token = await NodeStore.JoinTokenAsync(storage, [.. RandomNumberGenerator.GetBytes(TokenBytes)]);
-        var request = JoinCodec.Encode(
-            new JoinRequest(settings.ClusterId, node.Name, node.Region, node.Zone, settings.HttpAddress, token));
+        var request = new JoinRequest(settings.ClusterId, node.Name, node.Region, node.Zone, settings.HttpAddress, token);
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
-            var reply = await settings.AskAnyMember(request, cancellation) is { } bytes
-                ? JoinCodec.ReadReply(bytes)
-                : new(null, false, "no member of the cluster answers");
+            var reply = await AskAsync(settings, request, cancellation);
+
+            // A member whose build knows no cluster version cannot read that request. Any other member refuses this one, too.
+            reply = reply.IsRefused ? await AskAsync(settings, request with { Newest = ClusterVersion.Initial }, cancellation) : reply;
             if (reply.Answer is { } answer)
             {
                 await NodeStore.InitialiseJoinedAsync(
@@ -70,4 +70,9 @@ internal static class NodeJoining
             await Task.Delay(s_pause, time, cancellation);
         }
     }
+
+    private static async Task<JoinReply> AskAsync(JoinSettings settings, JoinRequest request, CancellationToken cancellation) =>
+        await settings.AskAnyMember(JoinCodec.Encode(request), cancellation) is { } bytes
+            ? JoinCodec.ReadReply(bytes)
+            : new(null, false, "no member of the cluster answers");
 }

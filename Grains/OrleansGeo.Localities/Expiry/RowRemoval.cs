@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>
@@ -149,6 +151,12 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         var refusal = plan.Entries.Settle(entries, plan.Checks);
         Invariant.Holds(refusal is null);
         plan.Writes.AddRange(plan.Entries.Writes.Keys.Select(KeyWrite.Nothing));
+        if (LogEntryLimit.IsExceeded(CollectionsMarshal.AsSpan(plan.Writes)))
+        {
+            var half = await DeleteAsync(scope, table, rows[..(rows.Length / 2)]);
+            return half.IsDone ? await DeleteAsync(scope, table, rows[(rows.Length / 2)..]) : half;
+        }
+
         var body = new RegionalByRowBody(reads, plan, null, entries, at, core.Host.ClosedTargetMs / 2) { IsStrict = false };
         var made = await new TransactionCoordinator(core, resolver, reads, scope, body, RowWrites.Unnamed(core), false).RunAsync();
         return (made.IsOk, body.HasConflict ? null : made.Error);

@@ -139,6 +139,7 @@ internal sealed class RowWrites(
             RefusalReason.Missing => new(GeoErrorKind.NotFound, "row-not-found", $"{table.Spec.Name} has no row with this key", "key"),
             RefusalReason.OutOfRange => TransactionRefusals.OutOfRange(),
             RefusalReason.NotUnique => IndexErrors.Violation(table, refused.Index),
+            RefusalReason.EntryTooLarge => TransactionRefusals.StoresTooMuch with { Field = null },
             RefusalReason.TooLarge when refused.Index != 0 => new(
                 GeoErrorKind.TooLarge, "key-too-large", $"an index entry of the row would take more than {GeoLimits.KeyBytesMax} bytes"),
             RefusalReason.TooLarge => new(

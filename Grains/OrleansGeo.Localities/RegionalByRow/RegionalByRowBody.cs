@@ -44,8 +44,8 @@ internal sealed class RegionalByRowBody : ITransactionBody
     /// <summary>A row on which the plan depends has changed.</summary>
     public bool HasConflict { get; private set; }
 
-    /// <summary>The recorded refusal of an earlier attempt; null without one.</summary>
-    public RangeOutcome.Refused? RecordedRefusal { get; private set; }
+    /// <summary>A refusal that no new plan changes, such as the recorded one of an earlier attempt; null without one.</summary>
+    public RangeOutcome.Refused? FinalRefusal { get; private set; }
 
     /// <summary>The commit timestamp of an earlier attempt; null when none has committed.</summary>
     public HlcTimestamp? CommittedAt { get; private set; }
@@ -79,7 +79,9 @@ internal sealed class RegionalByRowBody : ITransactionBody
 
     public GeoError Refusal(RangeOutcome.Refused refused)
     {
-        (HasConflict, RecordedRefusal) = refused.IsRecorded ? (false, refused) : (true, null);
+        (HasConflict, FinalRefusal) = refused is { IsRecorded: true } or { Reason: RefusalReason.EntryTooLarge }
+            ? (false, refused)
+            : (true, null);
         return TransactionRefusals.Overtaken;
     }
 

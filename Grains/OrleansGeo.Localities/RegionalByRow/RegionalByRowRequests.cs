@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
@@ -173,7 +174,8 @@ internal sealed partial class RegionalByRowRequests(
             plan = again;
         }
 
-        if (plan.Refusal is { } refusal)
+        var isTooLarge = LogEntryLimit.IsExceeded(CollectionsMarshal.AsSpan(plan.Writes));
+        if ((plan.Refusal ?? (isTooLarge ? LogEntryLimit.Refusal(core.View.Version) : null)) is { } refusal)
         {
             return name is null || request.IsRead
                 ? new(null, null, request.ErrorOf(refusal))
@@ -197,7 +199,7 @@ internal sealed partial class RegionalByRowRequests(
         return body.CommittedAt is { } earlier ? await ReplayAsync(scope, request, earlier)
             : made.IsOk && plan.MustReadResult ? await ReplayAsync(scope, request, made.Value.CommitTimestamp, [.. plan.StoredKeys])
             : made.IsOk ? new(request.Result(plan, made.Value.CommitTimestamp), plan.Written, null)
-            : body.RecordedRefusal is { } recorded ? new(null, null, request.ErrorOf(recorded))
+            : body.FinalRefusal is { } recorded ? new(null, null, request.ErrorOf(recorded))
             : body.HasConflict ? null
             : new(null, null, made.Error);
     }

@@ -265,7 +265,8 @@ public static class TransactionRefusals
     {
         // Earlier builds recorded some refusals with a position in the gateway's plan. Such records are kept for 24 hours.
         var position = refused.Position;
-        return refused.Reason == RefusalReason.Check
+        return refused.Reason == RefusalReason.EntryTooLarge ? StoresTooMuch
+            : refused.Reason == RefusalReason.Check
             ? position >= 0 && position < request.Conditions.Length
                 ? Condition(position, request.Conditions[position], refused.Current)
                 : Overtaken
@@ -290,6 +291,13 @@ public static class TransactionRefusals
         GeoErrorKind.TooLarge,
         "transaction-too-large",
         $"the transaction writes {bytes} bytes; the limit is {GeoLimits.TransactionBytesMax}",
+        "writes");
+
+    /// <summary>The transaction is within the limit, but what it stores is not.</summary>
+    public static GeoError StoresTooMuch { get; } = new(
+        GeoErrorKind.TooLarge,
+        "transaction-too-large",
+        $"the whole rows and their index entries would take more than {GeoLimits.TransactionBytesMax} bytes; write fewer rows at once",
         "writes");
 
     /// <summary>The sum of an increment does not fit its column's type.</summary>

@@ -26,6 +26,11 @@ public interface IGatewayHost
     /// <summary>True while a node answers heartbeats, and for this node.</summary>
     bool IsLive(NodeId node);
 
+    /// <summary>
+    /// True if a replica could acknowledge a write now: its node is live and has disk space, and it has neither failed nor fallen behind.
+    /// </summary>
+    bool IsFit(RangeId range, NodeId member) => IsLive(member);
+
     /// <summary>True if a node, which may be this one, is draining.</summary>
     bool IsDraining(NodeId node);
 

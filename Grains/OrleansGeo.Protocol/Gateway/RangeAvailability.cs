@@ -51,8 +51,10 @@ internal sealed class RangeAvailability(IGatewayHost host)
     /// <summary>Returns why the range does not meet its survival goal now; null when it does.</summary>
     public string? Shortfall(RangeDescriptor range)
     {
-        var shortfall = GoalCheck.Evaluate(Places(range.Configuration.Voters), range.Goal);
-        shortfall ??= range.Configuration.IsJoint ? GoalCheck.Evaluate(Places(range.Configuration.OutgoingVoters), range.Goal) : null;
+        var shortfall = GoalCheck.Evaluate(FitPlaces(range.Id, range.Configuration.Voters), range.Goal);
+        shortfall ??= range.Configuration.IsJoint
+            ? GoalCheck.Evaluate(FitPlaces(range.Id, range.Configuration.OutgoingVoters), range.Goal)
+            : null;
         return shortfall ?? (range is { IsWitnessLogTruncated: true, Goal: SurvivalGoal.Region } ? RangePlanner.WitnessLogTruncated : null);
     }
 
@@ -87,6 +89,27 @@ internal sealed class RangeAvailability(IGatewayHost host)
         }
 
         return places;
+    }
+
+    /// <summary>Like <see cref="Places"/>, but only voters that could acknowledge a write now count as live.</summary>
+    internal List<VoterPlace> FitPlaces(RangeId range, ImmutableArray<NodeId> voters) =>
+        Places(voters).ConvertAll(place => place with { Live = host.IsFit(range, place.Node) });
+
+    /// <summary>Identifies which voters of a range are not fit. Ranges with the same voters and the same result survive the same.</summary>
+    internal long UnfitVoters(RangeDescriptor range)
+    {
+        long unfit = 0;
+        foreach (var voter in range.Configuration.Voters)
+        {
+            unfit = (unfit << 1) | (host.IsFit(range.Id, voter) ? 0L : 1L);
+        }
+
+        foreach (var voter in range.Configuration.OutgoingVoters)
+        {
+            unfit = (unfit << 1) | (host.IsFit(range.Id, voter) ? 0L : 1L);
+        }
+
+        return unfit;
     }
 
     private (int Lost, int Dead) Count(ImmutableArray<NodeId> voters)

@@ -310,4 +310,7 @@ public enum RefusalReason : byte
 
     /// <summary>Another row has the same values in a unique index.</summary>
     NotUnique = 7,
+
+    /// <summary>The writes would make too large a log entry. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    EntryTooLarge = 8,
 }

@@ -20,6 +20,22 @@ internal sealed class SnapshotFetch : NodeMessage
     public required byte[] After { get; init; }
 }
 
+/// <summary>The receiver refuses a snapshot, so the next one can be sent. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+internal sealed class SnapshotCancel : NodeMessage
+{
+    public required RangeId Range { get; init; }
+
+    public required long Snapshot { get; init; }
+
+    public static void Write(CodecWriter writer, SnapshotCancel cancel)
+    {
+        writer.WriteInt64(cancel.Range.Value);
+        writer.WriteInt64(cancel.Snapshot);
+    }
+
+    public static SnapshotCancel Read(ref CodecReader reader) => new() { Range = new(reader.ReadInt64()), Snapshot = reader.ReadInt64() };
+}
+
 /// <summary>A part of a snapshot, or the message that the sender has deleted the snapshot.</summary>
 internal sealed class SnapshotPart : NodeMessage
 {
@@ -117,6 +133,9 @@ internal sealed class SnapshotPart : NodeMessage
             Checksum = (uint)reader.ReadUInt64(),
         };
     }
+
+    /// <summary>The size of the keys and values.</summary>
+    internal long Bytes => Pairs.Sum(static pair => (long)pair.Key.Length + pair.Value.Length);
 
     public SnapshotPoint Point => new(Index, Term, Descriptor!.Configuration);
 

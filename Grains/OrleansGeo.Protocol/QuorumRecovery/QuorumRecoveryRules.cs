@@ -116,6 +116,15 @@ internal static class QuorumRecoveryRules
     }
 
     /// <summary>
+    /// True if the new range of a recovery will never begin, because its source now has less of the log than it reported. This happens when
+    /// the source fails at an entry.
+    /// </summary>
+    public static bool CannotBegin(QuorumRecoveryRecord recovery, IReadOnlyList<(NodeId Node, SurvivingReplica Replica)> survivors) =>
+        !survivors.Any(one => one.Replica.Descriptor.Id == recovery.New)
+        && survivors.Any(one =>
+            one.Node == recovery.Source && one.Replica.Descriptor.Id == recovery.From && one.Replica.Through < recovery.Through);
+
+    /// <summary>
     /// True when an obsolete replica is not needed any more: ranges of a later era hold all its keys, without a gap, and are safe without
     /// it. The directory may have only one half of a split. The rows of the other half would then exist nowhere else.
     /// </summary>

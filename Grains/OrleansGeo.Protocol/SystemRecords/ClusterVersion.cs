@@ -2,7 +2,7 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// The formats that every node of a cluster reads. A node writes a message or record that older builds cannot read only from the version
-/// that introduced it. The version never goes back. See docs/adr/0023.
+/// that introduced it. The version never goes back. See docs/adr/0024.
 /// </summary>
 public enum ClusterVersion
 {

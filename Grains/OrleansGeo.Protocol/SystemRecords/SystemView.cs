@@ -141,7 +141,7 @@ public static class SystemKeys
     /// <summary>The cluster's id.</summary>
     public static Key Cluster { get; } = new([0x10, (byte)'c']);
 
-    /// <summary>The version of the cluster; missing while it is <see cref="ClusterVersion.Initial"/>.</summary>
+    /// <summary>The version of the cluster; a missing record stands for <see cref="ClusterVersion.Initial"/>.</summary>
     public static Key Version { get; } = new([0x10, (byte)'e']);
 
     /// <summary>The id of this installation of the cluster.</summary>

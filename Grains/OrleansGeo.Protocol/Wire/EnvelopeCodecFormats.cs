@@ -15,6 +15,10 @@ public static class EnvelopeCodecFormats
         NodeMessageFormat.Of<GlobalReadLeaseRequest>(7, GlobalReadLeaseRequest.Write, GlobalReadLeaseRequest.Read),
         NodeMessageFormat.Of<GlobalReadLeaseUpdate>(8, GlobalReadLeaseUpdate.Write, GlobalReadLeaseUpdate.Read),
         NodeMessageFormat.Of<VersionReport>(9, VersionReport.Write, VersionReport.Read),
+        NodeMessageFormat.Of<ClockReport>(10, ClockReport.Write, ClockReport.Read),
+        NodeMessageFormat.Of<SeedAdmissionMessage>(11, SeedAdmissionMessage.Write, SeedAdmissionMessage.Read),
+        NodeMessageFormat.Of<UnfitReplicas>(12, UnfitReplicas.Write, UnfitReplicas.Read),
+        NodeMessageFormat.Of<SnapshotCancel>(13, SnapshotCancel.Write, SnapshotCancel.Read),
     ];
 
     private static void WriteFetch(CodecWriter writer, SnapshotFetch fetch)

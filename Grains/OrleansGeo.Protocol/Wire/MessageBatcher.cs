@@ -38,9 +38,9 @@ internal sealed class MessageBatcher(NodeId self, Incarnation incarnation, ITran
     public void SendNow(LivenessMessage message) =>
         transport.Send(new() { From = self, To = message.To, Lane = Lane.Liveness, Liveness = [message] });
 
-    /// <summary>Sends a small message at once, in an envelope of its own. A peer that cannot read it then loses nothing else.</summary>
-    public void SendAlone(NodeId to, NodeMessage message) =>
-        transport.Send(new() { From = self, To = to, Lane = Lane.Liveness, Messages = [message] });
+    /// <summary>Sends a message at once, in an envelope of its own. A peer that cannot read it then loses nothing else.</summary>
+    public void SendAlone(NodeId to, NodeMessage message, Lane lane = Lane.Liveness) =>
+        transport.Send(new() { From = self, To = to, Lane = lane, Messages = [message] });
 
     public void Flush()
     {

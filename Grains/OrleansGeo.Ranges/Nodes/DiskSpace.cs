@@ -13,7 +13,7 @@ namespace OrleansGeo.Ranges;
 /// <para>
 /// Below a quarter of the limit a follower ignores log entries, and the leader continues without it. If the majority needs this follower,
 /// the leader accepts no new data, and the follower stores the few entries that still arrive. Once it has space, it catches up like a
-/// follower that was down.
+/// follower that was down. It gets space by <see cref="ReplicaShrinking"/>, and because leaders move its replicas to other nodes.
 /// </para>
 /// </summary>
 internal sealed class DiskSpace(Node node)
@@ -24,6 +24,11 @@ internal sealed class DiskSpace(Node node)
     // At most this part of the disk, so that a small disk has room for data, too.
     private const int LimitShare = 8;
     private const int ReclaimPasses = 16;
+    // A node that was low on space gets no replicas for balance for this long. They would fill it again.
+    private const long LowMemoryMicros = 6 * 3_600_000_000L;
+
+    private readonly ReplicaShrinking _shrinking = new(node);
+    private readonly Dictionary<NodeId, MonoTime> _lowAt = [];
     private readonly HashSet<NodeId> _low = [];
     private int _passes;
     private bool _isLow;
@@ -34,6 +39,12 @@ internal sealed class DiskSpace(Node node)
 
     /// <summary>The limit in bytes.</summary>
     public long LimitBytes => Math.Min(node.Options.FreeDiskBytesMin, (Last?.TotalBytes ?? long.MaxValue) / LimitShare);
+
+    /// <summary>True if any node was low on space at the last measurement.</summary>
+    public bool IsAnyLow => _low.Count > 0;
+
+    /// <summary>True if a node was low on space in the last hours.</summary>
+    public bool WasLow(NodeId peer) => _lowAt.TryGetValue(peer, out var at) && node.Clock.Mono().MicrosSince(at) < LowMemoryMicros;
 
     /// <summary>Measures the disk and notes which peers are low on space. True when this node has just run low.</summary>
     public bool Measure()
@@ -55,12 +66,18 @@ internal sealed class DiskSpace(Node node)
             node.Storage.ReclaimSpace();
         }
 
+        if (!_isFull)
+        {
+            _shrinking.Reset();
+        }
+
         _low.Clear();
         foreach (var (id, _) in node.System.Nodes)
         {
             if (node.Liveness.IsLowOnSpace(id))
             {
                 _low.Add(id);
+                _lowAt[id] = node.Clock.Mono();
             }
         }
 
@@ -89,6 +106,19 @@ internal sealed class DiskSpace(Node node)
             || !node.Replicas.TryGetValue(message.Range, out var replica) || replica.Descriptor is not { } descriptor
             || HasRoom(descriptor.Configuration);
     }
+
+    /// <summary>Handles a message that <see cref="MustIgnore"/> has excluded.</summary>
+    public void NoteIgnored(Message message)
+    {
+        if (node.Replicas.TryGetValue(message.Range, out var replica))
+        {
+            _shrinking.Consider(replica, message, Last!.Value.FreeBytes);
+        }
+    }
+
+    /// <summary>True if a replica may continue to fetch a snapshot that has reached this size.</summary>
+    public bool HasRoomForSnapshot(RangeReplica replica, long bytes) =>
+        !_isFull || replica.Id == SystemKeys.RangeId || _shrinking.Accepts(replica, bytes);
 
     private static bool AddsData(KeyWrite write) => write is { Kind: not WriteKind.Delete, IsSharedLock: false, Value.IsEmpty: false };
 

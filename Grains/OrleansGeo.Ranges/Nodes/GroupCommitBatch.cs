@@ -159,6 +159,9 @@ internal sealed class SyncWork
     /// <summary>Replicas that have failed.</summary>
     public List<RangeReplica> Failed { get; } = [];
 
+    /// <summary>Other work, which is rare.</summary>
+    public List<Action> Actions { get; } = [];
+
     public void Clear()
     {
         IsNeeded = false;
@@ -168,5 +171,6 @@ internal sealed class SyncWork
         LivenessTokens.Clear();
         Declared.Clear();
         Failed.Clear();
+        Actions.Clear();
     }
 }

@@ -33,6 +33,9 @@ internal static class LocalKeys
 
     public static ReadOnlySpan<byte> JoinToken => [0x01, (byte)'j'];
 
+    /// <summary>The id of the disk of a seed node that is not admitted yet; see <see cref="SeedAdmission"/>.</summary>
+    public static ReadOnlySpan<byte> PendingDisk => [0x01, (byte)'a'];
+
     public static ReadOnlySpan<byte> Incarnation => [0x01, (byte)'n'];
 
     public static ReadOnlySpan<byte> ClockLimit => [0x01, (byte)'h'];
@@ -47,14 +50,10 @@ internal static class LocalKeys
 
     public static ReadOnlySpan<byte> ReplicasEnd => [0x03];
 
-    public static byte[] Support(NodeId node)
-    {
-        var key = new byte[6];
-        key[0] = 0x01;
-        key[1] = (byte)'s';
-        BinaryPrimitives.WriteInt32BigEndian(key.AsSpan(2), node.Value);
-        return key;
-    }
+    public static byte[] Support(NodeId node) => OfNode('s', node);
+
+    /// <summary>Key of the id of the disk with which this node has admitted a seed node.</summary>
+    public static byte[] DiskOf(NodeId seed) => OfNode('d', seed);
 
     /// <summary>Prefix of the keys of writes that a lost range had and that quorum recovery did not take over.</summary>
     public static byte[] LeftBehind(RangeId lost)
@@ -102,4 +101,13 @@ internal static class LocalKeys
     public static byte KindOf(ReadOnlySpan<byte> key) => key[9];
 
     public static LogIndex IndexOf(ReadOnlySpan<byte> key) => new(BinaryPrimitives.ReadInt64BigEndian(key[10..]));
+
+    private static byte[] OfNode(char kind, NodeId node)
+    {
+        var key = new byte[6];
+        key[0] = 0x01;
+        key[1] = (byte)kind;
+        BinaryPrimitives.WriteInt32BigEndian(key.AsSpan(2), node.Value);
+        return key;
+    }
 }

@@ -264,6 +264,19 @@ public sealed partial class Node : IGatewayHost
             case VersionReport report:
                 Upgrade.Receive(from, report);
                 break;
+            case ClockReport report:
+                ClockMeasurement.Receive(from, report);
+                Admission.EndIfGranted();
+                break;
+            case SeedAdmissionMessage admission:
+                Admission.Receive(from, admission);
+                break;
+            case UnfitReplicas unfit:
+                Health.Receive(from, unfit);
+                break;
+            case SnapshotCancel cancel:
+                Snapshots.Cancel(from, cancel);
+                break;
             case SnapshotFetch fetch:
                 Snapshots.Answer(from, fetch);
                 break;
@@ -297,7 +310,11 @@ public sealed partial class Node : IGatewayHost
             (caller, operation) = (caller with { Generation = routed.Generation }, routed.Operation);
         }
 
-        if (operation is RangeOperation.MeasuredRtts)
+        if (Admission.IsPending)
+        {
+            Reply(caller, new RangeOutcome.NoReplica());
+        }
+        else if (operation is RangeOperation.MeasuredRtts)
         {
             Reply(caller, new RangeOutcome.Rtts([.. Peers.Where(peer => RttMicros(peer) is not null)
                 .Select(peer => KeyValuePair.Create(peer, RttMicros(peer)!.Value))]));

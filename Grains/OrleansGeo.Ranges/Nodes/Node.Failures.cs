@@ -14,9 +14,18 @@ public sealed partial class Node
     // For each range whose replica has failed: the time of its last failure, and the delay of the restart after it.
     private readonly Dictionary<RangeId, (MonoTime At, long WaitMicros)> _failures = [];
 
+    // For each range whose replica has failed: the entry that it would have applied next, and whether it had failed there before.
+    private readonly SortedDictionary<RangeId, (LogIndex Index, bool IsAgain)> _failedAt = [];
+
     // Replicas that were created in this turn. They are in storage only after its end. Each comes with the hard state of the previous
     // replica.
     private readonly List<(RangeReplica Replica, HardState? Earlier)> _created = [];
+
+    /// <summary>The ranges whose replicas have failed and not restarted yet, in order.</summary>
+    internal IEnumerable<RangeId> FailedRanges => _failedAt.Keys.Where(range => _replicas.GetValueOrDefault(range)?.HasFailed == true);
+
+    /// <summary>The entry at which the replica of a range has failed twice in a row; null if there is none.</summary>
+    internal LogIndex? FailingEntry(RangeId range) => _failedAt.TryGetValue(range, out var failed) && failed.IsAgain ? failed.Index : null;
 
     /// <summary>Runs a piece of the node's work. Stops the node if it throws: its state or its storage can no longer be trusted.</summary>
     private void Guard<T>(T input, Action<Node, T> work)
@@ -53,6 +62,8 @@ public sealed partial class Node
             if (!replica.HasFailed)
             {
                 replica.HasFailed = true;
+                var next = replica.Applied.Next;
+                _failedAt[replica.Id] = (next, _failedAt.TryGetValue(replica.Id, out var last) && last.Index == next);
                 Events.ReplicaStopped(this, replica.Id, failure);
                 Enter(replica, 0, static (replica, _) => replica.Stop());
 

@@ -34,6 +34,7 @@ public sealed partial class Node
 
         Rebalancer.Run();
         CollectStatistics();
+        Health.Run();
         Upgrade.Run();
         RunJobs();
         Gateway?.RemoveExpiredRows();
@@ -83,7 +84,7 @@ public sealed partial class Node
             RemoveReplicaSoon(replica);
         }
 
-        if (replica.NeedsHousekeeping)
+        if (Health.Lagging.Check(replica) || replica.NeedsHousekeeping)
         {
             QueueHousekeeping(replica);
         }

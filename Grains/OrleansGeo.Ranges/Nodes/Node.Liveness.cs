@@ -15,6 +15,9 @@ public sealed partial class Node : IVoterView
 
     public bool IsDraining(NodeId node) => Liveness.Drains(node);
 
+    /// <inheritdoc />
+    public bool IsFit(RangeId range, NodeId member) => Health.IsFit(range, member);
+
     public NodeStatus StatusOf(NodeId node) => Rebalancer.NodeStatuses.Of(node);
 
     string IVoterView.RegionOf(NodeId voter) => System.Nodes.TryGetValue(voter, out var record) ? record.Region : string.Empty;
@@ -81,6 +84,7 @@ public sealed partial class Node : IVoterView
     private void ObserveClock(LivenessMessage message)
     {
         var (peer, timestamp) = (message.From, message.Clock);
+        Clock.Wall.NotePeerTime(message.LatestWallMillis, Clock.RawWallMillis(), Clock.Mono());
         _requestAges.Note(peer, timestamp, Clock.Peek());
         if (message.IsReply && message.AskerIncarnation == Incarnation)
         {
@@ -92,8 +96,11 @@ public sealed partial class Node : IVoterView
             return;
         }
 
+        // If the wall clock here shows the same time, all clocks are being set, and the peer has only noticed that first.
+        ClockMeasurement.NotePeerAhead();
         var now = Clock.Mono();
-        if (!_clocksRefused.TryGetValue(peer, out var sayAgain) || now >= sayAgain)
+        var isSetEverywhere = timestamp.WallMillis <= Clock.RawWallMillis() + HlcClock.DefaultMaxAheadMillis;
+        if (!isSetEverywhere && (!_clocksRefused.TryGetValue(peer, out var reportAt) || now >= reportAt))
         {
             _clocksRefused[peer] = now.AddMicros(ClockRefusedMicros);
             Events.ClockRefused(this, peer, TimeSpan.FromMilliseconds(timestamp.WallMillis - Clock.Peek().WallMillis));
@@ -135,7 +142,7 @@ public sealed partial class Node : IVoterView
     private void BeatIfDue()
     {
         var now = Clock.Mono();
-        if (Liveness.NextWake <= now)
+        if (Liveness.NextWake <= now && !Admission.IsPending)
         {
             Liveness.Tick(now, Clock.Peek(), StorageIsHealthy(), Clock.PhysicalMillis());
 
@@ -154,6 +161,7 @@ public sealed partial class Node : IVoterView
             return;
         }
 
+        ClockMeasurement.Run();
         BeatIfDue();
         ScheduleLiveness();
     }
@@ -237,6 +245,7 @@ public sealed partial class Node : IVoterView
 
     private void SupportChanged(NodeId[] peers)
     {
+        ClockMeasurement.Hurry();
         foreach (var peer in peers)
         {
             if (!IsLive(peer))

@@ -148,7 +148,8 @@ public sealed partial class Node
     {
         foreach (var recovery in System.QuorumRecoveries.Values)
         {
-            if (recovery.Source == Id && recovery.From == ended?.Id && !HasReplica(recovery.New)
+            // A replica that has less than it reported begins nothing. The range is then recovered again: see QuorumRecoveryJob.
+            if (recovery.Source == Id && recovery.From == ended?.Id && !(ended?.Applied < recovery.Through) && !HasReplica(recovery.New)
                 && System.RangesByStart.TryGetValue(recovery.Span.Start, out var descriptor) && descriptor.Id == recovery.New)
             {
                 var state = new ReplicaState(descriptor, RangeReplica.InitialIndex, NodeStore.FirstTerm, descriptor.Configuration);

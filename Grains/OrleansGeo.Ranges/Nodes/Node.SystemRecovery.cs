@@ -29,12 +29,9 @@ public sealed partial class Node
             && SystemRecoveryRecord.IdOf(message.Term) > SystemRecoveryRecord.IdOf(system.Core.Term)
             && !PlantedBug.Is("system-recovery.forgotten-node-runs"))
         {
-            throw new RecoveryMissedException(
+            throw new NodeExcludedException(
                 $"The system data of the cluster was recovered without node {Identity.Name}. If the node's report was used, run "
                 + "'geo-silo recover' on it with the same reports. Otherwise replace it by a node with a new name and an empty disk.");
         }
     }
 }
-
-/// <summary>Other nodes have recovered the system data without this node. The message is for the user.</summary>
-public sealed class RecoveryMissedException(string message) : Exception(message);

@@ -58,6 +58,9 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         Rebalancer = new(this);
         Space = new(this);
         Upgrade = new(this);
+        ClockMeasurement = new(this);
+        Admission = new(this, BeginWork);
+        Health = new(this);
         _turn = new(this);
         _lastCall = incarnation.Value << 40;
         _storedLimit = limit;
@@ -115,6 +118,12 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
 
     internal ClusterUpgrade Upgrade { get; }
 
+    internal ClockMeasurement ClockMeasurement { get; }
+
+    internal SeedAdmission Admission { get; }
+
+    internal ReplicaHealth Health { get; }
+
     internal Prng Prng { get; }
 
     internal INodeEvents Events { get; }
@@ -163,10 +172,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
                 + $"{(int)ClusterVersions.Newest}; use a newer build.");
         }
 
-        node.ScheduleLiveness();
-        node.Timers.At(node.Clock.Mono().AddMicros(options.ClosedPublishMicros), node.PublishClosed);
-        node.Timers.At(node.Clock.Mono().AddMicros(options.GlobalReadLeaseMicros), node.RequestGlobalReadLeases);
-        node.Timers.At(node.Clock.Mono().AddMicros(options.HousekeepingMicros), node.RunHousekeeping);
+        node.Admission.Start();
         node.ScheduleTurn();
         node.Metrics?.Show(node);
         return node;
@@ -181,12 +187,27 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         }
     }
 
+    private void BeginWork()
+    {
+        var now = Clock.Mono();
+        ClockMeasurement.Run();
+        ScheduleLiveness();
+        Timers.At(now.AddMicros(Options.ClosedPublishMicros), PublishClosed);
+        Timers.At(now.AddMicros(Options.GlobalReadLeaseMicros), RequestGlobalReadLeases);
+        Timers.At(now.AddMicros(Options.HousekeepingMicros), RunHousekeeping);
+    }
+
     private void Take(Envelope envelope)
     {
         Invariant.Holds(envelope.To == Id);
         if (Excludes(envelope.From))
         {
             TellExcluded(envelope);
+            return;
+        }
+
+        if (Admission.IsPending && envelope.Messages is not [SeedAdmissionMessage or ClockReport])
+        {
             return;
         }
 
@@ -200,7 +221,11 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         foreach (var message in envelope.Consensus)
         {
             StopIfRecoveryWasMissed(message);
-            if (!Space.MustIgnore(message) && ReplicaFor(message) is { } replica)
+            if (Space.MustIgnore(message))
+            {
+                Space.NoteIgnored(message);
+            }
+            else if (ReplicaFor(message) is { } replica)
             {
                 Enter(replica, message, static (replica, message) => replica.Receive(message));
             }
@@ -274,7 +299,10 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
     {
         if (message.To != Id)
         {
-            Messages.Add(message);
+            if (!Admission.IsPending)
+            {
+                Messages.Add(message);
+            }
         }
         else if (_replicas.TryGetValue(message.Range, out var replica))
         {
@@ -285,6 +313,15 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
     internal void SendBulk(NodeId to, NodeMessage message)
     {
         Messages.AddBulk(to, message);
+        ScheduleTurn();
+    }
+
+    /// <summary>Writes records of the node itself, and runs an action when they are durable. Call it outside of turns.</summary>
+    internal void WriteDurably(WriteBatch batch, Action then)
+    {
+        Storage.Write(batch);
+        _turn.Sync.Actions.Add(then);
+        _turn.NeedsSync();
         ScheduleTurn();
     }
 
@@ -404,6 +441,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
             Messages.SendNow(message);
         }
 
+        work.Actions.ForEach(static action => action());
         if (work.LivenessTokens.Count > 0)
         {
             BoundsMayHaveMoved();
@@ -450,19 +488,3 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
 public sealed record NodeParts(
     IStorageEngine Storage, ITransport Transport, NodeScheduler Scheduler, TimeProvider Time, ulong Seed, INodeEvents Events,
     Func<IGatewayHost, ITransactionRecovery> Recovery, NodeMetrics? Metrics = null);
-
-/// <summary>Receives events that an operator must know about.</summary>
-public interface INodeEvents
-{
-    /// <summary>The node stopped itself.</summary>
-    void NodeFailed(Node node, Exception reason);
-
-    /// <summary>A replica failed. It restarts from storage after a while; the node and the range's other replicas continue.</summary>
-    void ReplicaStopped(Node node, RangeId range, Exception reason);
-
-    /// <summary>
-    /// A peer's timestamp is too far ahead of this node's clock and was rejected: one of the two clocks is wrong. Reported once a minute
-    /// for each peer.
-    /// </summary>
-    void ClockRefused(Node node, NodeId peer, TimeSpan ahead);
-}

@@ -1,40 +1,64 @@
+using OrleansGeo.Consensus;
+
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// The three clocks of a node: monotonic, wall and hybrid. All are read through the <see cref="TimeProvider"/> that the node was given.
+/// The three clocks of a node: monotonic, wall and hybrid. All are read through the <see cref="TimeProvider"/> that the node was given. The
+/// hybrid clock follows the wall clock only as far as <see cref="TrustedWallClock"/> allows.
 /// </summary>
 internal sealed class NodeClock(TimeProvider time, HlcTimestamp floor)
 {
+    // The stored limit is ahead of the time at which it was stored, by less than this.
+    private const long LimitAheadMs = 5_000;
+
     private readonly HlcClock _hlc = new(floor);
     private readonly double _ticksToMicros = 1e6 / time.TimestampFrequency;
     private readonly long _origin = time.GetTimestamp();
 
     public TimeProvider Time => time;
 
+    public TrustedWallClock Wall { get; } = new(Math.Max(0, floor.WallMillis - LimitAheadMs), default);
+
+    /// <summary>True if the wall clock is near the time that a majority has agreed on.</summary>
+    public bool IsWallClockTrusted => Wall.AheadMs(RawWallMillis(), Mono()) is { } ms && Math.Abs(ms) <= TrustedWallClock.ToleranceMs;
+
     /// <summary>Microseconds since this clock was created.</summary>
     public MonoTime Mono() => new((long)((time.GetTimestamp() - _origin) * _ticksToMicros));
 
     /// <summary>A new hybrid timestamp, above every earlier one.</summary>
-    public HlcTimestamp Now() => _hlc.Now(WallMillis(), Mono());
+    public HlcTimestamp Now() => _hlc.Now(WallMillis(out var now), now);
 
     /// <summary>The current hybrid time. Does not issue a timestamp.</summary>
-    public HlcTimestamp Peek() => _hlc.Peek(WallMillis(), Mono());
+    public HlcTimestamp Peek() => _hlc.Peek(WallMillis(out var now), now);
 
     /// <summary>The wall time of this node. Hybrid timestamps may be ahead of it.</summary>
-    public long PhysicalMillis() => _hlc.PhysicalMillis(WallMillis(), Mono());
+    public long PhysicalMillis() => _hlc.PhysicalMillis(WallMillis(out var now), now);
 
-    public bool TryObserve(HlcTimestamp remote) => remote <= _hlc.Last || _hlc.TryObserve(remote, WallMillis(), Mono());
+    public bool TryObserve(HlcTimestamp remote) => remote <= _hlc.Last || _hlc.TryObserve(remote, WallMillis(out var now), now);
 
     public void Raise(HlcTimestamp limit)
     {
         if (limit > _hlc.Last)
         {
-            _hlc.Raise(limit, WallMillis(), Mono());
+            _hlc.Raise(limit, WallMillis(out var now), now);
         }
     }
 
-    /// <summary>The hybrid time so long ago: see <see cref="HlcClock.Ago"/>.</summary>
-    public HlcTimestamp Ago(long millis) => _hlc.Ago(millis, WallMillis(), Mono());
+    /// <summary>
+    /// The hybrid time so long ago: see <see cref="HlcClock.Ago"/>. Until the agreed time is measured, the hybrid clock may lack the time
+    /// for which the node was down. Old data must not count as fresh because of that, so the wall clock applies too.
+    /// </summary>
+    public HlcTimestamp Ago(long millis) => HlcTimestamp.Later(
+        _hlc.Ago(millis, WallMillis(out var now), now),
+        Wall.IsMeasured ? HlcTimestamp.Zero : HlcTimestamp.FromMillis(RawWallMillis()).AddMillis(-millis));
 
-    private long WallMillis() => time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>The reading of the wall clock, trusted or not.</summary>
+    public long RawWallMillis() => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private long WallMillis(out MonoTime now)
+    {
+        var wallMillis = RawWallMillis();
+        now = Mono();
+        return Wall.Read(wallMillis, now);
+    }
 }

@@ -21,6 +21,9 @@ public sealed record NodeOptions
     /// <summary>Bound on the relative rate of two clocks (ρ), in parts per million.</summary>
     public int DriftPpm { get; init; } = 10_000;
 
+    /// <summary>How long a leader may commit nothing although entries wait. Then it steps down, if others can replace it.</summary>
+    public long StalledLeaderMicros { get; init; } = 10_000_000;
+
     /// <summary>How far closed timestamps are behind the clock.</summary>
     public long ClosedTargetMs { get; init; } = 500;
 

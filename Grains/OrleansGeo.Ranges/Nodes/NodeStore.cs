@@ -16,12 +16,13 @@ public static class NodeStore
 
     /// <summary>
     /// Initialises an empty store for a node that is a member of the first system range. If the store was initialised before, checks that
-    /// it belongs to the same node and changes nothing. Durable when completed.
+    /// it belongs to the same node and changes nothing. With a <paramref name="pendingDisk"/>, the other seeds must admit the node before it
+    /// takes part. Durable when completed.
     /// </summary>
     /// <exception cref="StorageUnavailableException">The store belongs to another node or cluster, or has a newer format.</exception>
     public static async Task InitialiseAsync(
         IStorageEngine storage, NodeIdentity identity, RangeDescriptor system, NodeId firstLeader,
-        IReadOnlyList<KeyValuePair<Key, byte[]>> records)
+        IReadOnlyList<KeyValuePair<Key, byte[]>> records, ulong? pendingDisk = null)
     {
         if (storage.TryGet(LocalKeys.Identity, out _))
         {
@@ -33,6 +34,11 @@ public static class NodeStore
         var buffer = new CodecWriter();
         PutIdentity(batch, identity, buffer);
         PutNewReplica(batch, system, FirstTerm, HardState.Initial with { Term = FirstTerm, Vote = firstLeader }, buffer);
+        if (pendingDisk is { } disk)
+        {
+            PutDisk(batch, LocalKeys.PendingDisk, disk);
+        }
+
         var key = new CodecWriter();
         foreach (var (user, value) in records)
         {
@@ -146,6 +152,16 @@ public static class NodeStore
 
     internal static SystemRecoveryRecord? ReadSystemRecovery(IStorageEngine storage) =>
         storage.TryGet(LocalKeys.SystemRecovery, out var bytes) ? SystemRecoveryRecord.Decode(bytes) : null;
+
+    internal static ulong? ReadDisk(IStorageEngine storage, ReadOnlySpan<byte> key) =>
+        storage.TryGet(key, out var bytes) ? new CodecReader(bytes).ReadUInt64() : null;
+
+    internal static void PutDisk(WriteBatch batch, ReadOnlySpan<byte> key, ulong disk)
+    {
+        var buffer = new CodecWriter();
+        buffer.WriteUInt64(disk);
+        batch.Put(key, buffer.Written);
+    }
 
     internal static void PutLimit(WriteBatch batch, HlcTimestamp limit, CodecWriter buffer)
     {

@@ -16,6 +16,9 @@ internal sealed class RangeRebalancer
     /// <summary>Test builds only: ranges move although their operation is paused.</summary>
     public const string BugNeverPauses = "operations.never-pauses";
 
+    /// <summary>Test builds only: replicas stay on a node that lacks space.</summary>
+    public const string BugKeepsFullNodes = "placing.keeps-full-nodes";
+
     private const int PlansPerPass = 400;
     private const long StepMicros = 50_000;
 
@@ -28,7 +31,7 @@ internal sealed class RangeRebalancer
     private readonly DecommissionedNodeCleanup _nodeCleanup;
     private readonly LeaseRebalancer _leases;
 
-    // Moves for balance that were started. No other node knows of them: a later leader would undo a half-finished move.
+    // Moves for balance or space that were started. No other node knows of them: a later leader would undo half a move.
     private readonly Dictionary<RangeId, ReplicaMove> _moves = [];
     private readonly SortedDictionary<RangeId, MonoTime> _inProgress = [];
     private readonly SortedDictionary<(int Urgency, long Turn), RangeId> _waiting = [];
@@ -185,9 +188,14 @@ internal sealed class RangeRebalancer
 
     private bool StartsMove(RangeReplica replica)
     {
-        if (!_isUneven || _moves.Count >= _node.Options.RangeChangesMax || replica.Id == SystemKeys.RangeId
-            || replica.LastPlacementCheck is not { Conforms: true }
-            || ReplicaBalance.MoveOf(replica.Id, replica.Descriptor!.ToSituation(_node.Id).Replicas, _nodes) is not { } move)
+        if (!(_isUneven || _node.Space.IsAnyLow) || _moves.Count >= _node.Options.RangeChangesMax || replica.Id == SystemKeys.RangeId
+            || replica.LastPlacementCheck is not { Conforms: true })
+        {
+            return false;
+        }
+
+        var replicas = replica.Descriptor!.ToSituation(_node.Id).Replicas;
+        if ((MoveForSpace(replicas) ?? MoveForBalance(replica.Id, replicas)) is not { } move)
         {
             return false;
         }
@@ -195,6 +203,13 @@ internal sealed class RangeRebalancer
         _moves[replica.Id] = move;
         return true;
     }
+
+    private ReplicaMove? MoveForSpace(ReplicaSet replicas) => PlantedBug.Is(BugKeepsFullNodes) ? null : _nodes
+        .Where(node => replicas.Has(node.Id) && _node.IsLive(node.Id) && _node.Liveness.IsLowOnSpace(node.Id))
+        .Select(node => ReplicaBalance.MoveFrom(node, replicas, _nodes)).FirstOrDefault(static move => move is not null);
+
+    private ReplicaMove? MoveForBalance(RangeId range, ReplicaSet replicas) =>
+        ReplicaBalance.MoveOf(range, replicas, _nodes) is { } move && !_node.Space.WasLow(move.To) ? move : null;
 
     private static bool Leads(RangeReplica replica) =>
         replica is { Stopped: false, Descriptor: not null, IsFrozen: false } && replica.MayServe();

@@ -8,6 +8,9 @@ namespace OrleansGeo.Ranges;
 // new range is lost, too.
 internal sealed partial class RangeReplica
 {
+    /// <summary>Test builds only: a recovery includes an entry at which its replica always fails.</summary>
+    public const string BugRetriesFailingEntry = "renewing.retries-failing-entry";
+
     private LogIndex? _end;
 
     /// <summary>True once it is known that quorum recovery has replaced the range.</summary>
@@ -98,12 +101,15 @@ internal sealed partial class RangeReplica
         return new(count, count == 0 ? HlcTimestamp.Zero : first, last, isExact);
     }
 
-    // End before a split or merge: it would change the keys of the lost range. A replica that has applied it is ahead of this one.
+    // End before a split or merge: it would change the keys of the lost range. A replica that has applied it is ahead of this one. Also
+    // end before an entry at which this replica always fails.
     private LogIndex EndOfLog()
     {
+        var failing = PlantedBug.Is(BugRetriesFailingEntry) ? null : _node.FailingEntry(Id);
         foreach (var entry in _core.EntriesBehind(_applied))
         {
-            if (entry.Kind == EntryKind.Command && RangeCommand.KindOf(entry.Payload.Span) is CommandKind.Split or CommandKind.Merge)
+            if (entry.Index == failing
+                || (entry.Kind == EntryKind.Command && RangeCommand.KindOf(entry.Payload.Span) is CommandKind.Split or CommandKind.Merge))
             {
                 return entry.Index.Previous;
             }

@@ -72,7 +72,7 @@ internal sealed partial class RangeReplica
     private void LoadResolved()
     {
         _resolved = _storedResolved = ReplicaStore.ReadResolved(_node.Storage, Id);
-        _resolvedSince = _node.Clock.Mono().AddMicros(1_000 * (_resolved.WallMillis - _node.Clock.Peek().WallMillis));
+        _resolvedSince = _node.Clock.Mono().AddMicros(1_000 * (_resolved.WallMillis - _node.Clock.Ago(0).WallMillis));
     }
 
     private void ApplyAwaitedPromise()

@@ -9,8 +9,16 @@ internal sealed partial class RangeReplica
     /// <summary>Test builds only: a replica waits forever for a snapshot from before a split.</summary>
     public const string BugKeepsOutdatedSnapshot = "snapshots.keeps-outdated";
 
+    /// <summary>Test builds only: a snapshot that cannot be installed is requested again and again, and keeps its turn.</summary>
+    public const string BugRefusedKeepsTurn = "snapshots.refused-keeps-turn";
+
+    // Long enough for a sender of an older build to forget the request.
+    private const long RefusedMicros = SnapshotSender.IdleMicros + 2_000_000;
+
     private readonly SnapshotReceiver _receiver = new();
     private readonly List<SnapshotPart> _staged = [];
+    private long _stagedBytes;
+    private (RangeDescriptor Range, MonoTime Until)? _refusedSnapshot;
     private bool _hasArrived;
     private MonoTime _snapshotWakeAt = MonoTime.Forever;
 
@@ -20,13 +28,19 @@ internal sealed partial class RangeReplica
     /// </summary>
     public bool AwaitsSnapshot => _core.Leader.IsSome && (_receiver.IsReceiving || _node.Clock.Mono() < _startGraceEnds);
 
-    private void FetchSnapshot(Message offer)
+    /// <summary>True while a snapshot is being fetched.</summary>
+    public bool FetchesSnapshot => _receiver.IsReceiving;
+
+    /// <summary>Fetches a snapshot that reaches at least an index.</summary>
+    public void FetchSnapshot(NodeId source, LogIndex atLeast)
     {
+        var now = _node.Clock.Mono();
+        var wouldBeRefused = _refusedSnapshot is { } refused && now < refused.Until && _node.OverlapsOther(this, refused.Range);
+
         // First install what has arrived. If that is not enough, the leader offers another snapshot.
-        if (!_hasArrived)
+        if (!_hasArrived && !wouldBeRefused)
         {
-            var atLeast = LogIndex.Max(offer.Index, _state.Truncated);
-            Perform(_receiver.Offered(offer.From, atLeast, _node.Clock.Mono(), _node.Liveness.RttMicros(offer.From)), null);
+            Perform(_receiver.Offered(source, LogIndex.Max(atLeast, _state.Truncated), now, _node.Liveness.RttMicros(source)), null);
         }
     }
 
@@ -37,20 +51,29 @@ internal sealed partial class RangeReplica
             return;
         }
 
-        // A snapshot that this node cannot install is not fetched to its end. The sender repeats the first parts, less often each time.
         var (now, rttMicros) = (_node.Clock.Mono(), _node.Liveness.RttMicros(from));
         if (part.Gone)
         {
             Perform(_receiver.Gone(from, part.Snapshot, now, rttMicros), part);
         }
+        else if (!_node.Space.HasRoomForSnapshot(this, _stagedBytes + part.Bytes))
+        {
+            Perform(_receiver.Refused(from, part.Snapshot), null);
+        }
         else if (!_node.OverlapsOther(this, part.Descriptor!))
         {
             Perform(_receiver.Received(from, part.Info, now, rttMicros), part);
         }
-        else if (_node.HoldsNewerRange(part.Descriptor!) && !PlantedBug.Is(BugKeepsOutdatedSnapshot))
+        else if (_node.HoldsNewerRange(part.Descriptor!))
         {
             // The range was split after the snapshot was taken, and its right half is here already.
-            Perform(_receiver.Outdated(from, part.Index, now, rttMicros), null);
+            Perform(PlantedBug.Is(BugKeepsOutdatedSnapshot) ? [] : _receiver.Outdated(from, part.Index, now, rttMicros), null);
+        }
+        else if (!PlantedBug.Is(BugRefusedKeepsTurn))
+        {
+            // Another replica here must first apply a split, and may need a snapshot of the same sender for that.
+            _refusedSnapshot = (part.Descriptor!, now.AddMicros(RefusedMicros));
+            Perform(_receiver.Refused(from, part.Snapshot), null);
         }
     }
 
@@ -63,11 +86,20 @@ internal sealed partial class RangeReplica
                 case SnapshotReceiverEffect.Ask ask:
                     Ask(ask);
                     break;
+                case SnapshotReceiverEffect.Cancel cancel:
+                    if (_node.System.Version >= ClusterVersion.TaggedFields)
+                    {
+                        _node.Messages.SendAlone(cancel.Source, new SnapshotCancel { Range = Id, Snapshot = cancel.Snapshot }, Lane.Normal);
+                    }
+
+                    break;
                 case SnapshotReceiverEffect.Discard:
                     _staged.Clear();
+                    _stagedBytes = 0;
                     break;
                 case SnapshotReceiverEffect.Stage:
                     _staged.Add(part!);
+                    _stagedBytes += part!.Bytes;
                     break;
                 case SnapshotReceiverEffect.Install:
                     _hasArrived = true;

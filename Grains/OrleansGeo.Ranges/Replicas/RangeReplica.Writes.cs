@@ -222,6 +222,7 @@ internal sealed partial class RangeReplica
 
         var values = new byte[]?[writes.Length];
         var created = new bool[writes.Length];
+        long bytes = 0;
         for (var i = 0; i < writes.Length; i++)
         {
             var write = writes[i];
@@ -236,6 +237,12 @@ internal sealed partial class RangeReplica
             if (reason is { } refused)
             {
                 return Evaluation.Nothing with { Refusal = new(i, refused, version), Newest = newest };
+            }
+
+            bytes += write.Key.Length + (values[i]?.Length ?? 0);
+            if (LogEntryLimit.IsExceeded(bytes))
+            {
+                return Evaluation.Nothing with { Refusal = LogEntryLimit.Refusal(_node.System.Version), Newest = newest };
             }
         }
 

@@ -49,6 +49,7 @@ internal sealed partial class RangeReplica
         {
             SupportMicros = node.Options.SupportMicros,
             DriftPpm = node.Options.DriftPpm,
+            StalledLeaderMicros = node.Options.StalledLeaderMicros,
             WitnessLogBytesMax = 4 * node.Options.LogKeepBytes,
         };
         var restored = new RestoredReplica(
@@ -263,7 +264,7 @@ internal sealed partial class RangeReplica
         turn.Return(committed);
         if (offered is not null)
         {
-            FetchSnapshot(offered);
+            FetchSnapshot(offered.From, offered.Index);
         }
 
         if (statusChanged)

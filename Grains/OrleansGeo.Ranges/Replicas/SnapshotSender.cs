@@ -189,6 +189,16 @@ internal sealed class SnapshotSender(long firstId, long bytesPerSecond)
         return true;
     }
 
+    /// <summary>A receiver refuses a snapshot. If it requests the range again, it waits behind its other requests.</summary>
+    public void Cancelled(NodeId by, RangeId range, long snapshot)
+    {
+        if (_receivers.GetValueOrDefault(by) is { } receiver && receiver.Find(range) is { } transfer && transfer.Id == snapshot)
+        {
+            Close(receiver, transfer);
+            receiver.Remove(transfer);
+        }
+    }
+
     /// <summary>The next action; null when there is none before <see cref="NextWake"/>. Call it after every input until then.</summary>
     public SnapshotSenderEffect? Next(MonoTime now)
     {

@@ -30,6 +30,12 @@ internal sealed class SnapshotSource(Node node)
         Continue();
     }
 
+    public void Cancel(NodeId from, SnapshotCancel cancel)
+    {
+        _sender.Cancelled(from, cancel.Range, cancel.Snapshot);
+        Continue();
+    }
+
     public void Dispose()
     {
         foreach (var view in _views.Values)
@@ -84,7 +90,7 @@ internal sealed class SnapshotSource(Node node)
     {
         var part = Part(_views[send.Snapshot], send.Position);
         node.SendBulk(send.To, part);
-        _sender.Sent(part.Next, part.Pairs.Sum(static pair => (long)pair.Key.Length + pair.Value.Length), part.IsLast, now);
+        _sender.Sent(part.Next, part.Bytes, part.IsLast, now);
         node.Counters.SnapshotsSent += part.IsLast ? 1 : 0;
     }
 

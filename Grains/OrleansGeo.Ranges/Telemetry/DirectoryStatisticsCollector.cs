@@ -15,7 +15,7 @@ internal sealed class DirectoryStatisticsCollector(Node node, RangeAvailability 
         _counts.Clear();
         foreach (var (_, range) in node.System.RangesByStart)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_counts, new(range), out _)++;
+            CollectionsMarshal.GetValueRefOrAddDefault(_counts, new(range, availability.UnfitVoters(range)), out _)++;
         }
 
         var (without, unreachable) = (0, 0);
@@ -35,7 +35,7 @@ internal sealed class DirectoryStatisticsCollector(Node node, RangeAvailability 
             goals[group.Range.Goal] += availability.Shortfall(group.Range) is null ? 0 : count;
             if (loss == RangeLoss.None)
             {
-                AddLosses(domains, configuration, count);
+                AddLosses(domains, group.Range, count);
             }
         }
 
@@ -60,24 +60,25 @@ internal sealed class DirectoryStatisticsCollector(Node node, RangeAvailability 
         return domains;
     }
 
-    private void AddLosses(SortedDictionary<(string Region, string Zone), int> domains, Configuration configuration, int count)
+    private void AddLosses(SortedDictionary<(string Region, string Zone), int> domains, RangeDescriptor range, int count)
     {
+        var configuration = range.Configuration;
         foreach (var domain in domains.Keys.ToArray())
         {
-            if (LosesQuorum(configuration.Voters, domain)
-                || (configuration.IsJoint && LosesQuorum(configuration.OutgoingVoters, domain)))
+            if (LosesQuorum(range.Id, configuration.Voters, domain)
+                || (configuration.IsJoint && LosesQuorum(range.Id, configuration.OutgoingVoters, domain)))
             {
                 domains[domain] += count;
             }
         }
     }
 
-    private bool LosesQuorum(ImmutableArray<NodeId> voters, (string Region, string Zone) domain)
+    private bool LosesQuorum(RangeId range, ImmutableArray<NodeId> voters, (string Region, string Zone) domain)
     {
         var left = 0;
         foreach (var voter in voters)
         {
-            left += node.IsLive(voter) && !IsIn(voter, domain) ? 1 : 0;
+            left += node.IsFit(range, voter) && !IsIn(voter, domain) ? 1 : 0;
         }
 
         return left <= voters.Length / 2;
@@ -89,10 +90,10 @@ internal sealed class DirectoryStatisticsCollector(Node node, RangeAvailability 
         && (domain.Zone == DirectoryStatistics.WholeRegion || string.Equals(record.Zone, domain.Zone, StringComparison.Ordinal));
 
     // A survival goal and a set of voters, represented by the first range that has them.
-    private readonly record struct PlacementGroup(RangeDescriptor Range)
+    private readonly record struct PlacementGroup(RangeDescriptor Range, long UnfitVoters)
     {
         public static IEqualityComparer<PlacementGroup> Comparer { get; } = EqualityComparer<PlacementGroup>.Create(
-            static (a, b) => a.Range.Goal == b.Range.Goal
+            static (a, b) => a.Range.Goal == b.Range.Goal && a.UnfitVoters == b.UnfitVoters
                 && a.Range.Configuration.Voters.AsSpan().SequenceEqual(b.Range.Configuration.Voters.AsSpan())
                 && a.Range.Configuration.OutgoingVoters.AsSpan().SequenceEqual(b.Range.Configuration.OutgoingVoters.AsSpan()),
             static group =>

@@ -350,7 +350,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
     {
         core.View.Nodes.TryGetValue(member, out var node);
         var role = range.Configuration.IsWitness(member) ? "witness" : range.Configuration.IsVoter(member) ? "voter" : "non-voter";
-        return new(node?.Name ?? member.ToString(), node?.Region ?? "?", node?.Zone ?? "?", role, core.Host.IsLive(member));
+        return new(node?.Name ?? member.ToString(), node?.Region ?? "?", node?.Zone ?? "?", role, core.Host.IsFit(range.Id, member));
     }
 
     // The local replica may have a newer descriptor than the router.

@@ -15,7 +15,7 @@ internal sealed class SurvivalQuery(GatewayServices core, ClusterQueries cluster
         var ranges = core.Router.All(view)
             .GroupBy(range => (
                 DatabaseOf(range), range.Goal, range.IsWitnessLogTruncated, string.Join(',', range.Configuration.Voters),
-                string.Join(',', range.Configuration.OutgoingVoters)))
+                string.Join(',', range.Configuration.OutgoingVoters), core.Availability.UnfitVoters(range)))
             .Select(same => (Database: same.Key.Item1, Range: Describe(same.First()) with { Count = same.Count() })).ToList();
         var regions = view.Nodes.Values.Select(node => node.Region).ToImmutableSortedSet(StringComparer.Ordinal);
         SurvivalReport Of(string name, Func<string?, bool> isIncluded) => SurvivalCheck.Evaluate(
@@ -33,8 +33,8 @@ internal sealed class SurvivalQuery(GatewayServices core, ClusterQueries cluster
         range.Id,
         cluster.NameOf(range),
         range.Goal,
-        core.Availability.Places(range.Configuration.Voters),
-        range.Configuration.IsJoint ? core.Availability.Places(range.Configuration.OutgoingVoters) : [])
+        core.Availability.FitPlaces(range.Id, range.Configuration.Voters),
+        range.Configuration.IsJoint ? core.Availability.FitPlaces(range.Id, range.Configuration.OutgoingVoters) : [])
     {
         IsWitnessLogTruncated = range.IsWitnessLogTruncated,
     };

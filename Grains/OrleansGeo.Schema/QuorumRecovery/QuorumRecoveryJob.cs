@@ -18,7 +18,7 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_nodeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(10);
-    private readonly Dictionary<RangeId, long> _withoutSurvivor = [];
+    private readonly Dictionary<RangeId, long> _askedAt = [];
     private bool _isBusy;
 
     /// <summary>Starts to recover ranges if an operation asks for it. Called regularly by the node.</summary>
@@ -46,22 +46,35 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
     {
         var lost = new UnrecoverableRanges(core, operation.Database);
         var mayBeEmpty = MayBeEmpty(operation);
-        return [.. lost.All().Where(range => !lost.AwaitedFor(range).IsSome && (mayBeEmpty || !AskedRecently(range.Id))).Take(RangesMax)];
+        var ranges = lost.All().Where(range => !lost.AwaitedFor(range).IsSome && (mayBeEmpty || !AskedRecently(range.Id))).ToList();
+        var unbegun = core.View.QuorumRecoveries.Values
+            .Where(recovery => recovery.Operation == operation.Id && !AskedRecently(recovery.New))
+            .Select(UnbegunRange).OfType<RangeDescriptor>();
+        return [.. ranges.Concat(unbegun).DistinctBy(static range => range.Id).Take(RangesMax)];
     }
+
+    // The new range of a recovery, while its live source is its only voter. It may not have begun.
+    private RangeDescriptor? UnbegunRange(QuorumRecoveryRecord recovery) =>
+        core.View.RangesByStart.GetValueOrDefault(recovery.Span.Start) is { Configuration.Voters: [var voter] } range
+        && range.Id == recovery.New && voter == recovery.Source && core.Host.StatusOf(voter) is NodeStatus.Live or NodeStatus.Draining
+            ? range
+            : null;
 
     private static bool MayBeEmpty(OperationRecord operation) => operation.Change is DatabaseChange.StartAnew { Empty: true };
 
     private bool AskedRecently(RangeId range) =>
-        _withoutSurvivor.TryGetValue(range, out var at) && core.Host.Time.GetElapsedTime(at) < s_retryDelay;
+        _askedAt.TryGetValue(range, out var at) && core.Host.Time.GetElapsedTime(at) < s_retryDelay;
 
     private async Task RecoverAsync(OperationRecord operation, ImmutableArray<RangeDescriptor> lost)
     {
         var scope = new RequestState(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
+        var unbegun = core.View.QuorumRecoveries.Values.Where(recovery => UnbegunRange(recovery) is not null)
+            .ToDictionary(static recovery => recovery.New);
         try
         {
             if (await AskAllAsync(lost) is { } survivors)
             {
-                await WriteAsync(scope, operation, lost, survivors);
+                await WriteAsync(scope, operation, lost, unbegun, survivors);
             }
         }
         finally
@@ -97,7 +110,7 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
     // Writes all or nothing, and only if the directory has not changed since the ranges were found lost.
     private async Task WriteAsync(
         RequestState scope, OperationRecord operation, ImmutableArray<RangeDescriptor> lost,
-        List<(NodeId Node, SurvivingReplica Replica)> survivors)
+        Dictionary<RangeId, QuorumRecoveryRecord> unbegun, List<(NodeId Node, SurvivingReplica Replica)> survivors)
     {
         var (found, _) = await catalog.ReadAsync(scope, [SystemKeys.NextId, .. lost.Select(static range => SystemKeys.Range(range.Id))]);
         if (found is null)
@@ -118,6 +131,12 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
                 continue;
             }
 
+            if (unbegun.TryGetValue(lost[i].Id, out var earlier) && !QuorumRecoveryRules.CannotBegin(earlier, survivors))
+            {
+                _askedAt[lost[i].Id] = core.Host.Time.GetTimestamp();
+                continue;
+            }
+
             switch (QuorumRecoveryRules.Choose(lost[i], survivors))
             {
                 case QuorumRecoveryChoice.IsServed:
@@ -131,7 +150,7 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
                     sources.ForEach(source => writes.AddRange(Recover(operation, source.Part, new(next++), source.Node, source.From)));
                     break;
                 default:
-                    _withoutSurvivor[lost[i].Id] = core.Host.Time.GetTimestamp();
+                    _askedAt[lost[i].Id] = core.Host.Time.GetTimestamp();
                     break;
             }
         }

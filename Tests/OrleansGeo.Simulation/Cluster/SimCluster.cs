@@ -243,9 +243,9 @@ public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
 
     void INodeEvents.NodeFailed(Node node, Exception reason)
     {
-        if (reason is RecoveryMissedException)
+        if (reason is NodeExcludedException)
         {
-            return; // The test that recovered the system data checks which nodes stop.
+            return; // The test that recovered the system data or replaced a disk checks which nodes stop.
         }
 
         if (!_faultyDisks.Contains(node.Id) || reason is not (StorageFailedException or StorageCorruptException))
@@ -293,6 +293,11 @@ public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
 
     /// <summary>Which nodes rejected the clock of which peer, and how far it was ahead.</summary>
     public List<(NodeId Node, NodeId Peer, TimeSpan Ahead)> ClocksRefused { get; } = [];
+
+    void INodeEvents.ClockIgnored(Node node, TimeSpan ahead) => ClocksIgnored.Add((node.Id, ahead));
+
+    /// <summary>Which nodes reported that they ignore their own wall clock, and how far it was ahead.</summary>
+    public List<(NodeId Node, TimeSpan Ahead)> ClocksIgnored { get; } = [];
 
     private async Task RestartAsync(NodeId node)
     {

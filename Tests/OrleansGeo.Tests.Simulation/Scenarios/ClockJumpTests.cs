@@ -45,7 +45,7 @@ public sealed class ClockJumpTests(ITestOutputHelper output)
             TransactionStory.Near, TransactionStory.Add(TransactionStory.Near, "k").Write, new(TimeSpan.FromSeconds(60)),
             CancellationToken.None));
         story.Host.RunFor(300);
-        story.Host.Cluster.JumpClock(leader, JumpMs);
+        OlderBuild.JumpClock(story.Host, leader, JumpMs);
         story.Host.RunFor(40_000);
         story.LoseNothing();
         story.Host.RunUntil(() => answer is not null, 30_000, "no answer");
@@ -58,7 +58,7 @@ public sealed class ClockJumpTests(ITestOutputHelper output)
     {
         foreach (var off in _host.Nodes)
         {
-            _host.Cluster.JumpClock(off, JumpMs);
+            OlderBuild.JumpClock(_host, off, JumpMs);
             _host.RunFor(500);
             foreach (var node in _host.Nodes)
             {
@@ -73,10 +73,10 @@ public sealed class ClockJumpTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_clock_an_hour_ahead_is_ignored_and_reported_by_all_nodes()
+    public void An_older_build_an_hour_ahead_is_ignored_and_reported()
     {
         var off = new NodeId(8);
-        _host.Cluster.JumpClock(off, 3_600_000);
+        OlderBuild.JumpClock(_host, off, 3_600_000);
         _host.RunFor(30_000);
         Assert.Equal(_host.Nodes.Except([off]).Order(), _host.Cluster.ClocksRefused.Select(refused => refused.Node).Order());
         Assert.All(_host.Cluster.ClocksRefused, refused => Assert.Equal(off, refused.Peer));
@@ -94,10 +94,11 @@ public sealed class ClockJumpTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_node_whose_clock_falls_11_minutes_behind_can_write()
+    public void An_older_build_whose_clock_falls_11_minutes_behind_can_write()
     {
         // This happens after its virtual machine was paused. The node rejects the clocks of all others.
         var behind = new NodeId(8);
+        OlderBuild.IgnoreClockReports(_host, behind);
         _host.RunFor(5_000);
         foreach (var node in _host.Nodes.Except([behind]))
         {
@@ -114,10 +115,10 @@ public sealed class ClockJumpTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_leaseholder_whose_clock_is_an_hour_ahead_is_replaced()
+    public void A_leaseholder_of_an_older_build_an_hour_ahead_is_replaced()
     {
         var off = _host.LeaseholderOf(ScenarioHost.Zonal);
-        _host.Cluster.JumpClock(off, 3_600_000);
+        OlderBuild.JumpClock(_host, off, 3_600_000);
         Assert.True(_host.Write(4, ScenarioHost.Zonal, "k", "v").IsOk);
         Assert.True(_host.Read(4, ScenarioHost.Zonal, "k").IsOk);
         Assert.NotEqual(off, _host.LeaseholderOf(ScenarioHost.Zonal));
@@ -139,7 +140,7 @@ public sealed class ClockJumpTests(ITestOutputHelper output)
         {
             var leaseholder = _host.LeaseholderOf(table);
             Assert.Equal("row-not-found", _host.Read(leaseholder.Value, table, "k").Error?.Code);
-            _host.Cluster.JumpClock(leaseholder, JumpMs);
+            OlderBuild.JumpClock(_host, leaseholder, JumpMs);
             var (read, ms) = _host.Measure(() => _host.Read(leaseholder.Value, table, "k"));
             Assert.Equal("row-not-found", read.Error?.Code);
             Assert.InRange(ms, quorumMs, (quorumMs * 1.15) + 3);

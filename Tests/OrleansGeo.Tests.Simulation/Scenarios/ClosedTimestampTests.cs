@@ -32,6 +32,7 @@ public sealed class ClosedTimestampTests
         var range = host.RangeOf(ScenarioHost.Zonal);
         var leader = host.LeaseholderOf(ScenarioHost.Zonal);
         var slow = range.Configuration.Voters.First(node => node != leader);
+        OlderBuild.IgnoreClockReports(host, slow);
         foreach (var node in host.Nodes.Except([slow]))
         {
             host.Cluster.JumpClock(node, 660_000);

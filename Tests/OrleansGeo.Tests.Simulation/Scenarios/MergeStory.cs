@@ -19,7 +19,12 @@ internal sealed class MergeStory
     public MergeStory(Func<NodeOptions, NodeOptions>? tune = null)
     {
         tune ??= static options => options;
-        Host = new(71, options => tune(options with { MergeAfterMicros = 2_000_000, HousekeepingMicros = 25_000 }), syncMicros: 200);
+
+        // A leader whose entry a test holds back must keep it.
+        Host = new(
+            71,
+            options => tune(options with { MergeAfterMicros = 2_000_000, HousekeepingMicros = 25_000, StalledLeaderMicros = Forever }),
+            syncMicros: 200);
         Watch = new(Host.Cluster);
         Write("a", "old");
         Write("z", "old");

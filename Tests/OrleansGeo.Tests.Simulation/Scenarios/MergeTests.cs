@@ -142,7 +142,7 @@ public sealed class MergeTests
         var story = new MergeStory();
         story.RunUntil(() => story.Host.NodeOf(RightLeader).Replicas[story.Right].IsFrozen, "the range is not frozen");
         story.Delay(300_000, static message => message is LivenessMessage);
-        story.Host.Cluster.JumpClock(RightLeader, 20_000);
+        OlderBuild.JumpClock(story.Host, RightLeader, 20_000);
         var served = story.Host.NodeOf(RightLeader).Clock.Peek();
         story.RunUntil(() => story.LeftRange.MergeGeneration > 0, "the ranges are not merged");
         Assert.True(story.Host.NodeOf(LeftLeader).Replicas[story.Left].Core.Bound >= served, "the bound is below a served read");

@@ -49,7 +49,7 @@ public sealed class PlacedRowStoryTests
     {
         // Each number is written in the home region before us-west1. No node in us-west1 knows the timestamp of the first write.
         var (home, west) = (_story.Host.StoreOf(_story.Host.LeaseholderOf(s_rows))!, _story.Host.StoreOf(new(s_west))!);
-        _story.Host.Cluster.JumpClock(_story.Host.LeaseholderOf(s_rows), AheadMs);
+        OlderBuild.JumpClock(_story.Host, _story.Host.LeaseholderOf(s_rows), AheadMs);
         _story.Lose(static passing => IsBetween(passing, "us-east1", "us-west1"));
         Repeat(async i =>
         {
@@ -174,7 +174,7 @@ public sealed class PlacedRowStoryTests
     // Acknowledges a write with a timestamp that no other node knows.
     private void PutAhead()
     {
-        _story.Host.Cluster.JumpClock(_story.Host.LeaseholderOf(s_rows), AheadMs);
+        OlderBuild.JumpClock(_story.Host, _story.Host.LeaseholderOf(s_rows), AheadMs);
         Assert.True(_story.Put(_story.Host.LeaseholderOf(s_rows).Value, s_rows, "home", 2).IsOk);
     }
 

@@ -295,7 +295,7 @@ public sealed class SystemRecoveryTests
 
     private Node NodeOf(int node) => _host.NodeOf(new(node));
 
-    private bool HasMissedRecovery(int node) => _host.Cluster.Cluster.Nodes[new(node)].Failure is RecoveryMissedException;
+    private bool HasMissedRecovery(int node) => _host.Cluster.Cluster.Nodes[new(node)].Failure is NodeExcludedException;
 
     private void Stop(params int[] nodes) => _host.Crash(Ids(nodes));
 

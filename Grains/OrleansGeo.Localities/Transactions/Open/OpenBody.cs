@@ -55,6 +55,11 @@ internal sealed class OpenBody : ITransactionBody
             return OpenTransactionErrors.RowExpired();
         }
 
+        if (refused.Reason == RefusalReason.EntryTooLarge)
+        {
+            return TransactionRefusals.StoresTooMuch;
+        }
+
         // The refusal of an earlier commit has a position in the plan of that commit, and the transaction may have read more since.
         if (refused is not { Reason: RefusalReason.Check, Position: >= 0, IsRecorded: false } check)
         {

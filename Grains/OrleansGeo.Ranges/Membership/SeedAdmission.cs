@@ -1,0 +1,140 @@
+using OrleansGeo.Storage;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Keeps a seed node that lost its disk from starting as if it were new. It would vote without the entries that it has acknowledged.
+/// <para>
+/// A seed with a new disk takes part in nothing until a majority of the <i>other</i> seeds has durably recorded the random id of that disk.
+/// Any two such majorities share a node, and a node records only one disk for each seed. So a second disk is never admitted, whichever
+/// nodes are down. Older builds recorded no disks; a node that has ever given support to the seed refuses it, too.
+/// </para>
+/// </summary>
+internal sealed class SeedAdmission(Node node, Action admitted)
+{
+    /// <summary>Test builds only: a seed with a new disk starts without asking.</summary>
+    public const string BugStartsUnasked = "seeds.start-unasked";
+
+    /// <summary>Test builds only: a seed counts itself in the majority that admits it.</summary>
+    public const string BugCountsItself = "seeds.count-themselves";
+
+    private const long FirstReportMicros = 10_000_000;
+    private const long ReportMicros = 60_000_000;
+
+    private readonly SortedSet<NodeId> _granted = [];
+    private ulong? _disk = PlantedBug.Is(BugStartsUnasked) ? null : NodeStore.ReadDisk(node.Storage, LocalKeys.PendingDisk);
+    private MonoTime _reportAt = node.Clock.Mono().AddMicros(FirstReportMicros);
+    private bool _isGranted;
+
+    /// <summary>True while this node waits to be admitted.</summary>
+    public bool IsPending => _disk is not null;
+
+    /// <summary>Asks the other seeds until they admit this node. A node that was admitted before starts at once.</summary>
+    public void Start()
+    {
+        if (IsPending)
+        {
+            AskAll();
+        }
+        else
+        {
+            admitted();
+        }
+    }
+
+    /// <summary>Handles a request or an answer.</summary>
+    /// <exception cref="NodeExcludedException">This node has run with another disk.</exception>
+    public void Receive(NodeId from, SeedAdmissionMessage message)
+    {
+        if (message.Kind == SeedAdmissionKind.Request)
+        {
+            Answer(from, message.Disk);
+        }
+        else if (message.Disk == _disk && message.Kind == SeedAdmissionKind.Refused)
+        {
+            throw new NodeExcludedException(
+                $"Node {node.Identity.Name} has run before with other data, as node {NameOf(from)} knows. Without that data it would forget "
+                + "its votes, and acknowledged writes could be lost. Start it with its data, or replace it by a node with a new name and "
+                + "an empty disk. To begin a new cluster, delete the data of all its nodes.");
+        }
+        else if (message.Disk == _disk)
+        {
+            _granted.Add(from);
+            EndIfGranted();
+        }
+    }
+
+    /// <summary>Starts the node if enough seeds have answered. It also needs the time of the cluster, because it has never run.</summary>
+    public void EndIfGranted()
+    {
+        var needed = PlantedBug.Is(BugCountsItself) ? (node.Peers.Count + 1) / 2 : (node.Peers.Count / 2) + 1;
+        if (IsPending && !_isGranted && _granted.Count >= needed && node.Clock.Wall.IsMeasured)
+        {
+            // Durably: after a crash it must not ask a node that knows it only from its heartbeats.
+            _isGranted = true;
+            var batch = new WriteBatch();
+            batch.Delete(LocalKeys.PendingDisk);
+            node.WriteDurably(batch, () =>
+            {
+                _disk = null;
+                admitted();
+            });
+        }
+    }
+
+    private void AskAll()
+    {
+        if (_isGranted)
+        {
+            return;
+        }
+
+        var now = node.Clock.Mono();
+        node.Timers.At(now.AddMicros(node.Options.HeartbeatMicros), AskAll);
+        NodeId[] missing = [.. node.Peers.Where(peer => !_granted.Contains(peer))];
+        Ask(missing);
+        if (now >= _reportAt)
+        {
+            _reportAt = now.AddMicros(ReportMicros);
+            node.Events.SeedsAwaited(node, [.. missing.Select(NameOf)]);
+        }
+    }
+
+    private void Ask(NodeId[] seeds)
+    {
+        foreach (var seed in seeds)
+        {
+            Send(seed, SeedAdmissionKind.Request, _disk!.Value);
+        }
+
+        if (!node.Clock.Wall.IsMeasured)
+        {
+            node.ClockMeasurement.Run();
+        }
+    }
+
+    private void Answer(NodeId seed, ulong disk)
+    {
+        var known = NodeStore.ReadDisk(node.Storage, LocalKeys.DiskOf(seed));
+        if (known is null ? node.Storage.TryGet(LocalKeys.Support(seed), out _) : known != disk)
+        {
+            Send(seed, SeedAdmissionKind.Refused, disk);
+            return;
+        }
+
+        var batch = new WriteBatch();
+        NodeStore.PutDisk(batch, LocalKeys.DiskOf(seed), disk);
+        node.WriteDurably(batch, () => Send(seed, SeedAdmissionKind.Granted, disk));
+        if (known is null && IsPending)
+        {
+            // That seed has just started, and has missed the requests of this one.
+            node.ClockMeasurement.Hurry();
+            Ask([seed]);
+        }
+    }
+
+    private void Send(NodeId to, SeedAdmissionKind kind, ulong disk) =>
+        node.Messages.SendAlone(to, new SeedAdmissionMessage { Kind = kind, Disk = disk });
+
+    private string NameOf(NodeId seed) => node.System.Nodes.TryGetValue(seed, out var record) ? record.Name : seed.ToString();
+}

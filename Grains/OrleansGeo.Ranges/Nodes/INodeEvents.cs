@@ -1,0 +1,30 @@
+namespace OrleansGeo.Ranges;
+
+/// <summary>Receives events that an operator must know about.</summary>
+public interface INodeEvents
+{
+    /// <summary>The node stopped itself.</summary>
+    void NodeFailed(Node node, Exception reason);
+
+    /// <summary>A replica failed. It restarts from storage after a while; the node and the range's other replicas continue.</summary>
+    void ReplicaStopped(Node node, RangeId range, Exception reason);
+
+    /// <summary>
+    /// A peer's timestamp is too far ahead of this node's clock and was rejected: one of the two clocks is wrong. Reported once a minute
+    /// for each peer.
+    /// </summary>
+    void ClockRefused(Node node, NodeId peer, TimeSpan ahead);
+
+    /// <summary>
+    /// The wall clock of this node differs from those of the majority, so the node does not use it. Reported once a minute. The difference
+    /// is negative for a clock that is behind.
+    /// </summary>
+    void ClockIgnored(Node node, TimeSpan ahead)
+    {
+    }
+
+    /// <summary>A seed node at its first start waits for more of these other seeds. Reported once a minute.</summary>
+    void SeedsAwaited(Node node, IReadOnlyList<string> seeds)
+    {
+    }
+}

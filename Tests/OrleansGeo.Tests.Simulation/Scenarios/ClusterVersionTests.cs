@@ -1,0 +1,76 @@
+using OrleansGeo.Ranges;
+using OrleansGeo.Schema;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Storage;
+using OrleansGeo.Tests.Simulation.Seeds;
+
+namespace OrleansGeo.Tests.Simulation.Scenarios;
+
+/// <summary>The cluster version rises when every node reads it, and the instance id stays.</summary>
+public sealed class ClusterVersionTests
+{
+    private readonly ScenarioHost _host = new(830_001, syncMicros: 200);
+
+    [Fact]
+    [ShowsPlantedBug(ClusterUpgrade.BugIgnoresSilentNodes, "Expected: Initial")]
+    public void The_version_rises_only_when_every_node_has_reported_it()
+    {
+        var older = new NodeId(9);
+        _host.Cluster.Net.Loses = (envelope, message) => message is VersionReport && envelope.To == older;
+        SetVersion(ClusterVersion.Initial);
+        _host.RunFor(12_000);
+        Assert.Equal(ClusterVersion.Initial, _host.NodeOf(older).System.Version);
+
+        _host.Cluster.Net.Loses = null;
+        _host.RunFor(6_000);
+        Assert.All(_host.Nodes, node => Assert.Equal(ClusterVersions.Newest, _host.NodeOf(node).System.Version));
+    }
+
+    [Fact]
+    public void A_build_that_does_not_read_the_version_cannot_join()
+    {
+        var join = new JoinRequest("sim", "n10", ScenarioHost.Home, "a", null, [.. new byte[16]]) { Newest = ClusterVersion.Initial };
+        var answer = _host.World.RunTask(
+            _host.Cluster.Driver, () => _host.Cluster.Cluster.JoinAsync(new(1), join, RequestOptions.Default), 10_000_000);
+        Assert.Equal("build-too-old", answer.Error?.Code);
+    }
+
+    [Fact]
+    public void A_build_that_does_not_read_the_version_does_not_start()
+    {
+        var node = new NodeId(9);
+        SetVersion(ClusterVersions.Newest + 1);
+        _host.RunFor(1_000);
+        _host.Crash([node]);
+        var refused = _host.World.RunTask(
+            _host.Cluster.Driver, async () => await Record.ExceptionAsync(() => _host.Cluster.Cluster.StartAsync(node)), 10_000_000);
+        Assert.Contains("use a newer build", Assert.IsType<StorageUnavailableException>(refused).Message);
+    }
+
+    [Fact]
+    public void The_instance_id_outlasts_a_restart_and_differs_between_installations()
+    {
+        var id = _host.NodeOf(new(1)).System.InstanceId;
+        Assert.NotNull(id);
+        _host.Crash(_host.Nodes);
+        _host.Restart(_host.Nodes);
+        _host.AwaitReady();
+        Assert.All(_host.Nodes, node => Assert.Equal(id, _host.NodeOf(node).System.InstanceId));
+
+        _host.Crash(_host.Nodes);
+        Assert.All(_host.Nodes, _host.Cluster.Cluster.LoseDisk);
+        _host.Restart(_host.Nodes);
+        _host.RunUntil(() => _host.Cluster.Cluster.Nodes[new(1)].Node?.System.InstanceId is not null, 10_000, "no instance id");
+        Assert.NotEqual(id, _host.NodeOf(new(1)).System.InstanceId);
+    }
+
+    private void SetVersion(ClusterVersion version)
+    {
+        var leader = _host.NodeOf(new(1)).LeaderHint(SystemKeys.RangeId);
+        var write = _host.NodeOf(leader).SystemWrite(
+            new(WriteKind.Put, SystemKeys.Version, SystemRecords.Encode(version), Precondition.None));
+        var answer = _host.World.RunTask(
+            _host.Cluster.Driver, () => _host.Cluster.CallAsync(leader, SystemKeys.RangeId, write, TimeSpan.FromSeconds(2)), 5_000_000);
+        Assert.IsType<RangeOutcome.Written>(answer.Outcome);
+    }
+}

@@ -1,0 +1,19 @@
+using OrleansGeo.Simulation.Scenarios;
+
+namespace OrleansGeo.Tests.Simulation.Scenarios;
+
+/// <summary>Makes a node behave like one of an older build.</summary>
+internal static class OlderBuild
+{
+    /// <summary>Sets the wall clock of a node ahead, and makes the node trust it without asking a majority.</summary>
+    public static void JumpClock(ScenarioHost host, NodeId node, long ms)
+    {
+        host.Cluster.JumpClock(node, ms);
+        var clock = host.NodeOf(node).Clock;
+        clock.Wall.NotePeerTime(clock.RawWallMillis(), clock.RawWallMillis(), clock.Mono());
+    }
+
+    /// <summary>Makes a node neither ask for the wall clocks of others nor answer.</summary>
+    public static void IgnoreClockReports(ScenarioHost host, NodeId node) =>
+        host.Cluster.Net.Loses = (envelope, message) => message is ClockReport && (envelope.From == node || envelope.To == node);
+}
