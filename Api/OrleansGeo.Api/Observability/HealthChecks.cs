@@ -57,7 +57,8 @@ public static class HealthChecks
             return No(nodes.Error.Detail);
         }
 
-        var answering = nodes.Value.Items.Where(static node => node.Live).Select(static node => node.Name).ToHashSet(StringComparer.Ordinal);
+        var answering = nodes.Value.Items.Where(static node => node.Live).Select(static node => node.Name)
+            .ToHashSet(StringComparer.Ordinal);
         string[] reasons =
         [
             .. leaseholders.Value.Reasons,

@@ -93,8 +93,8 @@ public sealed partial class NodeLifecycle(
         {
             // No other seed can refuse this one. But other nodes can only have joined while it ran.
             throw new NodeRefusedException(
-                $"Node {only.Name} is the only seed of cluster {own} and has no data, but the node on silo {member} already belongs to that "
-                + "cluster. Start it with its data, or replace it by a node with a new name.");
+                $"Node {only.Name} is the only seed of cluster {own} and has no data, but the node on silo {member} already belongs to "
+                + "that cluster. Start it with its data, or replace it by a node with a new name.");
         }
 
         if (found.Other is (var at, var other))
@@ -224,8 +224,8 @@ public sealed partial class NodeLifecycle(
     [LoggerMessage(9, LogLevel.Critical, "{Reason}")]
     private partial void LogExcluded(string reason);
 
-    [LoggerMessage(10, LogLevel.Error, "The clock of node {Name} is {Seconds} s {Direction} the clocks of the majority. The node uses their "
-        + "time until its clock is corrected.")]
+    [LoggerMessage(10, LogLevel.Error, "The clock of node {Name} is {Seconds} s {Direction} the clocks of the majority. The node uses "
+        + "their time until its clock is corrected.")]
     private partial void LogClockIgnored(string name, long seconds, string direction);
 
     [LoggerMessage(11, LogLevel.Warning, "Node {Name} starts for the first time and waits for a majority of the other seed nodes. These "

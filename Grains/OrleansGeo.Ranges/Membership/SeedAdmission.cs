@@ -53,9 +53,9 @@ internal sealed class SeedAdmission(Node node, Action admitted)
         else if (message.Disk == _disk && message.Kind == SeedAdmissionKind.Refused)
         {
             throw new NodeExcludedException(
-                $"Node {node.Identity.Name} has run before with other data, as node {NameOf(from)} knows. Without that data it would forget "
-                + "its votes, and acknowledged writes could be lost. Start it with its data, or replace it by a node with a new name and "
-                + "an empty disk. To begin a new cluster, delete the data of all its nodes.");
+                $"Node {node.Identity.Name} has run before with other data, as node {NameOf(from)} knows. Without that data it would "
+                + "forget its votes, and acknowledged writes could be lost. Start it with its data, or replace it by a node with a new "
+                + "name and an empty disk. To begin a new cluster, delete the data of all its nodes.");
         }
         else if (message.Disk == _disk)
         {

@@ -16,8 +16,8 @@ public static class NodeStore
 
     /// <summary>
     /// Initialises an empty store for a node that is a member of the first system range. If the store was initialised before, checks that
-    /// it belongs to the same node and changes nothing. With a <paramref name="pendingDisk"/>, the other seeds must admit the node before it
-    /// takes part. Durable when completed.
+    /// it belongs to the same node and changes nothing. With a <paramref name="pendingDisk"/>, the other seeds must admit the node before
+    /// it takes part. Durable when completed.
     /// </summary>
     /// <exception cref="StorageUnavailableException">The store belongs to another node or cluster, or has a newer format.</exception>
     public static async Task InitialiseAsync(
