@@ -12,6 +12,7 @@ namespace OrleansGeo.Schema;
 internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog, CatalogCommit commit)
 {
     private readonly PlacementPlanner _planner = new(core);
+    private readonly RangeIdPool _rangeIds = new(core.Host.Time);
 
     public async Task<GeoResult<DatabaseInfo>> CreateDatabaseAsync(RequestState scope, DatabaseSpec spec, string? idempotencyKey)
     {
@@ -197,8 +198,17 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             "table", Facts: ImmutableSortedDictionary<string, string>.Empty.Add("readAs", kept));
     }
 
-    /// <summary>Allocates an id from the counter of the cluster.</summary>
-    public Task<(long Id, GeoError? Error)> AllocateIdAsync(RequestState scope) => AllocateIdsAsync(scope, catalog, commit, 1);
+    /// <summary>Returns an id for the new range of a split, or the reason why there is none.</summary>
+    public async Task<(long Id, GeoError? Error)> AllocateIdAsync(RequestState scope)
+    {
+        GeoError? error = null;
+        var id = await _rangeIds.TakeAsync(async count =>
+        {
+            (var first, error) = await AllocateIdsAsync(scope, catalog, commit, count);
+            return error is null ? first : null;
+        });
+        return (id?.Value ?? 0, error);
+    }
 
     /// <summary>Allocates consecutive ids, and returns the first.</summary>
     public static async Task<(long First, GeoError? Error)> AllocateIdsAsync(
