@@ -57,7 +57,7 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
 
     // The nodes and the location of a part were chosen for the home that its rows had at the beginning.
     private string? CheckHomes(BackupState state) => state.Parts.Where(static part => !part.Progress.IsDone)
-        .Select(part => RowHome.Current(core.View, part.Part.Partition) is { } home && !home.Allows(part.Part.Home)
+        .Select(part => RowHome.Current(core.View, part.Part.Partition, state.Header.At) is { } home && !home.Allows(part.Part.Home)
             ? $"since the backup began, rows of the table {core.View.TableOf(part.Part.Partition)!.Info.Spec.Name} must stay in "
                 + $"{string.Join(", ", home.Within)}; write a new backup"
             : null)

@@ -37,7 +37,7 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
         var header = new BackupHeader(
             BackupHeader.CurrentFormat, name, BackupNames.IdOf(schema.At, id), core.View.ClusterId, source.Database, schema.At, [], [],
             schedule, Instance: BackupHeader.InstanceOf(core.View));
-        ImmutableArray<ExportedPart> parts = [.. tables.SelectMany(table => PartsOf(table, database.Spec, spec, header.Folder))];
+        ImmutableArray<ExportedPart> parts = [.. tables.SelectMany(table => PartsOf(table, database.Spec, spec, header))];
         if (CheckParts(parts, source) is { } refused)
         {
             return (null, refused);
@@ -91,13 +91,13 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
     }
 
     // The rows are where the current records place them, also if the moment is earlier.
-    private IEnumerable<ExportedPart> PartsOf(TableInfo table, DatabaseSpec database, BackupSpec spec, string folder)
+    private IEnumerable<ExportedPart> PartsOf(TableInfo table, DatabaseSpec database, BackupSpec spec, BackupHeader header)
     {
         foreach (var partition in table.Partitions)
         {
-            var home = RowHome.Current(core.View, partition.Id) ?? RowHome.Of(database, table, partition.Id);
+            var home = RowHome.Current(core.View, partition.Id, header.At) ?? RowHome.Of(database, table, partition.Id);
             var location = spec.Source.RegionLocations.GetValueOrDefault(home.Region);
-            var part = new BackupPart(partition.Id, home, folder, 0, location == spec.Backup.Location ? null : location);
+            var part = new BackupPart(partition.Id, home, header.Folder, 0, location == spec.Backup.Location ? null : location);
             var (rows, ranges) = (TableKeys.Span(partition.Id, TableKeys.PrimaryIndex), new List<RangeDescriptor>());
             Key[] starts = core.Router.TryCover(core.View, rows, ranges)
                 ? [.. ranges.Chunk(((ranges.Count - 1) / PartsPerPartition) + 1).Select(some => some[0].Span.Intersect(rows).Start)]

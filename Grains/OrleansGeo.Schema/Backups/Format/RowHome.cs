@@ -5,24 +5,32 @@ internal sealed record RowHome(string Region, ImmutableArray<string> Within)
 {
     public static RowHome Of(DatabaseSpec database, TableInfo table, long partition)
     {
+        // A partition that its table has left has old versions of rows, which stay in their super region.
+        if (table.FormerHomeOf(partition) is { } former && Domicile.GroupOf(database, former) is not null)
+        {
+            return new(former, Domicile.RegionsOf(database, former));
+        }
+
         var region = table.Spec.Locality is TableLocality.RegionalByRow && table.HomeOf(partition) is { } own
             && database.Regions.Contains(own) ? own
             : (table.Spec.Locality as TableLocality.Regional)?.Region is { } named && database.Regions.Contains(named) ? named
             : database.PrimaryRegion;
-        return new(
-            region,
-            table.Spec.Locality is TableLocality.Global ? []
-            : database.Placement == PlacementPolicy.Restricted ? [region]
-            : Domicile.GroupOf(database, region)?.Regions ?? []);
+        return new(region, table.Spec.Locality is TableLocality.Global ? [] : Domicile.RegionsOf(database, region));
     }
 
     /// <summary>Returns the home by the current records, which also binds earlier versions of rows; null if the table is gone.</summary>
-    public static RowHome? Current(SystemView view, long partition) =>
+    /// <param name="view">The records.</param>
+    /// <param name="partition">The partition.</param>
+    /// <param name="at">The moment of the rows; null for any. A partition that its table had left by then has none, and binds none.</param>
+    public static RowHome? Current(SystemView view, long partition, HlcTimestamp? at = null) =>
         view.TableOf(partition)?.Info is { } table && view.Databases.TryGetValue(table.Database, out var database) && database.Id < table.Id
-            ? Of(database.Spec, table, partition) : null;
+            ? Of(database.Spec, table, at is { } moment && IsLeft(table, partition, moment) ? table.Id : partition) : null;
 
     public bool IsSame(RowHome other) => Region == other.Region && Within.ToHashSet().SetEquals(other.Within);
 
     /// <summary>True if the rows may be in every region in which those of another home may be.</summary>
     public bool Allows(RowHome other) => Within.IsEmpty || (!other.Within.IsEmpty && other.Within.All(Within.Contains));
+
+    private static bool IsLeft(TableInfo table, long partition, HlcTimestamp at) =>
+        table.HomeOf(partition) is { Length: 0 } && PastTables.At(table, at).HomeOf(partition) is not { Length: > 0 };
 }

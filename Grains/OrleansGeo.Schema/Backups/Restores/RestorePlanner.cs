@@ -122,7 +122,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             && core.View.Databases.GetValueOrDefault(manifest.Backup.Database)?.Id == manifest.DecodeDatabase().Id
             && core.View.TableOf(table.DecodeTable().Id)?.Info.Database == manifest.Backup.Database;
         return !isHere ? table.Parts : table.Parts.AddRange(table.Parts.Select(part =>
-            RowHome.Current(core.View, part.Partition) is { } home && !regions.Names(home.Region)
+            RowHome.Current(core.View, part.Partition, manifest.Backup.At) is { } home && !regions.Names(home.Region)
                 ? part with { Home = part.Home with { Within = home.Within } } : part));
     }
 
