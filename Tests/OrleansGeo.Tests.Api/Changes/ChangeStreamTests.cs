@@ -45,6 +45,16 @@ public sealed class ChangeStreamTests
     }
 
     [Fact]
+    public async Task The_feed_of_a_database_has_an_event_for_a_dropped_table()
+    {
+        await using var api = await ApiFixture.StartAsync();
+        api.Store.Feed = static request =>
+            (new(request.WithDrops ? [new("city", ChangeKind.Drop, [], new(1), null, null, "drop")] : [], new(1), "page"), null);
+        var text = (await api.SendAsync("GET", "/v1/databases/geo/changes?until=now", null as string, s_lines)).Is(200).Text;
+        Assert.Matches("""^{"event":"drop","table":"city","version":"[^"]+","timestamp":"[^"]+","cursor":"drop"}$""", text.Split('\n')[0]);
+    }
+
+    [Fact]
     public async Task A_browser_that_reconnects_during_an_outage_gets_a_stream()
     {
         await using var api = await ApiFixture.StartAsync();
