@@ -84,7 +84,7 @@ public sealed class SimBackupStorage(SimWorld world, Prng prng)
     {
         public async Task WriteAsync(string path, ArraySegment<byte> content)
         {
-            await (Refused<byte[]>(path) ?? storage.CallAsync(node, path, () => storage.Files[path] = [.. content]));
+            await UnlessRefusedAsync(path, () => storage.CallAsync(node, path, () => storage.Files[path] = [.. content]));
             if (Path.GetFileName(path) == storage.Unconfirmed)
             {
                 throw new BackupLocationException("a simulated fault", false);
@@ -94,8 +94,8 @@ public sealed class SimBackupStorage(SimWorld world, Prng prng)
         public Task<byte[]?> ReadAsync(string path)
         {
             storage.RowFileReads += path.EndsWith(".rows", StringComparison.Ordinal) ? 1 : 0;
-            return Refused<byte[]?>(path)
-                ?? storage.CallAsync(node, path, () => storage.InTransit(path, storage.Files.GetValueOrDefault(path)));
+            return UnlessRefusedAsync(
+                path, () => storage.CallAsync(node, path, () => storage.InTransit(path, storage.Files.GetValueOrDefault(path))));
         }
 
         public Task<bool> ExistsAsync(string path) => storage.CallAsync(node, string.Empty, () => storage.Files.ContainsKey(path));
@@ -108,11 +108,11 @@ public sealed class SimBackupStorage(SimWorld world, Prng prng)
         });
 
         public Task DeleteAsync(string path) =>
-            Refused<bool>(path) ?? storage.CallAsync(node, string.Empty, () => storage.Files.Remove(path));
+            UnlessRefusedAsync(path, () => storage.CallAsync(node, string.Empty, () => storage.Files.Remove(path)));
 
         public Task<T> ComputeAsync<T>(Func<T> work) => storage.ComputeAsync(node, work);
 
-        private Task<T>? Refused<T>(string path, [CallerMemberName] string method = "") =>
-            storage.Refusal(method, path) is { } failure ? Task.FromException<T>(failure) : null;
+        private Task<T> UnlessRefusedAsync<T>(string path, Func<Task<T>> call, [CallerMemberName] string method = "") =>
+            storage.Refusal(method, path) is { } failure ? Task.FromException<T>(failure) : call();
     }
 }
