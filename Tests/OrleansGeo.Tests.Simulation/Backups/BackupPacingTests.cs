@@ -27,9 +27,9 @@ public sealed class BackupPacingTests
         Assert.Equal((PageSize.Small, true), NextPage());
         Assert.Equal((PageSize.Full, true), NextPage(isIncremental: true));
 
-        // Two reads of storage take turns, and the first is followed by a rest of nine times its length.
+        // Two reads of storage take turns, and the first is followed by a rest of nine times its length, in whole milliseconds.
         var (bothMs, firstMs) = TwoReads();
-        Assert.InRange(bothMs - (10 * firstMs), 10, 15);
+        Assert.InRange(bothMs - firstMs - Math.Floor(9 * firstMs), 10, 15);
 
         // Writes that stall for a moment must not meet a backup at full speed afterwards.
         Wait(400);
