@@ -29,6 +29,23 @@ public sealed class BackupResidencyTests
     }
 
     [Fact]
+    public void A_dropped_table_follows_a_new_super_region_and_returns_there()
+    {
+        var table = Create("dropped", new TableLocality.Regional());
+        var range = _story.Host.RangeOf(table).Span.Start;
+        _story.Do((store, options) => store.DropTableAsync(table, options, default));
+        Bind();
+        AssertInEurope();
+        _story.Do((store, options) => store.UndropTableAsync(table, null, options, default));
+        _story.Host.RunFor(2_000);
+        AssertInEurope();
+
+        void AssertInEurope() => Assert.All(
+            _story.Host.NodeOf(_story.Runner).System.RangesByStart[range].Configuration.Members(),
+            node => Assert.Equal(Europe, ScenarioHost.RegionOf(node)));
+    }
+
+    [Fact]
     public void A_copy_is_refused_if_its_rows_were_in_several_regions()
     {
         var table = _story.Create("users", new TableLocality.RegionalByRow("region"), database: Own);
