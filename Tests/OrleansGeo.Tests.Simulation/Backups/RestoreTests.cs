@@ -30,7 +30,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RestorePlanner.BugMixesDeletions, "Expected: k=b v=2 region=us-west1 Actual: k=c v=3 region=us-west1")]
+    [ShowsPlantedBug(RestorePlanner.BugMixesDeletions, "a row that moved is missing")]
     public void Rows_that_moved_survive_when_their_regions_become_one()
     {
         var table = _story.Create("users", new TableLocality.RegionalByRow("region"), isUnique: true);
@@ -41,6 +41,7 @@ public sealed class RestoreTests
         _story.End(_story.BeginRestore("moved", "copy", (East, West), (Europe, West)));
         var copy = table with { Database = "copy" };
         string[] rows = [$"k=a v=1 region={West}", $"k=b v=2 region={West}", $"k=c v=3 region={West}"];
+        Assert.True(_story.Rows(copy).Count == rows.Length, "a row that moved is missing");
         Assert.Equal(rows, _story.Rows(copy));
         Assert.Equal(rows, _story.Rows(copy, index: "by-v"));
         Assert.Equal([West], _story.Do((store, options) => store.GetDatabaseAsync("copy", options, default)).Spec.Regions);
