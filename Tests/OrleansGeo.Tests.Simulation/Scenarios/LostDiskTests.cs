@@ -19,9 +19,9 @@ public sealed class LostDiskTests
         NodeId stale = new(1), wiped = new(2), other = new(3);
         host.Crash([stale]);
         Ok(host.Write(4, ScenarioHost.Zonal, "paid", "v", new(TimeSpan.FromSeconds(30))));
-        host.Crash([wiped, other]);
+        host.Crash(host.Nodes);
         host.Cluster.Cluster.LoseDisk(wiped);
-        host.Restart([stale, wiped]);
+        host.Restart(host.Nodes.Except([other]));
         host.RunFor(15_000);
         Assert.False(host.Read(4, ScenarioHost.Zonal, "paid").Error?.Code == "row-not-found", "an acknowledged row is missing");
         AssertIsRefused(host, wiped);
