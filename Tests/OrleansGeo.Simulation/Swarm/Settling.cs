@@ -24,9 +24,14 @@ internal sealed class Settling : SwarmFeature
         return replicas.Values.FirstOrDefault(static replica => replica.Leads) is not { } leader
             ? $"{range.Id} has no leader"
             : leader.Descriptor!.Configuration.Members().Except(Run.Lost)
-                .Where(member => !replicas.TryGetValue(member, out var replica) || replica.Applied < leader.Applied)
+                .Where(member => !replicas.TryGetValue(member, out var replica) || !HasCaughtUp(replica, leader))
                 .Select(member => $"the replica of {range.Id} on {member} has not caught up").FirstOrDefault();
     }
+
+    // A leader announces its last commit only if reads need it, so a follower may have entries that it has not applied.
+    private static bool HasCaughtUp(RangeReplica replica, RangeReplica leader) =>
+        !replica.Stopped && replica.Core.Term == leader.Core.Term && replica.Core.LastIndex >= leader.Applied
+        && replica.Applied == replica.Core.CommitIndex;
 
     private static bool HasIntent(Node node)
     {
