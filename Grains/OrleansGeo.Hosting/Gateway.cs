@@ -394,7 +394,7 @@ public sealed partial class Gateway : INodeGateway
         }
         else if (options.Session is { } text && !TokenKeys.TryOpenSession(_host, text, out session))
         {
-            error = _host.System.InstanceId is null && _host.System.Version >= ClusterVersion.TaggedFields
+            error = TokenKeys.IsBoundKeyUnknown(_host.System)
                 ? TokenKeys.NotKnownYet
                 : new(GeoErrorKind.Invalid, "bad-session", "the session token is not from this cluster, or was changed", "Geo-Session");
         }

@@ -23,6 +23,17 @@ public sealed class TokenTests
     private IGatewayHost Host => _story.Host.NodeOf(new(1));
 
     [Fact]
+    public void A_node_that_has_just_joined_does_not_call_a_session_invalid()
+    {
+        var (host, options) = (_story.Host, RequestOptions.Default with { Session = _story.Scan(All).Meta.Session });
+        var joined = Ok(host.Ask(1, _ => host.Cluster.Cluster.JoinAsync(
+            new(1), new("sim", "new", East, "z", null, [.. new byte[16]]), Patient)));
+        Assert.Equal(TokenKeys.NotKnownYet, host.Read(joined.Node.Value, Table, "a", options: options).Error);
+        host.RunFor(3_000);
+        Ok(host.Read(joined.Node.Value, Table, "a", options: options));
+    }
+
+    [Fact]
     public void Tokens_of_another_installation_are_refused_and_those_of_older_builds_continue()
     {
         var (secret, now) = (Host.TokenSecret.ToArray(), _story.Now);
