@@ -45,7 +45,8 @@ public sealed partial class Gateway : INodeGateway
         _core = new(host);
         _catalog = new(_core);
         var commit = new CatalogCommit(_core);
-        _changes = new(_core, _catalog, commit);
+        var fences = new SchemaFences(_core);
+        _changes = new(_core, _catalog, commit, fences);
         _cluster = new(_core, _changes);
         var fixedReads = new FixedTimestampReads(_core);
         var (transactionReads, intentResolver) = (new TransactionReads(_core), new IntentResolver(_core, new(_core)));
@@ -67,7 +68,6 @@ public sealed partial class Gateway : INodeGateway
         _placement = new(_core, _catalog, commit);
         _operations = new(_core, _catalog, commit, _placement, progress);
         _operationCleanup = new(_core, commit, progress);
-        var fences = new SchemaFences(_core);
         _partitionJob = new(_core, _catalog, commit, fences, _placement, this);
         _indexes = new(_core, _catalog, commit);
         _jobs = new(_core, commit);

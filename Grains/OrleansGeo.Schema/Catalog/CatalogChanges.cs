@@ -9,7 +9,7 @@ namespace OrleansGeo.Schema;
 /// with a concurrent drop of the database. The same write advances the counter that ids come from. So no id is used twice, and a rejected
 /// change uses up none.
 /// </summary>
-internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog, CatalogCommit commit)
+internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
 {
     private readonly PlacementPlanner _planner = new(core);
     private readonly RangeIdPool _rangeIds = new(core.Host.Time);
@@ -138,9 +138,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
                     WriteKind.Put, anchor, SystemRecords.Encode(Changed(table, added)), Precondition.VersionIs(found.Values[0].Version))]),
                         null);
         });
-        return end.Error is { } failed
-            ? scope.Fail<TableInfo>(failed)
-            : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
+        return await fences.AnswerAsync(scope, end);
     }
 
     /// <summary>Drops a table. Unless it is purged, it is kept for a time in which it can be read and brought back.</summary>
@@ -321,11 +319,10 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         var firstId = table.NextColumnId();
         var defaults = added.Select((column, i) => new ColumnValue(firstId + i, column.Default ?? Datum.Null))
             .Where((value, i) => added[i].Nullable && !value.Value.IsNull);
-        return table with
+        return IndexSteps.Newer(table) with
         {
             Spec = table.Spec with { Columns = table.Spec.Columns.AddRange(added) },
             ColumnIds = table.ColumnIds.AddRange(Enumerable.Range(firstId, added.Length)),
-            SchemaVersion = table.SchemaVersion + 1,
             AddedDefaults = [.. table.AddedDefaults, .. defaults],
         };
     }

@@ -30,6 +30,17 @@ public sealed class AlterationStoryTests
     }
 
     [Fact]
+    public void A_node_that_missed_a_new_column_returns_no_row_without_it()
+    {
+        var outdated = CutOffFromCatalog();
+        Ok(Host.Ask(Leader, store => store.ChangeTableAsync(s_table, new([new("note", DatumType.String)]), s_patient, default)));
+        var merge = new RowWrite(WriteKind.Merge, ScenarioHost.Key("k"), [new("note", Datum.FromString("new"))], Precondition.None);
+        Ok(Host.Ask(Leader, store => store.WriteRowAsync(s_table, merge, s_patient, default)));
+        var read = Host.Read(outdated, s_table, "k");
+        Assert.False(read.IsOk && read.Value.Row["note"].IsNull, "a strong read lacks an acknowledged value");
+    }
+
+    [Fact]
     [ShowsPlantedBug("columns.checks-without-fence", "Not found: the row k has no value in v")]
     public void A_null_from_a_node_that_missed_the_check_is_found()
     {
