@@ -87,6 +87,22 @@ internal sealed class TransactionCoordinator
         return Fail(GatewayServices.Deadline("the transaction conflicted with other transactions until its deadline; nothing was written"));
     }
 
+    /// <summary>Makes no attempt. Returns the outcome of an earlier attempt of the request, or else records a refusal.</summary>
+    public async Task<GeoResult<TransactionResult>> RefuseUnlessCommittedAsync(RangeOutcome.Refused refusal)
+    {
+        for (var round = 0; !_scope.IsOver; round++)
+        {
+            if (await RefuseAsync(refusal) is { } ended)
+            {
+                return ended;
+            }
+
+            await _core.BackOffAsync(_scope, round);
+        }
+
+        return Fail(Unknown());
+    }
+
     // Null when another attempt is needed.
     private async Task<GeoResult<TransactionResult>?> AttemptAsync()
     {

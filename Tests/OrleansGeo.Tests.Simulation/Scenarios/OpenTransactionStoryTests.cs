@@ -136,6 +136,39 @@ public sealed class OpenTransactionStoryTests
         Assert.Equal(done.Result.CommitTimestamp, versions[0]);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_commit_that_is_repeated_after_a_table_changed_gets_its_true_outcome(bool isCommitted)
+    {
+        var id = Begin(West);
+        Expect(Step(West, id, Scan(TransactionStory.Near)));
+        Expect(Step(West, id, new TransactionStep.Write([new("far", TransactionStory.PutOf("other", 1))])));
+        _story.Host.RunFor(1_000);
+        _story.Lose(passing => passing.To.Value == West && passing.Outcome is RangeOutcome.IntentsWritten or RangeOutcome.CurrentRecord
+            || (!isCommitted && passing.Operation is RangeOperation.Versioned { Operation: RangeOperation.WriteIntents }));
+        Assert.Equal(GeoErrorKind.OutcomeUnknown, Step(West, id, new TransactionStep.Commit(), timeoutMs: 1_000).Error?.Kind);
+        _story.LoseNothing();
+        var change = new TableChange([new("note", DatumType.String)]);
+        Expect(_story.Host.Ask(1, store => store.ChangeTableAsync(TransactionStory.Near, change, RequestOptions.Default, default)));
+        Assert.Equal(isCommitted ? null : "transaction-conflict", Step(West, id, new TransactionStep.Commit()).Error?.Code);
+        Assert.Equal(isCommitted, _story.Host.Read(1, TransactionStory.Far, "other").IsOk);
+    }
+
+    [Fact]
+    public void A_commit_stays_in_doubt_when_its_repetition_fails()
+    {
+        var id = Begin(West);
+        Expect(Step(West, id, Scan(TransactionStory.Near)));
+        Expect(Step(West, id, new TransactionStep.Write([new("far", TransactionStory.PutOf("other", 1))])));
+        _story.Host.RunFor(1_000);
+        _story.Lose(passing => passing.To.Value == West && passing.Outcome is RangeOutcome.IntentsWritten or RangeOutcome.CurrentRecord);
+        Assert.Equal(GeoErrorKind.OutcomeUnknown, Step(West, id, new TransactionStep.Commit(), timeoutMs: 1_000).Error?.Kind);
+        _story.Lose(passing => passing.From.Value == West);
+        Assert.Equal(GeoErrorKind.RegionUnavailable, Step(West, id, new TransactionStep.Commit(), timeoutMs: 1_000).Error?.Kind);
+        Assert.Equal("transaction-in-doubt", Step(West, id, new TransactionStep.Rollback()).Error?.Code);
+    }
+
     [Fact]
     public void A_strict_commit_after_a_scan_is_found_when_repeated()
     {

@@ -79,6 +79,6 @@ internal sealed class OpenBody : ITransactionBody
 
     private bool IsExpired(Key key) => _transaction.Rows.GetValueOrDefault(key) is { IsExpired: true };
 
-    // No single row is known to be the cause.
-    private static RangeOutcome.Refused Changed { get; } = new(-1, RefusalReason.Check, HlcTimestamp.Zero);
+    /// <summary>A refusal of which no single row is known to be the cause.</summary>
+    public static RangeOutcome.Refused Changed { get; } = new(-1, RefusalReason.Check, HlcTimestamp.Zero);
 }

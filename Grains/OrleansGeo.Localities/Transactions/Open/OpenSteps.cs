@@ -292,7 +292,15 @@ internal sealed class OpenSteps(
         if (!body.Plan.Writes.IsEmpty)
         {
             var name = new RequestName(transaction.Handle.Id, RowWrites.NoBody, s_nameKeptMs);
-            var made = await new TransactionCoordinator(core, resolver, transactionReads, scope, body, name, isNamed: true).RunAsync();
+            var coordinator = new TransactionCoordinator(core, resolver, transactionReads, scope, body, name, isNamed: true);
+            var made = await coordinator.RunAsync();
+            if (transaction.IsInDoubt && GatewayServices.IsOutdated(made.Error))
+            {
+                // The earlier commit may have succeeded before the table changed. Its outcome is found without a schema version.
+                scope.Tables = null;
+                made = await coordinator.RefuseUnlessCommittedAsync(OpenBody.Changed);
+            }
+
             return new(made.IsOk ? new TransactionAnswer.Committed(made.Value) : null, made.Error, made.Meta);
         }
 

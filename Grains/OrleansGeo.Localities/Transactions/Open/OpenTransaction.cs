@@ -51,6 +51,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     public string Database => database;
 
+    /// <summary>True once a commit had an unknown outcome. A later commit that fails does not show what happened to that one.</summary>
+    public bool IsInDoubt { get; set; }
+
     public bool IsStrict => begin.Isolation == TransactionIsolation.Strict;
 
     public bool IsReadOnly => begin.ReadOnly || begin.AsOf is not null;

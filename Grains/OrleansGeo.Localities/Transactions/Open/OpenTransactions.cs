@@ -99,7 +99,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             return scope.Fail<TransactionAnswer>(refused);
         }
 
-        if (entry.IsInDoubt && step is not TransactionStep.Commit)
+        if (entry.Transaction.IsInDoubt && step is not TransactionStep.Commit)
         {
             return scope.Fail<TransactionAnswer>(OpenTransactionErrors.InDoubt());
         }
@@ -135,7 +135,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
 
     private static void Note(Entry entry, TransactionStep step, GeoResult<TransactionAnswer> result)
     {
-        entry.IsInDoubt = step is TransactionStep.Commit && result.Error is { Kind: GeoErrorKind.OutcomeUnknown };
+        entry.Transaction.IsInDoubt |= step is TransactionStep.Commit && result.Error is { Kind: GeoErrorKind.OutcomeUnknown };
         entry.Ended = (result.Value, step) switch
         {
             (TransactionAnswer.Committed committed, _) => new(step, committed, null),
@@ -271,9 +271,6 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         public long Bytes { get; set; }
 
         public Ending? Ended { get; set; }
-
-        // A commit was requested, and its outcome is not known yet.
-        public bool IsInDoubt { get; set; }
 
         // The previous step, if it had an idempotency key and succeeded.
         public (string Key, ImmutableArray<byte> Hash, TransactionAnswer Answer)? Last { get; set; }
