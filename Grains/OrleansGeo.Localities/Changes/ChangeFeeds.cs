@@ -274,7 +274,9 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
     {
         if (TimeToNextWindow() == TimeSpan.Zero)
         {
-            _window = (core.Host.ClockAgo(core.Host.ClosedTargetMs + ClosedDelayMs), core.Host.Time.GetTimestamp());
+            // On a node that has just started, the past may be computed from a wall clock that is far ahead.
+            var end = core.Host.ClockAgo(core.Host.ClosedTargetMs + ClosedDelayMs);
+            _window = (HlcTimestamp.Earlier(end, core.Host.Clock), core.Host.Time.GetTimestamp());
             _recentEnds.Enqueue(_window.Value.End);
             if (_recentEnds.Count > RecentEndsMax)
             {

@@ -18,6 +18,27 @@ public sealed class WrongClockTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public void A_starting_node_reads_at_no_time_of_its_wrong_clock(bool isFeed)
+    {
+        var (host, wrong) = (new ScenarioHost(810_009, syncMicros: 200), new NodeId(8));
+        var request = new ChangeRequest(s_zonal.Database, s_zonal.Table, ChangeStart.Now);
+        var start = new ChangeStart.After(Ok(host.Ask(4, store => store.ReadChangesAsync(request, s_patient, default))).Cursor);
+        host.Crash([wrong]);
+        host.Cluster.JumpClock(wrong, 300_000);
+        host.Cluster.Net.Loses = static (_, message) => message is ClockReport;
+        host.Restart([wrong]);
+        host.RunFor(1_000);
+        var meta = isFeed
+            ? host.Ask(wrong.Value, store => store.ReadChangesAsync(request with { Start = start }, s_patient, default)).Meta
+            : host.Read(wrong.Value, s_zonal, "k", new ReadBound.Exact(0)).Meta;
+        var limitMs = host.Time.GetUtcNow().ToUnixTimeMilliseconds() + 15_000;
+        Assert.InRange(meta.ReadTimestamp?.WallMillis ?? 0, 0, limitMs);
+        Assert.All(host.Nodes, node => Assert.InRange(host.NodeOf(node).Clock.Peek().WallMillis, 0, limitMs));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     [ShowsPlantedBug(TrustedWallClock.BugTrustsOwnClock, "is 364 days ahead", true)]
     public void A_wrong_clock_of_a_node_that_hears_no_peer_does_not_spread(bool isCutOff)
     {
