@@ -125,7 +125,7 @@ internal sealed class RangeLoad(RangeId range, MonoTime createdAt)
         var starts = new SortedSet<Key>();
         foreach (var request in requests)
         {
-            starts.Add(request.Start);
+            starts.Add(RowAt(request.Start));
         }
 
         (Key? best, var most, var before) = (null, (half - 1) / ShareMin, within.Start);
@@ -147,6 +147,11 @@ internal sealed class RangeLoad(RangeId range, MonoTime createdAt)
 
         return best;
     }
+
+    // A scan continues directly after a row. That key cannot be shortened, so every node would learn the whole key of the row.
+    private static Key RowAt(Key start) =>
+        start.Span is [.. var row, 0] && !TableKeys.TryDecodeRow(start.Span, out _, out _, out _)
+        && TableKeys.TryDecodeRow(row, out _, out _, out _) ? new(row.ToArray()) : start;
 
     private static int SmallerSide(ReadOnlySpan<KeySpan> requests, Key at)
     {

@@ -65,6 +65,13 @@ public sealed class RangeLoadTests
     }
 
     [Fact]
+    public void The_key_does_not_show_the_row_after_which_a_scan_continues()
+    {
+        var (left, right) = (Text("anna@example.org"), new KeySpan(Text("maria@example.org").End, s_range.End));
+        Assert.Equal(Text("m").Start, Choose(200, i => i % 2 == 0 ? left : right));
+    }
+
+    [Fact]
     public void Only_a_load_that_stays_above_the_limit_is_high()
     {
         var load = new RangeLoad(new(9), default);
