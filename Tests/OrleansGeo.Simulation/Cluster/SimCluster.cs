@@ -64,11 +64,11 @@ public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
             },
             this);
         Residency = new(this);
-        Writing += Residency.Check;
+        Writing = Residency.Check;
     }
 
-    /// <summary>Raised with the key and the value of every pair that a node writes to its disk.</summary>
-    internal event Action<EmbeddedNode, ReadOnlySpan<byte>, ReadOnlySpan<byte>> Writing;
+    /// <summary>Called with the key and the value of every pair that a node writes to its disk.</summary>
+    internal Action<EmbeddedNode, ReadOnlySpan<byte>, ReadOnlySpan<byte>> Writing { get; set; }
 
     /// <summary>Checks that rows stay in their super region.</summary>
     public Residency Residency { get; }

@@ -109,7 +109,13 @@ internal sealed class DiskFullOfRows : BulkFeature
     {
         await DelayAsync(1, 6_000);
         _full = PickNode();
-        Cluster.DiskOf(_full).CapacityBytes = Cluster.DiskOf(_full).UsedBytes + (FreeBytesMin / 4) - 1;
+        var disk = Cluster.DiskOf(_full);
+        if (disk.UsedBytes < s_keys.Length * RowBytes)
+        {
+            return; // The node does not have the rows, so their deletion would free nothing.
+        }
+
+        disk.CapacityBytes = disk.UsedBytes + (FreeBytesMin / 4) - 1;
         Run.Note($"the disk of {_full} is full");
         await DelayAsync(1_000, 6_000);
         foreach (var key in s_keys)
