@@ -12,6 +12,14 @@ namespace OrleansGeo.Ranges;
 // - By a message from a leader that counts this node as a member. The replica has no state, does not vote, and waits for a snapshot.
 public sealed partial class Node
 {
+    /// <summary>Test builds only: a request for a vote is lost if it arrives before the split that creates its range is applied.</summary>
+    public const string BugLosesEarlyVotes = "splits.loses-early-votes";
+
+    private const int EarlyVotesMax = 1_024;
+
+    // The first leader of a split's right half asks for votes as soon as it has applied the split, which may be before its followers have.
+    private readonly Dictionary<RangeId, Message> _earlyVotes = [];
+    private readonly RangeIdPool _rangeIds;
     private readonly HashSet<RangeId> _publishing = [];
     private readonly Dictionary<RangeId, MonoTime> _grantsOfRemoved = [];
 
@@ -42,6 +50,11 @@ public sealed partial class Node
         if (isFirst && leader == Id)
         {
             replica.CampaignAtBirth();
+        }
+
+        if (_earlyVotes.Remove(id, out var vote))
+        {
+            Timers.At(Clock.Mono(), () => Post(vote));
         }
 
         _turn.NeedsSync();
@@ -123,7 +136,7 @@ public sealed partial class Node
     {
         try
         {
-            if (await AllocateRangeIdAsync() is { } id)
+            if (await _rangeIds.TakeAsync(ReserveRangeIdsAsync) is { } id)
             {
                 var split = new RangeOperation.Split(at, id).RoutedTo(replica.Descriptor!);
                 await CallAsync(Id, replica.Id, split, TimeSpan.FromSeconds(10), CancellationToken.None);
@@ -135,7 +148,7 @@ public sealed partial class Node
         }
     }
 
-    private async Task<RangeId?> AllocateRangeIdAsync()
+    private async Task<long?> ReserveRangeIdsAsync(int count)
     {
         var leader = LeaderHint(SystemKeys.RangeId);
         if (!leader.IsSome)
@@ -153,9 +166,9 @@ public sealed partial class Node
 
         var next = SystemRecords.DecodeNextId(value);
         var write = new KeyWrite(
-            WriteKind.Put, SystemKeys.NextId, SystemRecords.EncodeNextId(next + 1), Precondition.None with { IfMatch = [found.Version] });
+            WriteKind.Put, SystemKeys.NextId, SystemRecords.EncodeNextId(next + count), Precondition.VersionIs(found.Version));
         var answer = await CallAsync(leader, SystemKeys.RangeId, SystemWrite(write), timeout, CancellationToken.None);
-        return answer.Outcome is RangeOutcome.Written ? new RangeId(next) : null;
+        return answer.Outcome is RangeOutcome.Written ? next : null;
     }
 
     /// <summary>A write of one system record, with a request id of its own.</summary>
@@ -219,6 +232,16 @@ public sealed partial class Node
         if (replica is not null)
         {
             return null;
+        }
+
+        if (message.Kind == MessageKind.Vote && !PlantedBug.Is(BugLosesEarlyVotes))
+        {
+            if (_earlyVotes.Count == EarlyVotesMax)
+            {
+                _earlyVotes.Clear();
+            }
+
+            _earlyVotes[message.Range] = message;
         }
 
         if (message.Kind is not (MessageKind.Append or MessageKind.SnapshotOffer) || IsNoMember(message.Range) || IsReplaced(message.Range))

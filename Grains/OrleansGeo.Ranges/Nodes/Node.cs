@@ -57,6 +57,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         GarbageCollector = new(this);
         Rebalancer = new(this);
         Space = new(this);
+        _rangeIds = new(parts.Time);
         Upgrade = new(this);
         ClockMeasurement = new(this);
         Admission = new(this, BeginWork);
@@ -304,7 +305,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
                 Messages.Add(message);
             }
         }
-        else if (_replicas.TryGetValue(message.Range, out var replica))
+        else if (_replicas.TryGetValue(message.Range, out var replica) && !replica.Stopped)
         {
             Enter(replica, message, static (replica, message) => replica.Receive(message));
         }

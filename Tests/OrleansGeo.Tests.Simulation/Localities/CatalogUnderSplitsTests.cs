@@ -33,4 +33,31 @@ public sealed class CatalogUnderSplitsTests
             }
         }
     }
+
+    [Fact]
+    public void A_distant_node_creates_a_table_while_a_leader_splits_by_itself()
+    {
+        var host = new ScenarioHost(840_001, syncMicros: 200);
+        var (table, region) = (new TableRef("geo", "near"), ScenarioHost.RegionOf(host.NodeOf(new(1)).LeaderHint(SystemKeys.RangeId)));
+        host.CreateTable(table, SurvivalGoal.Zone, new TableLocality.Regional(region));
+        host.RunFor(1_000);
+        var (range, leader) = (host.RangeOf(table), host.Cluster.Cluster.Nodes[host.LeaseholderOf(table)]);
+        var distant = host.Nodes.Last(node => ScenarioHost.RegionOf(node) != region).Value;
+        var isOver = false;
+        host.Begin(async () =>
+        {
+            for (var key = 9_999; !isOver; key--)
+            {
+                var at = TableKeys.Row(range.PartitionId, TableKeys.PrimaryIndex, Datum.FromString($"{key}"));
+                leader.Scheduler!.Post(_ => leader.Node!.AskSplit(leader.Node.Replicas[range.Id], at), null);
+                await Task.Delay(TimeSpan.FromMilliseconds(20), host.Time);
+            }
+        });
+        host.RunFor(1_000);
+
+        TableSpec spec = new("new", [new("k", DatumType.String, Nullable: false)], ["k"], new TableLocality.Regional());
+        Ok(host.Ask(distant, store => store.CreateTableAsync("geo", spec, new(TimeSpan.FromSeconds(5)), default)));
+        isOver = true;
+        Assert.True(leader.Node!.Replicas.Count > 10, "the range was not split");
+    }
 }
