@@ -118,8 +118,8 @@ public sealed class SplitTests
     [Theory]
     [InlineData(SurvivalGoal.Zone, 20, 0)]
     [InlineData(SurvivalGoal.Region, 200, 0)]
-    [InlineData(SurvivalGoal.Region, 200, 5_000)]
-    [ShowsPlantedBug(Node.BugLosesEarlyVotes, "ms instead of", SurvivalGoal.Region, 200, 5_000)]
+    [InlineData(SurvivalGoal.Region, 210, 5_000)]
+    [ShowsPlantedBug(Node.BugLosesEarlyVotes, "ms instead of", SurvivalGoal.Region, 210, 5_000)]
     public void A_split_delays_writes_to_its_right_half_only_briefly(SurvivalGoal goal, int delayMsMax, int commitDelayMicros)
     {
         var table = goal == SurvivalGoal.Zone ? ScenarioHost.Zonal : ScenarioHost.Regional;
@@ -140,7 +140,7 @@ public sealed class SplitTests
         _host.RunFor(1_000);
         usualMs = longestMs;
 
-        // With a delay, followers are asked for their votes before they know that the split is committed.
+        // With a delay, followers are asked for their votes before they know that the split is committed. It applies twice.
         _host.Cluster.Net.Delays = message =>
             message is Message { Kind: MessageKind.Append } append && append.Range == range.Id ? commitDelayMicros : 0;
         var split = new RangeOperation.Split(
