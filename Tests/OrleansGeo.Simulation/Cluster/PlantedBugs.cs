@@ -78,5 +78,12 @@ public static class PlantedBugs
         new("consensus.promotes-early", Scenario.Fleet),
         new("placement.shares-zone", Scenario.Fleet),
         new("placing.never-dead", Scenario.Fleet),
+        new("locality.reads-past-with-current-partitions", Scenario.Swarm),
+        new("locality.gathers-outside-super-region", Scenario.Swarm),
+        new("clock.trusts-own-wall-clock", Scenario.Swarm),
+        new("entries.have-no-limit", Scenario.Swarm),
+        new("snapshots.refused-keeps-turn", Scenario.Swarm),
+        new("survival.counts-lagging-voters", Scenario.Swarm),
+        new("storage.full-node-stays-full", Scenario.Swarm),
     ];
 }

@@ -115,7 +115,7 @@ internal sealed class DiskFullOfRows : BulkFeature
             return; // The node does not have the rows, so their deletion would free nothing.
         }
 
-        disk.CapacityBytes = disk.UsedBytes + (FreeBytesMin / 4) - 1;
+        disk.CapacityBytes = disk.UsedBytes + (FreeBytesMin / 8);
         Run.Note($"the disk of {_full} is full");
         await DelayAsync(1_000, 6_000);
         foreach (var key in s_keys)

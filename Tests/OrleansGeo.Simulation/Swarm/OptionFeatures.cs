@@ -40,10 +40,12 @@ internal sealed class Witnesses : SwarmFeature
 /// <summary>The rows of one table belong to super regions: to both of them, or all to one.</summary>
 internal sealed class SuperRegions : SwarmFeature
 {
+    public override double Chance => 0.3;
+
     public override SimRunOptions? Configure(SimRunOptions options)
     {
         var grouped = options.InSuperRegions() with { Faults = options.Faults, Churn = false, TimeUntilDeadMicros = null };
-        var home = Prng.Chance(0.3) ? null : grouped.SuperRegions[Prng.Chance(0.3) ? 0 : 1];
+        var home = Prng.Chance(0.2) ? null : grouped.SuperRegions[Prng.Chance(0.2) ? 0 : 1];
         return options.Witness ? null : grouped with
         {
             OnlyHome = home,

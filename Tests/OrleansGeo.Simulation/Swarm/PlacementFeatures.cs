@@ -11,7 +11,7 @@ internal sealed class LocalityChanges : SwarmFeature
     private const string Changed = "localities changed";
     private int _columns;
 
-    public override double Chance => 0.35;
+    public override double Chance => 0.45;
 
     public override IEnumerable<string> Events => [Changed];
 

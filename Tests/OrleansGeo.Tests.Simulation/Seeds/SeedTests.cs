@@ -42,6 +42,7 @@ public sealed partial class SeedTests(ITestOutputHelper output)
         ("merges", 1, 64),
         ("changes", 1, 32),
         ("lost-merges", 1, 6),
+        ("swarm", 1, 120),
     ];
 
     public static TheoryData<string, int, int> Series => [.. s_series];
