@@ -31,18 +31,24 @@ internal abstract class RestoringFeature : SwarmFeature
     }
 
     /// <summary>
-    /// Runs an operation to its end. False if it was refused, or failed because the versions of its moment were collected.
+    /// Runs an operation to its end. False if it was refused. It may fail only if the versions of its moment are collected, or if a change
+    /// of the catalog has meanwhile bound its rows to a region.
     /// </summary>
     protected async Task<bool> CompleteAsync(string what, Func<IGeoStore, RequestOptions, Task<GeoResult<OperationInfo>>> begin)
     {
+        var before = RecordVersions();
         var ended = await TryAsync(what, begin) is { } begun ? await EndOfAsync(begun) : null;
-        if (ended is { State: not OperationState.Done } && !CollectsVersions)
+        var isBound = ended?.Failure?.Contains("must stay in", StringComparison.Ordinal) == true && !before.SequenceEqual(RecordVersions());
+        if (ended is { State: not OperationState.Done } && !CollectsVersions && !isBound)
         {
             Fail($"{ended}");
         }
 
         return ended?.State == OperationState.Done;
     }
+
+    private List<HlcTimestamp> RecordVersions() =>
+        [Cluster.View.Databases[SimRun.Database].Version, .. Run.Tables.Select(table => Cluster.View.FindTable(table)!.Version)];
 }
 
 /// <summary>A full backup, often an incremental one, and a restore into another database, with a storage that sometimes fails.</summary>
