@@ -76,6 +76,7 @@ public abstract class SiloStoreConformance(IGeoStore shared) : GeoStoreConforman
 }
 
 /// <summary>Three silos and a client outside them. Orleans carries all messages and requests.</summary>
+[Long]
 public sealed class OrleansStoreConformance(OrleansStoreConformance.Silos silos)
     : SiloStoreConformance(silos.Store), IClassFixture<OrleansStoreConformance.Silos>
 {

@@ -28,6 +28,7 @@ public sealed class SiloProcessTests(PostgresFixture fixture) : IDisposable
     }
 
     [Fact]
+    [Long]
     public async Task Silos_without_one_database_form_a_cluster_and_replace_a_killed_silo()
     {
         var settings = await PrepareAsync(3, PostgresDatabases.Clustering(fixture.Servers));

@@ -8,6 +8,7 @@ namespace OrleansGeo.Tests.Orleans.Clustering;
 
 /// <summary>The documented recovery of system data, with geo-silo processes and PostgreSQL servers.</summary>
 [Collection(PostgresServers.Name)]
+[Long]
 public sealed class SystemRecoveryProcessTests(PostgresFixture fixture) : IDisposable
 {
     private const string Rows = "/v1/databases/geo/tables/city/rows";
