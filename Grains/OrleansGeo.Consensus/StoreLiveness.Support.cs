@@ -25,6 +25,10 @@ public sealed partial class StoreLiveness
     public HlcTimestamp AcknowledgedBound(NodeId peer) =>
         peer == _self ? DurableLimit : _received.TryGetValue(peer, out var supporter) ? supporter.Bound : HlcTimestamp.Zero;
 
+    /// <summary>True if a heartbeat names support from this node of which this node has no record. It has lost its disk then.</summary>
+    public bool ShowsLostDisk(LivenessMessage message) =>
+        !message.IsReply && message.Epoch != default && !_given.ContainsKey(message.From);
+
     /// <summary>True if the peer supports this node but reserves no bound, because this node's clock is too far ahead.</summary>
     public bool RefusesBounds(NodeId peer, MonoTime now) =>
         _received.TryGetValue(peer, out var supporter) && now < supporter.Until && supporter.RefusesBounds;

@@ -49,14 +49,10 @@ internal sealed class RangeAvailability(IGatewayHost host)
     }
 
     /// <summary>Returns why the range does not meet its survival goal now; null when it does.</summary>
-    public string? Shortfall(RangeDescriptor range)
-    {
-        var shortfall = GoalCheck.Evaluate(FitPlaces(range.Id, range.Configuration.Voters), range.Goal);
-        shortfall ??= range.Configuration.IsJoint
-            ? GoalCheck.Evaluate(FitPlaces(range.Id, range.Configuration.OutgoingVoters), range.Goal)
-            : null;
-        return shortfall ?? (range is { IsWitnessLogTruncated: true, Goal: SurvivalGoal.Region } ? RangePlanner.WitnessLogTruncated : null);
-    }
+    public string? Shortfall(RangeDescriptor range) => Shortfall(range, voters => FitPlaces(range.Id, voters));
+
+    /// <summary>Returns the same as <see cref="Shortfall(RangeDescriptor)"/>, but counts every voter whose node is live.</summary>
+    public string? ShortfallOfLiveNodes(RangeDescriptor range) => Shortfall(range, Places);
 
     /// <summary>Describes a range that has lost its quorum, for users.</summary>
     public LostRange Lost(RangeDescriptor range, string table) => new(
@@ -110,6 +106,13 @@ internal sealed class RangeAvailability(IGatewayHost host)
         }
 
         return unfit;
+    }
+
+    private static string? Shortfall(RangeDescriptor range, Func<ImmutableArray<NodeId>, List<VoterPlace>> places)
+    {
+        var shortfall = GoalCheck.Evaluate(places(range.Configuration.Voters), range.Goal);
+        shortfall ??= range.Configuration.IsJoint ? GoalCheck.Evaluate(places(range.Configuration.OutgoingVoters), range.Goal) : null;
+        return shortfall ?? (range is { IsWitnessLogTruncated: true, Goal: SurvivalGoal.Region } ? RangePlanner.WitnessLogTruncated : null);
     }
 
     private (int Lost, int Dead) Count(ImmutableArray<NodeId> voters)

@@ -9,6 +9,10 @@ namespace OrleansGeo.Ranges;
 /// Any two such majorities share a node, and a node records only one disk for each seed. So a second disk is never admitted, whichever
 /// nodes are down. Older builds recorded no disks; a node that has ever given support to the seed refuses it, too.
 /// </para>
+/// <para>
+/// If most seeds lose their disks together, they admit each other. Such a seed stops at a late refusal, and at the first heartbeat of a
+/// node that still has its support, before it answers.
+/// </para>
 /// </summary>
 internal sealed class SeedAdmission(Node node, Action admitted)
 {
@@ -22,12 +26,13 @@ internal sealed class SeedAdmission(Node node, Action admitted)
     private const long ReportMicros = 60_000_000;
 
     private readonly SortedSet<NodeId> _granted = [];
-    private ulong? _disk = PlantedBug.Is(BugStartsUnasked) ? null : NodeStore.ReadDisk(node.Storage, LocalKeys.PendingDisk);
+    private readonly ulong? _disk = PlantedBug.Is(BugStartsUnasked) ? null : NodeStore.ReadDisk(node.Storage, LocalKeys.PendingDisk);
     private MonoTime _reportAt = node.Clock.Mono().AddMicros(FirstReportMicros);
     private bool _isGranted;
+    private bool _isAdmitted;
 
     /// <summary>True while this node waits to be admitted.</summary>
-    public bool IsPending => _disk is not null;
+    public bool IsPending => _disk is not null && !_isAdmitted;
 
     /// <summary>Asks the other seeds until they admit this node. A node that was admitted before starts at once.</summary>
     public void Start()
@@ -52,15 +57,25 @@ internal sealed class SeedAdmission(Node node, Action admitted)
         }
         else if (message.Disk == _disk && message.Kind == SeedAdmissionKind.Refused)
         {
-            throw new NodeExcludedException(
-                $"Node {node.Identity.Name} has run before with other data, as node {NameOf(from)} knows. Without that data it would "
-                + "forget its votes, and acknowledged writes could be lost. Start it with its data, or replace it by a node with a new "
-                + "name and an empty disk. To begin a new cluster, delete the data of all its nodes.");
+            throw LostDisk(from);
         }
         else if (message.Disk == _disk)
         {
             _granted.Add(from);
             EndIfGranted();
+        }
+    }
+
+    /// <summary>Checks the heartbeats of an envelope. Call it before anything else of the envelope is processed.</summary>
+    /// <exception cref="NodeExcludedException">This node has run with another disk.</exception>
+    public void Check(Envelope envelope)
+    {
+        foreach (var message in envelope.Liveness)
+        {
+            if (node.Liveness.ShowsLostDisk(message) && !PlantedBug.Is(BugStartsUnasked))
+            {
+                throw LostDisk(message.From);
+            }
         }
     }
 
@@ -76,7 +91,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
             batch.Delete(LocalKeys.PendingDisk);
             node.WriteDurably(batch, () =>
             {
-                _disk = null;
+                _isAdmitted = true;
                 admitted();
             });
         }
@@ -135,6 +150,11 @@ internal sealed class SeedAdmission(Node node, Action admitted)
 
     private void Send(NodeId to, SeedAdmissionKind kind, ulong disk) =>
         node.Messages.SendAlone(to, new SeedAdmissionMessage { Kind = kind, Disk = disk });
+
+    private NodeExcludedException LostDisk(NodeId witness) => new(
+        $"Node {node.Identity.Name} has run before with other data, as node {NameOf(witness)} knows. Without that data it would forget its "
+        + "votes, and acknowledged writes could be lost. Start it with its data, or replace it by a node with a new name and an empty "
+        + "disk. To begin a new cluster, stop all nodes of the old one and delete their data.");
 
     private string NameOf(NodeId seed) => node.System.Nodes.TryGetValue(seed, out var record) ? record.Name : seed.ToString();
 }

@@ -14,8 +14,8 @@ public sealed partial class Node
     // For each range whose replica has failed: the time of its last failure, and the delay of the restart after it.
     private readonly Dictionary<RangeId, (MonoTime At, long WaitMicros)> _failures = [];
 
-    // For each range whose replica has failed: the entry that it would have applied next, and whether it had failed there before.
-    private readonly SortedDictionary<RangeId, (LogIndex Index, bool IsAgain)> _failedAt = [];
+    // For each range whose replica has failed: the entry that it was applying, if any, and whether it had failed there before.
+    private readonly SortedDictionary<RangeId, (LogIndex? Index, bool IsAgain)> _failedAt = [];
 
     // Replicas that were created in this turn. They are in storage only after its end. Each comes with the hard state of the previous
     // replica.
@@ -62,8 +62,8 @@ public sealed partial class Node
             if (!replica.HasFailed)
             {
                 replica.HasFailed = true;
-                var next = replica.Applied.Next;
-                _failedAt[replica.Id] = (next, _failedAt.TryGetValue(replica.Id, out var last) && last.Index == next);
+                var last = _failedAt.GetValueOrDefault(replica.Id);
+                _failedAt[replica.Id] = replica.Applying is { } entry ? (entry, last.Index == entry) : last;
                 Events.ReplicaStopped(this, replica.Id, failure);
                 Enter(replica, 0, static (replica, _) => replica.Stop());
 

@@ -81,6 +81,9 @@ public sealed partial class Node : IVoterView
         return left;
     }
 
+    /// <summary>True if a timestamp of a peer was rejected within the last minute. Its votes do not count then.</summary>
+    internal bool RejectsClockOf(NodeId peer) => _clocksRefused.TryGetValue(peer, out var until) && Clock.Mono() < until;
+
     private void ObserveClock(LivenessMessage message)
     {
         var (peer, timestamp) = (message.From, message.Clock);

@@ -64,6 +64,12 @@ public sealed partial class Node
     {
         var before = System;
         System = view;
+        if (view.Version > before.Version)
+        {
+            NodeStore.PutIdentity(_turn.Batch, Identity, _turn.Buffer, view.Version);
+            ScheduleTurn();
+        }
+
         if (!ReferenceEquals(before.Nodes, view.Nodes))
         {
             Peers = [.. view.Nodes.Keys.Where(node => node != Id)];

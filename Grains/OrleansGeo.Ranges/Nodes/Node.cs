@@ -165,14 +165,6 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         var incarnation = await NodeStore.RaiseIncarnationAsync(parts.Storage);
         var node = new Node(options, identity, incarnation, NodeStore.ReadLimit(parts.Storage), parts);
         node.Load();
-        if (node.System.Version > ClusterVersions.Newest)
-        {
-            node.Dispose();
-            throw new StorageUnavailableException(
-                $"The cluster of node {options.Name} has version {(int)node.System.Version}, and this build reads up to "
-                + $"{(int)ClusterVersions.Newest}; use a newer build.");
-        }
-
         node.Admission.Start();
         node.ScheduleTurn();
         node.Metrics?.Show(node);
@@ -207,6 +199,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
             return;
         }
 
+        Admission.Check(envelope);
         if (Admission.IsPending && envelope.Messages is not [SeedAdmissionMessage or ClockReport])
         {
             return;

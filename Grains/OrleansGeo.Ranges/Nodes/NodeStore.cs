@@ -9,7 +9,9 @@ namespace OrleansGeo.Ranges;
 /// </summary>
 public static class NodeStore
 {
-    private const byte FormatVersion = 1;
+    // The format of the data is the cluster version that the node has seen. So a build refuses data of a cluster that has outgrown it,
+    // even if it knows no cluster version.
+    private const byte FormatVersion = (byte)ClusterVersions.Newest;
 
     /// <summary>The term in which every range begins. It is below that of the first election.</summary>
     internal static Term FirstTerm { get; } = new(1);
@@ -100,9 +102,11 @@ public static class NodeStore
     /// <summary>True if the node has asked to join its cluster and is not a member yet.</summary>
     internal static bool IsJoining(IStorageEngine storage) => storage.TryGet(LocalKeys.JoinToken, out _) && !IsInitialised(storage);
 
-    private static void PutIdentity(WriteBatch batch, NodeIdentity identity, CodecWriter buffer)
+    internal static void PutIdentity(
+        WriteBatch batch, NodeIdentity identity, CodecWriter buffer, ClusterVersion version = ClusterVersion.Initial)
     {
-        buffer.WriteByte(FormatVersion);
+        buffer.Clear();
+        buffer.WriteByte((byte)version);
         buffer.WriteString(identity.ClusterId);
         buffer.WriteInt32(identity.Node.Value);
         buffer.WriteString(identity.Name);

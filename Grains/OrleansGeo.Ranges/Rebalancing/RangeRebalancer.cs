@@ -89,7 +89,11 @@ internal sealed class RangeRebalancer
             return false;
         }
 
-        if (Plan(replica) is not null && _isWaiting.Add(replica.Id))
+        if (Plan(replica) is null)
+        {
+            _moves.Remove(replica.Id);
+        }
+        else if (_isWaiting.Add(replica.Id))
         {
             _waiting.Add((Urgency(replica), _turn++), replica.Id);
             Begin();
@@ -223,7 +227,7 @@ internal sealed class RangeRebalancer
     private bool IsPaused(RangeDescriptor range) =>
         _paused.Count > 0 && !range.Configuration.IsJoint && _node.System.TableOf(range.PartitionId)?.Info is { } table
         && (_paused.Contains((table.Database, null)) || _paused.Contains((table.Database, table.Spec.Name)))
-        && _availability.Shortfall(range) is null && !PlantedBug.Is(BugNeverPauses);
+        && _availability.ShortfallOfLiveNodes(range) is null && !PlantedBug.Is(BugNeverPauses);
 
     private int Urgency(RangeReplica replica) =>
         replica.Id == SystemKeys.RangeId ? 0

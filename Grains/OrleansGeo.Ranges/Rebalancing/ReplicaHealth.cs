@@ -29,7 +29,7 @@ internal sealed class ReplicaHealth(Node node)
         }
 
         // The system range has a reserve of space.
-        return (range == SystemKeys.RangeId || !node.Liveness.IsLowOnSpace(member))
+        return (range == SystemKeys.RangeId || !node.Liveness.IsLowOnSpace(member)) && !node.RejectsClockOf(member)
             && (_reports.Count == 0 || !IsReported(new(range, member)));
     }
 
@@ -50,7 +50,7 @@ internal sealed class ReplicaHealth(Node node)
 
         (_sent, _repeatAt) = (unfit, now.AddMicros(RepeatMicros));
         Receive(node.Id, new() { Replicas = unfit });
-        foreach (var peer in node.System.Version >= ClusterVersion.TaggedFields ? node.Peers : [])
+        foreach (var peer in node.Peers)
         {
             node.Messages.SendAlone(peer, new UnfitReplicas { Replicas = unfit }, Lane.Normal);
         }

@@ -31,9 +31,13 @@ internal sealed partial class RangeReplica
     private LogIndex _storedApplied;
     private bool _storesApplied;
 
+    /// <summary>The entry that is being applied; null between entries. It shows at which one a replica has failed.</summary>
+    public LogIndex? Applying { get; private set; }
+
     private void Apply(in LogEntry entry, WanPath? path, GroupCommitBatch turn)
     {
         Invariant.Holds(entry.Index == _applied.Next);
+        Applying = entry.Index;
 
         switch (entry.Kind)
         {
@@ -51,7 +55,7 @@ internal sealed partial class RangeReplica
                 break;
         }
 
-        _applied = entry.Index;
+        (_applied, Applying) = (entry.Index, null);
         _node.Counters.Applied++;
         var now = _node.Clock.Mono();
         _core.Applied(entry.Index, now);

@@ -27,6 +27,8 @@ internal sealed partial class RangeReplica
     /// </summary>
     public bool IsRetired { get; set; }
 
+    private bool EndsAtFailingEntry => _applied < _core.LastIndex && _node.FailingEntry(Id) == _applied.Next;
+
     /// <summary>Ends the replica. Callers that wait for a write learn that its outcome is unknown.</summary>
     public void MarkReplaced()
     {
@@ -51,6 +53,11 @@ internal sealed partial class RangeReplica
     {
         Stop();
         ReplicaStore.PutApplied(turn.Batch, _appliedKey, _applied, turn.Buffer);
+        if (EndsAtFailingEntry)
+        {
+            // After a restart the node would not know any more that the log ends here.
+            ReplicaStore.DeleteEntries(turn.Batch, Id, _applied.Next, _core.LastIndex);
+        }
     }
 
     /// <summary>Takes over the transactions of the ended replica whose data this one continues with.</summary>
@@ -74,7 +81,8 @@ internal sealed partial class RangeReplica
     public UnrecoveredWrites SaveUnrecoveredWrites(QuorumRecoveryRecord recovery, GroupCommitBatch turn)
     {
         var isSame = recovery.From == Id;
-        if (isSame && _applied <= recovery.Through && _core.TermAt(_applied) <= recovery.Term)
+        var isCovered = isSame && _applied <= recovery.Through && _core.TermAt(_applied) <= recovery.Term;
+        if (isCovered && !EndsAtFailingEntry)
         {
             return new(0, HlcTimestamp.Zero, HlcTimestamp.Zero, true);
         }
@@ -84,8 +92,15 @@ internal sealed partial class RangeReplica
         var prefix = LocalKeys.LeftBehind(recovery.Lost);
         var (count, first, last) = (0L, HlcTimestamp.Max, HlcTimestamp.Zero);
         var span = Descriptor!.Span.Intersect(recovery.Span);
-        var found = _core.IsLogOnly ? LoggedByWitness(isExact ? recovery.Through : null, recovery.CompleteUpTo, span)
+        var found = isCovered ? []
+            : _core.IsLogOnly ? LoggedOnly(isExact ? recovery.Through : null, recovery.CompleteUpTo, span)
             : isExact ? LoggedAfter(recovery.Through, span) : StoredAfter(recovery.CompleteUpTo, span);
+        if (EndsAtFailingEntry)
+        {
+            // The entries that it could not apply may have been acknowledged, and may be nowhere else.
+            found.AddRange(LoggedOnly(_applied, default, span));
+        }
+
         foreach (var (key, at, value) in found)
         {
             MvccKey.Encode(turn.Key, key, at);
@@ -118,8 +133,8 @@ internal sealed partial class RangeReplica
         return _core.LastIndex;
     }
 
-    // Everything that a witness has. Other replicas have the entries that it truncated, and report them when they return.
-    private List<(Key Key, HlcTimestamp At, byte[]? Value)> LoggedByWitness(LogIndex? through, HlcTimestamp time, KeySpan span)
+    // The versions of entries that are not applied here. Other replicas have the entries that a witness truncated, and report them.
+    private List<(Key Key, HlcTimestamp At, byte[]? Value)> LoggedOnly(LogIndex? through, HlcTimestamp time, KeySpan span)
     {
         var begin = _core.FirstIndex.Previous;
         var logged = new LoggedVersions(through ?? begin);

@@ -173,7 +173,9 @@ internal sealed partial class RangeReplica
     private void WriteIntentsOrRefuse(PendingIntentWrite pending)
     {
         var operation = pending.Operation;
-        pending.Result = EvaluateWrites(operation.Writes, operation.Checks);
+
+        // Each intent is logged with the key of its transaction's record.
+        pending.Result = EvaluateWrites(operation.Writes, operation.Checks, extraBytesEach: operation.Transaction.Anchor.Length);
         var existing = _intents.Find(operation.Writes[0].Key, operation.Transaction.Id);
 
         // The versions of an earlier copy lie at or above the timestamp that it asked for. After a refusal not all keys were checked, so

@@ -203,7 +203,8 @@ internal sealed partial class RangeReplica
     }
 
     // The new value of each key, or the reason why the write is refused. If there is only one key, its row can be given as missing.
-    private Evaluation EvaluateWrites(ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks, FoundValue? missing = null)
+    private Evaluation EvaluateWrites(
+        ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks, FoundValue? missing = null, int extraBytesEach = 0)
     {
         var newest = HlcTimestamp.Zero;
         var last = missing;
@@ -239,7 +240,7 @@ internal sealed partial class RangeReplica
                 return Evaluation.Nothing with { Refusal = new(i, refused, version), Newest = newest };
             }
 
-            bytes += write.Key.Length + (values[i]?.Length ?? 0);
+            bytes += write.Key.Length + (values[i]?.Length ?? 0) + extraBytesEach;
             if (LogEntryLimit.IsExceeded(bytes))
             {
                 return Evaluation.Nothing with { Refusal = LogEntryLimit.Refusal(_node.System.Version), Newest = newest };

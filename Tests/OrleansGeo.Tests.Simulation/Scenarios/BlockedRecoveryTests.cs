@@ -64,6 +64,10 @@ public sealed class BlockedRecoveryTests
             90_000,
             "the range is not recovered");
         Ok(host.Read(4, s_zonal, "k"));
+
+        // If no survivor could apply the last write, they report it.
+        host.RunFor(30_000);
+        Assert.True(failing == 1 || host.NodeOf(new(4)).System.LeftBehind.Values.Any(static left => left is { Writes: 1, IsExact: false }));
     }
 
     // These nodes find another record of a request than the one that they should store.

@@ -51,6 +51,21 @@ public sealed class LostDiskTests
         AssertIsRefused(host, wiped);
     }
 
+    [Fact]
+    public void Seeds_that_lost_their_disks_together_stop_when_another_node_remembers_them()
+    {
+        var host = new ScenarioHost(820_004, syncMicros: 200);
+        NodeId[] wiped = [.. host.Nodes.Take(6)];
+
+        // The others stand for nodes that joined later, which a seed with an empty disk cannot ask.
+        host.Cluster.Net.Loses = (envelope, message) => message is SeedAdmissionMessage && !wiped.Contains(envelope.To);
+        host.Crash(wiped);
+        Array.ForEach(wiped, host.Cluster.Cluster.LoseDisk);
+        host.Restart(wiped);
+        host.RunFor(1_000);
+        Assert.All(wiped, node => AssertIsRefused(host, node));
+    }
+
     // Otherwise the fifth seed could lose its disk, and begin a second cluster with the last four.
     [Fact]
     [ShowsPlantedBug(SeedAdmission.BugCountsItself, "a seed has started")]

@@ -78,6 +78,7 @@ public sealed class WrongClockTests
         Assert.InRange(host.NodeOf(wrong).Liveness.DurableLimit.WallMillis - NowMs(host), YearMs, YearMs + 5_000);
         host.Cluster.Network.HealAll();
         host.RunFor(3_000);
+        Assert.False(host.NodeOf(leader).IsFit(host.RangeOf(ScenarioHost.Regional).Id, wrong));
 
         // Only the vote of that node is fast.
         host.Cluster.Net.Delays = message => message is Message { Kind: MessageKind.VoteReply } vote && vote.From != wrong ? 100_000 : 0;

@@ -12,8 +12,9 @@ namespace OrleansGeo.Tests.Hosting;
 /// </summary>
 public sealed class DataGoldenTests : IAsyncLifetime
 {
-    private const int FormatToday = 1;
+    private const int FormatToday = 2;
     private const string Found = "found.txt";
+    private const int LogBlockBytes = 4_096;
     private const int TotalBytesMax = 200_000;
 
     private static readonly DateTimeOffset s_written = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -79,7 +80,7 @@ public sealed class DataGoldenTests : IAsyncLifetime
 
         Assert.Equal(
             [
-                "keyspace 3", "keyspace 4", "node h", "node i", "node n", "node s",
+                "keyspace 3", "keyspace 4", "keyspace 7", "node d", "node h", "node i", "node n", "node r", "node s",
                 "replica 1", "replica 2", "replica 3", "replica 4", "replica 5",
             ],
             kinds);
@@ -160,6 +161,12 @@ public sealed class DataGoldenTests : IAsyncLifetime
             if (name == "LOCK" || name.StartsWith("LOG", StringComparison.Ordinal) || name.StartsWith("OPTIONS", StringComparison.Ordinal))
             {
                 File.Delete(file);
+            }
+            else if (Path.GetFileName(Path.GetDirectoryName(file)) == "wal" && File.ReadAllBytes(file) is { Length: > LogBlockBytes } log)
+            {
+                // The files of the log are allocated in advance.
+                var used = log.AsSpan().LastIndexOfAnyExcept((byte)0);
+                File.WriteAllBytes(file, log[..Math.Min(log.Length, ((used / LogBlockBytes) + 2) * LogBlockBytes)]);
             }
         }
     }
@@ -254,7 +261,7 @@ public sealed class DataGoldenTests : IAsyncLifetime
         Copy(Golden($"data-v{FormatToday}"), _scratch);
         using var storage = RocksDbEngine.Open(Path.Combine(_scratch, node));
         Assert.True(storage.TryGet(key, out var value));
-        Assert.Equal(1, value[0]);
+        Assert.InRange(value[0], 1, FormatToday);
         value[0] = format;
         var batch = new WriteBatch();
         batch.Put(key, value);

@@ -58,7 +58,8 @@ public sealed class OtherClusterTests : IDisposable
         foreach (var host in new[] { back, mistaken })
         {
             var cluster = await host.Services.GetRequiredService<GeoClient>().Store.GetClusterAsync(RequestOptions.Default, Cancellation);
-            Assert.Equal(default, await members.FindClustersAsync(SiloAddress.Zero, cluster.Value!.ClusterId, Cancellation));
+            var own = host.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+            Assert.Equal(new(null, null, own), await members.FindClustersAsync(SiloAddress.Zero, cluster.Value!.ClusterId, Cancellation));
         }
 
         Assert.NotNull((await members.FindClustersAsync(SiloAddress.Zero, "third", Cancellation)).Other);

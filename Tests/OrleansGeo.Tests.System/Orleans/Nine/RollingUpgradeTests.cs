@@ -1,7 +1,7 @@
 namespace OrleansGeo.Tests.Orleans.Nine;
 
 /// <summary>
-/// Upgrades silos of the first version one after the other while clients work, and then a region back. No request may fail.
+/// Upgrades silos of the first version one after the other while clients work, one of them twice. No request may fail.
 /// </summary>
 [Collection(NineSiloCluster.Name)]
 [Long]
@@ -23,8 +23,11 @@ public sealed class RollingUpgradeTests(NineSilosFixture shared)
         var first = SiloVersion.First();
         await using var silos = await NineSilos.StartAsync(first, regions);
         await using var load = await SteadyLoad.StartAsync(silos, "upgrade");
-        await ReplaceAsync(silos.Silos, SiloVersion.Current);
-        await ReplaceAsync(silos.Silos.Where(static slot => slot.Region == 0), first);
+
+        // A silo can go back as long as another still runs the first version.
+        await ReplaceAsync(silos.Silos[..^1], SiloVersion.Current);
+        await ReplaceAsync([silos.Silos[0]], first);
+        await ReplaceAsync([silos.Silos[0], silos.Silos[^1]], SiloVersion.Current);
         await load.EndAsync();
 
         async Task ReplaceAsync(IEnumerable<NineSilos.Slot> slots, SiloVersion version)
