@@ -127,6 +127,11 @@ public sealed partial class Node
             Timers.At(Clock.Mono(), Upgrade.Run);
         }
 
+        WakeSystemWaiters(view);
+    }
+
+    private void WakeSystemWaiters(SystemView view)
+    {
         for (var i = _systemWaiters.Count - 1; i >= 0; i--)
         {
             if (_systemWaiters[i].Applied <= view.Applied)
