@@ -61,8 +61,8 @@ internal sealed class LostLargeMessages : SwarmFeature
 }
 
 /// <summary>
-/// A node is cut off while a range grows and is split, so it needs a snapshot of each part. Its first requests for some of them are lost,
-/// so they arrive in any order. The parts are larger than what a sender has in flight.
+/// A node is cut off while a range grows and is split, so it needs a snapshot of each part. Its first requests for one of them are lost,
+/// so they arrive in any order. One node sends all parts, and they are larger than what it has in flight.
 /// </summary>
 internal sealed class MissedSplits : BulkFeature
 {
@@ -92,8 +92,16 @@ internal sealed class MissedSplits : BulkFeature
         // The log of each part moves on, so that it does not have the split any more.
         await Task.WhenAll(((string[])["a", "d", "z"]).Select(key => PutAsync(key + key, 20_000)));
         await DelayAsync(1_000, 3_000);
-        var late = Cluster.View.RangesByStart.Values.Select(static range => range.Id).Where(_ => Prng.Chance(0.5)).ToHashSet();
-        Cluster.Net.Loses = (envelope, message) => envelope.From == node && message is SnapshotFetch fetch && late.Remove(fetch.Range);
+        var parts = (await MustAsync((store, options) => store.ListRangesAsync(Table, options, default))).Items;
+        var sender = parts[0].Replicas.First(replica => replica.Node != $"{node}").Node;
+        foreach (var part in parts)
+        {
+            await AskAsync((store, options) => store.TransferLeaderAsync(part.Id, sender, options, default));
+        }
+
+        var (late, until) = (Prng.Chance(0.7) ? parts[0].Id : Pick(parts).Id, Run.World.NowMicros + Prng.Between(1_000_000, 3_000_000));
+        Cluster.Net.Loses = (envelope, message) =>
+            envelope.From == node && message is SnapshotFetch fetch && fetch.Range.Value == late && Run.World.NowMicros < until;
         Cluster.Network.Heal(cut);
         Run.Note($"{node} is connected again");
     }
