@@ -27,7 +27,7 @@ public ref struct ConditionParser
     private bool _hasKeywordInLiteral;
     private string? _literalWithParenthesis;
     private string? _foreignSyntax;
-    private string? _columnAsLiteral;
+    private string? _nameAsLiteral;
     private int _comparisons;
     private int _depth;
 
@@ -66,8 +66,7 @@ public ref struct ConditionParser
         var parser = Read(text ?? "", table, field, out _);
         return parser._hasKeywordInLiteral
             ? Ambiguous(field, $"a text without quotes contains 'or' or 'and'. {ForeignSyntax.JoinAdvice}")
-            : parser._columnAsLiteral is { } column
-            ? Ambiguous(field, $"{column} is a column, but two columns cannot be compared. If it is a text, write '{column}'.")
+            : parser._nameAsLiteral is { } fault ? Ambiguous(field, fault)
             : null;
     }
 
@@ -217,7 +216,7 @@ public ref struct ConditionParser
             ? $"{DatumText.Quote(literal)} has && or ||. {ForeignSyntax.JoinAdvice}"
             : ForeignSyntax.Describe(
                 literal, before.ToString().Replace(" ", "", StringComparison.Ordinal), comparison == ScanOperator.Equal, _table);
-        _columnAsLiteral ??= comparison == ScanOperator.NotEqual && _table.IndexOf(literal) >= 0 ? literal : null;
+        _nameAsLiteral ??= comparison == ScanOperator.Equal ? null : ForeignSyntax.DescribeName(literal, _table);
     }
 
     // Spaces belong to the value of a string. Around a number, a time or a uuid they are ignored.

@@ -47,6 +47,18 @@ internal static partial class ForeignSyntax
         return fault is null ? null : $"{DatumText.Quote(literal)} {fault}";
     }
 
+    /// <summary>Returns what is doubtful about a literal that may name a column or a parameter; null if it names neither.</summary>
+    public static string? DescribeName(string literal, TableInfo table)
+    {
+        var steps = literal.Split('.');
+        var isColumn = table.IndexOf(steps[0]) >= 0 || (steps is [var owner, var column, ..] && owner == table.Spec.Name
+            && table.IndexOf(column) >= 0);
+        var fault = isColumn ? "names a column, but two columns cannot be compared"
+            : Parameter().IsMatch(literal) ? "looks like a parameter, but conditions have none"
+            : null;
+        return fault is null ? null : $"{DatumText.Quote(literal)} {fault}. If it is a text, write {InQuotes(literal)}.";
+    }
+
     /// <summary>Returns whether a text has the <c>and</c> or the <c>or</c> of C.</summary>
     public static bool HasJoinOperator(string text) =>
         text.Contains("&&", StringComparison.Ordinal) || text.Contains("||", StringComparison.Ordinal);
@@ -132,6 +144,9 @@ internal static partial class ForeignSyntax
 
     [GeneratedRegex(@"^(?:is\s+)? (?:not\s+)? (?:null|undefined)$", Options)]
     private static partial Regex Null();
+
+    [GeneratedRegex(@"^[@:$]\w+$", Options)]
+    private static partial Regex Parameter();
 
     [GeneratedRegex("""
         ^\* | \*$                                                 # a*

@@ -136,9 +136,17 @@ public sealed class ConditionParserTests
     [InlineData("s!=a and b", true)]
     [InlineData("s!=n", true)]
     [InlineData("n=1 or s!=n", true)]
+    [InlineData("s<n", true)]
+    [InlineData("s >= n", true)]
+    [InlineData("j.a!=j.b", true)]
+    [InlineData("s!=@state", true)]
+    [InlineData("s>:state", true)]
+    [InlineData("s!=$1", true)]
+    [InlineData("s=$5", false)]
+    [InlineData("s!=ann@example.org", false)]
     [InlineData("s!='n'", false)]
     [InlineData("s=n", false)]
-    public void Deletes_also_refuse_keywords_and_column_names_without_quotes(string text, bool isRefused) =>
+    public void Deletes_also_refuse_keywords_columns_and_parameters_without_quotes(string text, bool isRefused) =>
         Assert.Equal(isRefused, ConditionParser.CheckAmbiguity(text, s_table, "where") is not null);
 
     [Theory]
