@@ -9,6 +9,7 @@ internal static class BackupNames
     public const int ScheduleCharsMax = GeoLimits.NameCharsMax - 16;
 
     private const string TimeFormat = "yyyyMMdd-HHmmss";
+    private const string UnlistedId = "00000000-000000-000000000000";
 
     /// <summary>Returns null when a backup may have a name. No such name leaves its location.</summary>
     public static GeoError? Check(string name, string field) => CatalogRules.CheckName(name, field, upperCase: false);
@@ -21,6 +22,11 @@ internal static class BackupNames
     public static bool IsId(string text) =>
         text.Split('-') is [{ Length: 8 } day, { Length: 6 } time, { Length: 12 } operation]
         && (day + time).All(char.IsAsciiDigit) && operation.All(char.IsAsciiHexDigitLower);
+
+    /// <summary>Returns the folder that stands for the backups with a name if they cannot be listed. Its moment is zero.</summary>
+    public static string UnlistedOf(string name) => $"{name}/{UnlistedId}";
+
+    public static bool IsUnlisted(string folder) => folder == UnlistedOf(NameIn(folder));
 
     /// <summary>Returns the name of the backup in a folder.</summary>
     public static string NameIn(string folder) => folder.Split('/')[0];

@@ -60,6 +60,11 @@ internal sealed class BackupRequests(GatewayServices core, OperationBegins begin
             return (null, error ?? BackupCatalog.NoBackup(backup));
         }
 
+        if (BackupNames.IsUnlisted(named[0].Folder))
+        {
+            return (null, new(GeoErrorKind.Unprocessable, "location-unusable", named[0].Damage!, "location"));
+        }
+
         if (named.All(static stored => stored.Header?.PartOf is not null))
         {
             return (null, new(

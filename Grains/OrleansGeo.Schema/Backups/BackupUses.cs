@@ -33,11 +33,12 @@ internal static class BackupUses
         return [.. used, .. staying.SelectMany(static stored => stored.Header?.Needs ?? [])];
     }
 
-    /// <summary>Returns why a backup must stay if a later one has a header that cannot be read; otherwise null.</summary>
+    /// <summary>Returns why a backup must stay if one that may be later has a header that cannot be read; otherwise null.</summary>
     public static string? MayBeNeeded(StoredBackup backup, IEnumerable<StoredBackup> others) =>
         others.FirstOrDefault(other => other is { IsUnavailable: true, Header: null }
-            && BackupNames.MomentOf(other.Folder) > BackupNames.MomentOf(backup.Folder)) is { } later
-            ? $"the later backup {BackupNames.NameIn(later.Folder)} cannot be read, and may be based on "
+            && (BackupNames.IsUnlisted(other.Folder) || BackupNames.MomentOf(other.Folder) > BackupNames.MomentOf(backup.Folder)))
+            is { } later
+            ? $"the backup {BackupNames.NameIn(later.Folder)} cannot be read, and may be based on "
                 + $"{BackupNames.NameIn(backup.Folder)}; make it readable or delete it first ({later.Damage})"
             : null;
 

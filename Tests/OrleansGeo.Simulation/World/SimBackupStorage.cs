@@ -100,12 +100,13 @@ public sealed class SimBackupStorage(SimWorld world, Prng prng)
 
         public Task<bool> ExistsAsync(string path) => storage.CallAsync(node, string.Empty, () => storage.Files.ContainsKey(path));
 
-        public Task<IReadOnlyList<string>> ListAsync(string folder) => storage.CallAsync<IReadOnlyList<string>>(node, folder, () =>
-        {
-            var prefix = folder.Length == 0 ? folder : folder + "/";
-            var below = storage.Files.Keys.Where(path => path.StartsWith(prefix, StringComparison.Ordinal));
-            return [.. below.Select(path => path[prefix.Length..].Split('/')[0]).Distinct()];
-        });
+        public Task<IReadOnlyList<string>> ListAsync(string folder) =>
+            UnlessRefusedAsync(folder, () => storage.CallAsync<IReadOnlyList<string>>(node, folder, () =>
+            {
+                var prefix = folder.Length == 0 ? folder : folder + "/";
+                var below = storage.Files.Keys.Where(path => path.StartsWith(prefix, StringComparison.Ordinal));
+                return [.. below.Select(path => path[prefix.Length..].Split('/')[0]).Distinct()];
+            }));
 
         public Task DeleteAsync(string path) =>
             UnlessRefusedAsync(path, () => storage.CallAsync(node, string.Empty, () => storage.Files.Remove(path)));

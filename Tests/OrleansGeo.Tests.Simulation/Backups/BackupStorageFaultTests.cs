@@ -51,6 +51,19 @@ public sealed class BackupStorageFaultTests
     }
 
     [Fact]
+    public void A_backup_whose_folder_cannot_be_listed_protects_its_base()
+    {
+        _story.BackUp(Spec("sunday"));
+        _story.BackUp(Spec("monday", based: "sunday"));
+        _story.Main.Files["lost+found/1"] = [];
+        _story.Main.Refusal = static (method, path) =>
+            method == "ListAsync" && path is "monday" or "lost+found" ? new("access is denied", isPermanent: true) : null;
+        Assert.Contains("monday cannot be read", Delete("sunday").Error?.Detail, StringComparison.Ordinal);
+        Assert.Equal([("sunday", true), ("monday", false)], _story.List().Select(static backup => (backup.Name, backup.IsComplete)));
+        Assert.Equal("location-unusable", Delete("monday").Error?.Code);
+    }
+
+    [Fact]
     public void One_wrong_answer_to_each_call_fails_no_operation()
     {
         var seen = new HashSet<(string Method, string Path)>();

@@ -20,7 +20,7 @@ internal sealed class BackupSearch(IBackupLocation location, TimeProvider time)
             }
             catch (BackupLocationException refused) when (refused.IsPermanent)
             {
-                return []; // It may be a folder of another program.
+                return [await new BackupFolder(location, BackupNames.UnlistedOf(name)).DescribeUnreadableAsync(refused.Message)];
             }
         });
         return [.. (await CheckAsync([.. found.SelectMany(static some => some)], [])).Select(static one => one with { Manifest = null })];
