@@ -16,7 +16,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
 
     public async Task<GeoResult<DatabaseInfo>> CreateDatabaseAsync(RequestState scope, DatabaseSpec spec, string? idempotencyKey)
     {
-        var refusal = CatalogRules.Check(spec, Regions())
+        var refusal = CatalogRules.Check(spec, Regions()) ?? PlacementRules.CheckWitness(null, spec)
             ?? (await _planner.PlaceNewAsync(scope, RangeNeeds.Of(spec, spec.PrimaryRegion, spec.Survive), "survive")).Error;
         if (refusal is { } invalid)
         {

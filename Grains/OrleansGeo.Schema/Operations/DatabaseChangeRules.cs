@@ -35,6 +35,7 @@ public static class DatabaseChangeRules
         // The database may keep a region that has no nodes any more.
         var after = DatabaseChanges.Apply(before, change);
         return CatalogRules.Check(after, regions.Known.Union(before.Regions).Union(before.WitnessRegion is { } witness ? [witness] : []))
+            ?? PlacementRules.CheckWitness(before, after)
             ?? PlacementRules.CheckGoals(after, TableLocalityChanges.Follow(tables, after, change));
     }
 

@@ -11,13 +11,6 @@ public static class PlacementRules
     public static GeoError? CheckSuperRegions(DatabaseSpec spec)
     {
         const string Field = "superRegions";
-        if (spec is { WitnessRegion: { } witness, SuperRegions: [var first, ..] })
-        {
-            return Refusal("super-region-has-witness",
-                $"the witness region {witness} stores the log of every range, so data would leave the super region {first.Name}: "
-                + "make it a full region of the database and of the super region", Field);
-        }
-
         for (var i = 0; i < spec.SuperRegions.Length; i++)
         {
             var group = spec.SuperRegions[i];
@@ -53,6 +46,18 @@ public static class PlacementRules
                 + "in none: choose another secondary region, or put both in one super region", "secondaryRegion")
             : null;
     }
+
+    /// <summary>Returns null unless a database gets both a witness region and a super region. One that has both may keep them.</summary>
+    /// <param name="before">The database before a change; null for a new one.</param>
+    /// <param name="after">The database afterwards.</param>
+    public static GeoError? CheckWitness(DatabaseSpec? before, DatabaseSpec after) =>
+        after is { WitnessRegion: { } witness, SuperRegions: [var first, ..] }
+        && before is not { WitnessRegion: not null, SuperRegions: [_, ..] }
+            ? Refusal("super-region-has-witness",
+                $"the witness region {witness} stores the log of every range, so data would leave the super region {first.Name}: "
+                + $"do without the super region, or first add {witness} as a region instead of a witness, and then put all three "
+                + "regions in the super region", "superRegions")
+            : null;
 
     /// <summary>Returns null when a database has enough regions for its survival goal and those of its tables.</summary>
     public static GeoError? CheckGoals(DatabaseSpec spec, IEnumerable<TableInfo> tables)

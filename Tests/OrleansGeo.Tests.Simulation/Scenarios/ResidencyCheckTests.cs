@@ -1,4 +1,5 @@
 using OrleansGeo.Consensus;
+using OrleansGeo.Schema;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
@@ -47,6 +48,21 @@ public sealed class ResidencyCheckTests
         var change = new DatabaseChange.SetSuperRegion(new("usa", regions));
         var refused = _host.Ask(1, store => store.ChangeDatabaseAsync(spec.Name, change, s_patient, default));
         Assert.Equal("super-region-has-witness", refused.Error?.Code);
+    }
+
+    [Fact]
+    public void A_database_that_already_has_both_can_be_changed_and_restored()
+    {
+        ImmutableArray<string> regions = [ScenarioHost.Home, "us-west1"];
+        DatabaseSpec spec = new(s_table.Database, regions[0], regions, SurvivalGoal.Region, WitnessRegion: Europe)
+        {
+            SuperRegions = [new("usa", regions)],
+        };
+        ImmutableSortedSet<string> known = [.. regions, Europe];
+        Assert.Null(CatalogRules.Check(RegionMapping.None.Map(spec), known));
+        Assert.All<DatabaseChange>(
+            [new DatabaseChange.Set(PrimaryRegion: regions[1]), new DatabaseChange.DropSuperRegion("usa")],
+            change => Assert.Null(DatabaseChangeRules.Check(spec, [], change, new(known, known))));
     }
 
     private GeoResult<DatabaseInfo> Create(DatabaseSpec spec) => _host.Ask(1, store => store.CreateDatabaseAsync(spec, s_patient, default));
