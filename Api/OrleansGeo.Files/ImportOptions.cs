@@ -95,8 +95,8 @@ public sealed class ImportOptions
     /// <summary>Returns whether the scratch file may grow by a number of bytes.</summary>
     public Func<long, bool> HasScratchRoom { get; init; } = static _ => true;
 
-    /// <summary>True unless a mode is given that needs the key of each row.</summary>
-    internal bool MayGenerateKey => _given("mode") is null or "insert";
+    /// <summary>True if a mode is given in which a line may change the row of an earlier line.</summary>
+    internal bool MayRepeatKey => _given("mode") is not (null or "insert");
 
     internal FileFormat? Format { get; }
 

@@ -89,10 +89,9 @@ public sealed class RowFile
             return file;
         }
 
-        var other = table is not null || !options.PrimaryKey.IsEmpty ? null
+        var other = table is not null || !options.PrimaryKey.IsEmpty || options.MayRepeatKey ? null
             : KeyGuess.Extend(file, options, cancellation) is { } extended ? OpenFor(extended)
-            : options.MayGenerateKey ? Propose(generatesKey: true)
-            : null;
+            : Propose(generatesKey: true);
         file.Repeated = repeated.Count;
         (other ?? file)._notes.Add($"{repeated.Describe(file.Table)} {other?.DescribeOtherKey() ?? file.DescribeLostRows()}");
         return other ?? file;

@@ -69,6 +69,8 @@ public sealed class NewTableTests
     [InlineData("ID,b\nx,1\nx,1\n", "", "row_id")]
     [InlineData("{\"a\":1}\n{\"a\":1}\n", "", "id")]
     [InlineData("a,b\nx,1\nx,1\n", "mode=put", "a")]
+    [InlineData("id,b\nx,1\nx,2\n", "mode=put", "id")]
+    [InlineData("id,b\nx,1\nx,2\n", "mode=merge", "id")]
     [InlineData("a,b\nx,1\nx,2\n", "primaryKey=a", "a")]
     public void Repeated_key_is_replaced_unless_options_prevent_it_and_has_a_note(string text, string options, string key)
     {
