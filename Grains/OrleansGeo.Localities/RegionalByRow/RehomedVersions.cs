@@ -13,8 +13,6 @@ internal sealed class RehomedVersions(GatewayServices core, RowReads rows)
     /// <summary>Test builds only: a move to the region that uses a row counts as a change of the row.</summary>
     public const string BugMoveIsChange = "rehome.move-is-change";
 
-    private const int MovesMax = 8;
-
     /// <summary>True if a precondition may name a version that a row had before it was rehomed.</summary>
     public static bool Concerns(TableInfo table, Precondition precondition) => !precondition.IfMatch.IsEmpty
         && table.Spec.Locality is TableLocality.RegionalByRow { Rehome: not RehomePolicy.Never } && !PlantedBug.Is(BugMoveIsChange);
@@ -37,7 +35,7 @@ internal sealed class RehomedVersions(GatewayServices core, RowReads rows)
         }
 
         var (earlier, oldest) = (here, precondition.IfMatch.Min());
-        for (var moves = 0; moves < MovesMax && earlier?.Version > oldest && !precondition.IfMatch.Contains(earlier.Version); moves++)
+        while (earlier?.Version > oldest && !precondition.IfMatch.Contains(earlier.Version))
         {
             (earlier, var error) = await FindMovedAsync(scope, row, earlier!);
             if (error is not null)

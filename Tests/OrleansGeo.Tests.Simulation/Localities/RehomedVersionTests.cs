@@ -38,6 +38,20 @@ public sealed class RehomedVersionTests
     }
 
     [Fact]
+    public void A_precondition_holds_after_many_moves()
+    {
+        _story.Create(ByRow with { Rehome = RehomePolicy.OnAccess });
+        var version = Ok(_story.Put("k", "0", East)).Version;
+        for (var round = 0; round < 5; round++)
+        {
+            ReadUntilMoved(["k"], 4, West);
+            ReadUntilMoved(["k"], 1, East);
+        }
+
+        Ok(_story.Write(ScenarioHost.Put("k", "1") with { Precondition = Precondition.VersionIs(version) }));
+    }
+
+    [Fact]
     public void A_row_is_not_rehomed_out_of_its_super_region()
     {
         _story.Create(ByRow with { Rehome = RehomePolicy.OnAccess }, Database with { SuperRegions = [Eu] });
