@@ -15,7 +15,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Resolved">The reader has all changes at or below this timestamp; null while it reads the initial rows.</param>
 /// <param name="UpTo">The end of the window that the reader is in; equal to <paramref name="Resolved"/> between windows.</param>
 /// <param name="Table">The id of the table that the reader is in. It has the window's changes of all tables with lower ids.</param>
-/// <param name="Position">The position within that table.</param>
+/// <param name="Position">The position within that table. In a dropped table, it may be a little after the window.</param>
 internal readonly record struct ChangeCursor(ulong Feed, HlcTimestamp? Resolved, HlcTimestamp UpTo, long Table, ChangePosition Position)
 {
     private const byte Version = 1;
@@ -23,8 +23,6 @@ internal readonly record struct ChangeCursor(ulong Feed, HlcTimestamp? Resolved,
 
     /// <summary>True if the reader has completed a window, and not begun the next.</summary>
     public bool IsBetweenWindows => Resolved == UpTo;
-
-    public ChangeWindow Window => new(Resolved, UpTo);
 
     /// <summary>Returns the identity of the feed of a table, or of a whole database if the table is zero.</summary>
     public static ulong FeedOf(ReadOnlySpan<byte> secret, long database, long table)
@@ -56,7 +54,8 @@ internal readonly record struct ChangeCursor(ulong Feed, HlcTimestamp? Resolved,
                 new(reader.ReadKey(), reader.ReadTimestamp()));
             reader.ExpectEnd("a cursor");
             var version = cursor.Position.Version;
-            return cursor.Resolved > cursor.UpTo || version > cursor.UpTo || (version > HlcTimestamp.Zero && version <= cursor.Resolved)
+            var isAhead = version.WallMillis - cursor.UpTo.WallMillis > RemovedTable.DropDelayMs;
+            return cursor.Resolved > cursor.UpTo || isAhead || (version > HlcTimestamp.Zero && version <= cursor.Resolved)
                 ? null : cursor;
         }
         catch (Exception malformed) when (malformed is CodecException or FormatException)

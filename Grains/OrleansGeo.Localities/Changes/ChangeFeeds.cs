@@ -90,13 +90,14 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         RequestState scope, ChangeRequest request, ChangeCursor? cursor)
     {
         var (database, error) = await catalog.DatabaseAsync(scope, request.Database);
-        if (database is null || request.Table is not { } name)
+        var endsAtDrops = request.WithDrops && core.View.Version >= ClusterVersion.TaggedFields;
+        var all = database is null ? null : new ChangeSource(database, 0, endsAtDrops);
+        if (all is null || request.Table is not { } name)
         {
-            return (database is null ? null : new(database, 0), error);
+            return (all, error);
         }
 
         // A dropped table has no name any more.
-        var all = new ChangeSource(database, 0);
         if (cursor is { } reader
             && all.DroppedAfter(core.Host, reader).Select(static one => one.Table.Id)
                 .Concat(all.MissedBy(core.Host, reader).Select(static one => one.Table))
@@ -106,13 +107,12 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         }
 
         (var found, error) = await catalog.TableAsync(scope, new(request.Database, name), localOnly: false);
-        return (found is null ? null : new(database, found.Info.Id), error);
+        return (found is null ? null : all with { Table = found.Info.Id }, error);
     }
 
     private async ValueTask<GeoError?> CheckAsync(RequestState scope, ChangeSource feed, ChangeCursor? given) =>
         given is not { } cursor || !feed.IsNamedIn(core.Host, cursor) ? s_badCursor
-        : cursor.Feed != feed.IdOn(core.Host) && feed.IsUnboundIn(core.Host, cursor)
-            ? await catalog.CheckUnboundAsync(scope, feed.Database.Spec.Name, cursor.UpTo, s_badCursor)
+        : feed.IsUnboundIn(core.Host, cursor) ? await catalog.CheckUnboundAsync(scope, feed.Database.Spec.Name, cursor.UpTo, s_badCursor)
         : null;
 
     // The first page has no changes, only the cursor.
@@ -130,6 +130,12 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         if ((error ?? (at <= core.Host.Clock ? await scans.CloseAsync(scope, SpansOf(feed), at) : null)) is { } failed)
         {
             return scope.Fail<ChangePage>(failed);
+        }
+
+        // An unbound cursor whose window ends before the database existed would be taken for one of an earlier installation.
+        if (start is ChangeStart.Since && feed.IsUnboundIn(core.Host, cursor))
+        {
+            cursor = cursor with { UpTo = HlcTimestamp.Later(at, feed.Database.Version) };
         }
 
         var page = new ChangePageBuilder(start == ChangeStart.Rows ? cursor with { Resolved = null } : cursor, default);
@@ -169,12 +175,19 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             cursor.IsBetweenWindows && WindowEnd() > cursor.UpTo ? cursor with { UpTo = NextEnd(cursor, content) } : cursor,
             content);
         var at = page.Cursor.UpTo;
-        var error = page.Cursor.IsBetweenWindows || at > core.Host.Clock ? null
-            : await AwaitCatalogAsync(scope, at) ?? await FillAsync(scope, feed, page);
+        var isDue = !page.Cursor.IsBetweenWindows && at <= core.Host.Clock;
+        var error = isDue ? await AwaitCatalogAsync(scope, at) : null;
+        if (isDue && error is null)
+        {
+            at = cursor.IsBetweenWindows ? feed.EndOfWindow(core.Host, page.Cursor) : at;
+            page.Cursor = page.Cursor with { UpTo = at };
+            error = await FillAsync(scope, feed, page);
+        }
+
         if (error is { Kind: GeoErrorKind.TooOld })
         {
             // The reader learns of the oldest timestamp from which the whole feed can be read.
-            var from = feed.MissedBy(core.Host, cursor).Select(static one => one.DroppedAt).Append(cursor.Resolved ?? at).Max();
+            var from = feed.MissedBy(core.Host, cursor).Select(static one => one.End).Append(cursor.Resolved ?? at).Max();
             error = await scans.CloseAsync(scope, SpansOf(feed), from) is { Kind: GeoErrorKind.TooOld } all ? all : error;
         }
 
@@ -200,6 +213,14 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
         foreach (var (table, droppedAt) in tables)
         {
+            var isDropped = droppedAt > start.Resolved && droppedAt <= start.UpTo;
+            var end = isDropped && feed.EndsAtDrops ? droppedAt!.Value.AddMillis(RemovedTable.DropDelayMs) : start.UpTo;
+            if (end > core.Host.Clock)
+            {
+                await Task.Delay(s_windowTime, core.Host.Time);
+                return null;
+            }
+
             while (page.Cursor.Table <= table.Id)
             {
                 if (page.IsFull || (page.Cursor != start && s_pageTimeout - scope.Remaining > s_pageTime))
@@ -207,8 +228,9 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
                     return null;
                 }
 
-                var from = page.Cursor.Table == table.Id ? page.Cursor.Position : ChangePosition.First;
-                var changes = await TableChanges.ReadAsync(scans, scope, table, start.Window, from);
+                var (row, version) = page.Cursor.Table == table.Id ? page.Cursor.Position : ChangePosition.First;
+                var changes = await TableChanges.ReadAsync(
+                    scans, scope, table, new(start.Resolved, end), new(row, HlcTimestamp.Earlier(version, end)));
                 if ((changes.Error ?? CheckRegionsKnown(table, changes)) is { } error)
                 {
                     return page.Cursor == start && error.Kind != GeoErrorKind.NotFound ? error : null;
@@ -217,9 +239,9 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
                 await AddAsync(page, table, changes);
             }
 
-            if (droppedAt > start.Resolved && droppedAt <= start.UpTo)
+            if (isDropped)
             {
-                page.AddDrop(table, droppedAt.Value);
+                page.AddDrop(table, droppedAt!.Value);
             }
         }
 

@@ -8,13 +8,17 @@ internal readonly record struct FeedTable(TableInfo Table, HlcTimestamp? Dropped
 /// <summary>The tables of a change feed, as a view of the catalog has them.</summary>
 /// <param name="Database">The database.</param>
 /// <param name="Table">The id of the table; zero for the feed of the whole database.</param>
-internal sealed record ChangeSource(DatabaseRecord Database, long Table)
+/// <param name="EndsAtDrops">
+/// True if a window ends at each drop, and has all remaining changes of the dropped table, also those with later versions. So the drop
+/// follows them, and precedes the later changes of a table that takes the name. Otherwise each change is in the window of its version.
+/// </param>
+internal sealed record ChangeSource(DatabaseRecord Database, long Table, bool EndsAtDrops)
 {
     /// <summary>Test builds only: a feed goes on although a table with unread changes was removed.</summary>
     public const string BugSkipsRemoved = "changes.skips-removed-table";
 
-    // Writes that were in flight when their table was dropped may have versions above that of the drop.
-    private const long DropDelayMs = 2_000;
+    // A reader has all changes of a table when it is this far past the drop.
+    private long DelayMs => EndsAtDrops ? 0 : RemovedTable.DropDelayMs;
 
     /// <summary>Returns the identity of the feed in new cursors.</summary>
     public ulong IdOn(IGatewayHost host) => ChangeCursor.FeedOf(TokenKeys.Current(host), Database.Id, Table);
@@ -43,10 +47,14 @@ internal sealed record ChangeSource(DatabaseRecord Database, long Table)
     public IEnumerable<FeedTable> DroppedAfter(IGatewayHost host, ChangeCursor cursor) => host.System.Dropped.Values
         .Where(table => Has(table.Info) && IsReadable(host, table))
         .Select(table => new FeedTable(table.Info, RemovedTable.Of(host.System, table).DroppedAt))
-        .Where(one => one.DroppedAt > (cursor.Resolved?.AddMillis(-DropDelayMs) ?? cursor.UpTo));
+        .Where(one => one.DroppedAt > (cursor.Resolved?.AddMillis(-DelayMs) ?? cursor.UpTo));
 
-    /// <summary>Returns the tables that cannot be read any more, and that were dropped after the position of a reader.</summary>
-    public IEnumerable<(long Table, HlcTimestamp DroppedAt)> MissedBy(IGatewayHost host, ChangeCursor cursor)
+    /// <summary>Returns the end of a new window, given the latest possible one. The catalog must be complete up to that.</summary>
+    public HlcTimestamp EndOfWindow(IGatewayHost host, ChangeCursor latest) => !EndsAtDrops ? latest.UpTo
+        : DroppedAfter(host, latest).Select(static one => one.DroppedAt!.Value).Append(latest.UpTo).Min();
+
+    /// <summary>Returns the tables that cannot be read any more, and whose changes end after the position of a reader.</summary>
+    public IEnumerable<(long Table, HlcTimestamp End)> MissedBy(IGatewayHost host, ChangeCursor cursor)
     {
         var (view, from) = (host.System, cursor.Resolved ?? cursor.UpTo);
         var gone = view.Removed.Where(one => Has(one.Key, one.Value.Database) && !view.Dropped.ContainsKey(one.Key))
@@ -56,13 +64,14 @@ internal sealed record ChangeSource(DatabaseRecord Database, long Table)
 
         // The trace of a table stands for older ones too, once these are as old as versions are kept.
         var isRecent = cursor.Resolved?.AddMillis(host.VersionRetentionMs) > host.Clock;
-        return gone.Concat(going).Where(one => one.DroppedAt > from && !PlantedBug.Is(BugSkipsRemoved)
-            && !(isRecent && one.Table < cursor.Table && one.DroppedAt <= cursor.UpTo));
+        return gone.Concat(going).Select(one => (one.Table, End: one.DroppedAt.AddMillis(DelayMs)))
+            .Where(one => one.End > from && !PlantedBug.Is(BugSkipsRemoved)
+                && !(isRecent && one.Table < cursor.Table && one.End <= cursor.UpTo));
     }
 
     /// <summary>Returns the error for a reader that has missed changes of a removed table; null if it has missed none.</summary>
     public GeoError? CheckMissed(IGatewayHost host, ChangeCursor cursor) =>
-        MissedBy(host, cursor).Max(static one => (HlcTimestamp?)one.DroppedAt) is not { } oldest ? null
+        MissedBy(host, cursor).Max(static one => (HlcTimestamp?)one.End) is not { } oldest ? null
         : CatalogReader.Unexpected(new RangeOutcome.TooOld(oldest)) with
         {
             Detail = $"a table was removed before its last changes were read; the oldest timestamp that can be read is {oldest}",

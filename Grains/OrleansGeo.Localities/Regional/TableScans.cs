@@ -24,7 +24,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
         }
 
         var token = scan.PageToken is { } text ? PageToken.TryOpen(TokenKeys.Of(core.Host, text), text) : null;
-        if (token is not null && TokenKeys.AreBound(core.View) && TokenKeys.IsUnbound(core.Host, scan.PageToken!)
+        if (token is not null && TokenKeys.IsUnbound(core.Host, scan.PageToken!)
             && await catalog.CheckUnboundAsync(scope, name.Database, token.At, ScanPageBuilder.BadPage) is { } foreign)
         {
             return scope.Fail<ScanPage>(foreign);

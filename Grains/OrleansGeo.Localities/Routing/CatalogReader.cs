@@ -45,6 +45,11 @@ internal sealed class CatalogReader(GatewayServices core)
     /// </summary>
     public async Task<GeoError?> CheckUnboundAsync(RequestState scope, string database, HlcTimestamp at, GeoError refusal)
     {
+        if (core.View.Databases.GetValueOrDefault(database)?.Version <= at)
+        {
+            return null;
+        }
+
         var key = SystemKeys.Database(database);
         var end = await core.AskAsync(scope, key, new RangeOperation.Get([key], HlcTimestamp.Earlier(at, core.Host.Clock)));
         return end.Outcome is not RangeOutcome.Found found ? end.Error ?? Unexpected(end.Outcome)

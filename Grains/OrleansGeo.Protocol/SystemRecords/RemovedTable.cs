@@ -8,8 +8,11 @@ namespace OrleansGeo.Protocol;
 /// <param name="DroppedAt">When the table was dropped.</param>
 public sealed record RemovedTable(string Database, HlcTimestamp DroppedAt)
 {
+    /// <summary>Writes that were in flight when their table was dropped may have versions this far above that of the drop.</summary>
+    public const long DropDelayMs = 2_000;
+
     /// <summary>The ranges of a purged table stay this long after its drop, so that current feeds read its last changes.</summary>
-    public const long GraceMs = 5_000;
+    public const long GraceMs = DropDelayMs + 5_000;
 
     private const byte Format = 1;
 

@@ -1,4 +1,5 @@
 using OrleansGeo.Localities;
+using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Localities.LocalityStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
@@ -34,5 +35,50 @@ public sealed class DroppedTableFeedTests
         Assert.All([late, lateOnTable, since], request => Assert.Equal("timestamp-too-old", _story.ReadFeed(request).Error?.Code));
         Assert.Equal(changes[1].Version.ToString(), _story.ReadFeed(late).Error!.Facts!["oldest"]);
         Assert.Empty(_story.CatchUp(ref current));
+    }
+
+    [Fact]
+    public void A_drop_precedes_the_writes_to_an_older_table_that_takes_the_name()
+    {
+        _story.Create(new TableLocality.Regional());
+        var orders = Table with { Table = "orders" };
+        _story.Host.CreateTable(orders, SurvivalGoal.Zone);
+        var feed = new ChangeRequest(Table.Database, null, new ChangeStart.Since(_story.Now)) { WithDrops = true };
+        Ok(_story.Host.Ask(1, store => store.DropTableAsync(orders, Patient, default)));
+        _story.Alter(new TableAlteration.Rename(orders.Table));
+        Ok(_story.Host.Write(1, orders, "new", "1"));
+        _story.Host.RunFor(5_000);
+        Assert.Equal([ChangeKind.Drop, ChangeKind.Insert], _story.CatchUp(ref feed).Select(static one => one.Kind));
+    }
+
+    [Fact]
+    public void Writes_that_overlap_a_drop_precede_it_or_are_reported_as_missed()
+    {
+        _story.Create(new TableLocality.Regional());
+        var feed = new ChangeRequest(Table.Database, null, new ChangeStart.Since(_story.Now)) { WithDrops = true };
+        var written = new List<HlcTimestamp>();
+        Ok(_story.Host.Ask(1, async store =>
+        {
+            var purge = store.PurgeTableAsync(Table, Patient, default);
+            while (!purge.IsCompleted
+                && await store.WriteRowAsync(Table, ScenarioHost.Put("a", "1"), Patient, default) is { IsOk: true } put)
+            {
+                written.Add(put.Value.Version);
+            }
+
+            return await purge;
+        }));
+
+        var changes = _story.CatchUp(ref feed);
+        var drop = changes[^1];
+        Assert.Equal(ChangeKind.Drop, drop.Kind);
+        Assert.Equal(written, changes.SkipLast(1).Select(static one => one.Version));
+        Assert.True(written[^1] > drop.Version, "no write has overlapped the drop");
+        var rest = feed with { Start = new ChangeStart.After(changes[^2].Cursor) };
+        Assert.Equal(ChangeKind.Drop, Assert.Single(_story.CatchUp(ref rest)).Kind);
+
+        _story.Host.RunUntil(() => _story.Host.NodeOf(new(1)).System.Dropped.IsEmpty, 30_000, "the table was not removed");
+        var late = feed with { Start = new ChangeStart.Since(drop.Version), WithDrops = false };
+        Assert.Equal("timestamp-too-old", _story.ReadFeed(late).Error?.Code);
     }
 }

@@ -1,4 +1,5 @@
 using OrleansGeo.Localities;
+using OrleansGeo.Tests.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Localities.LocalityStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -59,6 +60,22 @@ public sealed class TokenTests
 
         string? Session(byte[] key) =>
             _story.Host.Read(1, Table, "a", null, Patient with { Session = SessionToken.Seal(key, now) }).Error?.Code;
+    }
+
+    [Fact]
+    public void Tokens_from_before_the_database_are_refused_before_the_upgrade_too()
+    {
+        _story.Host.Cluster.Net.Loses = static (_, message) => message is VersionReport;
+        OlderBuild.SetVersion(_story.Host, ClusterVersion.Initial);
+        _story.Host.RunFor(1_000);
+        var secret = Host.TokenSecret.ToArray();
+        var page = PageToken.TryOpen(secret, Ok(_story.Scan(s_first)).Next!)! with { At = _beforeDatabase };
+        Assert.Equal("bad-page", _story.Scan(s_first with { PageToken = page.Seal(secret) }).Error?.Code);
+
+        var feed = s_feed with { Start = new ChangeStart.Since(_beforeDatabase) };
+        var cursor = ChangeCursor.At(ChangeCursor.Parse(Ok(_story.ReadFeed(feed)).Cursor)!.Value.Feed, _beforeDatabase);
+        Assert.Equal("bad-cursor", _story.ReadFeed(feed with { Start = new ChangeStart.After(cursor.Format(new())) }).Error?.Code);
+        Assert.Equal(2, _story.CatchUp(ref feed).Count);
     }
 
     [Fact]

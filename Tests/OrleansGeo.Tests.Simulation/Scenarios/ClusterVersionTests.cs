@@ -17,7 +17,7 @@ public sealed class ClusterVersionTests
     {
         var older = new NodeId(9);
         _host.Cluster.Net.Loses = (envelope, message) => message is VersionReport && envelope.To == older;
-        SetVersion(ClusterVersion.Initial);
+        OlderBuild.SetVersion(_host, ClusterVersion.Initial);
         _host.RunFor(12_000);
         Assert.Equal(ClusterVersion.Initial, _host.NodeOf(older).System.Version);
 
@@ -39,7 +39,7 @@ public sealed class ClusterVersionTests
     public void A_build_that_does_not_read_the_version_does_not_start()
     {
         var node = new NodeId(9);
-        SetVersion(ClusterVersions.Newest + 1);
+        OlderBuild.SetVersion(_host, ClusterVersions.Newest + 1);
         _host.RunFor(1_000);
         _host.Crash([node]);
         var refused = _host.World.RunTask(
@@ -62,15 +62,5 @@ public sealed class ClusterVersionTests
         _host.Restart(_host.Nodes);
         _host.RunUntil(() => _host.Cluster.Cluster.Nodes[new(1)].Node?.System.InstanceId is not null, 10_000, "no instance id");
         Assert.NotEqual(id, _host.NodeOf(new(1)).System.InstanceId);
-    }
-
-    private void SetVersion(ClusterVersion version)
-    {
-        var leader = _host.NodeOf(new(1)).LeaderHint(SystemKeys.RangeId);
-        var write = _host.NodeOf(leader).SystemWrite(
-            new(WriteKind.Put, SystemKeys.Version, SystemRecords.Encode(version), Precondition.None));
-        var answer = _host.World.RunTask(
-            _host.Cluster.Driver, () => _host.Cluster.CallAsync(leader, SystemKeys.RangeId, write, TimeSpan.FromSeconds(2)), 5_000_000);
-        Assert.IsType<RangeOutcome.Written>(answer.Outcome);
     }
 }

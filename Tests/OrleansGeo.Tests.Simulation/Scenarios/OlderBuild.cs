@@ -16,4 +16,15 @@ internal static class OlderBuild
     /// <summary>Makes a node neither ask for the wall clocks of others nor answer.</summary>
     public static void IgnoreClockReports(ScenarioHost host, NodeId node) =>
         host.Cluster.Net.Loses = (envelope, message) => message is ClockReport && (envelope.From == node || envelope.To == node);
+
+    /// <summary>Writes the version of the cluster.</summary>
+    public static void SetVersion(ScenarioHost host, ClusterVersion version)
+    {
+        var leader = host.NodeOf(new(1)).LeaderHint(SystemKeys.RangeId);
+        var write = host.NodeOf(leader).SystemWrite(
+            new(WriteKind.Put, SystemKeys.Version, SystemRecords.Encode(version), Precondition.None));
+        var answer = host.World.RunTask(
+            host.Cluster.Driver, () => host.Cluster.CallAsync(leader, SystemKeys.RangeId, write, TimeSpan.FromSeconds(2)), 5_000_000);
+        Assert.IsType<RangeOutcome.Written>(answer.Outcome);
+    }
 }
