@@ -48,10 +48,7 @@ public sealed record NodeInfo(
     string Name, int Id, string Region, string Zone, bool Live, bool Draining, double? LastHeardMs, double? RttMs, int Replicas,
     int Leaseholders, string? HttpAddress, string Standing);
 
-/// <summary>
-/// A replica of a range. It is live if it could acknowledge a write now: its node answers and has disk space, and the replica has neither
-/// failed nor fallen behind.
-/// </summary>
+/// <summary>A replica of a range. It is live if its node answers and has disk space, and it has neither failed nor fallen behind.</summary>
 public sealed record ReplicaInfo(string Node, string Region, string Zone, string Role, bool Live);
 
 /// <summary>A range as the called node knows it.</summary>
