@@ -62,7 +62,7 @@ public sealed class DeadNodeTests
 
         _host.Restart([.. region, another]);
         _host.RunUntil(() => _host.FirstMisplaced() is null, 60_000, $"not where it should be: {_host.FirstMisplaced()}");
-        Assert.Null(Unmet());
+        _host.RunUntil(() => Unmet() is null, 2_000, "the voters that returned do not count yet");
         Assert.Equal("after", _host.Read(7, ScenarioHost.Regional, "k").Value!.Row["v"].AsString());
     }
 
