@@ -117,7 +117,7 @@ public sealed class PowerCutTests : IDisposable
         return mixed;
     }
 
-    // RocksDB continues to run during the copy. The manifest is copied first, so that later tables are not part of the image.
+    // RocksDB continues to flush and compact during the copy. The image is whole if the manifest has not changed meanwhile.
     private void CopyTables(string image)
     {
         Directory.CreateDirectory(Path.Combine(image, "wal"));
@@ -130,12 +130,16 @@ public sealed class PowerCutTests : IDisposable
 
             try
             {
-                foreach (var file in Directory.GetFiles(Folder).OrderBy(RankOf))
+                var manifest = ManifestOf(Folder);
+                foreach (var file in Directory.GetFiles(Folder))
                 {
                     File.Copy(file, Path.Combine(image, Path.GetFileName(file)));
                 }
 
-                return;
+                if (manifest.AsSpan().SequenceEqual(ManifestOf(Folder)))
+                {
+                    return;
+                }
             }
             catch (FileNotFoundException)
             {
@@ -144,12 +148,8 @@ public sealed class PowerCutTests : IDisposable
         }
     }
 
-    private static int RankOf(string file) => Path.GetFileName(file) switch
-    {
-        "CURRENT" => 0,
-        var name when name.StartsWith("MANIFEST", StringComparison.Ordinal) => 1,
-        _ => 2,
-    };
+    private static byte[] ManifestOf(string folder) =>
+        ReadShared(Path.Combine(folder, File.ReadAllText(Path.Combine(folder, "CURRENT")).Trim()));
 
     private static byte[] ReadShared(string path)
     {
