@@ -10,8 +10,8 @@ namespace OrleansGeo.Ranges;
 /// nodes are down. Older builds recorded no disks; a node that has ever given support to the seed refuses it, too.
 /// </para>
 /// <para>
-/// If most seeds lose their disks together, they admit each other. Such a seed stops at a late refusal, and at the first heartbeat of a
-/// node that still has its support, before it answers.
+/// If most seeds lose their disks together, they admit each other. Such a seed stops at the first heartbeat of a node that still
+/// has its support, before it answers.
 /// </para>
 /// </summary>
 internal sealed class SeedAdmission(Node node, Action admitted)
@@ -26,13 +26,12 @@ internal sealed class SeedAdmission(Node node, Action admitted)
     private const long ReportMicros = 60_000_000;
 
     private readonly SortedSet<NodeId> _granted = [];
-    private readonly ulong? _disk = PlantedBug.Is(BugStartsUnasked) ? null : NodeStore.ReadDisk(node.Storage, LocalKeys.PendingDisk);
+    private ulong? _disk = PlantedBug.Is(BugStartsUnasked) ? null : NodeStore.ReadDisk(node.Storage, LocalKeys.PendingDisk);
     private MonoTime _reportAt = node.Clock.Mono().AddMicros(FirstReportMicros);
     private bool _isGranted;
-    private bool _isAdmitted;
 
     /// <summary>True while this node waits to be admitted.</summary>
-    public bool IsPending => _disk is not null && !_isAdmitted;
+    public bool IsPending => _disk is not null;
 
     /// <summary>Asks the other seeds until they admit this node. A node that was admitted before starts at once.</summary>
     public void Start()
@@ -91,7 +90,8 @@ internal sealed class SeedAdmission(Node node, Action admitted)
             batch.Delete(LocalKeys.PendingDisk);
             node.WriteDurably(batch, () =>
             {
-                _isAdmitted = true;
+                // A later refusal proves nothing: its sender may know this node from the heartbeats that begin now.
+                _disk = null;
                 admitted();
             });
         }

@@ -86,6 +86,20 @@ public sealed class LostDiskTests
         Assert.All(first, node => Assert.NotNull(cluster.Cluster.Nodes[node].Node!.System.InstanceId));
     }
 
+    [Fact]
+    public void A_request_that_arrives_after_the_heartbeats_of_its_seed_stops_no_node()
+    {
+        var world = new SimWorld(820_005);
+        var cluster = new SimCluster(world, WanTopology.Demo);
+        cluster.Net.Observer = envelope =>
+            cluster.Net.Delays = message => message is SeedAdmissionMessage { Kind: SeedAdmissionKind.Request } && envelope.To.Value == 9
+                ? 3_000_000
+                : 0;
+        cluster.Start();
+        world.RunFor(5_000_000);
+        Assert.All(cluster.Cluster.Nodes.Values, static node => Assert.Null(node.Failure));
+    }
+
     private static void AssertIsRefused(ScenarioHost host, NodeId node) => Assert.Contains(
         "has run before with other data", Assert.IsType<NodeExcludedException>(host.Cluster.Cluster.Nodes[node].Failure).Message);
 }
