@@ -14,7 +14,7 @@ internal readonly record struct FeedTable(TableInfo Table, HlcTimestamp? Dropped
 /// </param>
 internal sealed record ChangeSource(DatabaseRecord Database, long Table, bool EndsAtDrops)
 {
-    /// <summary>Test builds only: a feed goes on although a table with unread changes was removed.</summary>
+    /// <summary>Test builds only: a feed continues although a table with unread changes was removed.</summary>
     public const string BugSkipsRemoved = "changes.skips-removed-table";
 
     // A reader has all changes of a table when it is this far past the drop.

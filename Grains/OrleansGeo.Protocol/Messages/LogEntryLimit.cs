@@ -2,7 +2,7 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// Limits the keys and values of one log entry. An entry is sent, stored and applied in one piece, and its range waits meanwhile. The size
-/// of a request is no bound for it: a patch is logged as the whole row, and every index adds entries.
+/// of a request does not limit it: a patch is logged as the whole row, and every index adds entries.
 /// </summary>
 internal static class LogEntryLimit
 {

@@ -142,7 +142,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
         node.WriteDurably(batch, () => Send(seed, SeedAdmissionKind.Granted, disk));
         if (known is null && IsPending)
         {
-            // That seed has just started, and has missed the requests of this one.
+            // The asking seed has just started, so it did not receive this node's earlier requests.
             node.ClockMeasurement.Hurry();
             Ask([seed]);
         }

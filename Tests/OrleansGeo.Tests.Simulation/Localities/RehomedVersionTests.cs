@@ -6,7 +6,7 @@ using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Localities;
 
-/// <summary>A move of a row to the region that uses it is no change for a precondition. A client's change of its region is one.</summary>
+/// <summary>A precondition still holds after a row was rehomed, but not after a client has changed the row's region.</summary>
 public sealed class RehomedVersionTests
 {
     private readonly LocalityStory _story = new();
