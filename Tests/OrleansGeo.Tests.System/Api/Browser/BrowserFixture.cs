@@ -55,7 +55,15 @@ public sealed class BrowserFixture : IAsyncLifetime
     }
 
     /// <summary>Opens a page of the console in a new window.</summary>
-    public async Task<Window> OpenAsync(string page = "map", int width = 1280, int height = 900, bool isDark = false)
+    /// <param name="page">The address within the console.</param>
+    /// <param name="width">The width of the window.</param>
+    /// <param name="height">The height of the window.</param>
+    /// <param name="isDark">Whether the user prefers a dark theme.</param>
+    /// <param name="answer">
+    /// The JSON that the browser gets for a path, instead of the demo's. A page that is already open may miss a new route for a moment.
+    /// </param>
+    public async Task<Window> OpenAsync(
+        string page = "map", int width = 1280, int height = 900, bool isDark = false, (string Path, string Json)? answer = null)
     {
         Assert.SkipWhen(_browser is null, "Chromium is not installed");
         var context = await _browser.NewContextAsync(new()
@@ -65,6 +73,11 @@ public sealed class BrowserFixture : IAsyncLifetime
             ReducedMotion = ReducedMotion.NoPreference,
         });
         context.SetDefaultTimeout(TimeoutMs);
+        if (answer is var (path, json))
+        {
+            await context.RouteAsync($"**{path}", route => route.FulfillAsync(new() { ContentType = "application/json", Body = json }));
+        }
+
         var window = new Window(context, await context.NewPageAsync());
         await window.Page.GotoAsync($"{_demo.Host.UrlText}/#/{page}");
         return window;

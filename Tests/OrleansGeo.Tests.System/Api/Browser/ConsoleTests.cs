@@ -229,12 +229,9 @@ public sealed class ConsoleTests(BrowserFixture browser)
     [Fact]
     public async Task Search_leaves_out_unfinished_tables()
     {
-        await using var window = await browser.OpenAsync("operations");
-        await window.Page.RouteAsync("**/v1/databases", static route => route.FulfillAsync(new()
-        {
-            ContentType = "application/json",
-            Body = """{"databases":[{"name":"d","tables":["whole","partial"],"unfinishedTables":["partial"]}]}""",
-        }));
+        const string Databases = """{"databases":[{"name":"d","tables":["whole","partial"],"unfinishedTables":["partial"]}]}""";
+        await using var window = await browser.OpenAsync("operations", answer: ("/v1/databases", Databases));
+        await window.TitleAsync("operation");
         await window.Page.Keyboard.PressAsync("/");
         await window.Page.Keyboard.TypeAsync("d. rows");
         await Assertions.Expect(window.Page.Locator("#palette li")).ToHaveTextAsync(["d.whole rows"]);
