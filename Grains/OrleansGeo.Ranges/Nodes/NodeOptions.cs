@@ -75,6 +75,12 @@ public sealed record NodeOptions
     /// </summary>
     public long VersionRetentionMs { get; init; } = 25 * 3_600_000;
 
+    /// <summary>
+    /// How long the system range keeps old versions at least. A change of the catalog that is repeated with its idempotency key is answered
+    /// from the version that it wrote.
+    /// </summary>
+    public long SystemRetentionMsMin { get; init; } = 25 * 3_600_000;
+
     /// <summary>The memory for rows that were read repeatedly.</summary>
     public long NewestVersionsBytes { get; init; } = 16L << 20;
 

@@ -49,6 +49,9 @@ internal sealed partial class RangeReplica
 
     private bool IsSwept => _swept >= _threshold;
 
+    private long RetentionMs =>
+        Math.Max(_node.Options.VersionRetentionMs, Id == SystemKeys.RangeId ? _node.Options.SystemRetentionMsMin : 0);
+
     private bool IsTooOld(HlcTimestamp at) => at < _threshold && !PlantedBug.Is(BugReadsBelow);
 
     // Called by housekeeping, which visits an idle range every few seconds. Only compares numbers in memory.
@@ -101,8 +104,8 @@ internal sealed partial class RangeReplica
     }
 
     // The highest threshold that is possible now.
-    private HlcTimestamp CollectableUpTo() => HlcTimestamp.Earlier(
-        _node.Clock.Peek().AddMillis(-_node.Options.VersionRetentionMs), BelowIntents(Resolved().Resolved));
+    private HlcTimestamp CollectableUpTo() =>
+        HlcTimestamp.Earlier(_node.Clock.Peek().AddMillis(-RetentionMs), BelowIntents(Resolved().Resolved));
 
     private void RemoveVersions(RangeDescriptor descriptor, WriteBatch batch, CodecWriter buffer)
     {
@@ -161,8 +164,7 @@ internal sealed partial class RangeReplica
     }
 
     // A small part of the time for which versions are kept. So the garbage of one interval is little beside the versions that must be kept.
-    private long VersionIntervalMicros =>
-        Math.Max(_node.Options.HousekeepingMicros, _node.Options.VersionRetentionMs * 1_000 / IntervalsMax);
+    private long VersionIntervalMicros => Math.Max(_node.Options.HousekeepingMicros, RetentionMs * 1_000 / IntervalsMax);
 
     private void RemoveRequests(RangeDescriptor descriptor)
     {

@@ -143,6 +143,9 @@ public sealed class SimRun : ISimulation, ITransactionSite
             SplitBytes = 64 << 10,
             LogKeepBytes = Options.LogKeepBytes,
             VersionRetentionMs = Options.VersionRetentionMs ?? options.VersionRetentionMs,
+
+            // Only the swarm repeats changes of the catalog. The other scenarios also collect the versions of the system range.
+            SystemRetentionMsMin = Options.Features.IsEmpty ? 0 : options.SystemRetentionMsMin,
             TimeUntilDeadMicros = Options.TimeUntilDeadMicros ?? options.TimeUntilDeadMicros,
             SnapshotChunkBytes = 2 << 10,
             CollectMicros = Options.SleepMicros > 0 ? 500_000 : options.CollectMicros,

@@ -39,6 +39,21 @@ public sealed class GarbageTests
     }
 
     [Fact]
+    public void A_repeated_change_of_the_catalog_gets_its_first_answer_after_rows_were_collected()
+    {
+        var options = RequestOptions.Default with { IdempotencyKey = "once" };
+        var change = new TableChange([new("first", DatumType.Int64)]);
+        var first = _host.Ask(1, store => store.ChangeTableAsync(ScenarioHost.Zonal, change, options, default));
+        var later = new TableChange([new("second", DatumType.Int64)]);
+        Assert.True(_host.Ask(1, store => store.ChangeTableAsync(ScenarioHost.Zonal, later, RequestOptions.Default, default)).IsOk);
+        _host.RunFor(CollectedWithinMs);
+
+        var again = _host.Ask(5, store => store.ChangeTableAsync(ScenarioHost.Zonal, change, options, default));
+        Assert.True(again.IsOk, again.Error?.ToString());
+        Assert.Equal(first.Value!.Spec.Columns.AsEnumerable(), again.Value.Spec.Columns);
+    }
+
+    [Fact]
     public void Storage_does_not_grow_when_rows_are_overwritten_continuously()
     {
         var most = 0;
