@@ -183,16 +183,18 @@ refresh_packages() {
   $prefix apt-get update -q </dev/null >/dev/null 2>&1 || say "apt-get update failed; using the existing package lists."
 }
 
+# Installs one package, or several with blanks between their names.
 install_package() {
-  local package=$1 what=$2 prefix
+  local package=$1 what=$2 prefix names
   if ! command -v apt-get >/dev/null 2>&1; then
     die $EXIT_MISSING "$what is missing: install the package of your system (in Debian: $package) and try again."
   fi
   if ! prefix="$(as_root)"; then
     die $EXIT_MISSING "$what is missing: run 'sudo apt-get install $package' and try again."
   fi
-  say "installing the Debian package $package: $what"
-  if ! $prefix env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$package" </dev/null >&2; then
+  say "installing $package from Debian: $what"
+  read -ra names <<<"$package"
+  if ! $prefix env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${names[@]}" </dev/null >&2; then
     die $EXIT_MISSING "$what is missing and apt-get could not install it: install $package and try again."
   fi
 }
@@ -403,7 +405,7 @@ command_test() {
     missing="$(missing_for_tests | xargs)"
     if [[ $missing ]] && ((install)); then
       refresh_packages
-      for word in $missing; do install_package "$word" "$word (tests need it)"; done
+      install_package "$missing" "software that the tests need"
     elif [[ $missing ]]; then
       say "tests that need these Debian packages will be skipped: $missing. The option --install installs them."
     fi
@@ -423,9 +425,9 @@ command_verify() {
   git -C "$root" rev-parse --is-inside-work-tree >/dev/null 2>&1 || has_git=0
   if ((has_git)); then before="$(tree_state)"; else say "this is not a git work tree, so changes by the build are not checked."; fi
   say "checking the format"
-  # 'dotnet format' alone would run all analyzers a second time. IMPORTS is the order of using directives, which no analyzer checks.
-  if ! (cd "$root" && export "${BUILD_RUNTIME[@]}" && dotnet format whitespace --folder --exclude artifacts --verify-no-changes \
-      && dotnet format style "$solution" --diagnostics IMPORTS --no-restore --verify-no-changes) </dev/null >&2; then
+  # 'dotnet format' alone would run all analyzers a second time.
+  if ! (cd "$root" && env "${BUILD_RUNTIME[@]}" dotnet format whitespace --folder --exclude artifacts --verify-no-changes) </dev/null >&2
+  then
     say "format: run 'dotnet format $(basename "$solution")'."
     bad=1
   fi

@@ -28,6 +28,16 @@ public sealed class MeasureTests
     public void No_code_is_commented_out() => Expect.Nothing(Sources.SelectMany(Measures.CommentedOutCode));
 
     [Fact]
+    public void Using_directives_are_sorted() => Expect.Nothing(Sources.SelectMany(Measures.UnsortedUsings));
+
+    [Theory]
+    [InlineData("using System.Text;\nusing Orleans;\nusing Orleans.Hosting;\nusing OrleansGeo;\n", 0)]
+    [InlineData("using Orleans;\nusing System.Text;\n", 1)]
+    [InlineData("using Xunit;\nusing Orleans;\n", 1)]
+    public void Unsorted_using_directives_are_reported(string text, int findings) =>
+        Assert.Equal(findings, Measures.UnsortedUsings(Sample(text)).Count());
+
+    [Fact]
     public void The_membership_register_decides_without_waiting() =>
         Expect.Nothing(Sources
             .Where(file => file.Path.StartsWith("Silo/OrleansGeo.Membership/Register/", StringComparison.Ordinal))

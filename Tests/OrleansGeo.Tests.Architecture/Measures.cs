@@ -23,6 +23,15 @@ public static partial class Measures
     public static IEnumerable<string> CommentedOutCode(TextFile file) =>
         Find(file, static line => IsPlainComment(line) && CodeInComment().IsMatch(line.TrimStart(' ', '/')), "has code in a comment");
 
+    /// <summary>The order of 'dotnet format', which needs most of a minute to check it: System first, then the other namespaces.</summary>
+    public static IEnumerable<string> UnsortedUsings(TextFile file)
+    {
+        var names = Using().Matches(file.Text).Select(static match => match.Groups["name"].Value).ToArray();
+        var sorted = names.OrderBy(static name => name.Split('.')[0] != "System")
+            .ThenBy(static name => name, StringComparer.OrdinalIgnoreCase);
+        return names.SequenceEqual(sorted) ? [] : [$"{file.Path} has using directives that are not sorted; run 'dotnet format'"];
+    }
+
     public static IEnumerable<string> Waits(TextFile file) =>
         Find(file, line => !IsComment(line) && Waiting().IsMatch(line), "waits or reads the time");
 
@@ -40,6 +49,9 @@ public static partial class Measures
 
     [GeneratedRegex(@"\b(Task|ValueTask|await|async|lock|TimeProvider|DateTime|DateTimeOffset|Stopwatch|CancellationToken|Prng)\b")]
     private static partial Regex Waiting();
+
+    [GeneratedRegex(@"^using (?<name>[\w.]+);$", RegexOptions.Multiline)]
+    private static partial Regex Using();
 
     // Matches whole statements and the heads of blocks. Prose with a semicolon at its end has no parenthesis or = in the same place.
     [GeneratedRegex("""
