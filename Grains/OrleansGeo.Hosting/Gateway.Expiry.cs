@@ -15,7 +15,7 @@ public sealed partial class Gateway
     public Task<GeoResult<ExpiryInfo>> GetExpiryAsync(TableRef table, RequestOptions options, CancellationToken cancellation) =>
         Run("get-expiry", (options, cancellation), async scope =>
         {
-            var (record, error) = await _catalog.TableAsync(scope, table, localOnly: false);
+            var (record, error) = await _catalog.TableAsync(scope, table);
             return record is null ? scope.Fail<ExpiryInfo>(error!) : scope.Ok(new ExpiryInfo(record.Info.Spec.Expiry));
         });
 

@@ -117,7 +117,7 @@ public sealed partial class Gateway : INodeGateway
                 return scope.Ok(_cluster.Ranges(null));
             }
 
-            var (record, error) = await _catalog.TableToDescribeAsync(scope, name, localOnly: false);
+            var (record, error) = await _catalog.TableToDescribeAsync(scope, name, ReadBound.Strong);
             return record is null ? scope.Fail<Listing<RangeInfo>>(error!) : scope.Ok(_cluster.Ranges(record.Info));
         });
 
@@ -173,7 +173,7 @@ public sealed partial class Gateway : INodeGateway
         TableRef table, ReadBound bound, RequestOptions options, CancellationToken cancellation) =>
         Run("get-table", (options, cancellation), async scope =>
         {
-            var (record, error) = await _catalog.TableToDescribeAsync(scope, table, bound is not ReadBound.StrongRead);
+            var (record, error) = await _catalog.TableToDescribeAsync(scope, table, bound);
             return record is null ? scope.Fail<TableInfo>(error!) : scope.Ok(record.Info);
         });
 

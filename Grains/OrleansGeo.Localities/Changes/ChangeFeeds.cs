@@ -106,7 +106,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             return (dropped, null);
         }
 
-        (var found, error) = await catalog.TableAsync(scope, new(request.Database, name), localOnly: false);
+        (var found, error) = await catalog.TableAsync(scope, new(request.Database, name));
         return (found is null ? null : all with { Table = found.Info.Id }, error);
     }
 

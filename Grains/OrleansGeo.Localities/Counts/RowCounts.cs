@@ -11,7 +11,7 @@ internal sealed class RowCounts(GatewayServices core, CatalogReader catalog, Tab
 
     public async Task<GeoResult<RowCount>> CountAsync(RequestState scope, TableRef name, ScanRequest scan, ReadBound bound)
     {
-        var (table, error) = await catalog.TableToReadAsync(scope, name, bound is not ReadBound.StrongRead);
+        var (table, error) = await catalog.TableToReadAsync(scope, name, bound);
         if (table is null)
         {
             return scope.Fail<RowCount>(error!);

@@ -13,7 +13,7 @@ internal sealed class RowEstimates(GatewayServices core, CatalogReader catalog)
                 GeoErrorKind.Invalid, "bad-parameter", "an estimate cannot have conditions or a page token; use a count", "where"));
         }
 
-        var (table, error) = await catalog.TableToReadAsync(scope, name, localOnly: false);
+        var (table, error) = await catalog.TableToReadAsync(scope, name, ReadBound.Strong);
         var (page, span) = ((ScanPageBuilder)null!, default(KeySpan));
         if ((error ?? ScanPageBuilder.TryPlan(
             table!.Info, name, scan, core.Host, out page, out span, out _)) is { } invalid)

@@ -23,7 +23,7 @@ internal sealed class RowReads(
 
     public async Task<GeoResult<VersionedRow>> ReadAsync(RequestState scope, TableRef name, ImmutableArray<Datum> key, ReadBound bound)
     {
-        var (table, error) = await catalog.TableToReadAsync(scope, name, bound is not ReadBound.StrongRead);
+        var (table, error) = await catalog.TableToReadAsync(scope, name, bound);
         if (table is null)
         {
             return scope.Fail<VersionedRow>(error!);
@@ -81,7 +81,7 @@ internal sealed class RowReads(
                     "keys"));
         }
 
-        var (table, error) = await catalog.TableToReadAsync(scope, name, bound is not ReadBound.StrongRead);
+        var (table, error) = await catalog.TableToReadAsync(scope, name, bound);
         if (table is null)
         {
             return scope.Fail<Listing<VersionedRow?>>(error!);

@@ -26,7 +26,7 @@ internal sealed class RowWrites(
     public async Task<GeoResult<WriteResult>> WriteAsync(
         RequestState scope, TableRef name, RowWrite write, string? idempotencyKey, int position = 0)
     {
-        var (table, error) = await catalog.TableAsync(scope, name, localOnly: false);
+        var (table, error) = await catalog.TableAsync(scope, name);
         if (table is null)
         {
             return scope.Fail<WriteResult>(error!);

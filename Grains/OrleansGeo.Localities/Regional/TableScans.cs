@@ -17,7 +17,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 {
     public async Task<GeoResult<ScanPage>> ScanAsync(RequestState scope, TableRef name, ScanRequest scan, ReadBound bound)
     {
-        var (table, error) = await catalog.TableToReadAsync(scope, name, bound is not ReadBound.StrongRead);
+        var (table, error) = await catalog.TableToReadAsync(scope, name, bound);
         if (table is null)
         {
             return scope.Fail<ScanPage>(error!);

@@ -2,31 +2,25 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Finds tables and databases by name. If this node's own view has the name, it is used. Otherwise a strong read of the system range
-/// decides whether the name exists. Stale reads skip that, because they must not contact other nodes.
+/// decides whether the name exists. A stale read skips that if the view is as fresh as the read must be.
 /// </summary>
 internal sealed class CatalogReader(GatewayServices core)
 {
     /// <summary>
     /// Returns a table, or the reason why there is none. From then on, the request depends on the table's schema version.
     /// </summary>
-    public ValueTask<(TableRecord? Table, GeoError? Error)> TableAsync(RequestState scope, TableRef name, bool localOnly) =>
-        UnfinishedTables.Check(name) is { } unfinished ? new((null, unfinished)) : FindAsync(scope, name, localOnly);
+    public ValueTask<(TableRecord? Table, GeoError? Error)> TableAsync(RequestState scope, TableRef name) =>
+        UnfinishedTables.Check(name) is { } unfinished ? new((null, unfinished)) : FindAsync(scope, name, ReadBound.Strong);
 
     /// <summary>Does the same for a request that only reads. It may also name a dropped table that is kept.</summary>
-    public ValueTask<(TableRecord? Table, GeoError? Error)> TableToReadAsync(RequestState scope, TableRef name, bool localOnly)
-    {
-        if (core.View.Dropped.IsEmpty || DroppedTables.Find(core.View, name) is not { } dropped)
-        {
-            return TableAsync(scope, name, localOnly);
-        }
-
-        scope.AddTable(dropped.Info);
-        return new((dropped, null));
-    }
+    public ValueTask<(TableRecord? Table, GeoError? Error)> TableToReadAsync(RequestState scope, TableRef name, ReadBound bound) =>
+        UnfinishedTables.Check(name) is { } unfinished ? new((null, unfinished))
+        : DroppedTables.IdIn(name.Table) is null ? FindAsync(scope, name, bound)
+        : FindDroppedAsync(scope, name, bound);
 
     /// <summary>Does the same for a request that uses no rows. It may also name a table that is being restored.</summary>
-    public ValueTask<(TableRecord? Table, GeoError? Error)> TableToDescribeAsync(RequestState scope, TableRef name, bool localOnly) =>
-        UnfinishedTables.IsName(name.Table) ? FindAsync(scope, name, localOnly) : TableToReadAsync(scope, name, localOnly);
+    public ValueTask<(TableRecord? Table, GeoError? Error)> TableToDescribeAsync(RequestState scope, TableRef name, ReadBound bound) =>
+        UnfinishedTables.IsName(name.Table) ? FindAsync(scope, name, bound) : TableToReadAsync(scope, name, bound);
 
     /// <summary>Returns a database, or the reason why there is none.</summary>
     public ValueTask<(DatabaseRecord? Database, GeoError? Error)> DatabaseAsync(RequestState scope, string name) =>
@@ -101,15 +95,45 @@ internal sealed class CatalogReader(GatewayServices core)
             RetryAfterMs: 100),
     };
 
-    private ValueTask<(TableRecord? Table, GeoError? Error)> FindAsync(RequestState scope, TableRef name, bool localOnly)
+    private ValueTask<(TableRecord? Table, GeoError? Error)> FindAsync(RequestState scope, TableRef name, ReadBound bound) =>
+        core.View.FindTable(name) is { } known ? new(Use(scope, name, known))
+        : ErrorWithoutAsking(scope, name, bound) is { } error ? new((null, error))
+        : AskForTableAsync(scope, name);
+
+    private async ValueTask<(TableRecord? Table, GeoError? Error)> FindDroppedAsync(RequestState scope, TableRef name, ReadBound bound) =>
+        DroppedTables.Find(core.View, name) is null
+        && (ErrorWithoutAsking(scope, name, bound) ?? await core.RefreshSystemAsync(scope)) is { } error
+            ? (null, error)
+            : Use(scope, name, DroppedTables.Find(core.View, name));
+
+    private static (TableRecord? Table, GeoError? Error) Use(RequestState scope, TableRef name, TableRecord? table)
     {
-        if (core.View.FindTable(name) is not { } known)
+        if (table is null)
         {
-            return localOnly ? new((null, NoTable(name))) : AskForTableAsync(scope, name);
+            return (null, NoTable(name));
         }
 
-        scope.AddTable(known.Info);
-        return new((known, null));
+        scope.AddTable(table.Info);
+        return (table, null);
+    }
+
+    // The answer to a read of a table that the view lacks; null if the system range must be asked. A node that has just joined, or was
+    // away, cannot tell that the table does not exist.
+    private GeoError? ErrorWithoutAsking(RequestState scope, TableRef name, ReadBound bound)
+    {
+        var oldest = bound switch
+        {
+            ReadBound.Bounded bounded => Ago(bounded.MaxStalenessMs),
+            ReadBound.Exact exact => Ago(exact.StalenessMs),
+            ReadBound.At at => at.Timestamp,
+            _ => HlcTimestamp.Max,
+        };
+        var known = core.Host.LocalReplica(SystemKeys.RangeId)?.Resolved ?? HlcTimestamp.Zero;
+        return known > HlcTimestamp.Zero && known >= HlcTimestamp.Later(oldest, scope.Session) ? NoTable(name)
+            : FixedTimestampReads.IsLocalOnly(bound) ? new FixedTimestampReads(core).TooFresh(known)
+            : null;
+
+        HlcTimestamp Ago(long ms) => core.Host.ClockAgo(Math.Clamp(ms, 0, FixedTimestampReads.StalenessMsMax));
     }
 
     private async ValueTask<(TableRecord? Table, GeoError? Error)> AskForTableAsync(RequestState scope, TableRef name)
@@ -124,7 +148,7 @@ internal sealed class CatalogReader(GatewayServices core)
 
         if (found.Values[1].Value is null && found.Values[2].Value is not null)
         {
-            return await core.RefreshSystemAsync(scope) is { } behind ? (null, behind) : await TableAsync(scope, name, localOnly: true);
+            return await core.RefreshSystemAsync(scope) is { } behind ? (null, behind) : Use(scope, name, core.View.FindTable(name));
         }
 
         if (found.Values[1].Value is not { } bytes)

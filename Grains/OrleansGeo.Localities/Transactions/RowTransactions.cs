@@ -126,7 +126,7 @@ internal sealed class RowTransactions(
         var tables = new Dictionary<string, TableInfo>(StringComparer.Ordinal);
         foreach (var name in TransactionMapper.TableNames(request))
         {
-            var (record, error) = await catalog.TableAsync(scope, new(database, name), localOnly: false);
+            var (record, error) = await catalog.TableAsync(scope, new(database, name));
             if (record is not null)
             {
                 tables.Add(name, record.Info);

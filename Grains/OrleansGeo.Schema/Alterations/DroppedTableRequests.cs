@@ -27,7 +27,8 @@ internal sealed class DroppedTableRequests(
 
         var body = RequestIds.Hash($"undrop table {dropped.Database} {dropped.Table} {target.Table}");
         var request = new CatalogRequest(target.Database, SystemKeys.Table(target.Database, target.Table), idempotencyKey, body);
-        return await fences.AnswerAsync(scope, await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target)));
+        var end = await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target));
+        return await fences.AnswerNamedAsync(scope, await fences.AnswerAsync(scope, end));
     }
 
     /// <summary>Begins the removal of a dropped table, whose name has its id.</summary>

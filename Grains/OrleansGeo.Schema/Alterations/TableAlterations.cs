@@ -22,7 +22,8 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         var body = RequestIds.Hash($"alter table {name.Database} {name.Table} {Convert.ToHexStringLower(text.Written)}");
         var end = await commit.RunAsync(scope, new(name.Database, SystemKeys.Table(name.Database, newName), idempotencyKey, body), () =>
             alteration is TableAlteration.Rename ? PlanRenameAsync(scope, name, newName) : PlanAsync(scope, name, alteration));
-        return await fences.AnswerAsync(scope, end);
+        var answer = await fences.AnswerAsync(scope, end);
+        return alteration is TableAlteration.Rename ? await fences.AnswerNamedAsync(scope, answer) : answer;
     }
 
     /// <summary>Begins to make a column not nullable; <see cref="NullCheckJob"/> does the rest. The result is the operation.</summary>

@@ -101,7 +101,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             core, scope, prefixes, static _ => new RangeOperation.Get([], null),
             (_, first) => unread ??= first.Outcome is RangeOutcome.Found ? null : first.Error ?? CatalogReader.Unexpected(first.Outcome));
         return (error ?? unread) is not { } late
-            ? scope.Ok(table)
+            ? await fences.AnswerNamedAsync(scope, scope.Ok(table))
             : scope.Fail<TableInfo>(new(
                 GeoErrorKind.OutcomeUnknown,
                 "outcome-unknown",

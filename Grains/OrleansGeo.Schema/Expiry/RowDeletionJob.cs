@@ -70,7 +70,7 @@ internal sealed class RowDeletionJob(
             return (null, error);
         }
 
-        var (table, missing) = await catalog.TableAsync(scope, name, localOnly: false);
+        var (table, missing) = await catalog.TableAsync(scope, name);
         if ((missing ?? TryPlan(table!.Info, rows, out _, out _) ?? PlacementChanges.TooMany(core)) is { } refused)
         {
             return (null, refused);

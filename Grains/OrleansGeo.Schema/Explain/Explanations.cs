@@ -64,7 +64,7 @@ internal sealed class Explanations(
         var tables = new Dictionary<string, TableInfo>(StringComparer.Ordinal);
         foreach (var name in TablesOf(request))
         {
-            var (table, error) = await catalog.TableAsync(scope, name, localOnly: false);
+            var (table, error) = await catalog.TableAsync(scope, name);
             if (table is null)
             {
                 return (null, error);

@@ -9,6 +9,9 @@ internal sealed class SchemaFences(GatewayServices core)
     /// <summary>Test builds only: a change is answered while ranges still accept the earlier definition of the table.</summary>
     public const string BugAnswersEarly = "columns.answers-early";
 
+    /// <summary>Test builds only: a name is given again while the ranges of its dropped table still accept writes.</summary>
+    public const string BugReusesName = "dropping.reuses-name-early";
+
     // Only avoids asking a range twice. A node without an entry asks again, and is answered at once.
     private readonly Dictionary<long, int> _enforced = [];
 
@@ -26,11 +29,34 @@ internal sealed class SchemaFences(GatewayServices core)
         var table = SystemRecords.DecodeTable(end.Record, end.Version).Info;
         return PlantedBug.Is(BugAnswersEarly) || await RaiseAsync(scope, table) is not { Kind: not GeoErrorKind.NotFound } late
             ? scope.Ok(table)
-            : scope.Fail<TableInfo>(new(
-                GeoErrorKind.OutcomeUnknown,
-                "outcome-unknown",
-                $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}",
-                RetryAfterMs: 1000));
+            : Unknown(scope, $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}");
+    }
+
+    /// <summary>
+    /// Passes on the answer to a change that gave a table its name, as soon as the ranges of dropped tables of that name reject requests.
+    /// Until then, a node that has missed both changes would acknowledge writes that go to a dropped table.
+    /// </summary>
+    public async Task<GeoResult<TableInfo>> AnswerNamedAsync(RequestState scope, GeoResult<TableInfo> answer)
+    {
+        if (!answer.IsOk || PlantedBug.Is(BugReusesName))
+        {
+            return answer;
+        }
+
+        var (database, name) = (answer.Value.Database, answer.Value.Spec.Name);
+        foreach (var dropped in core.View.Dropped.Values.Select(static record => record.Info)
+            .Where(table => table.Database == database && DroppedTables.PlainName(table.Spec.Name) == name))
+        {
+            var late = DroppedTables.IsKeptName(dropped.Spec.Name)
+                ? await RaiseAsync(scope, dropped)
+                : await EnforceAsync(scope, dropped, RangeDescriptor.DroppedSchema);
+            if (late is { Kind: not GeoErrorKind.NotFound })
+            {
+                return Unknown(scope, $"the table has its name, but nodes that are cut off may still use a dropped {name}: {late.Detail}");
+            }
+        }
+
+        return scope.Ok(answer.Value);
     }
 
     /// <summary>Returns the highest minimum version that a range of the table enforces, or why it is not known.</summary>
@@ -74,4 +100,7 @@ internal sealed class SchemaFences(GatewayServices core)
             });
         return error ?? (isDone ? null : GatewayServices.Deadline($"a range of {table.Spec.Name} lost its leader before it answered"));
     }
+
+    private static GeoResult<TableInfo> Unknown(RequestState scope, string detail) =>
+        scope.Fail<TableInfo>(new(GeoErrorKind.OutcomeUnknown, "outcome-unknown", detail, RetryAfterMs: 1000));
 }

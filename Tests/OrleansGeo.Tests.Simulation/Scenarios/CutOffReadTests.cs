@@ -52,6 +52,19 @@ public sealed class CutOffReadTests
         Assert.InRange(replica.PromiseAgeMicros, 3_000_000, 40_000_000);
     }
 
+    [Fact]
+    public void A_table_is_reported_missing_only_for_a_time_that_the_node_knows()
+    {
+        var (table, node) = (ScenarioHost.Zonal with { Table = "newer" }, _replicas[0].Value);
+        CutOff();
+        _host.RunFor(3_000);
+        _host.CreateTable(table, SurvivalGoal.Zone);
+        _host.RunFor(3_000);
+        Assert.Equal("table-not-found", _host.Read(node, table, "z", new ReadBound.Bounded(10_000, LocalOnly: true)).Error?.Code);
+        Assert.Equal("too-fresh", _host.Read(node, table, "z", new ReadBound.Bounded(2_000, LocalOnly: true)).Error?.Code);
+        Assert.NotEqual(GeoErrorKind.NotFound, _host.Read(node, table, "z", new ReadBound.Exact(2_000), s_options).Error!.Kind);
+    }
+
     // The node does not know whether its closed timestamp was ahead of the wall clock, as it is after an election.
     [Fact]
     [ShowsPlantedBug("gateway.no-margin-before-start", "Expected: too-fresh Actual: null")]

@@ -1,6 +1,9 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
+using OrleansGeo.Schema;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Expiry;
+using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -138,6 +141,30 @@ public sealed class DroppedTableTests
         Assert.Contains(kept.Table, refused!.Detail, StringComparison.Ordinal);
         Ok(Host.Ask(7, store => store.PurgeTableAsync(kept, s_patient, default)));
         Ok(Host.Ask(7, store => store.PurgeTableAsync(TransactionStory.Near, s_patient, default)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ShowsPlantedBug(SchemaFences.BugReusesName, "a write to the new table went to the dropped one", false)]
+    public void A_name_is_given_again_only_when_no_node_can_write_to_its_dropped_table(bool isPurged)
+    {
+        var table = s_byRow with { Table = "west" };
+        _story.Create(table, SurvivalGoal.Zone, "us-west1");
+        Host.Cluster.Network.Partition(WanSide.Regions("us-west1"), CutDirection.Both);
+        Host.RunFor(3_000);
+        Ok(Host.Ask(
+            1, store => isPurged ? store.PurgeTableAsync(table, s_patient, default) : store.DropTableAsync(table, s_patient, default)));
+        var spec = new TableSpec(table.Table, [new("k", DatumType.String), new("v", DatumType.Int64)], ["k"], new TableLocality.Regional());
+        var options = new RequestOptions(TimeSpan.FromSeconds(5), "again");
+        var created = Host.Ask(1, store => store.CreateTableAsync(table.Database, spec, options, default));
+        Assert.False(created.IsOk && _story.Put(4, table, "new", 1).IsOk, "a write to the new table went to the dropped one");
+
+        Host.Cluster.Network.HealAll();
+        Host.AwaitReady();
+        Ok(Host.Ask(1, store => store.CreateTableAsync(table.Database, spec, options, default)));
+        Ok(_story.Put(4, table, "new", 2));
+        Assert.Equal(2, Ok(Host.Read(1, table, "new")).Row["v"].AsInt64());
     }
 
     [Fact]

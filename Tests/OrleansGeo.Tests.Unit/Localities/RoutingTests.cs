@@ -233,7 +233,7 @@ public sealed class RoutingTests
         var other = new Gateway(cluster);
         var creating = cluster.Loop.Run(() => other.CreateTableAsync("app", Spec, new(TimeSpan.FromMilliseconds(500)), default));
         Assert.Equal(GeoErrorKind.OutcomeUnknown, creating.Error!.Kind);
-        Assert.Equal(GeoErrorKind.NotFound, cluster.Read("a", new ReadBound.Exact(0)).Error!.Kind);
+        Assert.Equal(GeoErrorKind.NotFound, cluster.Read("a", new ReadBound.Exact(1_000)).Error!.Kind);
         cluster.HoldSystem = false;
         Assert.True(cluster.Write(Put("a", 1)).IsOk);
         Assert.Equal("table-not-found", cluster.Run(store => store.ReadRowAsync(

@@ -57,7 +57,7 @@ internal sealed class OpenSteps(
         var rows = new RowLocations[reads.Length];
         for (var i = 0; i < reads.Length; i++)
         {
-            var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, reads[i].Table), localOnly: false);
+            var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, reads[i].Table));
             var key = default(Key);
             if ((error ?? RowMapper.TryKey(table!.Info, reads[i].Key, out key)
                 ?? RowLayout.Of(table.Info).Regions?.PartitionOf(reads[i].Key.AsSpan()).Error) is { } refused)
@@ -111,7 +111,7 @@ internal sealed class OpenSteps(
             return new(page.IsOk ? new TransactionAnswer.Page(page.Value) : null, page.Error, page.Meta);
         }
 
-        var (table, error) = await catalog.TableAsync(scope, name, localOnly: false);
+        var (table, error) = await catalog.TableAsync(scope, name);
         var (builder, span) = ((ScanPageBuilder)null!, default(KeySpan));
         if ((error ?? ScanPageBuilder.TryPlan(
             table!.Info, name, scan.Request, core.Host, out builder, out span, out _)) is { } refused)
@@ -153,7 +153,7 @@ internal sealed class OpenSteps(
         var (writes, regional) = (new StepWrite[given.Length], new RegionalWrite?[given.Length]);
         for (var i = 0; i < given.Length; i++)
         {
-            var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, given[i].Table), localOnly: false);
+            var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, given[i].Table));
             if ((error ?? TryMap(table!.Info, given[i].Write, TransactionMapper.WriteId(id, i), caller, out writes[i], out regional[i]))
                 is { } invalid)
             {
