@@ -33,11 +33,8 @@ internal sealed class RecoveryCheck(SimRun run)
             run.World.RunFor(500_000);
         }
 
-        return $"long after all faults ended, {waiting}\n{DescribeReplicas()}";
+        return $"long after all faults ended, {waiting}\n{run.Cluster.DescribeReplicas()}";
     }
-
-    private string DescribeReplicas() => string.Join(
-        '\n', run.Cluster.Cluster.Nodes.Values.SelectMany(node => node.Node?.DescribeReplicas() ?? []));
 
     private async Task<string?> FirstMisplacedAsync()
     {

@@ -204,7 +204,9 @@ public sealed class SimWatch
             {
                 foreach (var peer in leader.Core.Progress(node.Node.Clock.Mono()).Where(static peer => peer.Fortified))
                 {
-                    if (_cluster.Cluster.Nodes[peer.Peer].Node?.Replicas.GetValueOrDefault(range) is { Stopped: false } follower
+                    // A node that lost its promise with its disk is not admitted again, so it cannot break the promise.
+                    if (_cluster.Cluster.Nodes[peer.Peer].Node is { Admission.IsPending: false } other
+                        && other.Replicas.GetValueOrDefault(range) is { Stopped: false } follower
                         && follower.Core.HardState is var promise
                         && (promise.FortifiedLeader != node.Record.Id || promise.FortifiedTerm != leader.Core.Term))
                     {

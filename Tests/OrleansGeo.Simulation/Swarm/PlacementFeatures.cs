@@ -80,7 +80,7 @@ internal sealed class RegionChanges : SwarmFeature
 /// <summary>
 /// A node is replaced: a new one joins in its zone, and it is decommissioned. At the end it must have no replica of a table.
 /// </summary>
-internal sealed class LeavingNode : SwarmFeature
+internal class LeavingNode : SwarmFeature
 {
     private const string Left = "nodes left";
     private const int JoinerNumber = 9;
@@ -94,6 +94,7 @@ internal sealed class LeavingNode : SwarmFeature
     {
         await DelayAsync(1, 8_000);
         var node = Cluster.Cluster.Nodes[Pick(Cluster.Network.Topology.Nodes).Id].Record;
+        Damage(node.Id);
         await new NodeJoiner(Run, JoinerNumber).JoinAsync(node.Region, node.Zone);
         await DelayAsync(1_000, 3_000);
         await TryAsync(
@@ -120,6 +121,39 @@ internal sealed class LeavingNode : SwarmFeature
         return null;
     }
 
+    /// <summary>Gives the operator a reason to replace a node.</summary>
+    protected virtual void Damage(NodeId node)
+    {
+    }
+
     private bool IsHeld(RangeDescriptor range) =>
         range.Id == SystemKeys.RangeId ? range.Configuration.IsVoter(_leaving) : range.Configuration.IsMember(_leaving);
+}
+
+/// <summary>
+/// A seed node loses its disk, and is started as at its first start until it has been replaced. The checkers of the clients find any write
+/// that is lost because the node votes again.
+/// </summary>
+internal sealed class LostDisk : LeavingNode
+{
+    private NodeId _wiped;
+
+    // Churn leaves ranges with two voters, which cannot lose one. Two replacements would give their new nodes the same name.
+    public override SimRunOptions? Configure(SimRunOptions options) =>
+        options.Churn || options.Features.Any(static one => one is LeavingNode) ? null : options;
+
+    public override Task AfterFaultsAsync()
+    {
+        Run.Lose(_wiped);
+        return Task.CompletedTask;
+    }
+
+    protected override void Damage(NodeId node)
+    {
+        Run.Note($"{node} loses its disk");
+        _wiped = node;
+        Cluster.Crash(node);
+        Cluster.Cluster.LoseDisk(node);
+        Cluster.Restart(node);
+    }
 }

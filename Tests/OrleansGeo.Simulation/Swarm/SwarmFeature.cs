@@ -101,7 +101,7 @@ public abstract class SwarmFeature
 
             if (result is not null && Run.World.NowMicros > until)
             {
-                Fail($"a request for a {typeof(T).Name} is not executed within two minutes: {result.Error}");
+                Fail($"a request for a {typeof(T).Name} is not executed within two minutes: {result.Error}\n{Cluster.DescribeReplicas()}");
             }
         }
     }
@@ -143,7 +143,7 @@ public abstract class SwarmFeature
             operation = await MustAsync((store, options) => store.GetOperationAsync(operation.Id, options, default));
             if (Run.World.NowMicros > until)
             {
-                Fail($"an operation does not end within two minutes: {operation}");
+                Fail($"an operation does not end within two minutes: {operation}\n{Cluster.DescribeReplicas()}");
             }
         }
 
