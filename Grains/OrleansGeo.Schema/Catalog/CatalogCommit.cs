@@ -25,8 +25,8 @@ internal readonly record struct CatalogEnd(byte[]? Record, HlcTimestamp Version,
 /// </para>
 /// <para>
 /// A decision may be that the change is impossible, because the record exists or is gone. The cause may be an earlier attempt of the same
-/// request. So before a request with a client's key is refused, the records of its first decisions are looked up. The lookup is a write
-/// with contradictory conditions: it can return a recorded outcome, but can never be executed.
+/// request. So before a request with a client's key is refused, the records of its decisions are looked up, until one has none. The
+/// lookup is a write with contradictory conditions: it can return a recorded outcome, but can never be executed.
 /// </para>
 /// <para>
 /// A change is answered after every live node has applied it, so that the next request finds it on any node.
@@ -34,7 +34,6 @@ internal readonly record struct CatalogEnd(byte[]? Record, HlcTimestamp Version,
 /// </summary>
 internal sealed class CatalogCommit(GatewayServices core)
 {
-    private const int ReplayedDecisionsMax = 4;
     private static readonly Precondition s_contradiction = new([], true, true, []);
     private readonly IdempotencyTable _idempotency = new(core.Host.Time);
 
@@ -103,7 +102,7 @@ internal sealed class CatalogCommit(GatewayServices core)
 
     private async Task<CatalogEnd> ReplayAsync(RequestState scope, CatalogRequest request, GeoError error)
     {
-        for (var decision = 0; decision < ReplayedDecisionsMax && !scope.IsOver; decision++)
+        for (var decision = 0; !scope.IsOver; decision++)
         {
             var end = await WriteAsync(
                 scope, request, decision, [new(WriteKind.Put, request.Anchor, ReadOnlyMemory<byte>.Empty, s_contradiction)]);
@@ -113,14 +112,14 @@ internal sealed class CatalogCommit(GatewayServices core)
                     return await CompleteAsync(scope, request, written);
                 case RangeOutcome.RequestMismatch:
                     return new(null, default, IdempotencyTable.Mismatch);
-                case RangeOutcome.Refused:
+                case RangeOutcome.Refused { IsRecorded: true }:
                     break;
                 default:
                     return new(null, default, end.Error ?? error);
             }
         }
 
-        return new(null, default, error);
+        return new(null, default, GatewayServices.Deadline("earlier attempts of this request could not be looked up in time"));
     }
 
     private Task<CallEnd> WriteAsync(RequestState scope, CatalogRequest request, int decision, ImmutableArray<KeyWrite> writes)

@@ -143,6 +143,18 @@ public sealed class DroppedTableTests
         Ok(Host.Ask(7, store => store.PurgeTableAsync(TransactionStory.Near, s_patient, default)));
     }
 
+    [Fact]
+    public void A_repeated_creation_gets_its_table_however_many_attempts_were_refused_before()
+    {
+        var spec = new TableSpec(TransactionStory.Near.Table, [new("k", DatumType.String)], ["k"], new TableLocality.Regional());
+        Assert.All(Enumerable.Range(0, 6), _ => Assert.Equal("table-exists", Create().Error?.Code));
+        Drop(TransactionStory.Near);
+        Assert.Equal(Ok(Create()).Id, Ok(Create()).Id);
+
+        GeoResult<TableInfo> Create() =>
+            Host.Ask(1, store => store.CreateTableAsync("geo", spec, s_patient with { IdempotencyKey = "create" }, default));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
