@@ -1,4 +1,7 @@
+using Microsoft.Extensions.DependencyInjection;
+using OrleansGeo.Hosting;
 using OrleansGeo.Primitives;
+using OrleansGeo.Tests.Engine;
 using OrleansGeo.WebConsole;
 
 namespace OrleansGeo.Tests.Api;
@@ -63,6 +66,25 @@ public sealed class ConsolePageTests
         Assert.Matches("<b>system data</b>.*must survive the loss of a region", page);
         Assert.Contains("1 range would stop", page, StringComparison.Ordinal);
         Assert.Contains("<td>region us-east1</td>", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Ranges_without_a_quorum_are_the_headline_of_the_map_and_of_survival()
+    {
+        using var cluster = await VirtualCluster.StartAsync(WanTopology.Demo);
+        await using var api = await ApiFixture.StartAsync(
+            map: static app => app.MapGeoConsole(), services: services => services.AddGeoConsole().AddSingleton(cluster.StoreOf(4)));
+        (await api.SendAsync("POST", "/v1/databases", """{"name":"d","primaryRegion":"us-east1","regions":["us-east1"]}""")).Is(201);
+        (await api.SendAsync("POST", "/v1/databases/d/tables", """
+            {"name":"local","primaryKey":["id"],"columns":[{"name":"id","type":"string"}]}
+            """)).Is(201);
+        await cluster.ChangeNetworkAsync(static network => network.Partition(WanSide.Regions("us-east1"), CutDirection.Both));
+        await cluster.PauseAsync(TimeSpan.FromSeconds(5));
+        foreach (var name in (string[])["map", "survival"])
+        {
+            var page = (await api.SendAsync("GET", $"/console/{name}")).Is(200).Text;
+            Assert.Matches("(?s)1 range has stopped.</h1>.*Range [0-9]+ of local: 0 of 3 voters are left", page);
+        }
     }
 
     [Fact]

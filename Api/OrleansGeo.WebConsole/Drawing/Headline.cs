@@ -1,4 +1,5 @@
 using OrleansGeo.Api.Watching;
+using OrleansGeo.Descriptions;
 
 namespace OrleansGeo.WebConsole;
 
@@ -19,6 +20,12 @@ public sealed record Headline(string Title, string Text)
             return new(
                 $"{Say.List(Places(state, faults.Crashed))} just stopped.",
                 "The other nodes have not noticed yet. They wait for its heartbeats.");
+        }
+
+        if (Stopped(survives) is { } stopped)
+        {
+            var cause = silent.Length > 0 ? $"{Say.List(places)} {Verb(places.Length, "is", "are")} down. " : "";
+            return stopped with { Title = cause + stopped.Title };
         }
 
         if (leaderless > 0)
@@ -63,6 +70,13 @@ public sealed record Headline(string Title, string Text)
             : page.Demo is not null ? "Crash a region to see what happens. The pulse below the map shows what its users notice."
             : "Each range has a leader that answers.");
     }
+
+    /// <summary>Describes the ranges that have no quorum; null if there are none.</summary>
+    public static Headline? Stopped(SurvivalReport cluster) =>
+        cluster.Shortfalls.FirstOrDefault(static one => SurvivalLoss.Parse(one.Loss)?.Kind == LossKind.Nothing) is not { } stopped ? null
+        : new(
+            $"{Say.Many(stopped.Ranges, "range")} {Verb(stopped.Ranges, "has", "have")} stopped.",
+            $"Range {stopped.Range} of {Say.Table(stopped.Table)}: {stopped.Reason}.");
 
     /// <summary>Says what can be lost next.</summary>
     public static string CanLose(SurvivalReport cluster) =>
