@@ -28,13 +28,7 @@ internal sealed class UnappliedWrites
             Add(new(entry.Index, touched));
         }
 
-        var latest = HlcTimestamp.Zero;
-        foreach (var (_, timestamp) in touched.Keys)
-        {
-            latest = timestamp == HlcTimestamp.Max ? latest : HlcTimestamp.Later(latest, timestamp);
-        }
-
-        return latest;
+        return touched.Latest;
     }
 
     /// <summary>Removes the entries that were applied.</summary>
@@ -132,7 +126,8 @@ internal sealed class UnappliedWrites
 /// <summary>The keys that a command of the log changes for readers.</summary>
 /// <param name="Keys">Keys that get or lose a version or an intent, each with the timestamp from which the change matters.</param>
 /// <param name="Span">Keys that move to another range, or whose range changes; null if there are none.</param>
-internal readonly record struct TouchedKeys((Key Key, HlcTimestamp Timestamp)[] Keys, KeySpan? Span)
+/// <param name="Latest">The latest timestamp of a version or an intent; zero if there is none.</param>
+internal readonly record struct TouchedKeys((Key Key, HlcTimestamp Timestamp)[] Keys, KeySpan? Span, HlcTimestamp Latest = default)
 {
     /// <summary>Reads the keys from an encoded command.</summary>
     public static TouchedKeys Of(ReadOnlySpan<byte> command)
@@ -141,16 +136,10 @@ internal readonly record struct TouchedKeys((Key Key, HlcTimestamp Timestamp)[] 
         {
             case CommandKind.Write:
                 var write = RangeCommand.ReadWrite(command);
-                return new(Array.ConvertAll(write.Operations, operation => (operation.Key, write.Timestamp)), null);
+                var written = Array.ConvertAll(write.Operations, operation => (operation.Key, write.Timestamp));
+                return new(written, null, written.Length > 0 ? write.Timestamp : default);
             case CommandKind.Transact:
-                var transact = new TransactCommand().Decode(command);
-                return new(
-                    [
-                        .. transact.Intents.Where(static intent => !intent.IsSharedLock)
-                            .Select(static intent => (intent.Key, intent.Timestamp)),
-                        .. transact.Resolutions.Select(static resolution => (resolution.Key, resolution.Commit ?? HlcTimestamp.Max)),
-                    ],
-                    null);
+                return Of(new TransactCommand().Decode(command));
             case CommandKind.Split:
                 return new([], RangeCommand.ReadSplit(command).Right.Span);
             case CommandKind.Declare or CommandKind.Fence or CommandKind.SetMergeState:
@@ -158,5 +147,20 @@ internal readonly record struct TouchedKeys((Key Key, HlcTimestamp Timestamp)[] 
             default:
                 return new([], null);
         }
+    }
+
+    // A resolution matters from no timestamp of its own. Its intent, which lies at or below it, keeps readers off. Without that intent it
+    // is a late copy and changes nothing, although the key may have versions at or above it.
+    private static TouchedKeys Of(TransactCommand command)
+    {
+        var intents = command.Intents.Where(static intent => !intent.IsSharedLock).ToArray();
+        return new(
+            [
+                .. intents.Select(static intent => (intent.Key, intent.Timestamp)),
+                .. command.Resolutions.Select(static resolution => (resolution.Key, HlcTimestamp.Max)),
+            ],
+            null,
+            intents.Select(static intent => intent.Timestamp).Concat(command.Resolutions.Select(static one => one.Commit ?? default))
+                .Aggregate(HlcTimestamp.Zero, HlcTimestamp.Later));
     }
 }
