@@ -65,7 +65,7 @@ public sealed class FrameConnectionTests
     }
 
     [Fact]
-    public async Task Sender_is_told_of_each_part_of_a_long_frame()
+    public async Task Receiver_confirms_each_part_of_a_long_frame()
     {
         var output = new Pipe();
         var connection = new FrameConnection(new Transport(_wire.Reader, output.Writer), _recorder);
