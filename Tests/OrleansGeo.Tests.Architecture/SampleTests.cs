@@ -13,6 +13,7 @@ public sealed class SampleTests
     [InlineData("README.md")]
     [InlineData("docs/expiry.md")]
     [InlineData("docs/getting-started.md")]
+    [InlineData("docs/orleans.md")]
     [InlineData("docs/queries.md")]
     [InlineData("docs/sdk.md")]
     public void Csharp_code_in_a_page_is_part_of_a_tested_sample(string page)

@@ -7,8 +7,10 @@ namespace OrleansGeo.Tests.Deployment;
 /// <summary>Checks that the commands, options, files and paths in the documentation for operators exist.</summary>
 public sealed partial class CommandTests
 {
+    private static readonly string[] s_withSilo = ["docs/install.md", "docs/operations.md", "docs/recovery.md"];
+
     public static TheoryData<string> Pages =>
-        ["docs/operations.md", "docs/security.md", "docs/membership.md", "docs/metrics.md", "docs/sdk.md"];
+        [.. s_withSilo, "docs/geo-silo.md", "docs/security.md", "docs/membership.md", "docs/metrics.md", "docs/orleans.md"];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -47,6 +49,13 @@ public sealed partial class CommandTests
         Assert.All(Variable().Matches(Read(page)).Select(static match => match.Value), static name =>
             Assert.Contains(name, SiloOptions.Variables));
 
+    [Fact]
+    public void Page_of_geo_silo_has_all_its_options_and_no_others()
+    {
+        var listed = Option().Matches(Read("docs/geo-silo.md").Replace('`', ' ')).Select(static match => match.Value).Except(["--help"]);
+        Assert.Equal(SiloOptions.All.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+    }
+
     [Theory]
     [MemberData(nameof(Pages))]
     public void Every_documented_file_of_infra_exists(string page) =>
@@ -57,7 +66,7 @@ public sealed partial class CommandTests
     [Fact]
     public void Every_required_secret_is_created_with_its_keys()
     {
-        var made = Secret().Matches(Read("docs/operations.md")).GroupBy(static match => match.Groups[1].Value).ToDictionary(
+        var made = Secret().Matches(Read("docs/install.md")).GroupBy(static match => match.Groups[1].Value).ToDictionary(
             static group => group.Key,
             static group => FromFile().Matches(group.First().Value).Select(static match => match.Groups[1].Value)
                 .Order(StringComparer.Ordinal));
@@ -72,8 +81,8 @@ public sealed partial class CommandTests
     {
         using var description = JsonDocument.Parse(Read("Api/OrleansGeo.Api/openapi.json"));
         var known = description.RootElement.GetProperty("paths").EnumerateObject().Select(static path => path.Name).ToList();
-        Assert.All(
-            RestPath().Matches(Read("docs/operations.md")).Select(static match => match.Value), path => Assert.Contains(path, known));
+        var pages = string.Concat(s_withSilo.Append("docs/placement.md").Select(Read));
+        Assert.All(RestPath().Matches(pages).Select(static match => match.Value), path => Assert.Contains(path, known));
     }
 
     // A line that ends with a backslash continues on the next line.

@@ -104,7 +104,7 @@ public sealed partial class NodeLifecycle(
                 throw new NodeRefusedException(
                     $"Node {options.Node.Name} does not belong to cluster {other}, but the node on silo {at} of this Orleans cluster does. "
                     + $"Start a new node of {other} with {nameof(GeoNodeSettings.Join)} and a {nameof(GeoNodeSettings.ClusterFile)} "
-                    + $"of {other}; see docs/sdk.md.");
+                    + $"of {other}; see docs/orleans.md.");
             }
 
             LogOtherCluster(options.Node.Name, own, at, other);

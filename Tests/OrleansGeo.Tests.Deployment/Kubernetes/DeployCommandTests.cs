@@ -119,7 +119,7 @@ public sealed class DeployCommandTests : DeployCommandFolder
     [Fact]
     public void Documented_commands_are_in_the_written_page()
     {
-        var page = File.ReadAllText(Path.Combine(SourceTree.Root, "docs/operations.md"));
+        var page = File.ReadAllText(Path.Combine(SourceTree.Root, "docs/install.md"));
         Deploy(page.Split("<<'END'\n")[1].Split("END\n")[0].Replace("\n   ", "\n", StringComparison.Ordinal)[3..]);
         var written = File.ReadAllText(Path.Combine(Out, "README.md"));
         var commands = page.Split('\n').Where(static line => line.Contains("kubectl --context", StringComparison.Ordinal)

@@ -54,7 +54,7 @@ public sealed class SystemRecoveryProcessTests(PostgresFixture fixture) : IDispo
         await RefusedAsync("geo-silo report --name n3 --data n2", "belongs to node n2");
         await RefusedAsync("geo-silo recover --name n3 --data n3 --reports none", "--reports none cannot be read");
         await RefusedAsync("echo n3 | geo-silo recover --name n3 --data n3 --reports -", "Line 1 of the reports cannot be read");
-        var commands = SourceTree.Read("docs/operations.md").Split("```sh\n").Skip(1).Select(static rest => rest.Split("```")[0])
+        var commands = SourceTree.Read("docs/recovery.md").Split("```sh\n").Skip(1).Select(static rest => rest.Split("```")[0])
             .Where(static block => block.Contains(" -- geo-silo re", StringComparison.Ordinal));
         Assert.Equal(
             (ExitCodes.Done, "Node n3 is recovered. The cluster continues with the system data of n3."),

@@ -83,8 +83,6 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
             """,
         ["Start nodes by hand"] = "mkdir by-hand && cd by-hand",
         ["A region that will not come back"] = """
-            cd ..
-            curl -X DELETE localhost:7100/v1/nodes/n9/decommission
             curl localhost:7100/v1/demo/faults -H 'Content-Type: application/json' -d '{"crash": {"region": "us-east1"}}'
             until curl localhost:7104/v1/survival | grep 'drop their region by force'; do sleep; done
             """,
@@ -94,15 +92,21 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
             curl localhost:7100/v1/demo/faults -H 'Content-Type: application/json' -d '{"crash": {"node": "n5"}}'
             until curl localhost:7107/v1/survival | grep 'drop their region by force'; do sleep; done
             """,
-        ["Two regions and a witness"] = """
+        ["Back up and restore"] = """
+            geo-silo init --cluster-file cluster.json --clustering 'us-east1=…' --clustering 'us-west1=…' --clustering 'europe-west1=…'
+            """,
+    };
+
+    // Commands that undo what a page has done to the nodes, because all pages share the demo.
+    private static readonly Dictionary<string, string> s_after = new(StringComparer.Ordinal)
+    {
+        ["docs/operations.md"] = "curl -X DELETE localhost:7100/v1/nodes/n9/decommission",
+        ["docs/recovery.md"] = """
             curl -X DELETE localhost:7100/v1/demo/faults
             curl -X DELETE localhost:7107/v1/nodes/n4/decommission
             curl -X DELETE localhost:7107/v1/nodes/n5/decommission
 
             """ + Heal,
-        ["Back up and restore"] = """
-            geo-silo init --cluster-file cluster.json --clustering 'us-east1=…' --clustering 'us-west1=…' --clustering 'europe-west1=…'
-            """,
     };
 
     private static readonly string[] s_regions = ["us-east1", "us-west1", "europe-west1"];
@@ -133,7 +137,7 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
             }
         }
 
-        var (code, said) = await RunAsync(SourceTree.Read(page));
+        var (code, said) = await RunAsync($"{SourceTree.Read(page)}\n```sh\n{s_after.GetValueOrDefault(page, ":")}\n```\n");
         await demo.HealAsync();
         Assert.True(code == 0, $"{page}: {said}");
     }
@@ -205,7 +209,7 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
 
         // Every page assumes that geo-silo is installed as the first commands for operators do it.
         var last = "";
-        foreach (var (section, commands) in Blocks(SourceTree.Read("docs/operations.md")).Take(1).Concat(Blocks(page)))
+        foreach (var (section, commands) in Blocks(SourceTree.Read("docs/install.md")).Take(1).Concat(Blocks(page)))
         {
             var before = section == last ? "" : s_before.GetValueOrDefault(section, "");
             script.Append(Here($"{before}\n{commands}\n"));

@@ -7,7 +7,7 @@ using OrleansGeo.Sdk;
 
 namespace OrleansGeo.Tests.Orleans.Samples;
 
-/// <summary>How clients and silos reach a cluster, as docs/sdk.md shows it and as it runs in the tests.</summary>
+/// <summary>How clients and silos reach a cluster, as docs/orleans.md shows it and as it runs in the tests.</summary>
 internal static class Connecting
 {
     public static void ToRegion(IClientBuilder client, TimeSpan checkPeriod)

@@ -9,7 +9,7 @@ using OrleansGeo.Sdk;
 
 namespace OrleansGeo.Tests.Orleans.Samples;
 
-/// <summary>Keys and certificates of a node on a silo of one's own, as docs/sdk.md shows them and as they run in the tests.</summary>
+/// <summary>Keys and certificates of a node on a silo of one's own, as docs/orleans.md shows them and as they run in the tests.</summary>
 internal static class SecuredNode
 {
     public static void Configure(
