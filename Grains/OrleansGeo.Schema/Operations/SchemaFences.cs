@@ -43,14 +43,12 @@ internal sealed class SchemaFences(GatewayServices core)
             return answer;
         }
 
-        var (database, name) = (answer.Value.Database, answer.Value.Spec.Name);
-        foreach (var dropped in core.View.Dropped.Values.Select(static record => record.Info)
-            .Where(table => table.Database == database && DroppedTables.PlainName(table.Spec.Name) == name))
+        // The ranges of a dropped database are removed without waiting for them.
+        var (database, name) = (core.View.Databases.GetValueOrDefault(answer.Value.Database), answer.Value.Spec.Name);
+        foreach (var dropped in core.View.Dropped.Values.Select(static record => record.Info).Where(table =>
+            table.Database == database?.Spec.Name && table.Id > database.Id && DroppedTables.PlainName(table.Spec.Name) == name))
         {
-            var late = DroppedTables.IsKeptName(dropped.Spec.Name)
-                ? await RaiseAsync(scope, dropped)
-                : await EnforceAsync(scope, dropped, RangeDescriptor.DroppedSchema);
-            if (late is { Kind: not GeoErrorKind.NotFound })
+            if (await CloseAsync(scope, dropped) is { } late)
             {
                 return Unknown(scope, $"the table has its name, but nodes that are cut off may still use a dropped {name}: {late.Detail}");
             }
@@ -99,6 +97,24 @@ internal sealed class SchemaFences(GatewayServices core)
                 report?.Invoke(enforced);
             });
         return error ?? (isDone ? null : GatewayServices.Deadline($"a range of {table.Spec.Name} lost its leader before it answered"));
+    }
+
+    // Returns null when the ranges of a dropped table reject every version that it had in use, or are gone.
+    private async Task<GeoError?> CloseAsync(RequestState scope, TableInfo dropped)
+    {
+        var closed = DroppedTables.IsKeptName(dropped.Spec.Name) ? dropped : DroppedTables.Kept(dropped);
+        for (var round = 0; core.View.Dropped.ContainsKey(dropped.Id); round++)
+        {
+            var error = await RaiseAsync(scope, closed);
+            if (error is not { Kind: GeoErrorKind.DeadlineExceeded } || scope.IsOver)
+            {
+                return error?.Kind == GeoErrorKind.NotFound ? null : error;
+            }
+
+            await core.BackOffAsync(scope, round);
+        }
+
+        return null;
     }
 
     private static GeoResult<TableInfo> Unknown(RequestState scope, string detail) =>
