@@ -22,7 +22,7 @@ public sealed class BusyRowTests
     [Theory]
     [InlineData(1)]
     [InlineData(100)]
-    [ShowsPlantedBug("reads.await-later-intents", "Code = deadline-exceeded", 1)]
+    [ShowsPlantedBug("reads.await-later-intents", "the request waited until its deadline", 1)]
     public void Strong_scan_ends_during_steady_transactions(int limit)
     {
         StartLoad();
@@ -128,7 +128,7 @@ public sealed class BusyRowTests
     [Theory]
     [InlineData("region")]
     [InlineData("city")]
-    [ShowsPlantedBug("transactions.keeps-no-place", "Code = deadline-exceeded", "city")]
+    [ShowsPlantedBug("transactions.keeps-no-place", "the request waited until its deadline", "city")]
     public void Row_can_change_its_region_or_indexed_column_during_steady_writes(string column)
     {
         var table = new TableRef("geo", "people");
@@ -177,7 +177,9 @@ public sealed class BusyRowTests
         where T : class
     {
         var (answer, ms) = _story.Host.Measure(() => _story.Host.Ask(node, ask));
-        Assert.True(answer.IsOk, $"{answer.Error} after {ms} ms");
+        var isLate = answer.Error?.Kind is GeoErrorKind.DeadlineExceeded or GeoErrorKind.OutcomeUnknown;
+        Assert.False(isLate, $"the request waited until its deadline: {answer.Error}");
+        Ok(answer);
         Assert.InRange(ms, 0, EndsWithinMs);
     }
 

@@ -240,7 +240,14 @@ public sealed class MergeTests
         story.Delay(Forever, static message => message is Message { To.Value: 1 });
         var id = Answers.Ok(story.Host.Ask(1, store => store.BeginTransactionAsync("geo", new(), Patient, CancellationToken.None))).Id;
         Step(new TransactionStep.Read([new(Table.Table, ScenarioHost.Key("a"))]));
-        story.Host.RunFor(10);
+
+        // The transaction may ignore versions of the left range above its leader's clock. The new row must lie above that clock too.
+        var clock = story.Host.World.Observe(story.Host.NodeOf(MergeStory.LeftLeader).Clock.Peek);
+        while (story.Write("z", "new", 2).WallMillis <= clock.WallMillis)
+        {
+            story.Host.RunFor(50);
+        }
+
         story.Write("y", "new", 2);
         story.RunUntil(() => story.LeftRange.MergeGeneration > 0, "the ranges are not merged");
         var page = Step(new TransactionStep.Scan(Table.Table, new([], null, null, [], false, 100, null)));

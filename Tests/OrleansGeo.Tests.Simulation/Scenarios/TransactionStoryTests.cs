@@ -388,6 +388,10 @@ public sealed class TransactionStoryTests
     {
         _story.LockNear(Coordinator);
         _story.Lose(static passing => passing.Operation is RangeOperation.Finish);
+
+        // The other range cannot ask for the outcome either.
+        var (near, far) = (_story.Host.RangeOf(TransactionStory.Near).Id, _story.Host.LeaseholderOf(TransactionStory.Far));
+        _story.Lose(passing => passing.From == far && passing.Range == near && passing.Operation is not RangeOperation.Fence);
         if (isCrashedFirst)
         {
             _story.Host.Crash([new(Coordinator)]);
@@ -402,7 +406,7 @@ public sealed class TransactionStoryTests
         }
 
         // The ranges of the table could be removed before their transactions are finished.
-        _story.Host.RunFor(5_000);
+        _story.Host.RunFor(RemovedTable.GraceMs + 5_000);
         _story.LoseNothing();
 
         // The transaction was acknowledged, so its write must be visible.
