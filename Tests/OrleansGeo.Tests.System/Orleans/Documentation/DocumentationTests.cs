@@ -195,6 +195,7 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
             cd "$HOME"
             answer=$HOME/answer
             export GEO_URL=127.0.0.1:{{demo.Host.Url.Port}}
+            KEY=unused
             ln -s "$root/infra" .
             sleep() { command sleep 0.1; }
 
