@@ -85,7 +85,7 @@ public sealed class RangeChurn(SimRun run)
         void Count(string what, GeoResult<OperationInfo> answer) => run.World.Count(what, answer.IsOk ? 1 : 0);
     }
 
-    // Changes one replica at a time. A new replica begins as a non-voter, and at least two voters remain.
+    // Changes one replica at a time. A new replica begins as a non-voter.
     private async Task ReconfigureAsync(RangeId range)
     {
         foreach (var node in run.Cluster.Cluster.Nodes.Values)
@@ -124,7 +124,7 @@ public sealed class RangeChurn(SimRun run)
             case 1 when others.Length > 0:
                 var promoted = others[_prng.Below(others.Length)];
                 return Configuration.Of(voters.Append(promoted), others.Where(node => node != promoted));
-            case 2 when voters.Length > 2:
+            case 2 when voters.Length > run.Options.ChurnVotersMin:
                 var demoted = voters[_prng.Below(voters.Length)];
                 return Configuration.Of(voters.Where(node => node != demoted), others.Append(demoted));
             case 3 when others.Length > 0:

@@ -58,6 +58,9 @@ public sealed record SimRunOptions
     /// <summary>Whether ranges split and leaders move during the run.</summary>
     public bool Churn { get; init; } = true;
 
+    /// <summary>The fewest voters that <see cref="Churn"/> leaves a range. Two have no quorum while the disk of one stays full.</summary>
+    public int ChurnVotersMin { get; init; } = 2;
+
     /// <summary>Whether ranges are merged after a moment, even while clients use them, and are split again and again.</summary>
     public bool Merges { get; init; }
 

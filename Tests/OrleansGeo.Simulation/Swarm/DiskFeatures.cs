@@ -19,7 +19,7 @@ internal sealed class DiskFullOfOtherFiles : SwarmFeature
 
     public override IEnumerable<string> Events => [Survived];
 
-    public override SimRunOptions Configure(SimRunOptions options) => options.Without(FaultKind.FillDisk);
+    public override SimRunOptions Configure(SimRunOptions options) => options.Without(FaultKind.FillDisk) with { ChurnVotersMin = 3 };
 
     public override async Task RunAsync()
     {
@@ -92,6 +92,7 @@ internal sealed class DiskFullOfRows : BulkFeature
         {
             VersionRetentionMs = options.VersionRetentionMs ?? 5_000,
             LogKeepBytes = Math.Min(options.LogKeepBytes, 8 << 10),
+            ChurnVotersMin = 3,
         };
 
     public override NodeOptions Tune(NodeOptions options) => options with { FreeDiskBytesMin = FreeBytesMin, SplitBytes = 64 << 20 };
