@@ -3,21 +3,13 @@ namespace OrleansGeo.Protocol;
 /// <summary>Orders the voters of a range as leaseholders. The order follows from node labels, so all nodes agree on it. Pure.</summary>
 internal static class LeaseOrder
 {
-    /// <summary>Returns the voter that leads a new range first. Every member returns the same one.</summary>
-    public static NodeId FirstChoice(IReadOnlyDictionary<NodeId, string> regions, RangeDescriptor descriptor)
-    {
-        var best = NodeId.None;
-        foreach (var voter in descriptor.Configuration.Voters)
-        {
-            if (!descriptor.Configuration.IsWitness(voter)
-                && (!best.IsSome || Place(regions[voter], descriptor, voter).CompareTo(Place(regions[best], descriptor, best)) < 0))
-            {
-                best = voter;
-            }
-        }
-
-        return best;
-    }
+    /// <summary>
+    /// Returns the voter that campaigns first in a new range. Members with the same records of nodes return the same one. A voter has no
+    /// record if it was decommissioned while the range was planned.
+    /// </summary>
+    public static NodeId FirstChoice(IReadOnlyDictionary<NodeId, string> regions, RangeDescriptor descriptor) =>
+        descriptor.Configuration.Voters.Where(voter => !descriptor.Configuration.IsWitness(voter) && regions.ContainsKey(voter))
+            .OrderBy(voter => Place(regions[voter], descriptor, voter)).FirstOrDefault(NodeId.None);
 
     /// <summary>Returns the position of a region in the lease preferences; regions that are not listed come last.</summary>
     public static int RegionRank(string region, RangeDescriptor descriptor)
