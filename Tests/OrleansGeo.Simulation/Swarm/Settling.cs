@@ -4,7 +4,9 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Simulation.Swarm;
 
-/// <summary>After the faults, every operation ends, every range is in its place, every replica catches up, and no intent is left.</summary>
+/// <summary>
+/// After the faults, every operation ends, every range is in its place, every replica catches up or is removed, and no intent is left.
+/// </summary>
 internal sealed class Settling : SwarmFeature
 {
     public override double Chance => 1;
@@ -13,7 +15,10 @@ internal sealed class Settling : SwarmFeature
         Cluster.View.Operations.Values.Where(static operation => operation.Ended is null)
             .Select(static operation => $"an operation has not ended: {operation}")
             .Concat(Cluster.View.RangesByStart.Values.Select(FirstBehind))
-            .Concat(Running.Select(static node => HasIntent(node) ? $"{node.Id} still has an intent" : null))
+            .Concat(Running.SelectMany(static node => node.Replicas.Values
+                .Where(replica => !replica.Stopped && replica.Descriptor?.Configuration.IsMember(node.Id) == false)
+                .Select(replica => $"{node.Id} has applied its removal from {replica.Id}, but still has the replica")))
+            .Concat(Running.Select(static node => FirstIntent(node) is { } key ? $"{node.Id} still has an intent on {key}" : null))
             .FirstOrDefault(static problem => problem is not null)
         ?? SimWatch.FirstMisplaced(Cluster);
 
@@ -33,9 +38,9 @@ internal sealed class Settling : SwarmFeature
         !replica.Stopped && replica.Core.Term == leader.Core.Term && replica.Core.LastIndex >= leader.Applied
         && replica.Applied == replica.Core.CommitIndex;
 
-    private static bool HasIntent(Node node)
+    private static Key? FirstIntent(Node node)
     {
         using var cursor = node.Storage.OpenCursor([IntentKey.Prefix], [IntentKey.Prefix + 1]);
-        return cursor.SeekAtOrAfter([IntentKey.Prefix]);
+        return cursor.SeekAtOrAfter([IntentKey.Prefix]) ? Intent.Decode(cursor.Value).Key : null;
     }
 }
