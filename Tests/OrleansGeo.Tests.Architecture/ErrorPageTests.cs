@@ -5,7 +5,7 @@ namespace OrleansGeo.Tests.Architecture;
 /// <summary>docs/errors.md lists the codes that the product has.</summary>
 public sealed partial class ErrorPageTests
 {
-    private static readonly string[] s_members = ["type", "code", "detail", "field", "retryable"];
+    private static readonly string[] s_members = ["type", "code", "detail", "field", "facts", "retryable"];
 
     private static IEnumerable<string> Product => Repository.Current.Sources
         .Where(static file => ProductPath().IsMatch(file.Path)).Select(static file => file.Text);

@@ -93,10 +93,7 @@ internal sealed partial class RegionalByRowRequests(
         var (after, before) = (await afterwards, await earlier);
         scope.Join(parts);
         return after is null || before is null
-            ? new(null, null, new(
-                GeoErrorKind.OutcomeUnknown,
-                "outcome-unknown",
-                $"the request was executed at {at}, but its results could not be read again"))
+            ? new(null, null, TransactionRefusals.CommittedWithoutResult(at))
             : new(
                 request.Result(at, WithoutExpired(null, request, after, at), WithoutExpired(null, request, before, at)),
                 request.WrittenIn(after, WithoutExpired(null, request, before, at)),

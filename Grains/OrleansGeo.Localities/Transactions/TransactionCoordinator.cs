@@ -384,14 +384,12 @@ internal sealed class TransactionCoordinator
             return Ok(known);
         }
 
-        var (here, unread) = await _transactionReads.ReadAtAsync(_scope, _body.ReadOnlyKeys, at);
-        var (before, unreadBefore) = await _transactionReads.ReadAtAsync(_scope, _body.Plan.Keys, at.Previous);
+        var (here, _) = await _transactionReads.ReadAtAsync(_scope, _body.ReadOnlyKeys, at);
+        var (before, _) = await _transactionReads.ReadAtAsync(_scope, _body.Plan.Keys, at.Previous);
         if (here is null || before is null)
         {
             // The transaction is committed, so the error must not say that it is not.
-            return Fail((unread ?? unreadBefore) is { Kind: GeoErrorKind.TooOld }
-                ? Unknown() with { Detail = $"the transaction was committed at {at}, but the rows that it read are no longer kept" }
-                : Unknown());
+            return Fail(TransactionRefusals.CommittedWithoutResult(at));
         }
 
         foreach (var (key, found) in before)

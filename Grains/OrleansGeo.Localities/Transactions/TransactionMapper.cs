@@ -303,4 +303,11 @@ public static class TransactionRefusals
     /// <summary>The sum of an increment does not fit its column's type.</summary>
     public static GeoError OutOfRange() =>
         new(GeoErrorKind.Unprocessable, "out-of-range", "the sum does not fit the column's type; nothing was written");
+
+    /// <summary>The answer to a repeated request that has taken effect, but whose rows cannot be reached or are no longer kept.</summary>
+    public static GeoError CommittedWithoutResult(HlcTimestamp at) => new(
+        GeoErrorKind.OutcomeUnknown,
+        "outcome-unknown",
+        $"the request was committed at {at}, but its results could not be read again",
+        Facts: ImmutableSortedDictionary<string, string>.Empty.Add("committedAt", at.ToString()));
 }

@@ -48,7 +48,7 @@ internal sealed class DroppingTables : SwarmFeature
         var key = $"r{Run.World.NowMicros}";
         var write = new RowWrite(WriteKind.Put, [Datum.FromString(key)], [new("v", Datum.FromString(key))], Precondition.None);
         _written.Add(key);
-        if ((await AskAsync((store, options) => store.WriteRowAsync(s_table, write, options, default))).IsOk)
+        if (TookEffect(await AskAsync((store, options) => store.WriteRowAsync(s_table, write, options, default))))
         {
             _rows.Add(key);
         }

@@ -140,7 +140,7 @@ internal sealed class ExpiringRows : SwarmFeature
         var write = new RowWrite(
             WriteKind.Put, [Datum.FromString(key)], [new("v", Datum.FromString(key)), new("until", Datum.FromTimestamp(until, 0))],
             Precondition.None);
-        if ((await AskAsync((store, options) => store.WriteRowAsync(s_table, write, options, default))).IsOk)
+        if (TookEffect(await AskAsync((store, options) => store.WriteRowAsync(s_table, write, options, default))))
         {
             _rows.Add((key, until * 1000));
         }

@@ -94,7 +94,7 @@ public abstract class SwarmFeature
         for (var until = Run.World.NowMicros + PatienceMicros; ; await DelayAsync(20, 200))
         {
             var result = Pick([.. Cluster.Cluster.Nodes.Values]).Store is { } store ? await ask(store, options) : null;
-            if (result is not null && IsFinal(result.Error))
+            if (result is not null && (IsFinal(result.Error) || (CollectsVersions && TookEffect(result))))
             {
                 return result;
             }
@@ -152,6 +152,10 @@ public abstract class SwarmFeature
 
     /// <summary>The newest record of a table that any node knows.</summary>
     protected TableInfo RecordOf(TableRef table) => Cluster.View.FindTable(table)!.Info;
+
+    /// <summary>True if a write was executed. The answer to a repeated one may lack its rows, if their versions were collected.</summary>
+    protected static bool TookEffect<T>(GeoResult<T> result)
+        where T : class => result.IsOk || result.Error.Facts?.ContainsKey("committedAt") == true;
 
     /// <summary>A scan of a whole table.</summary>
     protected static ScanRequest Scan(int limit = GeoLimits.PageRowsMax) => new([], null, null, [], false, limit, null);

@@ -75,6 +75,7 @@ public sealed class CollectedTransactionTests
         var again = _story.Transact(1, TransactionStory.AddOne("k", TransactionStory.Tables), "once");
         Assert.Equal(GeoErrorKind.OutcomeUnknown, again.Error?.Kind);
         Assert.Contains($"was committed at {made.Value.CommitTimestamp}", again.Error!.Detail, StringComparison.Ordinal);
+        Assert.Equal($"{made.Value.CommitTimestamp}", again.Error.Facts?["committedAt"]);
         Assert.Equal([10L, 10L, 10L], _story.Values(1).Values);
     }
 
