@@ -17,7 +17,7 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
     {
         if (given is { } moment)
         {
-            return moment <= core.Host.Clock ? await ReadSchemaAsync(scope, database, moment) : (null, new(
+            return moment <= core.Host.Clock ? await ReadGivenAsync(scope, database, tables, moment) : (null, new(
                 GeoErrorKind.Invalid, "timestamp-in-future", $"{moment} is ahead of this node's clock, which is at {core.Host.Clock}",
                     "at"));
         }
@@ -133,6 +133,22 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
     public static GeoError NoTable(string table, SchemaAtMoment schema) => new(
         GeoErrorKind.NotFound, "table-not-found",
         $"there was no table {DatumText.Quote(table)} in the database {schema.Database.Spec.Name} at {schema.At}", "table");
+
+    // The system range may keep its versions for longer than the tables do.
+    private async Task<(SchemaAtMoment? Schema, GeoError? Error)> ReadGivenAsync(
+        RequestState scope, string database, ImmutableArray<string> tables, HlcTimestamp at)
+    {
+        var (schema, error) = await ReadSchemaAsync(scope, database, at);
+        if (schema is not null && at.AddMillis(core.Host.VersionRetentionMs) < core.Host.Clock)
+        {
+            await SpansByRange.AskAsync(
+                core, scope, schema.Tables.Where(table => IsAmong(table, tables)).SelectMany(static table => IndexSpans.Rows(table, null)),
+                span => new RangeOperation.Scan(span, at, false, 1, 1),
+                end => error ??= end.Outcome is RangeOutcome.TooOld ? CatalogReader.Unexpected(end.Outcome) : null);
+        }
+
+        return (error is null ? schema : null, error);
+    }
 
     private static GeoError Incomplete(BackupRef backup, string? reason) =>
         new(GeoErrorKind.Unprocessable, "backup-incomplete", $"the backup {backup.Name} cannot be used: {reason}", "backup");
