@@ -74,16 +74,12 @@ public sealed class ConsolePageTests
         using var cluster = await VirtualCluster.StartAsync(WanTopology.Demo);
         await using var api = await ApiFixture.StartAsync(
             map: static app => app.MapGeoConsole(), services: services => services.AddGeoConsole().AddSingleton(cluster.StoreOf(4)));
-        (await api.SendAsync("POST", "/v1/databases", """{"name":"d","primaryRegion":"us-east1","regions":["us-east1"]}""")).Is(201);
-        (await api.SendAsync("POST", "/v1/databases/d/tables", """
-            {"name":"local","primaryKey":["id"],"columns":[{"name":"id","type":"string"}]}
-            """)).Is(201);
         await cluster.ChangeNetworkAsync(static network => network.Partition(WanSide.Regions("us-east1"), CutDirection.Both));
         await cluster.PauseAsync(TimeSpan.FromSeconds(5));
         foreach (var name in (string[])["map", "survival"])
         {
             var page = (await api.SendAsync("GET", $"/console/{name}")).Is(200).Text;
-            Assert.Matches("(?s)1 range has stopped.</h1>.*Range [0-9]+ of local: 0 of 3 voters are left", page);
+            Assert.Matches("(?s)2 ranges have stopped.</h1>.*Range [0-9]+ of city: 0 of 3 voters are left", page);
         }
     }
 
