@@ -9,6 +9,9 @@ namespace OrleansGeo.Tests.Orleans;
 /// <summary>Runs the conformance tests on silos, where time is real. The tests share the silos, and each removes its databases.</summary>
 public abstract class SiloStoreConformance(IGeoStore shared) : GeoStoreConformance
 {
+    // Writes of global tables put the clock a little ahead at any time.
+    private const long AheadMsMax = 500;
+
     private readonly StoreOfTest _store = new(new RetryingStore(shared));
 
     protected override async Task<IGeoStore> CreateAsync()
@@ -18,11 +21,16 @@ public abstract class SiloStoreConformance(IGeoStore shared) : GeoStoreConforman
     }
 
     // The leaders close time with a short delay. After a change of leader, timestamps of writes can be ahead by the support duration of the
-    // old leader, which is long in these tests.
+    // old leader, which is long in these tests. The clock of the store then stands still, so a change during the wait begins it again.
     protected override async Task AdvanceAsync(TimeSpan by)
     {
         var until = Math.Max(_store.Seen.WallMillis, NowMillis()) + by.TotalMilliseconds;
-        await Eventually.HoldsAsync($"the clock has advanced by {by}", () => NowMillis() > until);
+        await Eventually.HoldsAsync($"the clock has advanced by {by}", async () =>
+        {
+            await Store.ReadRowAsync(new("geo", "city"), [Text("clock")], ReadBound.Strong, Options, Cancellation);
+            until = _store.Seen.WallMillis > NowMillis() + AheadMsMax ? _store.Seen.WallMillis + by.TotalMilliseconds : until;
+            return NowMillis() > until;
+        });
         await Store.UntilTimeIsClosedAsync();
 
         static long NowMillis() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
