@@ -98,9 +98,10 @@ public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
     /// <inheritdoc />
     public MemoryDisk DiskOf(NodeId node) => _disks[node];
 
-    /// <summary>The state of every replica of the running nodes, for the report of a failure.</summary>
+    /// <summary>The state of every node and its replicas, for the report of a failure.</summary>
     public string DescribeReplicas() =>
-        World.Observe(() => string.Join('\n', Cluster.Nodes.Values.SelectMany(static node => node.Node?.DescribeReplicas() ?? [])));
+        World.Observe(() => string.Join('\n', Cluster.Nodes.Values.SelectMany(static node => node is { Node: { } running, Failure: null }
+            ? running.DescribeReplicas() : [$"{node.Record.Id} does not run: {node.Failure?.Message}"])));
 
     /// <summary>
     /// Sends an operation to a node's own replica of a range. Call it on <see cref="Driver"/>. The call ends without an answer if the node

@@ -233,7 +233,8 @@ public sealed class SimWatch
         var members = Configuration.Read(ref reader);
         foreach (var voter in members.IsJoint ? members.Voters.RemoveRange(members.OutgoingVoters) : [])
         {
-            if (_cluster.Cluster.Nodes[voter].Node is { } node && node.Replicas.GetValueOrDefault(range)?.Descriptor is null)
+            if (_cluster.Cluster.Nodes[voter].Node is { Admission.IsPending: false } node
+                && node.Replicas.GetValueOrDefault(range)?.Descriptor is null)
             {
                 _cluster.World.Fail($"{range} makes {voter} a voter, but {voter} has no data of the range");
             }

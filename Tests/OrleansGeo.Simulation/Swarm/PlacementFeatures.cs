@@ -138,9 +138,10 @@ internal sealed class LostDisk : LeavingNode
 {
     private NodeId _wiped;
 
-    // Churn leaves ranges with two voters, which cannot lose one. Two replacements would give their new nodes the same name.
+    // A range cannot lose a voter if churn has left it two, or if the disk of another stays full. Two replacements would give their new
+    // nodes the same name.
     public override SimRunOptions? Configure(SimRunOptions options) =>
-        options.Churn || options.Features.Any(static one => one is LeavingNode) ? null : options;
+        options.Churn || options.Features.Any(static one => one is LeavingNode or DiskFullOfOtherFiles or DiskFullOfRows) ? null : options;
 
     public override Task AfterFaultsAsync()
     {
