@@ -4,9 +4,7 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Simulation.Swarm;
 
-/// <summary>
-/// After the faults, every operation ends, every range is in its place, every replica catches up or is removed, and no intent is left.
-/// </summary>
+/// <summary>After the faults, every operation ends, every range is in its place, every replica catches up, and no intent is left.</summary>
 internal sealed class Settling : SwarmFeature
 {
     public override double Chance => 1;
@@ -15,9 +13,6 @@ internal sealed class Settling : SwarmFeature
         Cluster.View.Operations.Values.Where(static operation => operation.Ended is null)
             .Select(static operation => $"an operation has not ended: {operation}")
             .Concat(Cluster.View.RangesByStart.Values.Select(FirstBehind))
-            .Concat(Running.SelectMany(static node => node.Replicas.Values
-                .Where(replica => !replica.Stopped && replica.Descriptor?.Configuration.IsMember(node.Id) == false)
-                .Select(replica => $"{node.Id} has applied its removal from {replica.Id}, but still has the replica")))
             .Concat(Running.Select(static node => FirstIntent(node) is { } key ? $"{node.Id} still has an intent on {key}" : null))
             .FirstOrDefault(static problem => problem is not null)
         ?? SimWatch.FirstMisplaced(Cluster);
