@@ -286,8 +286,9 @@ public sealed partial class Node
     }
 
     // The directory may be older than the range. Only an existing entry that does not list this node is a reason to ignore a message.
-    private bool IsNoMember(RangeId range) =>
-        IsMerged(range) || (_removed.ContainsKey(range) && _systemBuilder.Find(range)?.Configuration.IsMember(Id) == false);
+    // That does not hold for the system range: without its replica, this node would never get a newer entry.
+    private bool IsNoMember(RangeId range) => IsMerged(range)
+        || (range != SystemKeys.RangeId && _removed.ContainsKey(range) && _systemBuilder.Find(range)?.Configuration.IsMember(Id) == false);
 
     // A replica that was offline while it was removed never learns of it from its log. Only leaseholders write the directory, and only
     // newer entries. So an entry that is newer than all that the replica knows, and does not list this node, is correct. An entry of the
