@@ -292,7 +292,7 @@ public sealed partial class Node
 
     // A replica that was offline while it was removed never learns of it from its log. Only leaseholders write the directory, and only
     // newer entries. So an entry that is newer than all that the replica knows, and does not list this node, is correct. An entry of the
-    // same generation proves nothing: a replica that is being added may get a snapshot from before the entry that adds it.
+    // same generation counts only after a while: a replica that is being added may get a snapshot from before the entry that adds it.
     //
     // The replica's log may continue beyond what it has applied, up to an entry that made it a member again. Then it may have acknowledged
     // entries that a removal would delete. That is ruled out if its log has no later configuration, or ends before the generation of the
@@ -313,8 +313,8 @@ public sealed partial class Node
         }
 
         var core = replica.Core;
-        var endsBefore = known.Generation > descriptor.Generation && (core.ConfigurationIndex <= replica.Applied
-            || replica.LastGeneration() <= known.Generation);
+        var endsBefore = (known.Generation > descriptor.Generation || !replica.HasRecentSnapshot)
+            && (core.ConfigurationIndex <= replica.Applied || replica.LastGeneration() <= known.Generation);
         return endsBefore || (!core.Leader.IsSome && !core.Configuration!.Voters.Contains(Id));
     }
 

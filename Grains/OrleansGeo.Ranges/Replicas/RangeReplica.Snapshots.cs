@@ -15,18 +15,24 @@ internal sealed partial class RangeReplica
     // Long enough for a sender of an older build to forget the request.
     private const long RefusedMicros = SnapshotSender.IdleMicros + 2_000_000;
 
+    private const long RecentSnapshotMicros = 30_000_000;
+
     private readonly SnapshotReceiver _receiver = new();
     private readonly List<SnapshotPart> _staged = [];
     private long _stagedBytes;
     private (RangeDescriptor Range, MonoTime Until)? _refusedSnapshot;
     private bool _hasArrived;
     private MonoTime _snapshotWakeAt = MonoTime.Forever;
+    private MonoTime _installedAt = MonoTime.Never;
 
     /// <summary>
     /// True while a leader is expected to send a snapshot: one is being fetched, or this replica was created a moment ago. A leader that
     /// was known before may not lead any more.
     /// </summary>
     public bool AwaitsSnapshot => _core.Leader.IsSome && (_receiver.IsReceiving || _node.Clock.Mono() < _startGraceEnds);
+
+    /// <summary>True shortly after a snapshot or a start, while the entries after the snapshot may still be on their way.</summary>
+    public bool HasRecentSnapshot => _node.Clock.Mono() < MonoTime.Max(_installedAt, _startGraceEnds).AddMicros(RecentSnapshotMicros);
 
     /// <summary>True while a snapshot is being fetched.</summary>
     public bool FetchesSnapshot => _receiver.IsReceiving;
@@ -204,6 +210,7 @@ internal sealed partial class RangeReplica
             NoteAppended(entry);
         }
 
+        _installedAt = _node.Clock.Mono();
         _node.Counters.SnapshotsApplied++;
         _node.GlobalReadLeases.Track(this);
         RefreshCampaignDelay();
