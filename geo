@@ -75,6 +75,7 @@ usage: ./geo <command>
        --name N              name of the key: letters, digits, '-' and '_'
        --grant G             observe, read:DATABASE, write:DATABASE or admin:DATABASE, with * for all databases; can be repeated
        --api-keys FILE       add the key to this file; by default the line for the file is printed
+  packages                 install the Debian packages that the system tier and the long tier need, as "test --install" does
   verify                   check the format, and build all code with analyzers; changes no file that git tracks
   help                     show this text
 
@@ -393,6 +394,14 @@ build_default_tier() {
   run_build "$work/default.slnf" Debug -p:RestoreLockedMode=true
 }
 
+command_packages() {
+  local missing
+  missing="$(missing_for_tests | xargs)"
+  [[ $missing ]] || return 0
+  refresh_packages
+  install_package "$missing" "software that the tests need"
+}
+
 command_test() {
   local word words=() install=0 missing
   for word in "$@"; do
@@ -402,11 +411,9 @@ command_test() {
   if [[ ${words[0]:-default} == default ]]; then
     build_default_tier
   else
+    ((install == 0)) || command_packages
     missing="$(missing_for_tests | xargs)"
-    if [[ $missing ]] && ((install)); then
-      refresh_packages
-      install_package "$missing" "software that the tests need"
-    elif [[ $missing ]]; then
+    if [[ $missing ]]; then
       say "tests that need these Debian packages will be skipped: $missing. The option --install installs them."
     fi
     say "restoring and building $(basename "$solution"), Debug"
@@ -452,6 +459,10 @@ main() {
   (($# == 0)) || shift
   case "$command" in
     help | -h | --help) show_help ;;
+    packages)
+      (($# == 0)) || { show_command packages; asks_for_help "$@" || exit $EXIT_USAGE; exit; }
+      command_packages
+      ;;
     demo | cluster | sample | test | bench | sim | compare | trial | key | verify)
       case "$command" in
         demo | cluster | sample | test | compare | trial | key | verify) if asks_for_help "$@"; then show_command "$command"; exit; fi ;;
