@@ -6,12 +6,12 @@ namespace OrleansGeo.Tests.Simulation.Seeds;
 /// <summary>The seeds of <c>kept.txt</c>.</summary>
 public sealed class KeptSeedTests
 {
-    public static TheoryData<string, ulong> Kept(bool isFleet) =>
+    public static TheoryData<string, ulong> Kept(bool isSlow) =>
     [
         .. File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Seeds", "kept.txt"))
             .Where(static line => line.Length > 0 && line[0] != '#')
             .Select(static line => line.Split(' '))
-            .Where(words => words[0] == "fleet" == isFleet)
+            .Where(words => (words[0] is "fleet" or "swarm") == isSlow)
             .Select(static words => (words[0], ulong.Parse(words[1], CultureInfo.InvariantCulture)))
             .Distinct(),
     ];
@@ -20,11 +20,11 @@ public sealed class KeptSeedTests
     [MemberData(nameof(Kept), false)]
     public void Seeds_that_once_found_a_bug_stay_good(string scenario, ulong seed) => AssertGood(scenario, seed);
 
-    // A seed of this scenario takes ten times as long as one of the others.
+    // A seed of a fleet or of the swarm takes up to ten times as long as one of the others.
     [Theory]
     [Long]
     [MemberData(nameof(Kept), true)]
-    public void Seeds_of_a_fleet_that_once_found_a_bug_stay_good(string scenario, ulong seed) => AssertGood(scenario, seed);
+    public void Slow_seeds_that_once_found_a_bug_stay_good(string scenario, ulong seed) => AssertGood(scenario, seed);
 
     private static void AssertGood(string scenario, ulong seed)
     {
