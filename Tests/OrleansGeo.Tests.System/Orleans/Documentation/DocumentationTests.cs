@@ -93,6 +93,7 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
             until curl localhost:7107/v1/survival | grep 'drop their region by force'; do sleep; done
             """,
         ["Back up and restore"] = """
+            geo-silo init --cluster-file cluster.json @infra/k8s/seeds.rsp
             geo-silo init --cluster-file cluster.json --clustering 'us-east1=…' --clustering 'us-west1=…' --clustering 'europe-west1=…'
             """,
     };
