@@ -44,6 +44,7 @@ public static partial class DocumentedCommands
         new("./geo help", Builds, "OrleansGeo.Tests.Deployment/CommandTests.cs", "Commands_of_geo_and_their_options_are_in_its_help"),
         new("./geo test", "runs this test"),
         new("./geo verify", Builds),
+        new("./geo packages", Installs),
         new("dotnet test", Builds),
         new("psql -h pg.", "needs the servers of a cluster", Written, "[\"-h\", \"127.0.0.1\""),
         new("kubectl --context us-east1", NoCluster, Deploy, "Documented_commands_are_in_the_written_page"),
