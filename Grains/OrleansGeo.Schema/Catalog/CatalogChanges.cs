@@ -102,11 +102,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             (_, first) => unread ??= first.Outcome is RangeOutcome.Found ? null : first.Error ?? CatalogReader.Unexpected(first.Outcome));
         return (error ?? unread) is not { } late
             ? await fences.AnswerNamedAsync(scope, scope.Ok(table))
-            : scope.Fail<TableInfo>(new(
-                GeoErrorKind.OutcomeUnknown,
-                "outcome-unknown",
-                $"the table was created, but some of its ranges have no leaseholder yet: {late.Detail}",
-                RetryAfterMs: 1000));
+            : scope.Fail<TableInfo>(
+                CatalogCommit.Unconfirmed($"the table was created, but some of its ranges have no leaseholder yet: {late.Detail}"));
     }
 
     // A range that lacks most of its voters gets a leaseholder when they return. Do not wait for it: its table exists already.

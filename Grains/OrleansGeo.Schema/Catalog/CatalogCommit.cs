@@ -210,7 +210,8 @@ internal sealed class CatalogCommit(GatewayServices core)
         return true;
     }
 
-    private static GeoError NotEverywhere(string what) => new(
-        GeoErrorKind.OutcomeUnknown, "outcome-unknown", $"the change was made, but {what}: some nodes may not use it yet",
-            RetryAfterMs: 1000);
+    /// <summary>The error for a change that was made, but may not be in effect everywhere yet.</summary>
+    public static GeoError Unconfirmed(string detail) => new(GeoErrorKind.OutcomeUnknown, "outcome-unknown", detail, RetryAfterMs: 1000);
+
+    private static GeoError NotEverywhere(string what) => Unconfirmed($"the change was made, but {what}: some nodes may not use it yet");
 }

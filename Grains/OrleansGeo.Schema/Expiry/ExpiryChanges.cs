@@ -63,10 +63,8 @@ internal sealed class ExpiryChanges(GatewayServices core, CatalogReader catalog,
         var table = SystemRecords.DecodeTable(end.Record, end.Version).Info;
         return await fences.RaiseAsync(scope, table) is not { } late
             ? scope.Ok(new ExpiryInfo(table.Spec.Expiry))
-            : scope.Fail<ExpiryInfo>(new(
-                GeoErrorKind.OutcomeUnknown, "outcome-unknown",
-                $"the expiry was changed, but some nodes may still use the previous rule; repeat the request: {late.Detail}",
-                RetryAfterMs: 1000));
+            : scope.Fail<ExpiryInfo>(CatalogCommit.Unconfirmed(
+                $"the expiry was changed, but some nodes may still use the previous rule; repeat the request: {late.Detail}"));
     }
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, TableExpiry? expiry)

@@ -29,7 +29,8 @@ internal sealed class SchemaFences(GatewayServices core)
         var table = SystemRecords.DecodeTable(end.Record, end.Version).Info;
         return PlantedBug.Is(BugAnswersEarly) || await RaiseAsync(scope, table) is not { Kind: not GeoErrorKind.NotFound } late
             ? scope.Ok(table)
-            : Unknown(scope, $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}");
+            : scope.Fail<TableInfo>(CatalogCommit.Unconfirmed(
+                $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}"));
     }
 
     /// <summary>
@@ -50,7 +51,8 @@ internal sealed class SchemaFences(GatewayServices core)
         {
             if (await CloseAsync(scope, dropped) is { } late)
             {
-                return Unknown(scope, $"the table has its name, but nodes that are cut off may still use a dropped {name}: {late.Detail}");
+                return scope.Fail<TableInfo>(CatalogCommit.Unconfirmed(
+                    $"the table has its name, but nodes that are cut off may still use a dropped {name}: {late.Detail}"));
             }
         }
 
@@ -116,7 +118,4 @@ internal sealed class SchemaFences(GatewayServices core)
 
         return null;
     }
-
-    private static GeoResult<TableInfo> Unknown(RequestState scope, string detail) =>
-        scope.Fail<TableInfo>(new(GeoErrorKind.OutcomeUnknown, "outcome-unknown", detail, RetryAfterMs: 1000));
 }
