@@ -100,11 +100,16 @@ internal sealed class CatalogReader(GatewayServices core)
         : ErrorWithoutAsking(scope, name, bound) is { } error ? new((null, error))
         : AskForTableAsync(scope, name);
 
-    private async ValueTask<(TableRecord? Table, GeoError? Error)> FindDroppedAsync(RequestState scope, TableRef name, ReadBound bound) =>
-        DroppedTables.Find(core.View, name) is null
-        && (ErrorWithoutAsking(scope, name, bound) ?? await core.RefreshSystemAsync(scope)) is { } error
-            ? (null, error)
-            : Use(scope, name, DroppedTables.Find(core.View, name));
+    private async ValueTask<(TableRecord? Table, GeoError? Error)> FindDroppedAsync(RequestState scope, TableRef name, ReadBound bound)
+    {
+        if (DroppedTables.Find(core.View, name) is { } known)
+        {
+            return Use(scope, name, known);
+        }
+
+        var error = ErrorWithoutAsking(scope, name, bound) ?? await core.RefreshSystemAsync(scope);
+        return error is null ? Use(scope, name, DroppedTables.Find(core.View, name)) : (null, error);
+    }
 
     private static (TableRecord? Table, GeoError? Error) Use(RequestState scope, TableRef name, TableRecord? table)
     {

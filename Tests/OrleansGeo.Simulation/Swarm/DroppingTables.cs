@@ -136,7 +136,11 @@ internal sealed class DroppingTables : SwarmFeature
             _written.ExceptWith(read.Value.Changes.Select(static change => change.Row?["v"].AsString()).OfType<string>());
             _feed = _feed with { Start = new ChangeStart.After(read.Value.Cursor) };
         }
-        else if (!(_isFeedLate = read.Error.Kind == GeoErrorKind.TooOld))
+        else if (read.Error.Kind == GeoErrorKind.TooOld)
+        {
+            _isFeedLate = true;
+        }
+        else
         {
             Fail($"the feed was refused: {read.Error}");
         }
