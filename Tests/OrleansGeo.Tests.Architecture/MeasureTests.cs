@@ -34,6 +34,10 @@ public sealed class MeasureTests
     [InlineData("using System.Text;\nusing Orleans;\nusing Orleans.Hosting;\nusing OrleansGeo;\n", 0)]
     [InlineData("using Orleans;\nusing System.Text;\n", 1)]
     [InlineData("using Xunit;\nusing Orleans;\n", 1)]
+    [InlineData("using Xunit;\nusing static Orleans.A;\nusing B = Orleans.B;\n", 0)]
+    [InlineData("using static Orleans.A;\nusing Xunit;\n", 1)]
+    [InlineData("using static Orleans.B;\nusing static Orleans.A;\n", 1)]
+    [InlineData("using B = Orleans.B;\nusing static Orleans.A;\n", 1)]
     public void Unsorted_using_directives_are_reported(string text, int findings) =>
         Assert.Equal(findings, Measures.UnsortedUsings(Sample(text)).Count());
 

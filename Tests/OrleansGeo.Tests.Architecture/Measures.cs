@@ -23,13 +23,15 @@ public static partial class Measures
     public static IEnumerable<string> CommentedOutCode(TextFile file) =>
         Find(file, static line => IsPlainComment(line) && CodeInComment().IsMatch(line.TrimStart(' ', '/')), "has code in a comment");
 
-    /// <summary>The order of 'dotnet format', which needs most of a minute to check it: System first, then the other namespaces.</summary>
+    /// <summary>The order of 'dotnet format', which needs most of a minute to check it.</summary>
     public static IEnumerable<string> UnsortedUsings(TextFile file)
     {
-        var names = Using().Matches(file.Text).Select(static match => match.Groups["name"].Value).ToArray();
-        var sorted = names.OrderBy(static name => name.Split('.')[0] != "System")
-            .ThenBy(static name => name, StringComparer.OrdinalIgnoreCase);
-        return names.SequenceEqual(sorted) ? [] : [$"{file.Path} has using directives that are not sorted; run 'dotnet format'"];
+        // Namespaces come first, then static types, then aliases. Within the first two, System comes first.
+        var usings = Using().Matches(file.Text).Select(static match =>
+            (Kind: match.Groups["alias"].Success ? 2 : match.Groups["static"].Success ? 1 : 0, Name: match.Groups["name"].Value)).ToArray();
+        var sorted = usings.OrderBy(static one => one.Kind).ThenBy(static one => one.Name.Split('.')[0] != "System")
+            .ThenBy(static one => one.Name, StringComparer.OrdinalIgnoreCase);
+        return usings.SequenceEqual(sorted) ? [] : [$"{file.Path} has using directives that are not sorted; run 'dotnet format'"];
     }
 
     public static IEnumerable<string> Waits(TextFile file) =>
@@ -50,7 +52,7 @@ public static partial class Measures
     [GeneratedRegex(@"\b(Task|ValueTask|await|async|lock|TimeProvider|DateTime|DateTimeOffset|Stopwatch|CancellationToken|Prng)\b")]
     private static partial Regex Waiting();
 
-    [GeneratedRegex(@"^using (?<name>[\w.]+);$", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^using (?<static>static )?(?<name>[\w.]+)(?<alias> = .+)?;$", RegexOptions.Multiline)]
     private static partial Regex Using();
 
     // Matches whole statements and the heads of blocks. Prose with a semicolon at its end has no parenthesis or = in the same place.

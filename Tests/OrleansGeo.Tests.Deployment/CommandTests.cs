@@ -12,6 +12,8 @@ public sealed partial class CommandTests
     public static TheoryData<string> Pages =>
         [.. s_withSilo, "docs/geo-silo.md", "docs/security.md", "docs/membership.md", "docs/metrics.md", "docs/orleans.md"];
 
+    public static TheoryData<string> PagesWithoutCommands => ["docs/placement.md", "docs/sdk.md"];
+
     [Theory]
     [MemberData(nameof(Pages))]
     public void Every_documented_command_and_option_of_geo_silo_exists(string page)
@@ -45,6 +47,7 @@ public sealed partial class CommandTests
 
     [Theory]
     [MemberData(nameof(Pages))]
+    [MemberData(nameof(PagesWithoutCommands))]
     public void Every_documented_variable_exists(string page) =>
         Assert.All(Variable().Matches(Read(page)).Select(static match => match.Value), static name =>
             Assert.Contains(name, SiloOptions.Variables));
@@ -58,6 +61,7 @@ public sealed partial class CommandTests
 
     [Theory]
     [MemberData(nameof(Pages))]
+    [MemberData(nameof(PagesWithoutCommands))]
     public void Every_documented_file_of_infra_exists(string page) =>
         Assert.All(
             InfraPath().Matches(Read(page)).Select(static match => match.Value.Replace("REGION", "us-east1").TrimEnd('.')),
