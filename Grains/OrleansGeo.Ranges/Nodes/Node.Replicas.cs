@@ -286,7 +286,7 @@ public sealed partial class Node
     }
 
     // The directory may be older than the range. Only an existing entry that does not list this node is a reason to ignore a message.
-    // That does not hold for the system range: without its replica, this node would never get a newer entry.
+    // The node never ignores messages of the system range: without that replica, it would never get a newer entry.
     private bool IsNoMember(RangeId range) => IsMerged(range)
         || (range != SystemKeys.RangeId && _removed.ContainsKey(range) && _systemBuilder.Find(range)?.Configuration.IsMember(Id) == false);
 

@@ -131,8 +131,8 @@ internal class LeavingNode : SwarmFeature
 }
 
 /// <summary>
-/// A seed node loses its disk, and is started as at its first start until it has been replaced. The checkers of the clients find any write
-/// that is lost because the node votes again.
+/// A seed node loses its disk, and restarts with an empty one until the operator replaces it. If the node votes again and a range loses a
+/// write, the checkers of the clients report it.
 /// </summary>
 internal sealed class LostDisk : LeavingNode
 {
