@@ -49,10 +49,19 @@ internal sealed partial class RangeReplica
     private bool IsMergeUnpublished => Descriptor!.Merge?.Absorbed is { } absorbed && !_node.System.MergedRanges.Contains(absorbed.Id);
 
     /// <summary>The highest generation that the range can reach by the entries that this replica has not applied yet.</summary>
-    public long LastGeneration() => _core.EntriesBehind(_applied).Aggregate(Descriptor!.Generation, static (generation, entry) =>
-        1 + (entry.Kind == EntryKind.Command && RangeCommand.KindOf(entry.Payload.Span) == CommandKind.Merge
-            ? Math.Max(generation, RangeCommand.ReadMerge(entry.Payload.Span).Range.Generation)
-            : generation));
+    public long LastGeneration() => _core.EntriesBehind(_applied).Aggregate(Descriptor!.Generation, HighestGenerationAfter);
+
+    private static long HighestGenerationAfter(long generation, LogEntry entry) => entry.Kind switch
+    {
+        EntryKind.LeaderStart => generation,
+        EntryKind.Command => RangeCommand.KindOf(entry.Payload.Span) switch
+        {
+            CommandKind.Write or CommandKind.Transact or CommandKind.Collect or CommandKind.Advance => generation,
+            CommandKind.Merge => Math.Max(generation, RangeCommand.ReadMerge(entry.Payload.Span).Range.Generation) + 1,
+            _ => generation + 1,
+        },
+        _ => generation + 1,
+    };
 
     // See RangeOperation.Routed.
     private bool WasRoutedBeforeMerge(LatchedRequest request) => request.Caller.Generation < Descriptor!.MergeGeneration
