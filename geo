@@ -425,22 +425,24 @@ command_test() {
 # Prints the state of the work tree in git, which the build must not change.
 tree_state() { (cd "$root" && git status --porcelain && git diff); }
 
+# 'dotnet format' alone would run all analyzers a second time.
+check_format() {
+  say "checking the format"
+  (cd "$root" && env "${BUILD_RUNTIME[@]}" dotnet format whitespace --folder --exclude artifacts --verify-no-changes) </dev/null >&2
+}
+
 command_verify() {
   (($# == 0)) || die $EXIT_USAGE "'verify' takes no options."
-  local before="" bad=0 has_git=1
+  local before="" bad=0 has_git=1 format
+  check_format & # It needs no packages, and their download mostly waits.
+  format=$!
   restore "$solution"
   git -C "$root" rev-parse --is-inside-work-tree >/dev/null 2>&1 || has_git=0
   if ((has_git)); then before="$(tree_state)"; else say "this is not a git work tree, so changes by the build are not checked."; fi
-  say "checking the format"
-  # 'dotnet format' alone would run all analyzers a second time.
-  if ! (cd "$root" && env "${BUILD_RUNTIME[@]}" dotnet format whitespace --folder --exclude artifacts --verify-no-changes) </dev/null >&2
-  then
-    say "format: run 'dotnet format $(basename "$solution")'."
-    bad=1
-  fi
+  wait "$format" || { say "format: run 'dotnet format $(basename "$solution")'."; bad=1; }
   say "building all code with analyzers"
   run_build "$solution" Debug --no-restore -p:RunAnalyzersDuringBuild=true
-  say "building all code without the planted bugs"
+  say "building the programs and packages without the planted bugs"
   run_build "$solution" Release --no-restore
   if ((has_git)) && [[ $before != "$(tree_state)" ]]; then
     (cd "$root" && git status --short) >&2

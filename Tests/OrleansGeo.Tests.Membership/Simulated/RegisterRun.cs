@@ -42,7 +42,7 @@ internal sealed class RegisterRun
     /// <summary>Runs one seed. With restores, the only fault is an acceptor that stops and returns with an older state.</summary>
     public static RegisterRunResult Run(ulong seed, string? bug, bool restores)
     {
-        Plant(bug);
+        PlantedBug.Active = bug;
         var run = new RegisterRun(seed, restores);
         string? failure;
         try
@@ -55,7 +55,7 @@ internal sealed class RegisterRun
         }
         finally
         {
-            Plant(null);
+            PlantedBug.Active = null;
         }
 
         var operations = run._history.Operations;
@@ -65,15 +65,6 @@ internal sealed class RegisterRun
             operations.Count(operation => operation.Outcome == OperationOutcome.Ok),
             operations.Count(operation => operation.Outcome == OperationOutcome.Unknown),
             run._world.Digest);
-    }
-
-    private static void Plant(string? bug)
-    {
-#if PLANTED_BUGS
-        PlantedBug.Active = bug;
-#else
-        Xunit.Assert.SkipWhen(bug is not null, "planted bugs exist in test builds only");
-#endif
     }
 
     private string? Go()

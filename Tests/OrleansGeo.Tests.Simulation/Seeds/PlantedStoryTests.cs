@@ -2,8 +2,6 @@ using System.Reflection;
 using OrleansGeo.Simulation;
 using Xunit.Sdk;
 
-#if PLANTED_BUGS
-
 namespace OrleansGeo.Tests.Simulation.Seeds;
 
 /// <summary>Runs each test that has a <see cref="ShowsPlantedBugAttribute"/> with that bug active, and expects its violation.</summary>
@@ -51,4 +49,3 @@ public sealed class PlantedStoryTests(ITestOutputHelper output)
         test.Invoke(instance, BindingFlags.DoNotWrapExceptions, null, arguments, null);
     }
 }
-#endif

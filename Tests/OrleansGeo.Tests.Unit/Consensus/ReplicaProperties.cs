@@ -55,7 +55,6 @@ public sealed class ReplicaProperties
         Assert.True(led > 0);
     }
 
-#if PLANTED_BUGS
     [Theory]
     [InlineData(Replica.BugLetsGoEarly)]
     [InlineData(Replica.BugCountsAsHolder)]
@@ -108,7 +107,6 @@ public sealed class ReplicaProperties
 
         Assert.Fail($"{SeedsPerBug} schedules did not catch {bug}");
     }
-#endif
 
     private static RandomSchedule Run(ulong seed, bool grants = false, bool delaysKinds = false)
     {

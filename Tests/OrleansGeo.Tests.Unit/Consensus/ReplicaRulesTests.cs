@@ -349,7 +349,6 @@ public sealed partial class ReplicaRulesTests
         AnswersAfterPersist(replica);
     }
 
-#if PLANTED_BUGS
     [Theory]
     [InlineData("consensus.vote-not-persisted", nameof(A_vote_is_sent_only_after_it_is_durable))]
     [InlineData("consensus.commit-old-term", nameof(An_entry_of_an_older_term_is_not_committed_by_counting))]
@@ -369,7 +368,6 @@ public sealed partial class ReplicaRulesTests
             PlantedBug.Active = null;
         }
     }
-#endif
 
     // Returns the index up to which the next append allows the witness to truncate its log.
     private static LogIndex TellWitness(Replica replica, long index)

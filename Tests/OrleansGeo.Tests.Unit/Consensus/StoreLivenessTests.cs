@@ -58,7 +58,6 @@ public sealed class StoreLivenessTests
         Assert.Equal(new SupportEpoch(4), liveness.Given(s_peer));
     }
 
-#if PLANTED_BUGS
     [Theory]
     [InlineData("liveness.forget-support-on-restart")]
     [InlineData("liveness.shorten-for-new-incarnation")]
@@ -74,7 +73,6 @@ public sealed class StoreLivenessTests
             PlantedBug.Active = null;
         }
     }
-#endif
 
     [Fact]
     public void A_bound_is_acknowledged_after_its_limit_is_durable()

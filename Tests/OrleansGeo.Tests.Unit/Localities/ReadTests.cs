@@ -65,7 +65,6 @@ public sealed class ReadTests
         Assert.All(cluster.Calls, call => Assert.Equal(new NodeId(1), call.To));
     }
 
-#if PLANTED_BUGS
     [Fact]
     public void A_bounded_read_that_ignores_a_range_is_detected()
     {
@@ -79,7 +78,6 @@ public sealed class ReadTests
             PlantedBug.Active = null;
         }
     }
-#endif
 
     [Fact]
     public void A_bounded_read_without_a_fresh_replica_goes_to_the_leaseholder()

@@ -66,7 +66,6 @@ public sealed class ScanTests
         Assert.Equal(["a", "b", "c", "d", "e", "f", "g"], AllPages(cluster, 2, false, Write));
     }
 
-#if PLANTED_BUGS
     [Fact]
     public void Pages_with_different_timestamps_are_detected()
     {
@@ -80,7 +79,6 @@ public sealed class ScanTests
             PlantedBug.Active = null;
         }
     }
-#endif
 
     [Fact]
     public void A_strong_scan_includes_writes_of_a_fast_clock_in_later_ranges()

@@ -189,7 +189,6 @@ public sealed class WriteOutcomeTests
         Assert.True(result.Meta.ElapsedMs < 100);
     }
 
-#if PLANTED_BUGS
     [Theory]
     [InlineData("gateway.retry-with-new-request-id")]
     [InlineData("gateway.unknown-as-failure")]
@@ -209,5 +208,4 @@ public sealed class WriteOutcomeTests
             PlantedBug.Active = null;
         }
     }
-#endif
 }

@@ -95,7 +95,6 @@ public sealed class TimestampCacheTests
         Assert.Equal((2, HlcTimestamp.Zero), (cache.Entries, cache.LowWater));
     }
 
-#if PLANTED_BUGS
     [Fact]
     public void A_planted_bug_loses_evicted_timestamps()
     {
@@ -115,7 +114,6 @@ public sealed class TimestampCacheTests
             PlantedBug.Active = null;
         }
     }
-#endif
 
     private static void RecordOne(Prng chance, TimestampCache cache, Model model, KeySpan? within = null)
     {

@@ -66,6 +66,7 @@ public abstract class MajorityClusterTests
     }
 
     [Fact]
+    [Long]
     public async Task Cluster_without_a_database_majority_keeps_serving_evicts_no_silo_and_recovers()
     {
         await using var membership = await Membership.FoundAsync(Databases);
@@ -98,6 +99,7 @@ public abstract class MajorityClusterTests
     }
 
     [Fact]
+    [Long]
     public async Task Delayed_eviction_without_a_majority_does_not_happen()
     {
         await using var membership = await Membership.FoundAsync(Databases);

@@ -121,6 +121,7 @@ public sealed class SiloProcessTests(PostgresFixture fixture) : IDisposable
     }
 
     [Fact]
+    [Long]
     public async Task Silo_with_another_authority_exits_immediately_and_names_it()
     {
         using var authority = new TestAuthority();

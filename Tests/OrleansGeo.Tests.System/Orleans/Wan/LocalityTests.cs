@@ -4,6 +4,7 @@ using OrleansGeo.Tests.Api.Demo;
 namespace OrleansGeo.Tests.Orleans.Wan;
 
 /// <summary>On silos too, tables are stored according to their locality. The tests send REST requests in every region.</summary>
+[Long]
 public sealed class LocalityTests
 {
     private const string Tables = "/v1/databases/shop/tables";
