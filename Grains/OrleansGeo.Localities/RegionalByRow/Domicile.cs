@@ -34,6 +34,25 @@ internal static class Domicile
     public static ImmutableArray<string> RegionsOf(DatabaseSpec spec, string home) =>
         spec.Placement == PlacementPolicy.Restricted ? [home] : GroupOf(spec, home)?.Regions ?? [];
 
+    /// <summary>Returns true when a table may have rows that must not be stored in one of its partitions.</summary>
+    public static bool ExcludesAny(GatewayServices core, TableInfo table, TablePartition partition)
+    {
+        if (core.View.Databases.GetValueOrDefault(table.Database)?.Spec is not { } spec)
+        {
+            return true;
+        }
+
+        foreach (var other in table.Partitions)
+        {
+            if (RegionsOf(spec, other.Region) is { IsEmpty: false } regions && !regions.Contains(partition.Region))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     // Empty when a key may be stored everywhere; null when this node does not know.
     private static string? Of(GatewayServices core, Key key)
     {

@@ -15,9 +15,16 @@ namespace OrleansGeo.Localities;
 /// A write without an idempotency key is a sequence of attempts. Each has its own request id, and has certainly ended before the next one
 /// begins. All attempts with one idempotency key meet at its anchor.
 /// </para>
+/// <para>
+/// A range ends an attempt whose answer was lost by recording its refusal beside the key. It must not do that for a row that may belong to
+/// another super region, so the outcome of such an attempt stays unknown.
+/// </para>
 /// </summary>
 internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests regionalByRow, RegionalReads reads, Rehoming rehoming)
 {
+    /// <summary>Test builds only: a range records the refusal of a write whose row is in another super region.</summary>
+    public const string BugRecordsForeignKey = "domicile.records-foreign-key";
+
     /// <summary>Writes a row.</summary>
     /// <param name="scope">The state of the request.</param>
     /// <param name="table">A table that is regional by row.</param>
@@ -41,7 +48,10 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
         if (isTried && (isOnlyPlace || place.Region == core.Host.Self.Region
             || !await reads.WasAbsentAsync(scope, table, mapped.Key, there.Key)))
         {
-            var end = await AskAsync(scope, table, there, name, isNamed, mustBeThere: !isOnlyPlace);
+            var hidesKey = !isOnlyPlace && !isNamed && mapped.Home is null && Domicile.ExcludesAny(core, table, place)
+                && !PlantedBug.Is(BugRecordsForeignKey);
+            var operation = Operation(table, there, name, isNamed, mustBeThere: !isOnlyPlace, isGuard: isNamed || hidesKey);
+            var end = await core.AskAsync(scope, there.Key, operation);
             if (isNamed && end.Outcome is RangeOutcome.Written { Replayed: true } or RangeOutcome.Claimed
                 && await regionalByRow.AnswerFromOutcomeAsync(scope, RegionalByRowRequest.Of(table, write, mapped), end) is { } earlier)
             {
@@ -51,6 +61,11 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
             if (IsSettled(end) || (isOnlyPlace && end.Outcome is not RangeOutcome.Claimed))
             {
                 return RowWrites.Answer(scope, table, mapped.Key, there, end);
+            }
+
+            if (hidesKey && end.IsOpen)
+            {
+                return scope.Fail<WriteResult>(RequestState.UnknownOutcome);
             }
 
             scope.HasOpenWrite |= isNamed && end.IsOpen;
@@ -82,7 +97,9 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
             return null;
         }
 
-        var end = await AskAsync(scope, row.Table, write.Write with { Key = seen }, RowWrites.Unnamed(core), false, mustBeThere: true);
+        var operation = Operation(
+            row.Table, write.Write with { Key = seen }, RowWrites.Unnamed(core), isNamed: false, mustBeThere: true, isGuard: false);
+        var end = await core.AskAsync(scope, seen, operation);
         if (!IsSettled(end))
         {
             return end.Error is { } lost ? scope.Fail<WriteResult>(lost) : null;
@@ -96,16 +113,15 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
         return RowWrites.Answer(scope, row.Table, row.Key, write.Write with { Key = seen }, end);
     }
 
-    private Task<CallEnd> AskAsync(
-        RequestState scope, TableInfo table, KeyWrite write, RequestName name, bool isNamed, bool mustBeThere) => core.AskAsync(
-        scope,
-        write.Key,
-        new RangeOperation.Write([write], name.Id, name.BodyHash, name.RetainMs, isNamed)
+    // The failure of a guard is not recorded.
+    private static RangeOperation.Write Operation(
+        TableInfo table, KeyWrite write, RequestName name, bool isNamed, bool mustBeThere, bool isGuard) =>
+        new([write], name.Id, name.BodyHash, name.RetainMs, isNamed)
         {
             Checks = mustBeThere ? [new(write.Key, GuardOf(table, write), null, false)] : [],
-            ChecksAreGuards = mustBeThere && isNamed,
+            ChecksAreGuards = mustBeThere && isGuard,
             Expiry = RowLayout.Of(table).Expiry,
-        });
+        };
 
     // The range must not refuse a version that the row had before it was rehomed.
     private static Precondition GuardOf(TableInfo table, KeyWrite write) => RehomedVersions.Concerns(table, write.Precondition)

@@ -227,9 +227,10 @@ internal sealed class RequestState
     /// <summary>Makes an answer with an error.</summary>
     public GeoResult<T> Fail<T>(GeoError error, string consistency = "strong", HlcTimestamp? readAt = null)
         where T : class =>
-        new(null, HasOpenWrite && error.Kind >= GeoErrorKind.Overloaded ? Unknown : error, Meta(consistency, readAt, 0));
+        new(null, HasOpenWrite && error.Kind >= GeoErrorKind.Overloaded ? UnknownOutcome : error, Meta(consistency, readAt, 0));
 
-    private static GeoError Unknown { get; } = new(
+    /// <summary>The error of a write that may still be executed.</summary>
+    public static GeoError UnknownOutcome { get; } = new(
         GeoErrorKind.OutcomeUnknown,
         "outcome-unknown",
         "the write was sent and its outcome is not known; retry with the same idempotency key to find out");
