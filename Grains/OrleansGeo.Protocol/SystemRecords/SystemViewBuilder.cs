@@ -31,9 +31,7 @@ public sealed class SystemViewBuilder
     public ClusterRecord? Cluster { get; private set; }
 
     /// <summary>The directory entry of a range; null if there is none.</summary>
-    public RangeDescriptor? Find(RangeId range) =>
-        _startOf.TryGetValue(range, out var start) && View.RangesByStart.TryGetValue(start, out var found) && found.Id == range
-            ? found : null;
+    public RangeDescriptor? Find(RangeId range) => Find(View, range);
 
     /// <summary>Removes everything. A complete state follows, as after a snapshot.</summary>
     public void Reset()
@@ -54,8 +52,27 @@ public sealed class SystemViewBuilder
             view = Apply(view, change);
         }
 
-        return View = view with { Applied = applied };
+        return View = WithoutOrphans(view) with { Applied = applied };
     }
+
+    // A leaseholder that does not know yet that its partition was removed may publish its range again. No replica of it remains, so the
+    // entry would count as a lost range for ever. A partition is created together with its first ranges, and its id is not used again.
+    private SystemView WithoutOrphans(SystemView view)
+    {
+        var partitions = view.TablesByPartition;
+        var isAnyRemoved = !ReferenceEquals(View.TablesByPartition, partitions) && !View.TablesByPartition.Keys.All(partitions.ContainsKey);
+        var candidates = isAnyRemoved ? view.RangesByStart.Values : _changedRanges.Select(range => Find(view, range));
+        foreach (var orphan in candidates.Where(range => range is { PartitionId: not 0 } && !partitions.ContainsKey(range.PartitionId)))
+        {
+            view = RemoveRange(view, orphan!.Id);
+        }
+
+        return view;
+    }
+
+    private RangeDescriptor? Find(SystemView view, RangeId range) =>
+        _startOf.TryGetValue(range, out var start) && view.RangesByStart.TryGetValue(start, out var found) && found.Id == range
+            ? found : null;
 
     private SystemView Apply(SystemView view, SystemChange change)
     {

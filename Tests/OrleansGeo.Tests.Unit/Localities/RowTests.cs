@@ -175,14 +175,32 @@ public sealed class RowTests
         Assert.Equal(("c", 1, 1), (view.ClusterId, view.Nodes.Count, view.RangesByStart.Count));
         var items = range with { Id = new(5), PartitionId = 9, Span = TableKeys.Span(9), Generation = 4 };
         SystemChange Entry(RangeDescriptor? descriptor) => new(SystemKeys.Range(new(5)), descriptor?.Encode(), new(2));
-        var newer = builder.Apply([Entry(items)], new(2));
+        var newer = builder.Apply([Entry(items), new(SystemKeys.Table("app", "t"), SystemRecords.Encode(s_table), new(2))], new(2));
+        Assert.Equal(9, newer.Tables[("app", "t")].Info.Id);
         Assert.Same(view.Nodes, newer.Nodes);
         Assert.Equal(4, builder.Apply([Entry(items with { Generation = 3 })], new(3)).RangesByStart[items.Span.Start].Generation);
         Assert.Single(builder.Apply([Entry(null)], new(4)).RangesByStart);
-        var table = SystemRecords.Encode(s_table);
-        Assert.Equal(9, builder.Apply([new(SystemKeys.Table("app", "t"), table, new(3))], new(5)).Tables[("app", "t")].Info.Id);
         Assert.Empty(builder.Apply(
             [new(SystemKeys.Table("app", "t"), null, new(4)), new(new([0x10, (byte)'z', 1]), [1], new(4))], new(6)).Tables);
+    }
+
+    [Fact]
+    public void The_directory_has_no_range_of_a_removed_table()
+    {
+        var builder = new SystemViewBuilder();
+        var range = SystemBootstrap.SystemRange([new(new(1), "n1", "east", "a", null)]) with
+        {
+            Id = new(5),
+            PartitionId = s_table.Id,
+            Span = TableKeys.Span(s_table.Id),
+        };
+        SystemChange entry = new(SystemKeys.Range(range.Id), range.Encode(), new(1));
+        SystemChange dropped = new(SystemKeys.Dropped(s_table.Id), SystemRecords.Encode(s_table), new(1));
+        Assert.Single(builder.Apply([entry, dropped], new(1)).RangesByStart);
+
+        Assert.Empty(builder.Apply([dropped with { Value = null }], new(2)).RangesByStart);
+        Assert.Empty(builder.Apply([entry], new(3)).RangesByStart);
+        Assert.Null(builder.Find(range.Id));
     }
 
     [Fact]

@@ -83,8 +83,10 @@ public sealed class QuorumRecoveryRulesTests
 
         // The left half may be recovered after the right half.
         var begun = right with { Id = new(20), Generation = right.NextEra };
+        var table = new TableInfo(s_lost.PartitionId, "d", new("t", [], [], new TableLocality.Regional()), [], 1, "east", s_lost.Goal);
         var view = new SystemViewBuilder().Apply(
-            new[] { s_lost, right, begun }.Select(static range => new SystemChange(SystemKeys.Range(range.Id), range.Encode(), default)),
+            new[] { s_lost, right, begun }.Select(static range => new SystemChange(SystemKeys.Range(range.Id), range.Encode(), default))
+                .Append(new(SystemKeys.Table("d", "t"), SystemRecords.Encode(table), default)),
             new(1));
         Assert.Equal([(lost[0].Id, lost[0].Span), (begun.Id, begun.Span)],
             view.RangesByStart.Values.Select(known => (known.Id, known.Span)));
