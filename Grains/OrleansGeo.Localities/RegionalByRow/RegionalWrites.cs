@@ -17,7 +17,7 @@ namespace OrleansGeo.Localities;
 /// </para>
 /// <para>
 /// A range ends an attempt whose answer was lost by recording its refusal beside the key. It must not do that for a row that may belong to
-/// another super region, so the outcome of such an attempt stays unknown.
+/// another super region, unless the write brings the row there in any case. So the outcome of such an attempt stays unknown.
 /// </para>
 /// </summary>
 internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests regionalByRow, RegionalReads reads, Rehoming rehoming)
@@ -48,7 +48,8 @@ internal sealed class RegionalWrites(GatewayServices core, RegionalByRowRequests
         if (isTried && (isOnlyPlace || place.Region == core.Host.Self.Region
             || !await reads.WasAbsentAsync(scope, table, mapped.Key, there.Key)))
         {
-            var hidesKey = !isOnlyPlace && !isNamed && mapped.Home is null && Domicile.ExcludesAny(core, table, place)
+            var bringsRow = mapped.Home is not null && there.Kind == WriteKind.Put && there.Precondition == Precondition.None;
+            var hidesKey = !isOnlyPlace && !isNamed && !bringsRow && Domicile.ExcludesAny(core, table, place)
                 && !PlantedBug.Is(BugRecordsForeignKey);
             var operation = Operation(table, there, name, isNamed, mustBeThere: !isOnlyPlace, isGuard: isNamed || hidesKey);
             var end = await core.AskAsync(scope, there.Key, operation);

@@ -22,8 +22,25 @@ public sealed class RepeatedWriteResidencyTests
         Create(Database with { SuperRegions = [Eu] });
         Ok(_story.Put(s_boundKey, "v", Europe));
 
-        Assert.Equal(GeoErrorKind.OutcomeUnknown, DeleteAfterLostMessage(s_boundKey).Error?.Kind);
+        Assert.Equal(GeoErrorKind.OutcomeUnknown, AfterLostMessage(Delete(s_boundKey)).Error?.Kind);
         Ok(_story.Write(Delete(s_boundKey)));
+    }
+
+    [Fact]
+    public void A_refused_move_leaves_no_key_in_its_target()
+    {
+        Create(Database with { SuperRegions = [Eu] });
+        Ok(_story.Put(s_boundKey, "v", Europe));
+
+        Assert.False(AfterLostMessage(PutInEast(s_boundKey) with { Precondition = Precondition.Absent }).IsOk);
+    }
+
+    [Fact]
+    public void A_new_row_that_names_its_region_is_written_although_the_first_message_is_lost()
+    {
+        Create(Database with { SuperRegions = [Eu] });
+
+        Assert.True(Ok(AfterLostMessage(PutInEast("k"))).Created);
     }
 
     [Fact]
@@ -32,7 +49,7 @@ public sealed class RepeatedWriteResidencyTests
         Create(Database with { SuperRegions = [Eu] });
         Ok(_story.Put("k", "v", East));
 
-        Ok(DeleteAfterLostMessage("k"));
+        Ok(AfterLostMessage(Delete("k")));
     }
 
     [Fact]
@@ -41,10 +58,13 @@ public sealed class RepeatedWriteResidencyTests
         _story.Create(ByRow);
         Ok(_story.Put("k", "v", Europe));
 
-        Ok(DeleteAfterLostMessage("k"));
+        Ok(AfterLostMessage(Delete("k")));
     }
 
     private static RowWrite Delete(string key) => new(WriteKind.Delete, ScenarioHost.Key(key), [], Precondition.None);
+
+    private static RowWrite PutInEast(string key) =>
+        new(WriteKind.Put, ScenarioHost.Key(key), [new("region", Datum.FromString(East))], Precondition.None);
 
     private void Create(DatabaseSpec database)
     {
@@ -52,13 +72,13 @@ public sealed class RepeatedWriteResidencyTests
         _story.Host.Cluster.Residency.Marked = [Eu];
     }
 
-    private GeoResult<WriteResult> DeleteAfterLostMessage(string key)
+    private GeoResult<WriteResult> AfterLostMessage(RowWrite write)
     {
         var (leaseholder, writes) = (_story.Host.LeaseholderOf(Table), 0);
         _story.Host.Cluster.Net.Loses = (_, message) =>
             message is RangeRequest { Operation.Unwrapped: RangeOperation.Write } && ++writes == 1;
-        var deleted = _story.Write(Delete(key), ScenarioHost.NodesOf(East).First(node => node != leaseholder).Value);
+        var result = _story.Write(write, ScenarioHost.NodesOf(East).First(node => node != leaseholder).Value);
         Assert.InRange(writes, 2, int.MaxValue);
-        return deleted;
+        return result;
     }
 }
