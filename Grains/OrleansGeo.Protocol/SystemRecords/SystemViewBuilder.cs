@@ -10,7 +10,7 @@ public readonly record struct SystemChange(Key Key, byte[]? Value, HlcTimestamp 
 
 /// <summary>
 /// Builds views from applied changes of the system range. A view shares everything unchanged with the previous one, so the cost of a change
-/// is logarithmic. Unknown keys are ignored: a later version may add kinds of records.
+/// is logarithmic, except that of a table. Unknown keys are ignored: a later version may add kinds of records.
 /// </summary>
 public sealed class SystemViewBuilder
 {
@@ -55,7 +55,7 @@ public sealed class SystemViewBuilder
         return View = WithoutOrphans(view) with { Applied = applied };
     }
 
-    // A leaseholder that does not know yet that its partition was removed may publish its range again. No replica of it remains, so the
+    // A leaseholder that does not know yet that its partition was removed may still publish a range. No replica of it remains, so the
     // entry would count as a lost range for ever. A partition is created together with its first ranges, and its id is not used again.
     private SystemView WithoutOrphans(SystemView view)
     {

@@ -371,7 +371,7 @@ public sealed partial class Node
         var read = await CallAsync(leader, SystemKeys.RangeId, new RangeOperation.Get([key], null), timeout, CancellationToken.None);
         if (IsReplaced(range) || read.Outcome is not RangeOutcome.Found { Values: [var found] }
             || (found.Value is not null && RangeDescriptor.Decode(found.Value).Generation >= descriptor.Generation)
-            || (found.Value is null && descriptor.PartitionId != 0 && System.TableOf(descriptor.PartitionId) is null))
+            || (found.Value is null && descriptor.PartitionId != 0 && WasRemovedWithTable(descriptor)))
         {
             return;
         }
@@ -393,6 +393,10 @@ public sealed partial class Node
         var both = new RangeOperation.Write(writes, id, id, 120_000, false);
         await CallAsync(leader, SystemKeys.RangeId, both, timeout, CancellationToken.None);
     }
+
+    // For a range without an entry. If this node still lists the range, its entry was deleted by a change that has not arrived yet.
+    private bool WasRemovedWithTable(RangeDescriptor descriptor) =>
+        System.TableOf(descriptor.PartitionId) is null || DirectoryGeneration(descriptor) > 0;
 
     // Publishes the other half of a split together with this one. If the directory missed it and its region was lost just then, quorum
     // recovery would not know that there is a range to recover.
