@@ -433,13 +433,13 @@ check_format() {
 
 command_verify() {
   (($# == 0)) || die $EXIT_USAGE "'verify' takes no options."
-  local before="" bad=0 has_git=1 format
-  check_format & # It needs no packages, and their download mostly waits.
-  format=$!
-  restore "$solution"
+  local before="" bad=0 has_git=1 restoring
+  restore "$solution" & # The download mostly waits, and the check of the format needs no packages.
+  restoring=$!
+  check_format || { say "format: run 'dotnet format $(basename "$solution")'."; bad=1; }
+  wait "$restoring"
   git -C "$root" rev-parse --is-inside-work-tree >/dev/null 2>&1 || has_git=0
   if ((has_git)); then before="$(tree_state)"; else say "this is not a git work tree, so changes by the build are not checked."; fi
-  wait "$format" || { say "format: run 'dotnet format $(basename "$solution")'."; bad=1; }
   say "building all code with analyzers"
   run_build "$solution" Debug --no-restore -p:RunAnalyzersDuringBuild=true
   say "building the programs and packages without the planted bugs"
