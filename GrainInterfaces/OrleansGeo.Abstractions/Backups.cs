@@ -3,10 +3,12 @@ namespace OrleansGeo;
 /// <summary>Names a backup.</summary>
 /// <param name="Location">The name of a backup location in the settings of the nodes.</param>
 /// <param name="Name">The name of the backup in that location, with the rules of database names.</param>
+[Encoded]
 public sealed record BackupRef(string Location, string Name);
 
 /// <summary>The data that a backup contains, and the locations for the rows of single regions.</summary>
 /// <param name="Database">The database.</param>
+[Encoded]
 public sealed record BackupSource(string Database)
 {
     /// <summary>The tables; empty for all tables of the database.</summary>
@@ -22,6 +24,7 @@ public sealed record BackupSource(string Database)
 /// <summary>A backup to write.</summary>
 /// <param name="Backup">Its location and name.</param>
 /// <param name="Source">Its content.</param>
+[Encoded]
 public sealed record BackupSpec(BackupRef Backup, BackupSource Source)
 {
     /// <summary>The moment of the backup; null for one that includes every write that was acknowledged before the request.</summary>
@@ -41,6 +44,7 @@ public sealed record BackupSpec(BackupRef Backup, BackupSource Source)
 /// <param name="Rows">The number of rows and deletions in its own files.</param>
 /// <param name="Bytes">The size of its own files.</param>
 /// <param name="Schedule">The schedule that made it; null if a user did.</param>
+[Encoded]
 public sealed record BackupInfo(
     string Name, string Database, HlcTimestamp At, bool IsComplete, ImmutableArray<string> Tables, ImmutableArray<string> Needs, long Rows,
     long Bytes, string? Schedule);
@@ -48,6 +52,7 @@ public sealed record BackupInfo(
 /// <summary>A restore of a backup into new tables.</summary>
 /// <param name="Backup">The backup.</param>
 /// <param name="Database">The database of the new tables. If it does not exist, it is created like the one in the backup.</param>
+[Encoded]
 public sealed record RestoreSpec(BackupRef Backup, string Database)
 {
     /// <summary>For each table to restore, its new name. Empty to restore all tables under their names.</summary>
@@ -64,6 +69,7 @@ public sealed record RestoreSpec(BackupRef Backup, string Database)
 /// <param name="Source">The content of its backups.</param>
 /// <param name="Keep">The number of its newest backups that are kept, together with those that they need.</param>
 /// <param name="FullEvery">Of this many backups in a row, one is full and the others are incremental.</param>
+[Encoded]
 public sealed record BackupSchedule(string Name, string Cron, string Location, BackupSource Source, int Keep, int FullEvery = 1);
 
 /// <summary>A schedule and its state.</summary>
@@ -71,4 +77,5 @@ public sealed record BackupSchedule(string Name, string Cron, string Location, B
 /// <param name="Next">When its next backup is due.</param>
 /// <param name="LastBackup">The name of the last backup that it completed; null if there is none.</param>
 /// <param name="Failure">Why its last attempt failed or is delayed; null if it was not.</param>
+[Encoded]
 public sealed record BackupScheduleInfo(BackupSchedule Schedule, HlcTimestamp Next, string? LastBackup, string? Failure);

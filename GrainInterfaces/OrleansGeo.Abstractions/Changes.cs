@@ -23,6 +23,7 @@ public enum ChangeKind : byte
 }
 
 /// <summary>Where a change feed begins. Closed.</summary>
+[Encoded]
 public abstract record ChangeStart
 {
     private ChangeStart()
@@ -38,12 +39,15 @@ public abstract record ChangeStart
     public static ChangeStart Rows { get; } = new Latest(WithRows: true);
 
     /// <summary>See <see cref="Now"/> and <see cref="Rows"/>.</summary>
+    [Encoded(1)]
     public sealed record Latest(bool WithRows) : ChangeStart;
 
     /// <summary>The feed has the changes whose versions are above a timestamp.</summary>
+    [Encoded(2)]
     public sealed record Since(HlcTimestamp Timestamp) : ChangeStart;
 
     /// <summary>The feed continues after the change or page that had this cursor. Every node accepts the cursors of all nodes.</summary>
+    [Encoded(3)]
     public sealed record After(string Cursor) : ChangeStart;
 }
 
@@ -52,9 +56,11 @@ public abstract record ChangeStart
 /// <param name="Table">The table; null for all tables of the database, including those that are created later.</param>
 /// <param name="Start">Where the page begins.</param>
 /// <param name="WithBefore">Whether changes also have the row as it was before.</param>
+[Encoded]
 public sealed record ChangeRequest(string Database, string? Table, ChangeStart Start, bool WithBefore = false)
 {
     /// <summary>Whether the last changes of a dropped table are followed by one of the kind <see cref="ChangeKind.Drop"/>.</summary>
+    [EncodedAs("TrailingFlag")]
     public bool WithDrops { get; init; }
 }
 
@@ -66,6 +72,7 @@ public sealed record ChangeRequest(string Database, string? Table, ChangeStart S
 /// <param name="Row">The row after the change, with all columns, also those that are null. Null if the row was removed.</param>
 /// <param name="Before">The row before the change, if there was one and the request asked for it.</param>
 /// <param name="Cursor">The position after this change.</param>
+[Encoded]
 public sealed record CommittedChange(
     string Table, ChangeKind Kind, ImmutableArray<Datum> Key, HlcTimestamp Version, Row? Row, Row? Before, string Cursor);
 
@@ -73,4 +80,5 @@ public sealed record CommittedChange(
 /// <param name="Changes">The changes; possibly none.</param>
 /// <param name="Resolved">No change with a version at or below this follows the page. Zero until all initial rows were returned.</param>
 /// <param name="Cursor">The position after the page.</param>
+[Encoded]
 public sealed record ChangePage(ImmutableArray<CommittedChange> Changes, HlcTimestamp Resolved, string Cursor);

@@ -1,6 +1,7 @@
 namespace OrleansGeo;
 
 /// <summary>The cluster as a node sees it.</summary>
+[Encoded]
 public sealed record ClusterInfo(
     string ClusterId, string Node, string Region, string Zone, int LiveNodes, int Nodes, ImmutableArray<string> Regions, string Version);
 
@@ -44,11 +45,13 @@ public enum NodeWish : byte
 /// The status of the node. <c>live</c>; <c>draining</c>; <c>silent</c>: the node does not answer but may return soon; <c>dead</c>: its
 /// replicas are rebuilt elsewhere; <c>leaving</c>: its replicas move to other nodes; <c>left</c>: it can be stopped permanently.
 /// </param>
+[Encoded]
 public sealed record NodeInfo(
     string Name, int Id, string Region, string Zone, bool Live, bool Draining, double? LastHeardMs, double? RttMs, int Replicas,
     int Leaseholders, string? HttpAddress, string Standing);
 
 /// <summary>A replica of a range. It is live if its node answers and has disk space, and it has neither failed nor fallen behind.</summary>
+[Encoded]
 public sealed record ReplicaInfo(string Node, string Region, string Zone, string Role, bool Live);
 
 /// <summary>A range as the called node knows it.</summary>
@@ -67,6 +70,7 @@ public sealed record ReplicaInfo(string Node, string Region, string Zone, string
 /// <param name="ClosedTimestamp">The timestamp up to which the local replica can serve reads; null without a local replica.</param>
 /// <param name="ClosedLagMs">How many milliseconds the closed timestamp is behind the present.</param>
 /// <param name="Misplaced">Which replicas are not where the database and table require them, and why; null if all are.</param>
+[Encoded]
 public sealed record RangeInfo(
     long Id, string Table, string Start, string End, long Generation, string? Leaseholder, long? Term,
     ImmutableArray<ReplicaInfo> Replicas, string Goal, bool GoalMet, string? Shortfall, long? SizeBytes,
@@ -75,14 +79,18 @@ public sealed record RangeInfo(
     /// <summary>
     /// The home region of the range's rows. Null for system data, and when a node was asked through another process.
     /// </summary>
+    [NotEncoded]
     public string? HomeRegion { get; init; }
 }
 
 /// <summary>The measured round-trip time between the called node and another.</summary>
+[Encoded]
 public sealed record LatencyInfo(string From, string FromRegion, string To, string ToRegion, double RttMs);
 
 /// <summary>A list of items, as the result of a request.</summary>
+[Encoded]
 public sealed record Listing<T>(ImmutableArray<T> Items);
 
 /// <summary>Whether a node or the cluster is ready, and the reasons if it is not.</summary>
+[Encoded]
 public sealed record Readiness(bool Ready, ImmutableArray<string> Reasons);

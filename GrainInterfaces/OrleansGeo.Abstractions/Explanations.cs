@@ -1,6 +1,7 @@
 namespace OrleansGeo;
 
 /// <summary>A request whose cost is to be predicted. It is not executed. Closed.</summary>
+[Encoded]
 public abstract record ExplainRequest
 {
     private ExplainRequest()
@@ -8,15 +9,19 @@ public abstract record ExplainRequest
     }
 
     /// <summary>See <see cref="IGeoStore.ReadRowAsync"/>; with several keys <see cref="IGeoStore.ReadRowsAsync"/>.</summary>
+    [Encoded(1)]
     public sealed record Read(TableRef Table, ImmutableArray<ImmutableArray<Datum>> Keys, ReadBound Bound) : ExplainRequest;
 
     /// <summary>See <see cref="IGeoStore.ScanAsync"/>. The explanation is for the first page.</summary>
+    [Encoded(2)]
     public sealed record Scan(TableRef Table, ScanRequest Query, ReadBound Bound) : ExplainRequest;
 
     /// <summary>See <see cref="IGeoStore.WriteRowAsync"/>; with several writes <see cref="IGeoStore.WriteRowsAsync"/>.</summary>
+    [Encoded(3)]
     public sealed record Write(TableRef Table, ImmutableArray<RowWrite> Writes) : ExplainRequest;
 
     /// <summary>See <see cref="IGeoStore.TransactAsync"/>.</summary>
+    [Encoded(4)]
     public sealed record Transact(string Database, TransactionRequest Transaction) : ExplainRequest;
 }
 
@@ -33,6 +38,7 @@ public abstract record ExplainRequest
 /// <param name="Steps">The steps that the request would wait for, in order. Of concurrent steps, only the slowest one is listed.</param>
 /// <param name="Ranges">All ranges that the request would use, by id.</param>
 /// <param name="Obstacle">Why the request would be rejected now; null if no reason is known.</param>
+[Encoded]
 public sealed record Explanation(
     string What, string Why, string Node, string Region, int RoundTrips, double? Ms, ImmutableArray<ExplainedStep> Steps,
     ImmutableArray<ExplainedRange> Ranges, string? Obstacle);
@@ -44,6 +50,7 @@ public sealed record Explanation(
 /// <param name="To">The region that responds.</param>
 /// <param name="RoundTrips">1 between regions, 0 within one.</param>
 /// <param name="Ms">The measured round-trip time in milliseconds; null if it was never measured, 0 within a region.</param>
+[Encoded]
 public sealed record ExplainedStep(string What, long Range, string From, string To, int RoundTrips, double? Ms);
 
 /// <summary>A range that a request would use.</summary>
@@ -53,5 +60,6 @@ public sealed record ExplainedStep(string What, long Range, string From, string 
 /// <param name="LeaseholderRegion">The region of the leaseholder.</param>
 /// <param name="Nearest">The nearest node that can serve stale reads of the range; null if there is none.</param>
 /// <param name="NearestRegion">The region of the nearest node.</param>
+[Encoded]
 public sealed record ExplainedRange(
     long Id, string Table, string? Leaseholder, string? LeaseholderRegion, string? Nearest, string? NearestRegion);

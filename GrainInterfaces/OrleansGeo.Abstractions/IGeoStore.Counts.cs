@@ -5,9 +5,11 @@ namespace OrleansGeo;
 /// <summary>A number of rows.</summary>
 /// <param name="Rows">The number. If <paramref name="Next"/> is not null, only the rows that were counted so far.</param>
 /// <param name="Next">The token with which the count continues; null if it is complete.</param>
+[Encoded]
 public sealed record RowCount(long Rows, string? Next);
 
 /// <summary>An estimated number of rows.</summary>
+[Encoded]
 public sealed record RowEstimate(long Rows);
 
 public partial interface IGeoStore

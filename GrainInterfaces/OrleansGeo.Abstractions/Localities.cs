@@ -1,6 +1,7 @@
 namespace OrleansGeo;
 
 /// <summary>The placement of a table's rows. Closed.</summary>
+[Encoded]
 public abstract record TableLocality
 {
     private TableLocality()
@@ -8,6 +9,7 @@ public abstract record TableLocality
     }
 
     /// <summary>All rows are in one home region: the given region, or the database's primary region if null.</summary>
+    [Encoded(1)]
     public sealed record Regional(string? Region = null) : TableLocality;
 
     /// <summary>Each row is in the region that its region column contains. Keys are unique across all regions.</summary>
@@ -16,9 +18,11 @@ public abstract record TableLocality
     /// The rule that computes the region from other columns. If null, the writer sets the region, or it is that of the called node.
     /// </param>
     /// <param name="Rehome">Whether a row moves to the region where it is used.</param>
+    [Encoded(2)]
     public sealed record RegionalByRow(string Column, RegionRule? As = null, RehomePolicy Rehome = RehomePolicy.Never) : TableLocality;
 
     /// <summary>Strong reads are local in every region of the database. A write needs a round trip to the farthest region.</summary>
+    [Encoded(3, 4)]
     public sealed record Global : TableLocality
     {
         /// <summary>Regions that writes do not wait for. Strong reads in these regions go to the leaseholder.</summary>
@@ -52,7 +56,9 @@ public enum RehomePolicy : byte
 public sealed record RegionRule(ImmutableArray<RegionCase> Cases);
 
 /// <summary>A region, and the conditions for a row to be in it.</summary>
+[Encoded]
 public sealed record RegionCase(string Region, ImmutableArray<RegionTest> When);
 
 /// <summary>A condition that is true if the column has one of the values. A null matches none.</summary>
+[Encoded]
 public sealed record RegionTest(string Column, ImmutableArray<Datum> Among);

@@ -86,6 +86,7 @@ public sealed record OperationInfo(
 }
 
 /// <summary>A long-running operation on a secondary index. Closed.</summary>
+[Encoded]
 public abstract record IndexWork
 {
     private IndexWork()
@@ -93,12 +94,15 @@ public abstract record IndexWork
     }
 
     /// <summary>Adds an index to a table that may have rows. Reads can use it when it is complete.</summary>
-    public sealed record Add(IndexSpec Index) : IndexWork;
+    [Encoded(1)]
+    public sealed record Add([EncodedAs("OneIndex")] IndexSpec Index) : IndexWork;
 
     /// <summary>Drops an index, even while it is being built.</summary>
+    [Encoded(2)]
     public sealed record Drop(string Index) : IndexWork;
 
     /// <summary>Compares all entries of an index with all rows at one timestamp.</summary>
+    [Encoded(3)]
     public sealed record Verify(string Index) : IndexWork;
 
     /// <summary>The name of the index.</summary>
@@ -127,6 +131,7 @@ public enum IndexFault : byte
 /// <param name="Fault">The kind of difference.</param>
 /// <param name="Key">The row's key.</param>
 /// <param name="Other">The key of the other row with the same values; empty if there is none.</param>
+[Encoded]
 public sealed record IndexFinding(IndexFault Fault, ImmutableArray<Datum> Key, ImmutableArray<Datum> Other);
 
 /// <summary>A range that replaced one without a quorum, and the data that it may lack.</summary>
@@ -139,6 +144,7 @@ public sealed record IndexFinding(IndexFault Fault, ImmutableArray<Datum> Key, I
 /// </param>
 /// <param name="CompleteUpTo">The range has all writes that were acknowledged up to this time; null if no such time is known.</param>
 /// <param name="LeftBehind">The writes that nodes had when they returned later and that the new range lacks, one entry per node.</param>
+[Encoded]
 public sealed record RenewedRange(
     string Table, long Range, long Was, string? From, HlcTimestamp At, HlcTimestamp? CompleteUpTo,
     ImmutableArray<LeftBehindWrites> LeftBehind);
@@ -149,11 +155,13 @@ public sealed record RenewedRange(
 /// <param name="First">The time of the earliest write; null if there are none.</param>
 /// <param name="Last">The time of the latest write; null if there are none.</param>
 /// <param name="IsExact">False if the new range may have some of these writes.</param>
+[Encoded]
 public sealed record LeftBehindWrites(string Node, long Writes, HlcTimestamp? First, HlcTimestamp? Last, bool IsExact);
 
 /// <summary>A page of writes that only returned nodes have.</summary>
 /// <param name="Rows">The writes, ordered by range and key; for each key, the latest write comes first.</param>
 /// <param name="Next">The token for the next page; null on the last page.</param>
+[Encoded]
 public sealed record LeftBehindPage(ImmutableArray<LeftBehindRow> Rows, string? Next);
 
 /// <summary>A write of a row that only a returned node has.</summary>
@@ -162,6 +170,7 @@ public sealed record LeftBehindPage(ImmutableArray<LeftBehindRow> Rows, string? 
 /// <param name="Key">The row's key.</param>
 /// <param name="Version">The timestamp of the write.</param>
 /// <param name="Row">The row after that write; null if it was deleted.</param>
+[Encoded]
 public sealed record LeftBehindRow(string Table, string Node, ImmutableArray<Datum> Key, HlcTimestamp Version, Row? Row);
 
 /// <summary>A range without a quorum.</summary>
@@ -169,6 +178,7 @@ public sealed record LeftBehindRow(string Table, string Node, ImmutableArray<Dat
 /// <param name="Range">The id of the range.</param>
 /// <param name="Voters">The nodes with its voting replicas.</param>
 /// <param name="Gone">Those of these nodes that do not answer.</param>
+[Encoded]
 public sealed record LostRange(string Table, long Range, ImmutableArray<string> Voters, ImmutableArray<string> Gone);
 
 /// <summary>
@@ -177,6 +187,7 @@ public sealed record LostRange(string Table, long Range, ImmutableArray<string> 
 /// <param name="Cluster">The failures that all ranges survive.</param>
 /// <param name="System">The failures that the catalog and the range directory survive.</param>
 /// <param name="Databases">The databases, by name.</param>
+[Encoded]
 public sealed record SurvivalInfo(SurvivalReport Cluster, SurvivalReport System, ImmutableArray<SurvivalReport> Databases);
 
 /// <summary>
@@ -189,6 +200,7 @@ public sealed record SurvivalInfo(SurvivalReport Cluster, SurvivalReport System,
 /// <param name="Regions">The regions whose failure is survived, one at a time.</param>
 /// <param name="GoalsMet">Whether every range meets its survival goal.</param>
 /// <param name="Shortfalls">The failures that are not survived, worst first; at most <see cref="GeoLimits.ShortfallsMax"/>.</param>
+[Encoded]
 public sealed record SurvivalReport(
     string Name, bool AnyNode, bool AnyZone, bool AnyRegion, ImmutableArray<string> Regions, bool GoalsMet,
     ImmutableArray<SurvivalShortfall> Shortfalls);
@@ -202,4 +214,5 @@ public sealed record SurvivalReport(
 /// <param name="Range">The id of that range.</param>
 /// <param name="BreaksGoal">Whether the survival goal of one of them covers this failure.</param>
 /// <param name="Reason">Why it would stop.</param>
+[Encoded]
 public sealed record SurvivalShortfall(string Loss, int Ranges, string Table, long Range, bool BreaksGoal, string Reason);

@@ -73,6 +73,7 @@ public enum GeoErrorKind
 /// <param name="Facts">
 /// Further details by name, such as the range, nodes and regions concerned, or the newest timestamp that could be served.
 /// </param>
+[Encoded]
 public sealed record GeoError(
     GeoErrorKind Kind,
     string Code,
@@ -99,6 +100,7 @@ public sealed record GeoError(
 /// <param name="ElapsedMs">The elapsed time in milliseconds.</param>
 /// <param name="WanPath">The calls between regions in order, each as <c>region&gt;region</c>.</param>
 /// <param name="Session">The session token for a later request, which then sees the effects of this one; null if there is none.</param>
+[Encoded]
 public sealed record ResponseMeta(
     string Consistency,
     HlcTimestamp? ReadTimestamp,

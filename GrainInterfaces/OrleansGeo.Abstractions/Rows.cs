@@ -25,6 +25,7 @@ public sealed class Row(IReadOnlyList<KeyValuePair<string, Datum>> values)
 }
 
 /// <summary>Names a table within a database.</summary>
+[Encoded]
 public readonly record struct TableRef(string Database, string Table);
 
 /// <summary>A row with its key and version, as returned by reads and scans.</summary>
@@ -33,6 +34,7 @@ public readonly record struct TableRef(string Database, string Table);
 /// The commit timestamp of the row, which is also its entity tag. Zero if the row was read from an index only, or is not committed.
 /// </param>
 /// <param name="Row">All columns, including key columns; or only those that a scan requested.</param>
+[Encoded]
 public sealed record VersionedRow(ImmutableArray<Datum> Key, HlcTimestamp Version, Row Row);
 
 /// <summary>The kind of a write.</summary>
@@ -62,6 +64,7 @@ public enum WriteKind : byte
 /// <param name="IfExists">The row exists (<c>If-Match: *</c>).</param>
 /// <param name="IfAbsent">The row does not exist (<c>If-None-Match: *</c>).</param>
 /// <param name="IfNoneMatch">The row's version is none of these.</param>
+[Encoded]
 public sealed record Precondition(
     ImmutableArray<HlcTimestamp> IfMatch,
     bool IfExists,
@@ -86,6 +89,7 @@ public sealed record Precondition(
 /// <param name="Key">The primary key values. In an insert, the default is used for a null value.</param>
 /// <param name="Values">The other columns by name. For missing columns, a put uses the default and a merge changes nothing.</param>
 /// <param name="Precondition">The precondition.</param>
+[Encoded]
 public sealed record RowWrite(
     WriteKind Kind,
     ImmutableArray<Datum> Key,
@@ -97,9 +101,11 @@ public sealed record RowWrite(
 /// <param name="Key">The row's key, with default values filled in.</param>
 /// <param name="Version">The new version of the row; after a delete, the version of the deletion.</param>
 /// <param name="Row">The row after the write; null after a delete.</param>
+[Encoded]
 public sealed record WriteResult(bool Created, ImmutableArray<Datum> Key, HlcTimestamp Version, Row? Row);
 
 /// <summary>The consistency of a read.</summary>
+[Encoded]
 public abstract record ReadBound
 {
     private ReadBound()
@@ -117,15 +123,19 @@ public abstract record ReadBound
         new Exact((long)staleness.TotalMilliseconds, localOnly);
 
     /// <summary>See <see cref="Strong"/>.</summary>
+    [Encoded(1)]
     public sealed record StrongRead : ReadBound;
 
     /// <summary>Reads the newest consistent state that local replicas have, or asks the leaseholder if that is older than this.</summary>
+    [Encoded(2)]
     public sealed record Bounded(long MaxStalenessMs, bool LocalOnly = false) : ReadBound;
 
     /// <summary>Reads the state of exactly this long ago.</summary>
+    [Encoded(3)]
     public sealed record Exact(long StalenessMs, bool LocalOnly = false) : ReadBound;
 
     /// <summary>Reads the state at a timestamp.</summary>
+    [Encoded(4)]
     public sealed record At(HlcTimestamp Timestamp, bool LocalOnly = false) : ReadBound;
 }
 
@@ -140,6 +150,7 @@ public abstract record ReadBound
 /// The <c>next</c> of the previous page; null for the first page. It fixes the timestamp. All other parameters except the limit must be the
 /// same as for that page.
 /// </param>
+[Encoded]
 public sealed record ScanRequest(
     ImmutableArray<Datum> Prefix,
     ImmutableArray<Datum>? From,
@@ -168,4 +179,5 @@ public sealed record ScanRequest(
 /// <summary>A page of a scan.</summary>
 /// <param name="Rows">The rows, in key order.</param>
 /// <param name="Next">The token of the next page; null on the last page. It is opaque, and is rejected if it was changed.</param>
+[Encoded]
 public sealed record ScanPage(ImmutableArray<VersionedRow> Rows, string? Next);

@@ -30,6 +30,7 @@ public enum PlacementPolicy : byte
 /// <param name="WitnessRegion">
 /// A third region that only votes and stores no data, for databases with two regions and the region goal.
 /// </param>
+[Encoded]
 public sealed record DatabaseSpec(
     string Name,
     string PrimaryRegion,
@@ -46,9 +47,11 @@ public sealed record DatabaseSpec(
 /// <summary>A group of regions. Data whose home is in one of them stays within the group, except that of global tables.</summary>
 /// <param name="Name">The name, with the rules of database names. It is unique in the database.</param>
 /// <param name="Regions">At least one region.</param>
+[Encoded]
 public sealed record SuperRegion(string Name, ImmutableArray<string> Regions);
 
 /// <summary>A database.</summary>
+[Encoded]
 public sealed record DatabaseInfo(long Id, DatabaseSpec Spec, ImmutableArray<string> Tables);
 
 /// <summary>The definition of a column.</summary>
@@ -62,9 +65,11 @@ public sealed record DatabaseInfo(long Id, DatabaseSpec Spec, ImmutableArray<str
 /// A function that generates a value for each row, or null. <c>gen_random_uuid()</c> is derived from the request id, so that a retry
 /// generates the same value.
 /// </param>
+[Encoded]
 public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = true, Datum? Default = null, string? DefaultFunction = null);
 
 /// <summary>The definition of a table.</summary>
+[Encoded]
 public sealed record TableSpec(
     string Name,
     ImmutableArray<ColumnSpec> Columns,
@@ -85,6 +90,7 @@ public sealed record TableSpec(
     /// When rows expire; null for never. A store in another process returns it only when it creates the table, because older clients could
     /// not read it. <see cref="IGeoStore.GetExpiryAsync"/> returns it on every store.
     /// </summary>
+    [NotEncoded]
     public TableExpiry? Expiry { get; init; }
 }
 
@@ -94,6 +100,7 @@ public sealed record TableSpec(
 /// <param name="Unique">
 /// True if no two rows may have the same values in all of these columns, whatever their regions. Nulls are not equal to each other.
 /// </param>
+[Encoded]
 public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool Unique = false)
 {
     /// <summary>Further columns that the index contains, so that reads of only these columns can be served from the index alone.</summary>
@@ -128,12 +135,14 @@ public enum IndexPhase : byte
 /// <summary>The state of an index.</summary>
 /// <param name="Id">The id of the index, which is never reused.</param>
 /// <param name="Phase">The phase of its life.</param>
+[Encoded]
 public sealed record IndexState(long Id, IndexPhase Phase)
 {
     /// <summary>
     /// The oldest timestamp at which reads can use the index; zero if it was created with its table. Rows have no entries before that
     /// timestamp.
     /// </summary>
+    [NotEncoded]
     public HlcTimestamp ReadableFrom { get; init; }
 }
 
@@ -143,12 +152,14 @@ public sealed record IndexState(long Id, IndexPhase Phase)
 /// The home region of its ranges. If the database has dropped that region, the primary region replaces it. Empty if the table is no longer
 /// regional by row and has no rows in this partition.
 /// </param>
+[Encoded]
 public sealed record TablePartition(long Id, string Region)
 {
     /// <summary>
     /// Whether rows can be added to this partition. This is false until all nodes use the partition, and again once its region is being
     /// dropped. Existing rows can be read and written in either case.
     /// </summary>
+    [NotEncoded]
     public bool TakesRows { get; init; } = true;
 }
 
@@ -335,4 +346,5 @@ public sealed record TableInfo(
 }
 
 /// <summary>A change of a table: columns to add after the existing ones. Each must be nullable or have a default value.</summary>
+[Encoded]
 public sealed record TableChange(ImmutableArray<ColumnSpec> AddColumns);

@@ -1,6 +1,7 @@
 namespace OrleansGeo;
 
 /// <summary>A change of a column, or of the name of a table. It rewrites no rows, and the table stays in use. Closed.</summary>
+[Encoded]
 public abstract record TableAlteration
 {
     private TableAlteration()
@@ -8,41 +9,51 @@ public abstract record TableAlteration
     }
 
     /// <summary>Drops a column. A later column with the same name does not have its values.</summary>
+    [Encoded(1)]
     public sealed record DropColumn(string Column) : TableAlteration;
 
     /// <summary>Renames a column. Requests may still use the former name, and rows have both names, until it is removed.</summary>
+    [Encoded(2)]
     public sealed record RenameColumn(string Column, string Name) : TableAlteration;
 
     /// <summary>Removes a former name of a column.</summary>
+    [Encoded(3)]
     public sealed record DropFormerColumnName(string Name) : TableAlteration;
 
     /// <summary>Sets the default of a column for later writes. Existing rows keep their values.</summary>
     /// <param name="Column">The column.</param>
     /// <param name="Value">The default; <see cref="Datum.Null"/> for none.</param>
     /// <param name="Function">A function that generates the default, or null. See <see cref="ColumnSpec.DefaultFunction"/>.</param>
+    [Encoded(4)]
     public sealed record SetDefault(string Column, Datum Value, string? Function = null) : TableAlteration;
 
     /// <summary>Makes a column nullable.</summary>
+    [Encoded(5)]
     public sealed record AllowNull(string Column) : TableAlteration;
 
     /// <summary>
     /// Gives a column a type that holds all values of its type: decimal instead of int64. Values that fit the former type are still
     /// returned in it, until it is removed.
     /// </summary>
+    [Encoded(6)]
     public sealed record WidenColumn(string Column, DatumType Type) : TableAlteration;
 
     /// <summary>Lets a widened column return all values in its new type.</summary>
+    [Encoded(8)]
     public sealed record DropFormerType(string Column) : TableAlteration;
 
     /// <summary>Renames the table. Reads and writes may still use the former name, until it is removed.</summary>
+    [Encoded(7)]
     public sealed record Rename(string Name) : TableAlteration;
 
     /// <summary>Removes a former name of the table.</summary>
+    [Encoded(9)]
     public sealed record DropFormerName(string Name) : TableAlteration;
 }
 
 /// <summary>The effects of earlier and running changes of a column.</summary>
 /// <param name="ColumnId">The column.</param>
+[Encoded]
 public sealed record ColumnHistory(int ColumnId)
 {
     /// <summary>Earlier names that requests may still use, oldest first.</summary>
@@ -52,6 +63,7 @@ public sealed record ColumnHistory(int ColumnId)
     public string? FirstName { get; init; }
 
     /// <summary>The type before the column was widened, which stored rows and requests may still have; otherwise null.</summary>
+    [EncodedAs("TypeOrZero")]
     public DatumType? FormerType { get; init; }
 
     /// <summary>True while values that fit <see cref="FormerType"/> are returned in that type.</summary>
@@ -66,4 +78,6 @@ public sealed record ColumnHistory(int ColumnId)
 /// <param name="Table">The table. Its name is now the former one, '@' and its id; reads use that name.</param>
 /// <param name="DroppedAt">When it was dropped.</param>
 /// <param name="KeptUntil">When it will be removed permanently.</param>
-public sealed record DroppedTable(string Name, TableInfo Table, HlcTimestamp DroppedAt, HlcTimestamp KeptUntil);
+[Encoded]
+public sealed record DroppedTable(
+    string Name, [EncodedAs("TableWithHistory")] TableInfo Table, HlcTimestamp DroppedAt, HlcTimestamp KeptUntil);

@@ -130,4 +130,42 @@ public static class CodecFields
 
     /// <summary>Reads bytes or null.</summary>
     public static byte[]? ReadOptionalBytes(this ref CodecReader reader) => reader.ReadBool() ? reader.ReadBytes().ToArray() : null;
+
+    /// <summary>Writes an object or null.</summary>
+    public static void WriteOptional<T>(this CodecWriter writer, T? value, ItemWriter<T> write)
+        where T : class
+    {
+        writer.WriteBool(value is not null);
+        if (value is not null)
+        {
+            write(writer, value);
+        }
+    }
+
+    /// <summary>Reads an object or null.</summary>
+    public static T? ReadOptional<T>(this ref CodecReader reader, ItemReader<T> read)
+        where T : class => reader.ReadBool() ? read(ref reader) : null;
+
+    /// <summary>Writes the bits of a number.</summary>
+    public static void WriteDouble(this CodecWriter writer, double number) => writer.WriteFixed64(BitConverter.DoubleToUInt64Bits(number));
+
+    /// <summary>Reads the bits of a number.</summary>
+    public static double ReadDouble(this ref CodecReader reader) => BitConverter.UInt64BitsToDouble(reader.ReadFixed64());
+
+    /// <summary>Writes the value of a column, which may be null.</summary>
+    public static void WriteDatum(this CodecWriter writer, Datum datum)
+    {
+        writer.WriteBool(!datum.IsNull);
+        if (!datum.IsNull)
+        {
+            RowCodec.WriteValue(writer, datum);
+        }
+    }
+
+    /// <summary>Reads the value of a column, which may be null.</summary>
+    public static Datum ReadDatum(this ref CodecReader reader) => reader.ReadBool() ? RowCodec.ReadValue(ref reader) : Datum.Null;
+
+    /// <summary>Reads the number of a case that may contain other cases. It refuses levels that would exhaust the stack.</summary>
+    public static byte ReadNestedCase(this ref CodecReader reader) =>
+        RuntimeHelpers.TryEnsureSufficientExecutionStack() ? reader.ReadByte() : throw new CodecException("a message has too many levels");
 }

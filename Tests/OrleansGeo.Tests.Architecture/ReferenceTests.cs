@@ -8,7 +8,8 @@ public sealed class ReferenceTests
         ["OrleansGeo.Hosting uses System.Threading.Thread"] = "PreciseTimers.cs",
     };
 
-    private static IEnumerable<ProjectFile> Product => Repository.Current.Projects.Where(project => !project.IsTest);
+    private static IEnumerable<ProjectFile> Product =>
+        Repository.Current.Projects.Where(project => !project.IsTest && !project.Path.StartsWith("eng/", StringComparison.Ordinal));
 
     [Fact]
     public void Project_files_have_only_allowed_references() =>

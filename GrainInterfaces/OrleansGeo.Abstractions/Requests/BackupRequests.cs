@@ -1,127 +1,54 @@
+using OrleansGeo.Rights;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Requests;
 
-internal sealed record BackUp(BackupSpec Spec) : StoreRequest<OperationInfo>(Definition)
+// Locations belong to the cluster, and a backup in them can have the rows of any database. So only a copy needs less than the right for
+// all databases.
+[StoreOperation(45, StoreArea.Cluster, RightLevel.Admin)]
+internal sealed partial record BackUp(BackupSpec Spec) : StoreRequest<OperationInfo>
 {
-    public static readonly StoreOperation<OperationInfo> Definition = new(
-        45, StoreArea.Cluster, WireOperations.WriteOperation, WireOperations.ReadOperation,
-        static (ref reader) => new BackUp(WireBackups.ReadSpec(ref reader)),
-        changes: true);
-
-    public override void WriteContent(CodecWriter writer) => WireBackups.WriteSpec(writer, Spec);
-
-    public override Task<GeoResult<OperationInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.BackUpAsync(Spec, options, cancellation);
+    public override AuditName Audit => new("createBackup", $"{Spec.Source.Database}/{Spec.Backup.Location}/{Spec.Backup.Name}");
 }
 
-internal sealed record ListBackups(string Location) : StoreRequest<Listing<BackupInfo>>(Definition)
+[StoreOperation(46, StoreArea.Cluster, RightLevel.Read)]
+internal sealed partial record ListBackups(string Location) : StoreRequest<Listing<BackupInfo>>;
+
+[StoreOperation(47, StoreArea.Cluster, RightLevel.Admin)]
+internal sealed partial record VerifyBackup(BackupRef Backup) : StoreRequest<OperationInfo>
 {
-    public static readonly StoreOperation<Listing<BackupInfo>> Definition = new(
-        46, StoreArea.Cluster, WireBackups.WriteInfos, WireBackups.ReadInfos,
-        static (ref reader) => new ListBackups(reader.ReadString()));
-
-    public override void WriteContent(CodecWriter writer) => writer.WriteString(Location);
-
-    public override Task<GeoResult<Listing<BackupInfo>>> CallAsync(
-        IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.ListBackupsAsync(Location, options, cancellation);
+    public override AuditName Audit => AuditOf($"{Backup.Location}/{Backup.Name}");
 }
 
-internal sealed record VerifyBackup(BackupRef Backup) : StoreRequest<OperationInfo>(Definition)
+[StoreOperation(48, StoreArea.Cluster, RightLevel.Admin)]
+internal sealed partial record DeleteBackup(BackupRef Backup) : StoreRequest<OperationInfo>
 {
-    public static readonly StoreOperation<OperationInfo> Definition = new(
-        47, StoreArea.Cluster, WireOperations.WriteOperation, WireOperations.ReadOperation,
-        static (ref reader) => new VerifyBackup(WireBackups.ReadBackup(ref reader)),
-        changes: true);
-
-    public override void WriteContent(CodecWriter writer) => WireBackups.WriteBackup(writer, Backup);
-
-    public override Task<GeoResult<OperationInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.VerifyBackupAsync(Backup, options, cancellation);
+    public override AuditName Audit => AuditOf($"{Backup.Location}/{Backup.Name}");
 }
 
-internal sealed record DeleteBackup(BackupRef Backup) : StoreRequest<OperationInfo>(Definition)
+[StoreOperation(49, StoreArea.Cluster, RightLevel.Admin)]
+internal sealed partial record RestoreBackup(RestoreSpec Spec) : StoreRequest<OperationInfo>
 {
-    public static readonly StoreOperation<OperationInfo> Definition = new(
-        48, StoreArea.Cluster, WireOperations.WriteOperation, WireOperations.ReadOperation,
-        static (ref reader) => new DeleteBackup(WireBackups.ReadBackup(ref reader)),
-        changes: true);
-
-    public override void WriteContent(CodecWriter writer) => WireBackups.WriteBackup(writer, Backup);
-
-    public override Task<GeoResult<OperationInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.DeleteBackupAsync(Backup, options, cancellation);
+    public override AuditName Audit => AuditOf($"{Spec.Database}/{Spec.Backup.Location}/{Spec.Backup.Name}");
 }
 
-internal sealed record RestoreBackup(RestoreSpec Spec) : StoreRequest<OperationInfo>(Definition)
+[StoreOperation(50, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record CopyTable(TableRef Table, string Name, HlcTimestamp? At) : TableRequest<OperationInfo>(Table)
 {
-    public static readonly StoreOperation<OperationInfo> Definition = new(
-        49, StoreArea.Cluster, WireOperations.WriteOperation, WireOperations.ReadOperation,
-        static (ref reader) => new RestoreBackup(WireBackups.ReadRestore(ref reader)),
-        changes: true);
-
-    public override void WriteContent(CodecWriter writer) => WireBackups.WriteRestore(writer, Spec);
-
-    public override Task<GeoResult<OperationInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.RestoreBackupAsync(Spec, options, cancellation);
+    public override AuditName Audit => AuditOf($"{Subject}/{Name}");
 }
 
-internal sealed record CopyTable(TableRef Table, string Name, HlcTimestamp? At) : StoreRequest<OperationInfo>(Definition)
+[StoreOperation(51, StoreArea.Cluster, RightLevel.Admin)]
+internal sealed partial record SetBackupSchedule(BackupSchedule Schedule) : StoreRequest<BackupScheduleInfo>
 {
-    public static readonly StoreOperation<OperationInfo> Definition = new(
-        50, StoreArea.Catalog, WireOperations.WriteOperation, WireOperations.ReadOperation,
-        static (ref reader) => new CopyTable(WireFields.ReadTable(ref reader), reader.ReadString(), reader.ReadOptionalTimestamp()),
-        changes: true);
-
-    public override string Subject => TableSubject(Table);
-
-    public override void WriteContent(CodecWriter writer)
-    {
-        WireFields.WriteTable(writer, Table);
-        writer.WriteString(Name);
-        writer.WriteOptional(At);
-    }
-
-    public override Task<GeoResult<OperationInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.CopyTableAsync(Table, Name, At, options, cancellation);
+    public override AuditName Audit => AuditOf(Schedule.Name);
 }
 
-internal sealed record SetBackupSchedule(BackupSchedule Schedule) : StoreRequest<BackupScheduleInfo>(Definition)
+[StoreOperation(52, StoreArea.Cluster, RightLevel.Read)]
+internal sealed partial record ListBackupSchedules : StoreRequest<Listing<BackupScheduleInfo>>;
+
+[StoreOperation(53, StoreArea.Cluster, RightLevel.Admin)]
+internal sealed partial record DropBackupSchedule(string Schedule) : StoreRequest<BackupScheduleInfo>
 {
-    public static readonly StoreOperation<BackupScheduleInfo> Definition = new(
-        51, StoreArea.Cluster, WireBackups.WriteScheduleInfo, WireBackups.ReadScheduleInfo,
-        static (ref reader) => new SetBackupSchedule(WireBackups.ReadSchedule(ref reader)),
-        changes: true);
-
-    public override void WriteContent(CodecWriter writer) => WireBackups.WriteSchedule(writer, Schedule);
-
-    public override Task<GeoResult<BackupScheduleInfo>> CallAsync(
-        IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.SetBackupScheduleAsync(Schedule, options, cancellation);
-}
-
-internal sealed record ListBackupSchedules() : StoreRequest<Listing<BackupScheduleInfo>>(Definition)
-{
-    public static readonly StoreOperation<Listing<BackupScheduleInfo>> Definition = new(
-        52, StoreArea.Cluster, WireBackups.WriteScheduleInfos, WireBackups.ReadScheduleInfos,
-        static (ref _) => new ListBackupSchedules());
-
-    public override Task<GeoResult<Listing<BackupScheduleInfo>>> CallAsync(
-        IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.ListBackupSchedulesAsync(options, cancellation);
-}
-
-internal sealed record DropBackupSchedule(string Schedule) : StoreRequest<BackupScheduleInfo>(Definition)
-{
-    public static readonly StoreOperation<BackupScheduleInfo> Definition = new(
-        53, StoreArea.Cluster, WireBackups.WriteScheduleInfo, WireBackups.ReadScheduleInfo,
-        static (ref reader) => new DropBackupSchedule(reader.ReadString()),
-        changes: true);
-
-    public override void WriteContent(CodecWriter writer) => writer.WriteString(Schedule);
-
-    public override Task<GeoResult<BackupScheduleInfo>> CallAsync(
-        IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.DropBackupScheduleAsync(Schedule, options, cancellation);
+    public override AuditName Audit => AuditOf(Schedule);
 }

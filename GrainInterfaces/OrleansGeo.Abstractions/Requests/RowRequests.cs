@@ -1,119 +1,72 @@
+using OrleansGeo.Rights;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Requests;
 
-internal sealed record ReadRow(TableRef Table, ImmutableArray<Datum> Key, ReadBound Bound) : StoreRequest<VersionedRow>(Definition)
+[StoreOperation(17, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record ReadRow(TableRef Table, ImmutableArray<Datum> Key, ReadBound Bound) : TableRequest<VersionedRow>(Table);
+
+[StoreOperation(18, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record ReadRows(TableRef Table, ImmutableArray<ImmutableArray<Datum>> Keys, ReadBound Bound)
+    : TableRequest<Listing<VersionedRow?>>(Table);
+
+[StoreOperation(19, StoreArea.Write, RightLevel.Write)]
+internal sealed partial record WriteRow(TableRef Table, RowWrite Write) : TableRequest<WriteResult>(Table);
+
+[StoreOperation(20, StoreArea.Write, RightLevel.Write)]
+internal sealed partial record WriteRows(TableRef Table, ImmutableArray<RowWrite> Writes)
+    : TableRequest<Listing<GeoResult<WriteResult>>>(Table);
+
+[StoreOperation(21, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record Scan(TableRef Table, ScanRequest Query, ReadBound Bound) : TableRequest<ScanPage>(Table);
+
+[StoreOperation(70, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record CountRows(TableRef Table, ScanRequest Query, ReadBound Bound) : TableRequest<RowCount>(Table);
+
+[StoreOperation(71, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record EstimateRows(TableRef Table, ScanRequest Query) : TableRequest<RowEstimate>(Table);
+
+[StoreOperation(40, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record ReadChanges(ChangeRequest Request) : StoreRequest<ChangePage>
 {
-    public static readonly StoreOperation<VersionedRow> Definition = new(
-        17, StoreArea.Read, WireRows.WriteVersioned, WireRows.ReadVersioned,
-        static (ref reader) => new ReadRow(
-            WireFields.ReadTable(ref reader), WireFields.ReadKey(ref reader), WireRows.ReadReadBound(ref reader)));
+    public override string Subject => Request.Table is { } table ? TableSubject(new(Request.Database, table)) : Request.Database;
 
-    public override string Subject => TableSubject(Table);
-
-    public override void WriteContent(CodecWriter writer)
-    {
-        WireFields.WriteTable(writer, Table);
-        WireFields.WriteKey(writer, Key);
-        WireRows.WriteBound(writer, Bound);
-    }
-
-    public override Task<GeoResult<VersionedRow>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.ReadRowAsync(Table, Key, Bound, options, cancellation);
+    public override StoreRight Right => new(Operation.Level, Request.Database);
 }
 
-internal sealed record ReadRows(TableRef Table, ImmutableArray<ImmutableArray<Datum>> Keys, ReadBound Bound)
-    : StoreRequest<Listing<VersionedRow?>>(Definition)
+[StoreOperation(22, StoreArea.Write, RightLevel.Read)]
+internal sealed partial record Transact(string Database, TransactionRequest Transaction) : DatabaseRequest<TransactionResult>(Database)
 {
-    public static readonly StoreOperation<Listing<VersionedRow?>> Definition = new(
-        18, StoreArea.Read, WireRows.WriteFound, WireRows.ReadFound,
-        static (ref reader) => new ReadRows(
-            WireFields.ReadTable(ref reader), reader.ReadList(WireFields.ReadKey), WireRows.ReadReadBound(ref reader)));
-
-    public override string Subject => TableSubject(Table);
-
-    public override void WriteContent(CodecWriter writer)
-    {
-        WireFields.WriteTable(writer, Table);
-        writer.WriteList(Keys, WireFields.WriteKey);
-        WireRows.WriteBound(writer, Bound);
-    }
-
-    public override Task<GeoResult<Listing<VersionedRow?>>> CallAsync(
-        IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.ReadRowsAsync(Table, Keys, Bound, options, cancellation);
+    public override StoreRight Right => new(Transaction.Writes.IsEmpty ? RightLevel.Read : RightLevel.Write, Database);
 }
 
-internal sealed record WriteRow(TableRef Table, RowWrite Write) : StoreRequest<WriteResult>(Definition)
+[StoreOperation(23, StoreArea.Write, RightLevel.Read)]
+internal sealed partial record BeginTransaction(string Database, TransactionBegin Begin) : DatabaseRequest<TransactionBegun>(Database)
 {
-    public static readonly StoreOperation<WriteResult> Definition = new(
-        19, StoreArea.Write, WireRows.WriteWritten, WireRows.ReadWritten,
-        static (ref reader) => new WriteRow(WireFields.ReadTable(ref reader), WireRows.ReadWrite(ref reader)),
-        changes: true);
-
-    public override string Subject => TableSubject(Table);
-
-    public override void WriteContent(CodecWriter writer)
-    {
-        WireFields.WriteTable(writer, Table);
-        WireRows.WriteWrite(writer, Write);
-    }
-
-    public override Task<GeoResult<WriteResult>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.WriteRowAsync(Table, Write, options, cancellation);
+    public override bool IsRepeatable => false;
 }
 
-internal sealed record WriteRows(TableRef Table, ImmutableArray<RowWrite> Writes)
-    : StoreRequest<Listing<GeoResult<WriteResult>>>(Definition)
+[StoreOperation(24, StoreArea.Write, RightLevel.Read)]
+internal sealed partial record StepTransaction(string Database, string Transaction, TransactionStep Step)
+    : DatabaseRequest<TransactionAnswer>(Database)
 {
-    public static readonly StoreOperation<Listing<GeoResult<WriteResult>>> Definition = new(
-        20, StoreArea.Write, WireRows.WriteEachWritten, WireRows.ReadEachWritten,
-        static (ref reader) => new WriteRows(WireFields.ReadTable(ref reader), reader.ReadList(WireRows.ReadWrite)),
-        changes: true);
+    public override StoreRight Right => new(Step is TransactionStep.Write ? RightLevel.Write : RightLevel.Read, Database);
 
-    public override string Subject => TableSubject(Table);
+    public override bool Changes => Step is TransactionStep.Commit;
 
-    public override void WriteContent(CodecWriter writer)
-    {
-        WireFields.WriteTable(writer, Table);
-        writer.WriteList(Writes, WireRows.WriteWrite);
-    }
-
-    public override Task<GeoResult<Listing<GeoResult<WriteResult>>>> CallAsync(
-        IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.WriteRowsAsync(Table, Writes, options, cancellation);
+    public override bool IsRepeatable => Step is TransactionStep.Read or TransactionStep.Scan;
 }
 
-internal sealed record Scan(TableRef Table, ScanRequest Query, ReadBound Bound) : StoreRequest<ScanPage>(Definition)
+// An explanation names keys and ranges, so it needs the right for all databases.
+[StoreOperation(32, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record Explain(ExplainRequest Request) : StoreRequest<Explanation>
 {
-    public static readonly StoreOperation<ScanPage> Definition = new(
-        21, StoreArea.Read, WireRows.WritePage, WireRows.ReadPage,
-        static (ref reader) => new Scan(
-            WireFields.ReadTable(ref reader), WireRows.ReadScan(ref reader), WireRows.ReadReadBound(ref reader)));
-
-    public override string Subject => TableSubject(Table);
-
-    public override void WriteContent(CodecWriter writer)
+    public override string Subject => Request switch
     {
-        WireFields.WriteTable(writer, Table);
-        WireRows.WriteScan(writer, Query);
-        WireRows.WriteBound(writer, Bound);
-    }
-
-    public override Task<GeoResult<ScanPage>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.ScanAsync(Table, Query, Bound, options, cancellation);
-}
-
-internal sealed record Explain(ExplainRequest Request) : StoreRequest<Explanation>(Definition)
-{
-    public static readonly StoreOperation<Explanation> Definition = new(
-        32, StoreArea.Read, WireExplanations.WriteExplanation, WireExplanations.ReadExplanation,
-        static (ref reader) => new Explain(WireExplanations.ReadRequest(ref reader)));
-
-    public override string Subject => WireExplanations.SubjectOf(Request);
-
-    public override void WriteContent(CodecWriter writer) => WireExplanations.WriteRequest(writer, Request);
-
-    public override Task<GeoResult<Explanation>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.ExplainAsync(Request, options, cancellation);
+        ExplainRequest.Read read => TableSubject(read.Table),
+        ExplainRequest.Scan scan => TableSubject(scan.Table),
+        ExplainRequest.Write write => TableSubject(write.Table),
+        ExplainRequest.Transact transact => transact.Database,
+        _ => "",
+    };
 }

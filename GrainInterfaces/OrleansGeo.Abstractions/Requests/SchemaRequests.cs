@@ -1,155 +1,102 @@
+using OrleansGeo.Rights;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Requests;
 
-internal sealed record CreateDatabase(DatabaseSpec Spec) : StoreRequest<DatabaseInfo>(Definition)
+[StoreOperation(8, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record CreateDatabase(DatabaseSpec Spec) : StoreRequest<DatabaseInfo>
 {
-    public static readonly StoreOperation<DatabaseInfo> Definition = new(
-        8, StoreArea.Catalog, WireSchema.WriteDatabase, WireSchema.ReadDatabase,
-        static (ref reader) => new CreateDatabase(WireSchema.ReadDatabaseSpec(ref reader)),
-        changes: true);
-
     public override string Subject => Spec.Name;
-
-    public override void WriteContent(CodecWriter writer) => WireSchema.WriteDatabaseSpec(writer, Spec);
-
-    public override Task<GeoResult<DatabaseInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.CreateDatabaseAsync(Spec, options, cancellation);
 }
 
-internal sealed record GetDatabase(string Database) : StoreRequest<DatabaseInfo>(Definition)
+[StoreOperation(9, StoreArea.Catalog, RightLevel.Read)]
+internal sealed partial record GetDatabase(string Database) : DatabaseRequest<DatabaseInfo>(Database);
+
+[StoreOperation(10, StoreArea.Catalog, RightLevel.Read)]
+internal sealed partial record ListDatabases : StoreRequest<Listing<DatabaseInfo>>;
+
+[StoreOperation(11, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record DropDatabase(string Database) : DatabaseRequest<DatabaseInfo>(Database)
 {
-    public static readonly StoreOperation<DatabaseInfo> Definition = new(
-        9, StoreArea.Catalog, WireSchema.WriteDatabase, WireSchema.ReadDatabase,
-        static (ref reader) => new GetDatabase(reader.ReadString()));
-
-    public override string Subject => Database;
-
-    public override void WriteContent(CodecWriter writer) => writer.WriteString(Database);
-
-    public override Task<GeoResult<DatabaseInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.GetDatabaseAsync(Database, options, cancellation);
+    public override StoreRight Right => new(Operation.Level, null);
 }
 
-internal sealed record ListDatabases() : StoreRequest<Listing<DatabaseInfo>>(Definition)
+[StoreOperation(12, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record CreateTable(string Database, TableSpec Spec) : DatabaseRequest<TableInfo>(Database)
 {
-    public static readonly StoreOperation<Listing<DatabaseInfo>> Definition = new(
-        10, StoreArea.Catalog, WireSchema.WriteDatabases, WireSchema.ReadDatabases, static (ref _) => new ListDatabases());
-
-    public override Task<GeoResult<Listing<DatabaseInfo>>> CallAsync(
-        IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.ListDatabasesAsync(options, cancellation);
-}
-
-internal sealed record DropDatabase(string Database) : StoreRequest<DatabaseInfo>(Definition)
-{
-    public static readonly StoreOperation<DatabaseInfo> Definition = new(
-        11, StoreArea.Catalog, WireSchema.WriteDatabase, WireSchema.ReadDatabase,
-        static (ref reader) => new DropDatabase(reader.ReadString()),
-        changes: true);
-
-    public override string Subject => Database;
-
-    public override void WriteContent(CodecWriter writer) => writer.WriteString(Database);
-
-    public override Task<GeoResult<DatabaseInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.DropDatabaseAsync(Database, options, cancellation);
-}
-
-internal sealed record CreateTable(string Database, TableSpec Spec) : StoreRequest<TableInfo>(Spec.Expiry is null ? Definition : WithExpiry)
-{
-    public static readonly StoreOperation<TableInfo> Definition = new(
-        12, StoreArea.Catalog, WireSchema.WriteTable, WireSchema.ReadTable,
-        static (ref reader) => new CreateTable(reader.ReadString(), WireSchema.ReadTableSpec(ref reader)),
-        changes: true);
-
     // It has its own number, so that an older node refuses it and does not create a table whose rows never expire.
     public static readonly StoreOperation<TableInfo> WithExpiry = new(
-        63, StoreArea.Catalog, WireExpiry.WriteTable, WireExpiry.ReadTable,
-        static (ref reader) => new CreateTable(reader.ReadString(), WireSchema.ReadTableSpec(ref reader) with
+        63, StoreArea.Catalog, RightLevel.Admin, StoreCodec.WriteTableWithExpiry, StoreCodec.ReadTableWithExpiry,
+        static (ref reader) => new CreateTable(reader.ReadString(), StoreCodec.ReadTableSpec(ref reader) with
         {
-            Expiry = WireExpiry.ReadRule(ref reader) ?? throw new CodecException("the request has no expiry"),
-        }),
-        changes: true);
+            Expiry = reader.ReadOptional(StoreCodec.ReadTableExpiry) ?? throw new CodecException("the request has no expiry"),
+        }));
 
-    public override string Subject => Database;
+    public override StoreOperation<TableInfo> Operation => Spec.Expiry is null ? Definition : WithExpiry;
+
+    public override AuditName Audit => AuditOf($"{Database}/{Spec.Name}");
 
     public override void WriteContent(CodecWriter writer)
     {
         writer.WriteString(Database);
-        WireSchema.WriteTableSpec(writer, Spec);
+        StoreCodec.Write(writer, Spec);
         if (Spec.Expiry is not null)
         {
-            WireExpiry.WriteRule(writer, Spec.Expiry);
+            writer.WriteOptional(Spec.Expiry, StoreCodec.Write);
         }
     }
-
-    public override Task<GeoResult<TableInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.CreateTableAsync(Database, Spec, options, cancellation);
 }
 
-internal sealed record GetTable(TableRef Table, ReadBound Bound) : StoreRequest<TableInfo>(Definition)
+[StoreOperation(13, StoreArea.Catalog, RightLevel.Read)]
+internal sealed partial record GetTable(TableRef Table, ReadBound Bound) : TableRequest<TableInfo>(Table);
+
+[StoreOperation(57, StoreArea.Catalog, RightLevel.Read)]
+[EncodedAs("TableWithHistory")]
+internal sealed partial record GetTableHistory(TableRef Table, ReadBound Bound) : TableRequest<TableInfo>(Table);
+
+[StoreOperation(14, StoreArea.Catalog, RightLevel.Read)]
+internal sealed partial record ListTables(string Database) : DatabaseRequest<Listing<TableInfo>>(Database);
+
+[StoreOperation(15, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record ChangeTable(TableRef Table, TableChange Change) : TableRequest<TableInfo>(Table);
+
+[StoreOperation(55, StoreArea.Catalog, RightLevel.Admin)]
+[EncodedAs("TableWithHistory")]
+internal sealed partial record AlterTable(TableRef Table, TableAlteration Alteration) : TableRequest<TableInfo>(Table)
 {
-    public static readonly StoreOperation<TableInfo> Definition = new(
-        13, StoreArea.Catalog, WireSchema.WriteTable, WireSchema.ReadTable,
-        static (ref reader) => new GetTable(WireFields.ReadTable(ref reader), WireRows.ReadReadBound(ref reader)));
-
-    public override string Subject => TableSubject(Table);
-
-    public override void WriteContent(CodecWriter writer)
+    public override AuditName Audit => Alteration switch
     {
-        WireFields.WriteTable(writer, Table);
-        WireRows.WriteBound(writer, Bound);
-    }
-
-    public override Task<GeoResult<TableInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.GetTableAsync(Table, Bound, options, cancellation);
+        TableAlteration.DropColumn drop => new("dropColumn", $"{Subject}/{drop.Column}"),
+        TableAlteration.RenameColumn rename => new("changeColumn", $"{Subject}/{rename.Column}"),
+        TableAlteration.SetDefault set => new("changeColumn", $"{Subject}/{set.Column}"),
+        TableAlteration.AllowNull allow => new("changeColumn", $"{Subject}/{allow.Column}"),
+        TableAlteration.WidenColumn widen => new("changeColumn", $"{Subject}/{widen.Column}"),
+        TableAlteration.DropFormerColumnName drop => new("dropFormerColumnName", $"{Subject}/{drop.Name}"),
+        TableAlteration.DropFormerType drop => new("dropFormerColumnType", $"{Subject}/{drop.Column}"),
+        TableAlteration.DropFormerName drop => new("dropFormerTableName", $"{Subject}/{drop.Name}"),
+        _ => new("renameTable", Subject),
+    };
 }
 
-internal sealed record ListTables(string Database) : StoreRequest<Listing<TableInfo>>(Definition)
+[StoreOperation(16, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record DropTable(TableRef Table) : TableRequest<TableInfo>(Table);
+
+[StoreOperation(58, StoreArea.Catalog, RightLevel.Read)]
+internal sealed partial record ListDroppedTables(string Database) : DatabaseRequest<Listing<DroppedTable>>(Database);
+
+[StoreOperation(59, StoreArea.Catalog, RightLevel.Admin)]
+[EncodedAs("TableWithHistory")]
+internal sealed partial record UndropTable(TableRef Table, string? Name) : TableRequest<TableInfo>(Table);
+
+[StoreOperation(61, StoreArea.Catalog, RightLevel.Admin)]
+[EncodedAs("TableWithHistory")]
+internal sealed partial record PurgeTable(TableRef Table) : TableRequest<TableInfo>(Table);
+
+[StoreOperation(64, StoreArea.Catalog, RightLevel.Read)]
+internal sealed partial record GetExpiry(TableRef Table) : TableRequest<ExpiryInfo>(Table);
+
+[StoreOperation(65, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record SetExpiry(TableRef Table, TableExpiry? Expiry) : TableRequest<ExpiryInfo>(Table)
 {
-    public static readonly StoreOperation<Listing<TableInfo>> Definition = new(
-        14, StoreArea.Catalog, WireSchema.WriteTables, WireSchema.ReadTables, static (ref reader) => new ListTables(reader.ReadString()));
-
-    public override string Subject => Database;
-
-    public override void WriteContent(CodecWriter writer) => writer.WriteString(Database);
-
-    public override Task<GeoResult<Listing<TableInfo>>> CallAsync(
-        IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.ListTablesAsync(Database, options, cancellation);
-}
-
-internal sealed record ChangeTable(TableRef Table, TableChange Change) : StoreRequest<TableInfo>(Definition)
-{
-    public static readonly StoreOperation<TableInfo> Definition = new(
-        15, StoreArea.Catalog, WireSchema.WriteTable, WireSchema.ReadTable,
-        static (ref reader) => new ChangeTable(WireFields.ReadTable(ref reader), new(WireSchema.ReadColumns(ref reader))),
-        changes: true);
-
-    public override string Subject => TableSubject(Table);
-
-    public override void WriteContent(CodecWriter writer)
-    {
-        WireFields.WriteTable(writer, Table);
-        WireSchema.WriteColumns(writer, Change.AddColumns);
-    }
-
-    public override Task<GeoResult<TableInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.ChangeTableAsync(Table, Change, options, cancellation);
-}
-
-internal sealed record DropTable(TableRef Table) : StoreRequest<TableInfo>(Definition)
-{
-    public static readonly StoreOperation<TableInfo> Definition = new(
-        16, StoreArea.Catalog, WireSchema.WriteTable, WireSchema.ReadTable,
-        static (ref reader) => new DropTable(WireFields.ReadTable(ref reader)),
-        changes: true);
-
-    public override string Subject => TableSubject(Table);
-
-    public override void WriteContent(CodecWriter writer) => WireFields.WriteTable(writer, Table);
-
-    public override Task<GeoResult<TableInfo>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation) =>
-        store.DropTableAsync(Table, options, cancellation);
+    public override AuditName Audit => new(Expiry is null ? "removeExpiry" : "setExpiry", Subject);
 }

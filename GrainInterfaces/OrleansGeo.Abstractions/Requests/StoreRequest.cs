@@ -1,4 +1,4 @@
-using OrleansGeo.Wire;
+using OrleansGeo.Rights;
 
 namespace OrleansGeo.Requests;
 
@@ -7,23 +7,29 @@ namespace OrleansGeo.Requests;
 /// consists of what the method takes beside options and cancellation.
 /// </summary>
 /// <typeparam name="T">The result.</typeparam>
-/// <param name="Operation">How the request and its answer are encoded.</param>
-internal abstract record StoreRequest<T>(StoreOperation<T> Operation)
+internal abstract record StoreRequest<T>
     where T : class
 {
+    /// <summary>How the request and its answer are encoded.</summary>
+    public abstract StoreOperation<T> Operation { get; }
+
     /// <summary>The table as <c>database/table</c>, the database, or nothing.</summary>
     public virtual string Subject => "";
 
+    /// <summary>The right that a caller needs.</summary>
+    public virtual StoreRight Right => new(Operation.Level, null);
+
+    /// <summary>The request in the audit log, which has those that need the right of an administrator.</summary>
+    public virtual AuditName Audit => AuditOf(Subject);
+
     /// <summary>Whether the request may have changed something when no answer arrives.</summary>
-    public virtual bool Changes => Operation.Changes;
+    public virtual bool Changes => Right.Level >= RightLevel.Write;
 
     /// <summary>Whether the request can be sent again after a failure, because it has no effect.</summary>
     public virtual bool IsRepeatable => !Changes;
 
     /// <summary>Appends the fields of the request, in the order in which the operation reads them.</summary>
-    public virtual void WriteContent(CodecWriter writer)
-    {
-    }
+    public abstract void WriteContent(CodecWriter writer);
 
     /// <summary>Calls the store's own method.</summary>
     public abstract Task<GeoResult<T>> CallAsync(IGeoStore store, RequestOptions options, CancellationToken cancellation);
@@ -45,57 +51,30 @@ internal abstract record StoreRequest<T>(StoreOperation<T> Operation)
         : $"The node could not be called: {failure.Message}");
 
     protected static string TableSubject(TableRef table) => $"{table.Database}/{table.Table}";
+
+    /// <summary>Names the request like its type, as most REST operations are named.</summary>
+    protected AuditName AuditOf(string target) => new(char.ToLowerInvariant(GetType().Name[0]) + GetType().Name[1..], target);
 }
 
-/// <summary>A store that passes requests on. It needs this one method instead of one for every operation.</summary>
-internal interface IForwardingStore : IGeoStore
-{
-    /// <summary>Makes a request on the store behind this one.</summary>
-    Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
-        where T : class;
-}
-
-/// <summary>A store in the process of its node, which can read the node's copy of the catalog.</summary>
-internal interface ILocalCatalog
-{
-    /// <summary>
-    /// Returns a table as the node knows it; null if it does not know the table. Every thread can call this. The answer is that of
-    /// <see cref="IGeoStore.GetTableAsync"/>, without the cost of a request.
-    /// </summary>
-    TableInfo? FindTable(TableRef table);
-}
-
-/// <summary>An operation of a store as it is encoded.</summary>
-/// <param name="number">Its number on the wire. A number is never given to another operation.</param>
-/// <param name="area">The part of the store that it belongs to.</param>
-/// <param name="changes">Whether it changes something.</param>
-internal abstract class StoreOperation(byte number, StoreArea area, bool changes)
-{
-    public byte Number => number;
-
-    public StoreArea Area => area;
-
-    public bool Changes => changes;
-
-    /// <summary>Reads a request whole, and returns what makes it on a store and encodes the answer.</summary>
-    public abstract Func<IGeoStore, Task<byte[]>> Read(
-        ref CodecReader reader, byte version, RequestOptions options, CancellationToken cancellation);
-}
-
-/// <inheritdoc />
-internal sealed class StoreOperation<T>(
-    byte number, StoreArea area, Action<CodecWriter, T> writeResult, ItemReader<T> readResult, ItemReader<StoreRequest<T>> read,
-    bool changes = false)
-    : StoreOperation(number, area, changes)
+/// <summary>A request that needs its right only for one database.</summary>
+internal abstract record DatabaseRequest<T>(string Database) : StoreRequest<T>
     where T : class
 {
-    /// <summary>Reads the result in an answer.</summary>
-    public ItemReader<T> ReadResult => readResult;
+    public override string Subject => Database;
 
-    public override Func<IGeoStore, Task<byte[]>> Read(
-        ref CodecReader reader, byte version, RequestOptions options, CancellationToken cancellation)
-    {
-        var request = read(ref reader);
-        return async store => StoreWire.EncodeAnswer(version, await request.CallAsync(store, options, cancellation), writeResult);
-    }
+    public override StoreRight Right => new(Operation.Level, Database);
 }
+
+/// <summary>A request about a table. It needs its right only for the database of the table.</summary>
+internal abstract record TableRequest<T>(TableRef Table) : StoreRequest<T>
+    where T : class
+{
+    public override string Subject => TableSubject(Table);
+
+    public override StoreRight Right => new(Operation.Level, Table.Database);
+}
+
+/// <summary>A change as the audit log names it.</summary>
+/// <param name="Operation">The name of the REST operation with the same effect.</param>
+/// <param name="Target">The changed object.</param>
+internal readonly record struct AuditName(string Operation, string Target);

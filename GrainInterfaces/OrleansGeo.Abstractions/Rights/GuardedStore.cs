@@ -37,16 +37,15 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
     public Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
         where T : class
     {
-        var needed = StoreRights.Of(request)
-            ?? throw new InvalidOperationException($"{nameof(StoreRights)} has no entry for {request.GetType().Name}");
+        var needed = request.Right;
         if (Has(needed))
         {
             return request.CallAsync(store, options with { Source = Source }, cancellation);
         }
 
-        if (ChangeNames.Of(request) is (var name, { } target))
+        if (needed.Level == RightLevel.Admin)
         {
-            Log?.Changed(new(name, target, StoreRight.RefusalCode, Source));
+            Log?.Changed(new(request.Audit.Operation, request.Audit.Target, StoreRight.RefusalCode, Source));
         }
 
         var refusal = new GeoError(GeoErrorKind.Invalid, StoreRight.RefusalCode, Refuse(needed));

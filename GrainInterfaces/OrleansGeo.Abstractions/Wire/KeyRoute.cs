@@ -7,19 +7,5 @@ namespace OrleansGeo.Wire;
 /// <param name="Key">The key of the request, as it is stored.</param>
 /// <param name="Range">The keys of the range.</param>
 /// <param name="Leaseholder">The name of the node that leads the range.</param>
-internal sealed record KeyRoute(Key Key, KeySpan Range, string Leaseholder)
-{
-    public static void Write(CodecWriter writer, KeyRoute route)
-    {
-        writer.WriteKey(route.Key);
-        writer.WriteKey(route.Range.Start);
-        writer.WriteKey(route.Range.End);
-        writer.WriteString(route.Leaseholder);
-    }
-
-    public static KeyRoute Read(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new CodecReader(bytes);
-        return new(reader.ReadKey(), new(reader.ReadKey(), reader.ReadKey()), reader.ReadString());
-    }
-}
+[Encoded]
+internal sealed record KeyRoute(Key Key, KeySpan Range, string Leaseholder);

@@ -26,7 +26,7 @@ public enum StoreArea
 /// (<see cref="WireTags"/>). A request without tags has format 1, which every version reads.
 /// </para>
 /// </summary>
-public static class StoreWire
+public static partial class StoreWire
 {
     /// <summary>The format version of requests without tags.</summary>
     public const byte FormatVersion = 1;
@@ -42,65 +42,8 @@ public static class StoreWire
 
     private const byte WithTags = 2;
 
-    private static readonly ImmutableSortedDictionary<byte, StoreOperation> s_operations = new StoreOperation[]
-    {
-        GetCluster.Definition,
-        ListNodes.Definition,
-        ListRanges.Definition,
-        ListLatencies.Definition,
-        GetReadiness.Definition,
-        SplitRange.Definition,
-        TransferLeader.Definition,
-        CreateDatabase.Definition,
-        GetDatabase.Definition,
-        ListDatabases.Definition,
-        DropDatabase.Definition,
-        CreateTable.Definition,
-        CreateTable.WithExpiry,
-        GetExpiry.Definition,
-        SetExpiry.Definition,
-        DeleteRows.Definition,
-        GetTable.Definition,
-        ListTables.Definition,
-        ChangeTable.Definition,
-        DropTable.Definition,
-        AlterTable.Definition,
-        ForbidNull.Definition,
-        GetTableHistory.Definition,
-        ListDroppedTables.Definition,
-        UndropTable.Definition,
-        PurgeTable.Definition,
-        ReadRow.Definition,
-        ReadRows.Definition,
-        WriteRow.Definition,
-        WriteRows.Definition,
-        Scan.Definition,
-        ReadChanges.Definition,
-        CountRows.Definition,
-        EstimateRows.Definition,
-        Transact.Definition,
-        BeginTransaction.Definition,
-        StepTransaction.Definition,
-        ChangeDatabase.Definition,
-        MoveTable.Definition,
-        ListOperations.Definition,
-        GetOperation.Definition,
-        SteerOperation.Definition,
-        GetSurvival.Definition,
-        BackUp.Definition,
-        ListBackups.Definition,
-        VerifyBackup.Definition,
-        DeleteBackup.Definition,
-        RestoreBackup.Definition,
-        CopyTable.Definition,
-        SetBackupSchedule.Definition,
-        ListBackupSchedules.Definition,
-        DropBackupSchedule.Definition,
-        ChangeNode.Definition,
-        Explain.Definition,
-        WorkOnIndex.Definition,
-        ListLeftBehind.Definition,
-    }.ToImmutableSortedDictionary(static operation => operation.Number, static operation => operation);
+    private static readonly ImmutableSortedDictionary<byte, StoreOperation> s_operations =
+        DeclaredOperations().Append(CreateTable.WithExpiry).ToImmutableSortedDictionary(static one => one.Number, static one => one);
 
     /// <summary>Returns the name of an area in the path of the HTTP endpoint.</summary>
     internal static string NameOf(StoreArea area) => area switch
@@ -171,12 +114,12 @@ public static class StoreWire
         return writer.ToArray();
     }
 
-    internal static byte[] EncodeAnswer<T>(byte version, GeoResult<T> result, Action<CodecWriter, T> write)
+    internal static byte[] EncodeAnswer<T>(byte version, GeoResult<T> result, ItemWriter<T> write)
         where T : class
     {
         var writer = new CodecWriter();
         writer.WriteByte(version);
-        WireResults.Write(writer, result, write);
+        StoreCodec.WriteResult(writer, result, write);
         if (version >= WithTags)
         {
             WireTags.WriteAnswer(writer, result.Meta);
@@ -197,7 +140,7 @@ public static class StoreWire
     {
         var reader = new CodecReader(answer);
         var version = reader.ReadVersion("an answer", WithTags);
-        var result = WireResults.Read(ref reader, read);
+        var result = StoreCodec.ReadResult(ref reader, read);
         var meta = version >= WithTags ? WireTags.ReadAnswer(ref reader, result.Meta) : result.Meta;
         reader.ExpectEnd("an answer");
         return ReferenceEquals(meta, result.Meta) ? result : result with { Meta = meta };

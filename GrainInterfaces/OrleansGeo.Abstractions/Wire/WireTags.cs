@@ -66,7 +66,7 @@ internal static class WireTags
         }
 
         var value = new CodecWriter();
-        KeyRoute.Write(value, route);
+        StoreCodec.Write(value, route);
         writer.WriteUInt64(1);
         writer.WriteUInt64(Route);
         writer.WriteBytes(value.Written);
@@ -79,7 +79,8 @@ internal static class WireTags
         {
             if (ReadTag(ref reader, out var value) == Route)
             {
-                meta = meta with { Route = KeyRoute.Read(value) };
+                var route = new CodecReader(value);
+                meta = meta with { Route = StoreCodec.ReadKeyRoute(ref route) };
             }
         }
 

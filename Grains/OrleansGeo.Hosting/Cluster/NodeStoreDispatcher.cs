@@ -188,7 +188,8 @@ public sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler scheduler
         : Pending<T>(dispatcher)
         where T : class
     {
-        protected override Task<GeoResult<T>> AskAsync(Gateway gateway) => request.CallAsync(gateway, options, cancellation);
+        protected override Task<GeoResult<T>> AskAsync(Gateway gateway) =>
+            ((IForwardingStore)gateway).AskAsync(request, options, cancellation);
     }
 
     private sealed class PendingJoin(

@@ -241,7 +241,7 @@ public static class RequestIds
     public static ImmutableArray<byte> BodyHash(TransactionRequest transaction)
     {
         var text = new CodecWriter();
-        Wire.WireTransactions.WriteRequest(text, TransactionMapper.WithoutTrailingZeros(transaction));
+        Wire.StoreCodec.Write(text, TransactionMapper.WithoutTrailingZeros(transaction));
         return [.. SHA256.HashData(text.Written).AsSpan(0, 16)];
     }
 
@@ -249,7 +249,7 @@ public static class RequestIds
     public static ImmutableArray<byte> BodyHash(TransactionStep step)
     {
         var text = new CodecWriter();
-        Wire.WireOpenTransactions.WriteStep(text, step);
+        Wire.StoreCodec.Write(text, step);
         return [.. SHA256.HashData(text.Written).AsSpan(0, 16)];
     }
 

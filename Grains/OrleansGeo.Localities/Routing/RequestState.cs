@@ -72,6 +72,9 @@ internal sealed class RequestState
     /// </summary>
     public bool HasOpenWrite { get; set; }
 
+    /// <summary>The idempotency key that the client gave, or null. Parts of a request have none.</summary>
+    public string? IdempotencyKey { get; init; }
+
     /// <summary>Expired rows to remove before the request is answered; see <see cref="ExpiredRows"/>. All parts share them.</summary>
     public List<(TableInfo Table, Key Row)>? RowsToRemove
     {

@@ -1,6 +1,7 @@
 namespace OrleansGeo.Protocol;
 
 /// <summary>Asks for the wall clock of a node, or answers. It travels in an envelope of its own, which older builds ignore.</summary>
+[Encoded]
 internal sealed class ClockReport : NodeMessage
 {
     /// <summary>Identifies the measurement of the asking node. The answer repeats it.</summary>
@@ -8,17 +9,4 @@ internal sealed class ClockReport : NodeMessage
 
     /// <summary>The reading of the sender's wall clock, trusted or not; null in a query.</summary>
     public required long? WallMillis { get; init; }
-
-    public static void Write(CodecWriter writer, ClockReport report)
-    {
-        writer.WriteInt64(report.Measurement);
-        writer.WriteBool(report.WallMillis is not null);
-        if (report.WallMillis is { } millis)
-        {
-            writer.WriteInt64(millis);
-        }
-    }
-
-    public static ClockReport Read(ref CodecReader reader) =>
-        new() { Measurement = reader.ReadInt64(), WallMillis = reader.ReadBool() ? reader.ReadInt64() : null };
 }

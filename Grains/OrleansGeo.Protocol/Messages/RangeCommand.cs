@@ -63,7 +63,7 @@ internal static class RangeCommand
         into.WriteByte(Version);
         into.WriteByte((byte)CommandKind.Write);
         into.WriteTimestamp(timestamp);
-        request.Write(into);
+        ProtocolCodec.Write(into, request);
         into.WriteUInt64((ulong)operations);
     }
 
@@ -82,7 +82,7 @@ internal static class RangeCommand
     {
         var reader = Begin(payload);
         var timestamp = reader.ReadTimestamp();
-        var request = RequestStamp.Read(ref reader);
+        var request = ProtocolCodec.ReadRequestStamp(ref reader);
         var operations = new (Key, byte[]?)[reader.ReadCount()];
         for (var i = 0; i < operations.Length; i++)
         {
@@ -202,14 +202,14 @@ internal static class RangeCommand
     {
         var writer = Begin(CommandKind.SetMergeState);
         writer.WriteInt64(generation);
-        state.Write(writer);
+        ProtocolCodec.Write(writer, state);
         return writer.ToArray();
     }
 
     public static (long Generation, MergeState State) ReadMergeState(ReadOnlySpan<byte> payload)
     {
         var reader = Begin(payload);
-        var change = (reader.ReadInt64(), MergeState.Read(ref reader));
+        var change = (reader.ReadInt64(), ProtocolCodec.ReadMergeState(ref reader));
         reader.ExpectEnd("a merge state command");
         return change;
     }
@@ -217,14 +217,14 @@ internal static class RangeCommand
     public static byte[] Merge(RangeOutcome.Frozen right)
     {
         var writer = Begin(CommandKind.Merge);
-        right.Write(writer);
+        ProtocolCodec.WriteFields(writer, right);
         return writer.ToArray();
     }
 
     public static RangeOutcome.Frozen ReadMerge(ReadOnlySpan<byte> payload)
     {
         var reader = Begin(payload);
-        var right = RangeOutcome.Frozen.Read(ref reader);
+        var right = ProtocolCodec.ReadRangeOutcomeFrozen(ref reader);
         reader.ExpectEnd("a merge command");
         return right;
     }
@@ -247,21 +247,9 @@ internal static class RangeCommand
 }
 
 /// <summary>The record of a request, which is stored together with its writes.</summary>
+[Encoded]
 internal readonly record struct RequestStamp(
-    Key Anchor, ImmutableArray<byte> Id, ImmutableArray<byte> BodyHash, HlcTimestamp KeepUntil, byte[] Outcome)
-{
-    public void Write(CodecWriter into)
-    {
-        into.WriteKey(Anchor);
-        into.WriteBytes(Id.AsSpan());
-        into.WriteBytes(BodyHash.AsSpan());
-        into.WriteTimestamp(KeepUntil);
-        into.WriteBytes(Outcome);
-    }
-
-    public static RequestStamp Read(ref CodecReader reader) => new(
-        reader.ReadKey(), [.. reader.ReadBytes()], [.. reader.ReadBytes()], reader.ReadTimestamp(), reader.ReadBytes().ToArray());
-}
+    Key Anchor, ImmutableArray<byte> Id, ImmutableArray<byte> BodyHash, HlcTimestamp KeepUntil, byte[] Outcome);
 
 /// <summary>A decoded write command.</summary>
 internal readonly record struct WriteCommand(HlcTimestamp Timestamp, RequestStamp Request, (Key Key, byte[]? Value)[] Operations);

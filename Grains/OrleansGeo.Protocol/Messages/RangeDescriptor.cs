@@ -108,7 +108,10 @@ public sealed record RangeDescriptor(
             writer.WriteInt32(MinSchemaVersion);
         }
 
-        Merge?.Write(writer);
+        if (Merge is not null)
+        {
+            ProtocolCodec.Write(writer, Merge);
+        }
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
@@ -126,7 +129,7 @@ public sealed record RangeDescriptor(
             IsGlobal = format >= WithFlags && reader.ReadBool(),
             IsWitnessLogTruncated = format >= WithWitness && reader.ReadBool(),
             MinSchemaVersion = format >= WithSchema ? reader.ReadInt32() : 0,
-            Merge = format >= WithMerge ? MergeState.Read(ref reader) : null,
+            Merge = format >= WithMerge ? ProtocolCodec.ReadMergeState(ref reader) : null,
         };
     }
 

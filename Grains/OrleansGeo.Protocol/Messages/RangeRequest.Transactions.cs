@@ -21,23 +21,15 @@ public sealed record KeyCheck(Key Key, Precondition Precondition, RowCheck? Row,
 /// <param name="Keys">All keys that the transaction writes, here and in other ranges.</param>
 /// <param name="MayMove">The transaction has read nothing except what it writes, so it may be staged later than requested.</param>
 /// <param name="Request">The request that the transaction executes.</param>
+[Encoded]
 public sealed record Staging(ImmutableArray<Key> Keys, bool MayMove, RequestName Request);
 
 /// <summary>Resolves an intent: it becomes a version at the commit timestamp, or is removed when that is null.</summary>
-public readonly record struct Resolution(Key Key, TransactionId Id, HlcTimestamp? Commit)
-{
-    internal void Write(CodecWriter writer)
-    {
-        writer.WriteKey(Key);
-        Id.Write(writer);
-        writer.WriteOptional(Commit);
-    }
-
-    internal static Resolution Read(ref CodecReader reader) =>
-        new(reader.ReadKey(), TransactionId.Read(ref reader), reader.ReadOptionalTimestamp());
-}
+[Encoded]
+public readonly record struct Resolution(Key Key, TransactionId Id, HlcTimestamp? Commit);
 
 /// <summary>The location of the record of a transaction attempt.</summary>
+[Encoded]
 public readonly record struct RecordPlace(Key Anchor, TransactionId Id);
 
 /// <summary>The requested decision about a transaction record.</summary>
@@ -73,6 +65,7 @@ public abstract partial record RangeOperation
     /// <param name="Writes">At least one; no key twice.</param>
     /// <param name="Checks">Conditions on keys that are written here.</param>
     /// <param name="Stage">The record to stage together with the writes, if this is the anchor's range; else null.</param>
+    [Encoded(12)]
     public sealed record WriteIntents(
         TransactionTag Transaction, HlcTimestamp At, ImmutableArray<KeyWrite> Writes, ImmutableArray<KeyCheck> Checks, Staging? Stage)
         : RangeOperation;
@@ -86,12 +79,14 @@ public abstract partial record RangeOperation
     /// Versions above this were written after the caller first read from the range, and need not be seen. The highest timestamp if the
     /// caller has not read from the range before.
     /// </param>
+    [Encoded(13)]
     public sealed record TransactionalGet(ImmutableArray<Key> Keys, HlcTimestamp AtLeast, HlcTimestamp UpTo) : RangeOperation;
 
     /// <summary>
     /// Reads rows of a span like <see cref="Scan"/>, at a timestamp chosen as for <see cref="TransactionalGet"/>. It sees everything in the
     /// log for the part of the span that it returns.
     /// </summary>
+    [Encoded(20)]
     public sealed record TransactionalScan(
         KeySpan Span, HlcTimestamp AtLeast, HlcTimestamp UpTo, bool Descending, int RowsMax, int BytesMax) : RangeOperation;
 
@@ -104,6 +99,7 @@ public abstract partial record RangeOperation
     /// <param name="To">The later timestamp.</param>
     /// <param name="IsNewest">Whether the values must also be the newest ones, above that timestamp too.</param>
     /// <param name="By">The attempt that asks. Its own intents are ignored. Null when there is none.</param>
+    [Encoded(14)]
     public sealed record Refresh(
         ImmutableArray<Key> Keys, ImmutableArray<KeySpan> Spans, HlcTimestamp From, HlcTimestamp To, bool IsNewest, TransactionId? By)
         : RangeOperation;
@@ -111,9 +107,11 @@ public abstract partial record RangeOperation
     /// <summary>
     /// Returns whether a transaction has intents on keys at or below a timestamp. If it has none, it can no longer write any there.
     /// </summary>
+    [Encoded(15)]
     public sealed record FindIntents(ImmutableArray<Key> Keys, TransactionId Id, HlcTimestamp At) : RangeOperation;
 
     /// <summary>Decides about the record of a transaction, or returns it.</summary>
+    [Encoded(16)]
     public sealed record UpdateTransactionRecord(
         TransactionTag Transaction, TransactionVerdict Verdict, HlcTimestamp At, ImmutableArray<Key> Keys, RequestName Request)
         : RangeOperation;
@@ -127,6 +125,7 @@ public abstract partial record RangeOperation
     /// </param>
     /// <param name="Resolutions">Intents of decided transactions.</param>
     /// <param name="Forgotten">Records to remove, because all intents of their transactions are resolved.</param>
+    [Encoded(22)]
     public sealed record Finish(
         ImmutableArray<UpdateTransactionRecord> Commits, ImmutableArray<Resolution> Resolutions, ImmutableArray<RecordPlace> Forgotten)
             : RangeOperation
@@ -146,16 +145,20 @@ public abstract partial record RangeOperation
     /// Sends a request to the gateway of the receiving node, whatever replicas that node has. An open transaction is kept by the node where
     /// it was begun. The bytes have the format of <see cref="Wire.StoreWire"/>.
     /// </summary>
+    [Encoded(21)]
     public sealed record AskGateway(ImmutableArray<byte> Request) : RangeOperation;
 
     /// <summary>
     /// A task of a backup or restore for the receiving node, whatever replicas it has. The answer is a
     /// <see cref="RangeOutcome.GatewayAnswered"/>. A copy that arrives late does no harm.
     /// </summary>
+    [Encoded(64)]
     public sealed record BackupWork(ImmutableArray<byte> Request) : RangeOperation;
 
     /// <summary>Records that a request with an idempotency key was refused, unless another outcome is recorded already.</summary>
-    public sealed record RefuseRequest(Key Anchor, RequestName Request, RangeOutcome.Refused Refusal) : RangeOperation;
+    [Encoded(19)]
+    public sealed record RefuseRequest(Key Anchor, RequestName Request, [EncodedAs("Refusal")] RangeOutcome.Refused Refusal)
+        : RangeOperation;
 }
 
 public abstract partial record RangeOutcome
@@ -166,16 +169,19 @@ public abstract partial record RangeOutcome
     /// <param name="Checked">The value found for each check.</param>
     /// <param name="Staged">Whether the record was staged for that timestamp.</param>
     /// <param name="QuorumPath">The hops of the acknowledgement that made them durable.</param>
+    [Encoded(17)]
     public sealed record IntentsWritten(
         HlcTimestamp Timestamp, ImmutableArray<KeyWritten> Keys, ImmutableArray<FoundValue> Checked, bool Staged, WanPath? QuorumPath)
         : RangeOutcome;
 
     /// <summary>The current transaction record; null when there is none.</summary>
+    [Encoded(18)]
     public sealed record CurrentRecord(TransactionRecord? Record, WanPath? QuorumPath) : RangeOutcome;
 
     /// <summary>The cleanup is done.</summary>
     /// <param name="CommittedAt">For each record to commit, its commit timestamp; null when it was aborted instead.</param>
     /// <param name="Span">The span of the range. The intents of those transactions on all keys in it are resolved too.</param>
+    [Encoded(25)]
     public sealed record Finished(ImmutableArray<HlcTimestamp?> CommittedAt, KeySpan Span) : RangeOutcome;
 
     /// <summary>The result of a transactional read.</summary>
@@ -183,21 +189,29 @@ public abstract partial record RangeOutcome
     /// <param name="Resume">The part of the span not read, or null.</param>
     /// <param name="ReadAt">The timestamp at which all of it is valid.</param>
     /// <param name="Held">A part of the range in which everything acknowledged so far is at or below the clock. It may be empty.</param>
-    /// <param name="Clock">
-    /// The clock of the answering node. Everything that is written to that part later is above it. The highest timestamp if the node does
-    /// not report its clock.
-    /// </param>
-    public sealed record TransactionalRows(
-        ImmutableArray<FoundValue> Rows, KeySpan? Resume, HlcTimestamp ReadAt, KeySpan Held, HlcTimestamp Clock) : RangeOutcome;
+    [Encoded(23, 41)]
+    public sealed record TransactionalRows(ImmutableArray<FoundValue> Rows, KeySpan? Resume, HlcTimestamp ReadAt, KeySpan Held)
+        : RangeOutcome
+    {
+        /// <summary>
+        /// The clock of the answering node. Everything that is written to <see cref="Held"/> later is above it. The highest timestamp if
+        /// the node does not report its clock.
+        /// </summary>
+        [NotEncoded]
+        public HlcTimestamp Clock { get; init; } = HlcTimestamp.Max;
+    }
 
     /// <summary>Another attempt is executing the same request.</summary>
+    [Encoded(19)]
     public sealed record Claimed(TransactionTag By) : RangeOutcome;
 
     /// <summary>The answer of the node's gateway, in the format of <see cref="Wire.StoreWire"/>.</summary>
+    [Encoded(22)]
     public sealed record GatewayAnswered(ImmutableArray<byte> Answer) : RangeOutcome;
 
     /// <summary>Whether the condition of the request holds.</summary>
     /// <param name="Holds">True if it holds.</param>
     /// <param name="MayHoldLater">True if it does not hold only because a transaction is undecided. It may hold later.</param>
+    [Encoded(20)]
     public sealed record ConditionChecked(bool Holds, bool MayHoldLater = false) : RangeOutcome;
 }

@@ -3,6 +3,7 @@ using OrleansGeo.Consensus;
 namespace OrleansGeo.Protocol;
 
 /// <summary>A request to one range, sent to a node that may hold its leaseholder.</summary>
+[Encoded]
 public sealed class RangeRequest : NodeMessage
 {
     /// <summary>Identifies the call on the calling node, so that it can find the call of an answer.</summary>
@@ -25,6 +26,7 @@ public sealed class RangeRequest : NodeMessage
 }
 
 /// <summary>An answer to a <see cref="RangeRequest"/>.</summary>
+[Encoded]
 public sealed class RangeReply : NodeMessage
 {
     /// <summary>The call id of the request.</summary>
@@ -41,6 +43,7 @@ public sealed class RangeReply : NodeMessage
 }
 
 /// <summary>The operations of ranges. Closed.</summary>
+[Encoded]
 public abstract partial record RangeOperation
 {
     private RangeOperation()
@@ -54,11 +57,13 @@ public abstract partial record RangeOperation
     /// Reads the newest versions of keys. If <paramref name="At"/> is null, the read is strong: the leaseholder serves it at a timestamp of
     /// its choice. Otherwise, any replica serves it for which that timestamp is resolved, else the leaseholder.
     /// </summary>
+    [Encoded(1)]
     public sealed record Get(ImmutableArray<Key> Keys, HlcTimestamp? At, bool LocalOnly = false) : RangeOperation;
 
     /// <summary>
     /// Reads rows of a span. <paramref name="At"/> as for <see cref="Get"/>. Stops at a limit and returns where to continue.
     /// </summary>
+    [Encoded(2, 60)]
     public sealed record Scan(
         KeySpan Span, HlcTimestamp? At, bool Descending, int RowsMax, int BytesMax, bool LocalOnly = false) : RangeOperation
     {
@@ -66,6 +71,7 @@ public abstract partial record RangeOperation
         /// If set, the scan returns the versions above this timestamp, deletions too, by key and then by timestamp. Those of a key are
         /// preceded by its newest earlier version. If the rest begins with the key of the last row, that key has more versions.
         /// </summary>
+        [NotEncoded]
         public HlcTimestamp? ChangesAfter { get; init; }
 
         /// <summary>
@@ -78,6 +84,7 @@ public abstract partial record RangeOperation
     /// <summary>
     /// Returns a timestamp at or above everything acknowledged in a span of the range, in an empty <see cref="RangeOutcome.Found"/>.
     /// </summary>
+    [Encoded(31)]
     public sealed record LatestTimestamp(KeySpan Span) : RangeOperation;
 
     /// <summary>Writes keys of the range at one timestamp, all or none.</summary>
@@ -86,17 +93,20 @@ public abstract partial record RangeOperation
     /// <param name="BodyHash">A 16-byte hash of the request's content. The same id with another hash is rejected.</param>
     /// <param name="RetainMs">How long the record of the request is kept.</param>
     /// <param name="MayRepeat">An earlier attempt may still arrive, so a refusal is recorded too.</param>
+    [Encoded(3, 11, 30, 72)]
     public sealed record Write(
         ImmutableArray<KeyWrite> Writes, ImmutableArray<byte> RequestId, ImmutableArray<byte> BodyHash, long RetainMs,
         bool MayRepeat) : RangeOperation
     {
         /// <summary>Conditions to check, and values to read, at the moment of the write. All keys are in the range.</summary>
+        [NotEncoded]
         public ImmutableArray<KeyCheck> Checks { get; init; } = [];
 
         /// <summary>
         /// The checks protect the gateway's plan. So a failed check says nothing about the request, and is not recorded. If the plan has
         /// several writes, a refused write is not recorded either. Set only if all attempts of the request use the same anchor.
         /// </summary>
+        [NotEncoded]
         public bool ChecksAreGuards { get; init; }
 
         /// <summary>A row that is expired at the timestamp of the write counts as missing. Only for a write of one row.</summary>
@@ -107,6 +117,7 @@ public abstract partial record RangeOperation
     }
 
     /// <summary>An operation of a caller that uses a certain schema version of the range's table.</summary>
+    [Encoded(32)]
     public sealed record Versioned(int SchemaVersion, RangeOperation Operation) : RangeOperation;
 
     /// <summary>
@@ -115,32 +126,40 @@ public abstract partial record RangeOperation
     /// </summary>
     /// <param name="Span">The part of the table to which this applies; all in the range.</param>
     /// <param name="SchemaVersion">The version.</param>
+    [Encoded(33)]
     public sealed record Fence(KeySpan Span, int SchemaVersion) : RangeOperation;
 
     /// <summary>Returns the newest timestamp at which the replica of the receiving node can serve.</summary>
+    [Encoded(4)]
     public sealed record Freshness : RangeOperation;
 
     /// <summary>Splits the range. Without a key, the leaseholder chooses one near the middle.</summary>
+    [Encoded(5)]
     public sealed record Split(Key? At, RangeId NewRange) : RangeOperation;
 
     /// <summary>Transfers the leadership to a voter.</summary>
+    [Encoded(6)]
     public sealed record TransferLeader(NodeId To) : RangeOperation;
 
     /// <summary>Changes the replicas of the range to any other set in one step.</summary>
     /// <param name="Target">The configuration to reach; not joint.</param>
     /// <param name="Generation">The generation for which the change was planned. Any other generation rejects it.</param>
+    [Encoded(9)]
     public sealed record Reconfigure(Configuration Target, long Generation) : RangeOperation;
 
     /// <summary>Waits until the replica of the receiving node has applied an index.</summary>
+    [Encoded(7)]
     public sealed record AwaitApplied(LogIndex Index) : RangeOperation;
 
     /// <summary>Returns descriptor, leader and log state, as the replica of the receiving node knows them.</summary>
+    [Encoded(8)]
     public sealed record Status : RangeOperation;
 
     /// <summary>
     /// Returns the round-trip times that the receiving node has measured to the others, whatever replicas it has. A node that places a
     /// table in another home region needs the distances from there.
     /// </summary>
+    [Encoded(10)]
     public sealed record MeasuredRtts : RangeOperation;
 }
 
@@ -149,7 +168,9 @@ public abstract partial record RangeOperation
 /// <param name="Key">The key.</param>
 /// <param name="Value">The encoded row; for a merge the encoded patch (RowPatch); empty for a delete.</param>
 /// <param name="Precondition">The condition for the whole write.</param>
-public sealed record KeyWrite(WriteKind Kind, Key Key, ReadOnlyMemory<byte> Value, Precondition Precondition)
+[Encoded]
+public sealed record KeyWrite(
+    [EncodedAs("WriteKindOrLock")] WriteKind Kind, Key Key, ReadOnlyMemory<byte> Value, Precondition Precondition)
 {
     // Users cannot request it. The row stays unchanged, and no other request can write it until the transaction is decided.
     internal const WriteKind SharedLockKind = default;
@@ -167,12 +188,15 @@ public sealed record KeyWrite(WriteKind Kind, Key Key, ReadOnlyMemory<byte> Valu
 /// <summary>A key with the value found there.</summary>
 /// <param name="Version">Commit timestamp of the value; zero when absent.</param>
 /// <param name="Value">The value; null when absent.</param>
+[Encoded]
 public sealed record FoundValue(Key Key, HlcTimestamp Version, byte[]? Value);
 
 /// <summary>The effect of a write on one key.</summary>
+[Encoded]
 public sealed record KeyWritten(bool Created, byte[]? Value);
 
 /// <summary>The answers of ranges. Closed.</summary>
+[Encoded]
 public abstract partial record RangeOutcome
 {
     private RangeOutcome()
@@ -180,9 +204,11 @@ public abstract partial record RangeOutcome
     }
 
     /// <summary>Values of the keys, in the order of the request, all read at one timestamp.</summary>
+    [Encoded(1)]
     public sealed record Found(ImmutableArray<FoundValue> Values, HlcTimestamp ReadAt, bool Strong, NodeId Leaseholder) : RangeOutcome;
 
     /// <summary>Rows of a span; <paramref name="Resume"/> is the part not read, or null.</summary>
+    [Encoded(2)]
     public sealed record Scanned(
         ImmutableArray<FoundValue> Rows, KeySpan? Resume, HlcTimestamp ReadAt, bool Strong, NodeId Leaseholder) : RangeOutcome
     {
@@ -196,10 +222,12 @@ public abstract partial record RangeOutcome
     /// <param name="Replayed">An earlier attempt had executed the write; this is its answer.</param>
     /// <param name="Index">Its log index.</param>
     /// <param name="QuorumPath">The hops of the acknowledgement that made it durable.</param>
+    [Encoded(3, 16)]
     public sealed record Written(
         HlcTimestamp Version, ImmutableArray<KeyWritten> Keys, bool Replayed, LogIndex Index, WanPath? QuorumPath) : RangeOutcome
     {
         /// <summary>The value found for each check; empty when the write was replayed.</summary>
+        [NotEncoded]
         public ImmutableArray<FoundValue> Checked { get; init; } = [];
     }
 
@@ -207,12 +235,15 @@ public abstract partial record RangeOutcome
     /// <param name="Position">The position of the write.</param>
     /// <param name="Reason">The condition that failed.</param>
     /// <param name="Current">The version of the current row; zero when there is none.</param>
+    [Encoded(4, 21, 26)]
     public sealed record Refused(int Position, RefusalReason Reason, HlcTimestamp Current) : RangeOutcome
     {
         /// <summary>The refusal was recorded earlier for the whole request. Then the position is one in the request.</summary>
+        [NotEncoded]
         public bool IsRecorded { get; init; }
 
         /// <summary>The id of the index that caused the refusal; zero for none. The gateway sets it: ranges do not know indexes.</summary>
+        [NotEncoded]
         public long Index { get; init; }
 
         /// <summary>A row on which the request depends expires before the request can commit. It has no position.</summary>
@@ -227,31 +258,39 @@ public abstract partial record RangeOutcome
     /// The write was proposed here, and its outcome is open. Repeating it with the same request id settles it.
     /// </param>
     /// <param name="NoQuorum">This node knows that the range has no quorum now.</param>
+    [Encoded(5)]
     public sealed record NotLeaseholder(NodeId Hint, bool Ambiguous, bool NoQuorum, RangeDescriptor? Descriptor) : RangeOutcome;
 
     /// <summary>The keys are not all in the range. The answer has the ranges that this node knows.</summary>
+    [Encoded(6)]
     public sealed record Moved(ImmutableArray<RangeDescriptor> Descriptors) : RangeOutcome;
 
     /// <summary>
     /// The schema version of the request is too old for the range. Nothing was done, and no earlier copy of the request will be executed.
     /// </summary>
+    [Encoded(27)]
     public sealed record Outdated(int MinSchemaVersion) : RangeOutcome;
 
     /// <summary>This node has no replica of the range.</summary>
+    [Encoded(7)]
     public sealed record NoReplica : RangeOutcome;
 
     /// <summary>A read may use only this replica, and its timestamp is not resolved here yet.</summary>
+    [Encoded(8)]
     public sealed record TooFresh(HlcTimestamp Newest) : RangeOutcome;
 
     /// <summary>The timestamp is below the oldest one at which the range can be read.</summary>
+    [Encoded(24)]
     public sealed record TooOld(HlcTimestamp Oldest) : RangeOutcome;
 
     /// <summary>The answer to <see cref="RangeOperation.Freshness"/>.</summary>
     /// <param name="Resolved">Newest timestamp this replica can serve; zero when none.</param>
     /// <param name="PromiseAgeMicros">Elapsed time since the leader's promise arrived.</param>
+    [Encoded(9)]
     public sealed record Fresh(HlcTimestamp Resolved, long PromiseAgeMicros) : RangeOutcome;
 
     /// <summary>A bounded queue is full. The operation was not applied.</summary>
+    [Encoded(10)]
     public sealed record Overloaded(string Queue) : RangeOutcome
     {
         /// <summary>The name of the queue when disks are full instead. Gateways of earlier versions show it as a queue.</summary>
@@ -259,21 +298,26 @@ public abstract partial record RangeOutcome
     }
 
     /// <summary>The deadline passed at the range. <paramref name="Ambiguous"/> as for <see cref="NotLeaseholder"/>.</summary>
+    [Encoded(11)]
     public sealed record Expired(bool Ambiguous) : RangeOutcome;
 
     /// <summary>Descriptors after an administrative operation, and the leader.</summary>
+    [Encoded(12)]
     public sealed record Described(
         ImmutableArray<RangeDescriptor> Descriptors, NodeId Leader, Term Term, LogIndex Applied, long SizeBytes) : RangeOutcome;
 
     /// <summary>
     /// The answer to <see cref="RangeOperation.MeasuredRtts"/>: microseconds by node, sorted by node, without unmeasured nodes.
     /// </summary>
+    [Encoded(15)]
     public sealed record Rtts(ImmutableArray<KeyValuePair<NodeId, long>> Micros) : RangeOutcome;
 
     /// <summary>The request id was used before for a request with other content.</summary>
+    [Encoded(13)]
     public sealed record RequestMismatch : RangeOutcome;
 
     /// <summary>The operation is not possible here; the text says why.</summary>
+    [Encoded(14)]
     public sealed record Unsuitable(string Why) : RangeOutcome
     {
         // Nodes of all versions end the text like this.

@@ -14,19 +14,11 @@ internal enum SeedAdmissionKind : byte
 }
 
 /// <summary>Admits a seed node at its first start. It travels in an envelope of its own, which older builds ignore.</summary>
+[Encoded]
 internal sealed class SeedAdmissionMessage : NodeMessage
 {
     public required SeedAdmissionKind Kind { get; init; }
 
     /// <summary>The random id of the asking node's disk.</summary>
     public required ulong Disk { get; init; }
-
-    public static void Write(CodecWriter writer, SeedAdmissionMessage message)
-    {
-        writer.WriteByte((byte)message.Kind);
-        writer.WriteUInt64(message.Disk);
-    }
-
-    public static SeedAdmissionMessage Read(ref CodecReader reader) =>
-        new() { Kind = reader.ReadEnum<SeedAdmissionKind>("kind of admission"), Disk = reader.ReadUInt64() };
 }

@@ -6,6 +6,7 @@ namespace OrleansGeo.Protocol;
 /// Requests the part of a snapshot after the last key that the receiver has, and acknowledges everything before it. The receiver repeats
 /// the request while no part arrives.
 /// </summary>
+[Encoded]
 internal sealed class SnapshotFetch : NodeMessage
 {
     public required RangeId Range { get; init; }
@@ -21,19 +22,12 @@ internal sealed class SnapshotFetch : NodeMessage
 }
 
 /// <summary>The receiver refuses a snapshot, so the next one can be sent. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+[Encoded]
 internal sealed class SnapshotCancel : NodeMessage
 {
     public required RangeId Range { get; init; }
 
     public required long Snapshot { get; init; }
-
-    public static void Write(CodecWriter writer, SnapshotCancel cancel)
-    {
-        writer.WriteInt64(cancel.Range.Value);
-        writer.WriteInt64(cancel.Snapshot);
-    }
-
-    public static SnapshotCancel Read(ref CodecReader reader) => new() { Range = new(reader.ReadInt64()), Snapshot = reader.ReadInt64() };
 }
 
 /// <summary>A part of a snapshot, or the message that the sender has deleted the snapshot.</summary>

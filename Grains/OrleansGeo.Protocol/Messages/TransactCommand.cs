@@ -3,6 +3,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Protocol;
 
 /// <summary>A transaction record to write, or to remove when null.</summary>
+[Encoded]
 internal readonly record struct RecordChange(Key Anchor, TransactionId Id, TransactionRecord? Record);
 
 /// <summary>
@@ -38,15 +39,9 @@ internal sealed class TransactCommand
         into.WriteByte(Version);
         into.WriteByte((byte)CommandKind.Transact);
         into.WriteList(Intents, static (w, intent) => intent.Write(w));
-        into.WriteList(Resolutions, static (w, one) => one.Write(w));
-        into.WriteList(Records, static (w, change) =>
-        {
-            w.WriteKey(change.Anchor);
-            change.Id.Write(w);
-            w.WriteBool(change.Record is not null);
-            change.Record?.Write(w);
-        });
-        into.WriteList(Requests, static (w, stamp) => stamp.Write(w));
+        into.WriteList(Resolutions, ProtocolCodec.Write);
+        into.WriteList(Records, ProtocolCodec.Write);
+        into.WriteList(Requests, ProtocolCodec.Write);
         return into.ToArray();
     }
 
@@ -58,10 +53,9 @@ internal sealed class TransactCommand
         reader.ReadVersion("a range command", Version);
         reader.ReadByte();
         reader.ReadList(Intents, static (ref r) => Intent.Read(ref r));
-        reader.ReadList(Resolutions, static (ref r) => Resolution.Read(ref r));
-        reader.ReadList(Records, static (ref r) => new(
-            r.ReadKey(), TransactionId.Read(ref r), r.ReadBool() ? TransactionRecord.Read(ref r) : null));
-        reader.ReadList(Requests, static (ref r) => RequestStamp.Read(ref r));
+        reader.ReadList(Resolutions, ProtocolCodec.ReadResolution);
+        reader.ReadList(Records, ProtocolCodec.ReadRecordChange);
+        reader.ReadList(Requests, ProtocolCodec.ReadRequestStamp);
         reader.ExpectEnd("a transaction command");
         return this;
     }

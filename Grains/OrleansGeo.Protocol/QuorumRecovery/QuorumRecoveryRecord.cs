@@ -77,9 +77,11 @@ public sealed record QuorumRecoveryRecord(
 /// <param name="IsExact">
 /// False when the node had too little of its log left. Then the new range may have some of the writes, or a witness has lost their values.
 /// </param>
+[Encoded]
 public sealed record UnrecoveredWrites(long Writes, HlcTimestamp First, HlcTimestamp Last, bool IsExact)
 {
-    private const byte Version = 1;
+    private static readonly RecordFormat<UnrecoveredWrites> s_format =
+        new("a record of unrecovered writes", ProtocolCodec.Write, ProtocolCodec.ReadUnrecoveredWrites);
 
     /// <summary>Returns the writes of two replicas together.</summary>
     public UnrecoveredWrites With(UnrecoveredWrites other) => new(
@@ -89,24 +91,8 @@ public sealed record UnrecoveredWrites(long Writes, HlcTimestamp First, HlcTimes
         IsExact && other.IsExact);
 
     /// <summary>Writes the record after a version byte.</summary>
-    public byte[] Encode()
-    {
-        var writer = new CodecWriter();
-        writer.WriteByte(Version);
-        writer.WriteInt64(Writes);
-        writer.WriteTimestamp(First);
-        writer.WriteTimestamp(Last);
-        writer.WriteBool(IsExact);
-        return writer.ToArray();
-    }
+    public byte[] Encode() => s_format.Encode(this);
 
     /// <summary>Reads what <see cref="Encode"/> wrote.</summary>
-    public static UnrecoveredWrites Decode(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new CodecReader(bytes);
-        reader.ReadVersion("a record of unrecovered writes", Version);
-        var left = new UnrecoveredWrites(reader.ReadInt64(), reader.ReadTimestamp(), reader.ReadTimestamp(), reader.ReadBool());
-        reader.ExpectEnd("a record of unrecovered writes");
-        return left;
-    }
+    public static UnrecoveredWrites Decode(ReadOnlySpan<byte> bytes) => s_format.Decode(bytes);
 }

@@ -10,6 +10,7 @@ namespace OrleansGeo.Protocol;
 /// </param>
 /// <param name="Leader">The leader that the replica hears, or its own node if it leads with a lease; none when it hears no leader.</param>
 /// <param name="IsLogOnly">True when the replica has only a log and no data, whatever its range says about it.</param>
+[Encoded]
 public sealed record SurvivingReplica(
     RangeDescriptor Descriptor, Term Term, LogIndex Through, HlcTimestamp Closed, HlcTimestamp FirstIntent, NodeId Leader,
     bool IsLogOnly);
@@ -19,6 +20,7 @@ public abstract partial record RangeOperation
     /// <summary>
     /// Returns what the receiving node has of these keys, in whatever ranges it last knew them. Used for ranges that lost their quorum.
     /// </summary>
+    [Encoded(40)]
     public sealed record FindSurvivors(ImmutableArray<KeySpan> Spans) : RangeOperation;
 
     /// <summary>
@@ -29,11 +31,13 @@ public abstract partial record RangeOperation
     /// <param name="After">The last key of the previous answer; the lowest key to begin.</param>
     /// <param name="AfterVersion">Its version.</param>
     /// <param name="RowsMax">The maximum number of rows.</param>
+    [Encoded(41)]
     public sealed record ReadLeftBehind(RangeId Lost, Key After, HlcTimestamp AfterVersion, int RowsMax) : RangeOperation;
 }
 
 public abstract partial record RangeOutcome
 {
     /// <summary>The answer to <see cref="RangeOperation.FindSurvivors"/>.</summary>
+    [Encoded(40)]
     public sealed record Survivors(ImmutableArray<SurvivingReplica> Replicas) : RangeOutcome;
 }

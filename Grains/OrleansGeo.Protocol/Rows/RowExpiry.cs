@@ -66,12 +66,12 @@ public sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Datu
             writer.WriteInt32(expiry.ColumnId);
             writer.WriteInt32(expiry.KeyPosition);
             writer.WriteInt64(expiry.AfterMs);
-            Wire.WireFields.WriteDatum(writer, expiry.Missing);
+            writer.WriteDatum(expiry.Missing);
         }
     }
 
     internal static RowExpiry? Read(ref CodecReader reader) => reader.ReadBool()
-        ? new(reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64(), Wire.WireFields.ReadDatum(ref reader))
+        ? new(reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64(), reader.ReadDatum())
         : null;
 
     private static void WriteField(CodecWriter writer, TableInfo table)

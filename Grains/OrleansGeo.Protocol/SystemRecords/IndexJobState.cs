@@ -1,5 +1,3 @@
-using OrleansGeo.Wire;
-
 namespace OrleansGeo.Protocol;
 
 /// <summary>
@@ -8,10 +6,9 @@ namespace OrleansGeo.Protocol;
 /// <param name="Work">The requested work.</param>
 /// <param name="IndexId">The id of the index. Another index may get its name later.</param>
 /// <param name="IsWanted">Whether the index is to exist in the end. Cancelling the operation inverts this.</param>
+[Encoded]
 public sealed record IndexJobState(IndexWork Work, long IndexId, bool IsWanted)
 {
-    private const byte Format = 1;
-
     /// <summary>Everything below this key is done in the current step; null at the beginning of the step.</summary>
     public Key? Next { get; init; }
 
@@ -46,34 +43,6 @@ public sealed record IndexJobState(IndexWork Work, long IndexId, bool IsWanted)
         State = operation.Index!.Work is IndexWork.Add == isWanted ? OperationState.Running : OperationState.Cancelling,
         Index = operation.Index with { IsWanted = isWanted, Next = null },
     };
-
-    internal static void Write(CodecWriter writer, IndexJobState job)
-    {
-        writer.WriteByte(Format);
-        IndexCodec.WriteWork(writer, job.Work);
-        writer.WriteInt64(job.IndexId);
-        writer.WriteBool(job.IsWanted);
-        writer.WriteOptional(job.Next?.Array);
-        writer.WriteInt64(job.Examined);
-        writer.WriteTimestamp(job.At);
-        writer.WriteOptional(job.Failure);
-        writer.WriteInt64(job.Faults);
-        IndexCodec.WriteFindings(writer, job.Findings);
-    }
-
-    internal static IndexJobState Read(ref CodecReader reader)
-    {
-        reader.ReadVersion("the state of an index job", Format);
-        return new(IndexCodec.ReadWork(ref reader), reader.ReadInt64(), reader.ReadBool())
-        {
-            Next = reader.ReadOptionalBytes() is { } next ? new Key(next) : null,
-            Examined = reader.ReadInt64(),
-            At = reader.ReadTimestamp(),
-            Failure = reader.ReadOptionalString(),
-            Faults = reader.ReadInt64(),
-            Findings = IndexCodec.ReadFindings(ref reader),
-        };
-    }
 }
 
 /// <summary>The result of a part of a step.</summary>

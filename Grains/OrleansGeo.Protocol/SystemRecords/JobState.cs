@@ -4,6 +4,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Kind">The stable word for the operation, such as <c>backup</c>. It selects the job.</param>
 /// <param name="What">A description for users.</param>
 /// <param name="Data">The job's own state, in its own format, which begins with a version byte.</param>
+[Encoded]
 public sealed record JobState(string Kind, string What, ImmutableArray<byte> Data)
 {
     /// <summary>The number of ranges that the job concerns.</summary>
@@ -20,25 +21,4 @@ public sealed record JobState(string Kind, string What, ImmutableArray<byte> Dat
 
     /// <summary>Why the operation failed or will fail; otherwise null.</summary>
     public string? Failure { get; init; }
-
-    internal static void Write(CodecWriter writer, JobState job)
-    {
-        writer.WriteString(job.Kind);
-        writer.WriteString(job.What);
-        writer.WriteBytes(job.Data.AsSpan());
-        writer.WriteInt32(job.Ranges);
-        writer.WriteInt32(job.RangesDone);
-        writer.WriteInt64(job.Examined);
-        writer.WriteOptional(job.Waits);
-        writer.WriteOptional(job.Failure);
-    }
-
-    internal static JobState Read(ref CodecReader reader) => new(reader.ReadString(), reader.ReadString(), [.. reader.ReadBytes()])
-    {
-        Ranges = reader.ReadInt32(),
-        RangesDone = reader.ReadInt32(),
-        Examined = reader.ReadInt64(),
-        Waits = reader.ReadOptionalString(),
-        Failure = reader.ReadOptionalString(),
-    };
 }

@@ -22,6 +22,8 @@ public sealed record OperationRecord(
     // The obstacle, followed by a record of another format.
     private const byte WithObstacle = 4;
 
+    private const byte IndexJobFormat = 1;
+
     /// <summary>The change of the database; null when a table was changed.</summary>
     public DatabaseChange? Change { get; init; }
 
@@ -72,18 +74,19 @@ public sealed record OperationRecord(
         writer.WriteByte((byte)State);
         writer.WriteTimestamp(Begun);
         writer.WriteOptional(Ended);
-        Write(writer, Change, PlacementChangeCodec.Write);
-        Write(writer, Undo, PlacementChangeCodec.Write);
-        Write(writer, Move, PlacementChangeCodec.Write);
-        Write(writer, UndoMove, PlacementChangeCodec.Write);
+        writer.WriteOptional(Change, StoreCodec.Write);
+        writer.WriteOptional(Undo, StoreCodec.Write);
+        writer.WriteOptional(Move, StoreCodec.Write);
+        writer.WriteOptional(UndoMove, StoreCodec.Write);
         writer.WriteInt32(Ranges);
         if (Job is not null)
         {
-            JobState.Write(writer, Job);
+            ProtocolCodec.Write(writer, Job);
         }
         else if (Index is not null)
         {
-            IndexJobState.Write(writer, Index);
+            writer.WriteByte(IndexJobFormat);
+            ProtocolCodec.Write(writer, Index);
         }
 
         return writer.ToArray();
@@ -100,13 +103,13 @@ public sealed record OperationRecord(
         var state = reader.ReadEnum<OperationState>("operation state");
         var operation = new OperationRecord(id, database, table, state, reader.ReadTimestamp(), reader.ReadOptionalTimestamp())
         {
-            Change = reader.ReadBool() ? PlacementChangeCodec.ReadDatabaseChange(ref reader) : null,
-            Undo = reader.ReadBool() ? PlacementChangeCodec.ReadDatabaseChange(ref reader) : null,
-            Move = reader.ReadBool() ? PlacementChangeCodec.ReadTableMove(ref reader) : null,
-            UndoMove = reader.ReadBool() ? PlacementChangeCodec.ReadTableMove(ref reader) : null,
+            Change = reader.ReadOptional(StoreCodec.ReadDatabaseChange),
+            Undo = reader.ReadOptional(StoreCodec.ReadDatabaseChange),
+            Move = reader.ReadOptional(StoreCodec.ReadTableMove),
+            UndoMove = reader.ReadOptional(StoreCodec.ReadTableMove),
             Ranges = reader.ReadInt32(),
-            Index = format == WithIndex ? IndexJobState.Read(ref reader) : null,
-            Job = format == WithJob ? JobState.Read(ref reader) : null,
+            Index = format == WithIndex ? ReadIndexJob(ref reader) : null,
+            Job = format == WithJob ? ProtocolCodec.ReadJobState(ref reader) : null,
             Obstacle = obstacle,
             Version = version,
         };
@@ -114,13 +117,9 @@ public sealed record OperationRecord(
         return operation;
     }
 
-    private static void Write<T>(CodecWriter writer, T? value, Action<CodecWriter, T> write)
-        where T : class
+    private static IndexJobState ReadIndexJob(ref CodecReader reader)
     {
-        writer.WriteBool(value is not null);
-        if (value is not null)
-        {
-            write(writer, value);
-        }
+        reader.ReadVersion("the state of an index job", IndexJobFormat);
+        return ProtocolCodec.ReadIndexJobState(ref reader);
     }
 }

@@ -6,6 +6,7 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 /// <param name="Database">The name of its database.</param>
 /// <param name="DroppedAt">When the table was dropped.</param>
+[Encoded]
 public sealed record RemovedTable(string Database, HlcTimestamp DroppedAt)
 {
     /// <summary>Writes that were in flight when their table was dropped may have versions this far above that of the drop.</summary>
@@ -14,29 +15,16 @@ public sealed record RemovedTable(string Database, HlcTimestamp DroppedAt)
     /// <summary>The ranges of a purged table stay this long after its drop, so that current feeds read its last changes.</summary>
     public const long GraceMs = DropDelayMs + 5_000;
 
-    private const byte Format = 1;
+    private static readonly RecordFormat<RemovedTable> s_format =
+        new("the trace of a removed table", ProtocolCodec.Write, ProtocolCodec.ReadRemovedTable);
 
     /// <summary>Returns the trace of a dropped table. The record of the table has the time of the drop only until it is purged.</summary>
     public static RemovedTable Of(SystemView view, TableRecord dropped) =>
         view.Removed.GetValueOrDefault(dropped.Info.Id) ?? new(dropped.Info.Database, dropped.Version);
 
     /// <summary>Reads a record.</summary>
-    public static RemovedTable Decode(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new CodecReader(bytes);
-        reader.ReadVersion("the trace of a removed table", Format);
-        var table = new RemovedTable(reader.ReadString(), reader.ReadTimestamp());
-        reader.ExpectEnd("the trace of a removed table");
-        return table;
-    }
+    public static RemovedTable Decode(ReadOnlySpan<byte> bytes) => s_format.Decode(bytes);
 
     /// <summary>Writes the record after a version byte.</summary>
-    public byte[] Encode()
-    {
-        var writer = new CodecWriter();
-        writer.WriteByte(Format);
-        writer.WriteString(Database);
-        writer.WriteTimestamp(DroppedAt);
-        return writer.ToArray();
-    }
+    public byte[] Encode() => s_format.Encode(this);
 }

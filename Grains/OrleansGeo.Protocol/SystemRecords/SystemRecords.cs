@@ -3,7 +3,12 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Protocol;
 
 /// <summary>The cluster: its id, and the secret with which every node signs tokens.</summary>
+[Encoded]
 public sealed record ClusterRecord(string ClusterId, ImmutableArray<byte> TokenSecret);
+
+/// <summary>The node that joined under a name, and the token of its request.</summary>
+[Encoded]
+public readonly record struct JoinRecord(NodeId Node, ImmutableArray<byte> Token);
 
 /// <summary>
 /// Encodes and decodes the values of the system range, each after a version byte. The MVCC version of a record is not part of it, but comes
@@ -35,137 +40,66 @@ public static class SystemRecords
     // Tables with optional fields; see TableTags.
     private const byte WithTags = 8;
 
+    private static readonly RecordFormat<NodeRecord> s_node = new("a node record", ProtocolCodec.Write, ProtocolCodec.ReadNodeRecord);
+
+    private static readonly RecordFormat<NodeLifecycleRecord> s_lifecycle =
+        new("a node lifecycle record", ProtocolCodec.Write, ProtocolCodec.ReadNodeLifecycleRecord);
+
+    private static readonly RecordFormat<ClusterRecord> s_cluster =
+        new("the cluster record", ProtocolCodec.Write, ProtocolCodec.ReadClusterRecord);
+
+    private static readonly RecordFormat<ClusterVersion> s_version =
+        new("the cluster version", ProtocolCodec.Write, ProtocolCodec.ReadClusterVersion);
+
+    private static readonly RecordFormat<byte[]> s_instanceId =
+        new("the instance id", static (writer, id) => writer.WriteBytes(id), static (ref reader) => reader.ReadBytes().ToArray());
+
+    private static readonly RecordFormat<long> s_nextId =
+        new("the id counter", static (writer, next) => writer.WriteInt64(next), static (ref reader) => reader.ReadInt64());
+
+    private static readonly RecordFormat<JoinRecord> s_join = new("a join record", ProtocolCodec.Write, ProtocolCodec.ReadJoinRecord);
+
     /// <summary>Encodes a node.</summary>
-    public static byte[] Encode(NodeRecord node)
-    {
-        var writer = Begin();
-        writer.WriteInt32(node.Id.Value);
-        writer.WriteString(node.Name);
-        writer.WriteString(node.Region);
-        writer.WriteString(node.Zone);
-        writer.WriteOptional(node.HttpAddress);
-        return writer.ToArray();
-    }
+    public static byte[] Encode(NodeRecord node) => s_node.Encode(node);
 
     /// <summary>Decodes a node.</summary>
-    public static NodeRecord DecodeNode(ReadOnlySpan<byte> bytes)
-    {
-        var reader = Begin(bytes, "a node record");
-        var node = new NodeRecord(
-            new(reader.ReadInt32()), reader.ReadString(), reader.ReadString(), reader.ReadString(), reader.ReadOptionalString());
-        reader.ExpectEnd("a node record");
-        return node;
-    }
+    public static NodeRecord DecodeNode(ReadOnlySpan<byte> bytes) => s_node.Decode(bytes);
 
     /// <summary>Encodes a requested lifecycle change of a node.</summary>
-    public static byte[] Encode(NodeLifecycleRecord record)
-    {
-        var writer = Begin();
-        writer.WriteByte((byte)record.Action);
-        writer.WriteInt64(record.For.Value);
-        return writer.ToArray();
-    }
+    public static byte[] Encode(NodeLifecycleRecord record) => s_lifecycle.Encode(record);
 
     /// <summary>Decodes a requested lifecycle change of a node.</summary>
-    public static NodeLifecycleRecord DecodeNodeLifecycle(ReadOnlySpan<byte> bytes)
-    {
-        var reader = Begin(bytes, "a node lifecycle record");
-        var record = new NodeLifecycleRecord(reader.ReadEnum<NodeLifecycleAction>("node lifecycle change"), new(reader.ReadInt64()));
-        reader.ExpectEnd("a node lifecycle record");
-        return record;
-    }
+    public static NodeLifecycleRecord DecodeNodeLifecycle(ReadOnlySpan<byte> bytes) => s_lifecycle.Decode(bytes);
 
     /// <summary>Encodes the cluster.</summary>
-    public static byte[] Encode(ClusterRecord cluster)
-    {
-        var writer = Begin();
-        writer.WriteString(cluster.ClusterId);
-        writer.WriteBytes(cluster.TokenSecret.AsSpan());
-        return writer.ToArray();
-    }
+    public static byte[] Encode(ClusterRecord cluster) => s_cluster.Encode(cluster);
 
     /// <summary>Decodes the cluster.</summary>
-    public static ClusterRecord DecodeCluster(ReadOnlySpan<byte> bytes)
-    {
-        var reader = Begin(bytes, "the cluster record");
-        var cluster = new ClusterRecord(reader.ReadString(), [.. reader.ReadBytes()]);
-        reader.ExpectEnd("the cluster record");
-        return cluster;
-    }
+    public static ClusterRecord DecodeCluster(ReadOnlySpan<byte> bytes) => s_cluster.Decode(bytes);
 
     /// <summary>Encodes the version of the cluster.</summary>
-    public static byte[] Encode(ClusterVersion version)
-    {
-        var writer = Begin();
-        writer.WriteInt32((int)version);
-        return writer.ToArray();
-    }
+    public static byte[] Encode(ClusterVersion version) => s_version.Encode(version);
 
     /// <summary>Decodes the version of the cluster, which may be newer than this build. Null stands for a missing record.</summary>
-    public static ClusterVersion DecodeVersion(byte[]? bytes)
-    {
-        if (bytes is null)
-        {
-            return ClusterVersion.Initial;
-        }
-
-        var reader = Begin(bytes, "the cluster version");
-        var version = (ClusterVersion)reader.ReadInt32();
-        reader.ExpectEnd("the cluster version");
-        return version;
-    }
+    public static ClusterVersion DecodeVersion(byte[]? bytes) => bytes is null ? ClusterVersion.Initial : s_version.Decode(bytes);
 
     /// <summary>Encodes the instance id of the cluster.</summary>
-    public static byte[] EncodeInstanceId(ReadOnlySpan<byte> id)
-    {
-        var writer = Begin();
-        writer.WriteBytes(id);
-        return writer.ToArray();
-    }
+    public static byte[] EncodeInstanceId(ReadOnlySpan<byte> id) => s_instanceId.Encode(id.ToArray());
 
     /// <summary>Decodes the instance id of the cluster, as hexadecimal digits.</summary>
-    public static string DecodeInstanceId(ReadOnlySpan<byte> bytes)
-    {
-        var reader = Begin(bytes, "the instance id");
-        var id = Convert.ToHexStringLower(reader.ReadBytes());
-        reader.ExpectEnd("the instance id");
-        return id;
-    }
+    public static string DecodeInstanceId(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(s_instanceId.Decode(bytes));
 
     /// <summary>Encodes the next id to assign.</summary>
-    public static byte[] EncodeNextId(long next)
-    {
-        var writer = Begin();
-        writer.WriteInt64(next);
-        return writer.ToArray();
-    }
+    public static byte[] EncodeNextId(long next) => s_nextId.Encode(next);
 
     /// <summary>Decodes the next id to assign.</summary>
-    public static long DecodeNextId(ReadOnlySpan<byte> bytes)
-    {
-        var reader = Begin(bytes, "the id counter");
-        var next = reader.ReadInt64();
-        reader.ExpectEnd("the id counter");
-        return next;
-    }
+    public static long DecodeNextId(ReadOnlySpan<byte> bytes) => s_nextId.Decode(bytes);
 
     /// <summary>Encodes which node joined under a name.</summary>
-    public static byte[] EncodeJoin(NodeId node, ReadOnlySpan<byte> token)
-    {
-        var writer = Begin();
-        writer.WriteInt32(node.Value);
-        writer.WriteBytes(token);
-        return writer.ToArray();
-    }
+    public static byte[] EncodeJoin(NodeId node, ReadOnlySpan<byte> token) => s_join.Encode(new(node, [.. token]));
 
     /// <summary>Decodes which node joined under a name.</summary>
-    public static (NodeId Node, ImmutableArray<byte> Token) DecodeJoin(ReadOnlySpan<byte> bytes)
-    {
-        var reader = Begin(bytes, "a join record");
-        var join = (new NodeId(reader.ReadInt32()), ImmutableArray.Create(reader.ReadBytes()));
-        reader.ExpectEnd("a join record");
-        return join;
-    }
+    public static JoinRecord DecodeJoin(ReadOnlySpan<byte> bytes) => s_join.Decode(bytes);
 
     /// <summary>Encodes a database.</summary>
     public static byte[] Encode(long id, DatabaseSpec spec)
@@ -181,7 +115,7 @@ public static class SystemRecords
         writer.WriteOptional(spec.WitnessRegion);
         if (!spec.SuperRegions.IsEmpty)
         {
-            LocalityCodec.WriteSuperRegions(writer, spec.SuperRegions);
+            writer.WriteList(spec.SuperRegions, StoreCodec.Write);
         }
 
         return writer.ToArray();
@@ -199,7 +133,7 @@ public static class SystemRecords
             name, primary, regions, reader.ReadEnum<SurvivalGoal>("survival goal"), reader.ReadEnum<PlacementPolicy>("placement policy"),
             reader.ReadOptionalString(), reader.ReadOptionalString())
         {
-            SuperRegions = format >= WithLocalities ? LocalityCodec.ReadSuperRegions(ref reader) : [],
+            SuperRegions = format >= WithLocalities ? reader.ReadList(StoreCodec.ReadSuperRegion) : [],
         };
         reader.ExpectEnd("a database record");
         return new(id, spec, version);
@@ -232,32 +166,32 @@ public static class SystemRecords
         }
 
         writer.WriteStrings(table.Spec.PrimaryKey);
-        LocalityCodec.Write(writer, table.Spec.Locality);
+        StoreCodec.Write(writer, table.Spec.Locality);
         writer.WriteByte(table.Spec.Survive is { } own ? (byte)own : (byte)0);
         writer.WriteInt32(table.SchemaVersion);
         writer.WriteString(table.HomeRegion);
         writer.WriteByte((byte)table.EffectiveGoal);
         if (!isPlain || isFull)
         {
-            LocalityCodec.WritePartitions(writer, table.Partitions);
+            writer.WriteList(table.Partitions, StoreCodec.Write);
             writer.WriteStrings(table.Spec.Failover);
         }
 
         if (!isSettled || isFull)
         {
-            LocalityCodec.WriteClosed(writer, table.Partitions);
-            LocalityCodec.WriteOptional(writer, table.Becomes);
+            StoreCodec.WriteClosed(writer, table.Partitions);
+            writer.WriteOptional(table.Becomes, StoreCodec.Write);
         }
 
         if (isFull)
         {
-            IndexCodec.Write(writer, table.Spec.Indexes);
-            IndexCodec.WriteStates(writer, table.IndexStates);
+            writer.WriteList(table.Spec.Indexes, StoreCodec.Write);
+            writer.WriteList(table.IndexStates, StoreCodec.Write);
         }
 
         if (hasHistory)
         {
-            IndexCodec.WriteHistory(writer, table);
+            StoreCodec.WriteIndexHistory(writer, table);
         }
 
         if (hasEarlier)
@@ -294,13 +228,13 @@ public static class SystemRecords
         }
 
         var primaryKey = reader.ReadStrings();
-        var locality = LocalityCodec.Read(ref reader);
+        var locality = StoreCodec.ReadTableLocality(ref reader);
         var spec = new TableSpec(name, [.. columns], primaryKey, locality, reader.ReadOptionalEnum<SurvivalGoal>("survival goal"));
         var info = new TableInfo(
             id, database, spec, [.. columnIds], reader.ReadInt32(), reader.ReadString(), reader.ReadEnum<SurvivalGoal>("survival goal"));
         if (format >= WithLocalities)
         {
-            var partitions = LocalityCodec.ReadPartitions(ref reader);
+            var partitions = reader.ReadList(StoreCodec.ReadTablePartition);
             info = info with { Partitions = partitions, Spec = spec with { Failover = reader.ReadStrings() } };
         }
 
@@ -308,8 +242,8 @@ public static class SystemRecords
         {
             info = info with
             {
-                Partitions = LocalityCodec.ReadClosed(ref reader, info.Partitions),
-                Becomes = LocalityCodec.ReadOptional(ref reader),
+                Partitions = StoreCodec.ReadClosed(ref reader, info.Partitions),
+                Becomes = reader.ReadOptional(StoreCodec.ReadTableLocality),
             };
         }
 
@@ -317,12 +251,12 @@ public static class SystemRecords
         {
             info = info with
             {
-                Spec = info.Spec with { Indexes = IndexCodec.Read(ref reader) },
-                IndexStates = IndexCodec.ReadStates(ref reader),
+                Spec = info.Spec with { Indexes = reader.ReadList(StoreCodec.ReadIndexSpec) },
+                IndexStates = reader.ReadList(StoreCodec.ReadIndexState),
             };
         }
 
-        info = format >= WithHistory ? IndexCodec.ReadHistory(ref reader, info) : info;
+        info = format >= WithHistory ? StoreCodec.ReadIndexHistory(ref reader, info) : info;
         info = format >= WithEarlier ? info with { Earlier = reader.ReadList(ReadEarlier) } : info;
         info = format >= WithAddedDefaults ? info with { AddedDefaults = [.. RowCodec.Decode(reader.ReadBytes())] } : info;
         info = format >= WithTags ? TableTags.Read(ref reader, info) : info;
@@ -357,17 +291,10 @@ public static class SystemRecords
         reader.ReadString(), reader.ReadEnum<DatumType>("column type"), reader.ReadBool(),
         reader.ReadBool() ? RowCodec.ReadValue(ref reader) : null, reader.ReadOptionalString());
 
-    private static CodecWriter Begin(byte version = Version)
+    private static CodecWriter Begin(byte version)
     {
         var writer = new CodecWriter();
         writer.WriteByte(version);
         return writer;
-    }
-
-    private static CodecReader Begin(ReadOnlySpan<byte> bytes, string what)
-    {
-        var reader = new CodecReader(bytes);
-        reader.ReadVersion(what, Version);
-        return reader;
     }
 }

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace OrleansGeo.Protocol;
 
 /// <summary>A node, as the system range describes it.</summary>
+[Encoded]
 public sealed record NodeRecord(NodeId Id, string Name, string Region, string Zone, string? HttpAddress)
 {
     /// <summary>The format of names and labels, for messages.</summary>
@@ -18,6 +19,7 @@ public sealed record NodeRecord(NodeId Id, string Name, string Region, string Zo
 /// <summary>The lifecycle change that an operator requested for a node.</summary>
 /// <param name="Action">The change.</param>
 /// <param name="For">The incarnation of the node to which it applies. A request to drain ends with that incarnation.</param>
+[Encoded]
 public sealed record NodeLifecycleRecord(NodeLifecycleAction Action, Incarnation For);
 
 /// <summary>A database with the version of its record, for conditional changes.</summary>

@@ -25,8 +25,8 @@ internal static class TableTags
             static (ref reader, table) => table with { HighestDroppedColumnId = reader.ReadInt32() }),
         new(
             2, static table => !table.ColumnHistories.IsEmpty,
-            static (writer, table) => AlterationCodec.WriteHistories(writer, table.ColumnHistories),
-            static (ref reader, table) => table with { ColumnHistories = AlterationCodec.ReadHistories(ref reader) }),
+            static (writer, table) => writer.WriteList(table.ColumnHistories, StoreCodec.Write),
+            static (ref reader, table) => table with { ColumnHistories = reader.ReadList(StoreCodec.ReadColumnHistory) }),
         new(
             3, static table => !table.FormerNames.IsEmpty, static (writer, table) => writer.WriteStrings(table.FormerNames),
             static (ref reader, table) => table with { FormerNames = reader.ReadStrings() }),
@@ -72,9 +72,9 @@ internal static class TableTags
     {
         writer.WriteTimestamp(layout.Until);
         writer.WriteInt32(layout.RegionColumnId);
-        LocalityCodec.WritePartitions(writer, layout.Partitions);
+        writer.WriteList(layout.Partitions, StoreCodec.Write);
     }
 
     private static FormerLayout ReadLayout(ref CodecReader reader) =>
-        new(reader.ReadTimestamp(), reader.ReadInt32(), LocalityCodec.ReadPartitions(ref reader));
+        new(reader.ReadTimestamp(), reader.ReadInt32(), reader.ReadList(StoreCodec.ReadTablePartition));
 }

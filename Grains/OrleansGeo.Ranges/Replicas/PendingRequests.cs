@@ -107,7 +107,7 @@ internal sealed class PendingWrite(Caller caller, RangeOperation.Write write) : 
     protected override Key? FormIdentity()
     {
         var writer = new CodecWriter();
-        EnvelopeCodecOperations.Write(writer, Write with { MayRepeat = true });
+        ProtocolCodec.Write(writer, Write with { MayRepeat = true });
         return new(SHA256.HashData(writer.Written));
     }
 

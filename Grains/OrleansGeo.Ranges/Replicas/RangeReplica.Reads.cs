@@ -222,7 +222,10 @@ internal sealed partial class RangeReplica
                 return Scan(scan, at, strong, record);
             case RangeOperation.TransactionalGet get:
                 return new RangeOutcome.TransactionalRows(
-                    [.. get.Keys.Select(key => ReadForTransaction(key, at))], null, at, SettledAround(get.Keys[0]), _node.Clock.Now());
+                    [.. get.Keys.Select(key => ReadForTransaction(key, at))], null, at, SettledAround(get.Keys[0]))
+                {
+                    Clock = _node.Clock.Now(),
+                };
             case RangeOperation.TransactionalScan scan:
                 return ReadForTransaction(scan, at);
             case RangeOperation.Refresh refresh:
@@ -352,7 +355,10 @@ internal sealed partial class RangeReplica
         var scan = new RangeOperation.Scan(operation.Span, at, operation.Descending, operation.RowsMax, operation.BytesMax);
         return Scan(scan, at, strong: true, record: true) is RangeOutcome.Scanned scanned
             ? new RangeOutcome.TransactionalRows(
-                scanned.Rows, scanned.Resume, at, SettledAround(operation.Span.Intersect(Descriptor!.Span).Start), _node.Clock.Now())
+                scanned.Rows, scanned.Resume, at, SettledAround(operation.Span.Intersect(Descriptor!.Span).Start))
+            {
+                Clock = _node.Clock.Now(),
+            }
             : _node.MovedFrom(this, operation.Descending ? operation.Span.End : operation.Span.Start);
     }
 

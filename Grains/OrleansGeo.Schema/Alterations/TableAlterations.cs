@@ -18,7 +18,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         }
 
         var text = new CodecWriter();
-        AlterationCodec.Write(text, alteration);
+        StoreCodec.Write(text, alteration);
         var body = RequestIds.Hash($"alter table {name.Database} {name.Table} {Convert.ToHexStringLower(text.Written)}");
         var end = await commit.RunAsync(scope, new(name.Database, SystemKeys.Table(name.Database, newName), idempotencyKey, body), () =>
             alteration is TableAlteration.Rename ? PlanRenameAsync(scope, name, newName) : PlanAsync(scope, name, alteration));

@@ -1,3 +1,5 @@
+using OrleansGeo.Requests;
+
 namespace OrleansGeo.Schema;
 
 /// <summary>The parts of a gateway for backups and restores. ADR 0021 explains how they work together.</summary>
@@ -6,31 +8,47 @@ internal sealed class BackupServices
     private readonly GatewayServices _core;
 
     public BackupServices(
-        GatewayServices core, CatalogReader reader, CatalogCommit commit, SchemaFences fences, FixedTimestampReads fixedReads,
-            JobRunner jobs)
+        GatewayServices core, CatalogServices schema, FixedTimestampReads fixedReads, JobRunner jobs, OperationQueries operations,
+        RequestHandlers handlers)
     {
         _core = core;
+        var (reader, commit, fences) = (schema.Reader, schema.Commit, schema.Fences);
         var tasks = new TaskSender(core);
         var (catalog, deletion) = (new BackupCatalog(core, tasks), new BackupDeletion(tasks));
         Worker = new(core, new(core, fixedReads));
         var begins = new OperationBegins(core, reader, commit);
-        Requests = new(core, begins, commit, catalog);
-        Schedules = new(core, reader, commit, Requests);
-        Scheduler = new(core, commit, begins, Requests, catalog);
+        var requests = new BackupRequests(core, begins, commit, catalog);
+        Scheduler = new(core, commit, begins, requests, catalog);
         jobs.Add(new BackupJob(core, tasks, catalog, deletion));
         jobs.Add(new BackupVerification(tasks));
         jobs.Add(deletion);
         jobs.Add(new RestoreJob(RestoreJob.Restore, core, tasks, fences));
         jobs.Add(new RestoreJob(RestoreJob.Copy, core, tasks, fences));
+        Add(handlers, requests, new(core, reader, commit, requests), operations);
     }
 
     public BackupWorker Worker { get; }
 
-    public BackupRequests Requests { get; }
-
-    public ScheduleRequests Schedules { get; }
-
     public BackupScheduler Scheduler { get; }
 
     public BackupStatistics Measure() => BackupHealth.Of(_core.View, _core.Host.WallTime);
+
+    private static void Add(RequestHandlers handlers, BackupRequests requests, ScheduleRequests schedules, OperationQueries operations)
+    {
+        handlers.Add("back-up", (RequestState scope, BackUp request) =>
+            operations.AnswerAsync(scope, requests.BackUpAsync(scope, request.Spec)));
+        handlers.Add("list-backups", (RequestState scope, ListBackups request) => requests.ListAsync(scope, request.Location));
+        handlers.Add("verify-backup", (RequestState scope, VerifyBackup request) =>
+            operations.AnswerAsync(scope, requests.VerifyAsync(scope, request.Backup)));
+        handlers.Add("delete-backup", (RequestState scope, DeleteBackup request) =>
+            operations.AnswerAsync(scope, requests.DeleteAsync(scope, request.Backup)));
+        handlers.Add("restore-backup", (RequestState scope, RestoreBackup request) =>
+            operations.AnswerAsync(scope, requests.RestoreAsync(scope, request.Spec)));
+        handlers.Add("copy-table", (RequestState scope, CopyTable request) =>
+            operations.AnswerAsync(scope, requests.CopyAsync(scope, request.Table, request.Name, request.At)));
+        handlers.Add("set-backup-schedule", (RequestState scope, SetBackupSchedule request) => schedules.SetAsync(scope, request.Schedule));
+        handlers.AddLocal("list-backup-schedules", (ListBackupSchedules _) => schedules.List());
+        handlers.Add("drop-backup-schedule", (RequestState scope, DropBackupSchedule request) =>
+            schedules.DropAsync(scope, request.Schedule));
+    }
 }

@@ -351,7 +351,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     private static string Describe(TableLocality locality)
     {
         var writer = new CodecWriter();
-        LocalityCodec.Write(writer, locality);
+        StoreCodec.Write(writer, locality);
         return Convert.ToHexStringLower(writer.Written);
     }
 

@@ -25,7 +25,7 @@ internal sealed class RowDeletionJob(
     {
         var id = PlacementChanges.NewId(core, name.Database, idempotencyKey);
         var text = new CodecWriter();
-        WireExpiry.WriteSelection(text, rows);
+        StoreCodec.Write(text, rows);
         var body = RequestIds.Hash($"delete rows of {name.Database} {name.Table} {Convert.ToHexStringLower(text.Written)}");
         return commit.RunAsync(
             scope, new(name.Database, SystemKeys.Operation(id), idempotencyKey, body), () => PlanAsync(scope, name, rows, id));

@@ -17,7 +17,7 @@ internal sealed record RowDeletionState(long TableId, RowSelection Rows, Immutab
         var writer = new CodecWriter();
         writer.WriteByte(Format);
         writer.WriteInt64(TableId);
-        WireExpiry.WriteSelection(writer, Rows);
+        StoreCodec.Write(writer, Rows);
         writer.WriteList(Columns, static (writer, column) =>
         {
             writer.WriteString(column.Name);
@@ -33,7 +33,7 @@ internal sealed record RowDeletionState(long TableId, RowSelection Rows, Immutab
         var reader = new CodecReader(bytes);
         reader.ReadVersion("the state of a deletion", Format);
         var state = new RowDeletionState(
-            reader.ReadInt64(), WireExpiry.ReadSelection(ref reader),
+            reader.ReadInt64(), StoreCodec.ReadRowSelection(ref reader),
             reader.ReadList(static (ref reader) => (reader.ReadString(), reader.ReadInt32())),
             reader.ReadOptionalBytes() is { } next ? new Key(next) : null);
         reader.ExpectEnd("the state of a deletion");

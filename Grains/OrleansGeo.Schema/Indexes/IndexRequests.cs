@@ -14,7 +14,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
     {
         var id = PlacementChanges.NewId(core, table.Database, idempotencyKey);
         var text = new CodecWriter();
-        IndexCodec.WriteWork(text, work);
+        StoreCodec.Write(text, work);
         var body = RequestIds.Hash($"index of {table.Database} {table.Table} {Convert.ToHexStringLower(text.Written)}");
         return commit.RunAsync(
             scope, new(table.Database, SystemKeys.Operation(id), idempotencyKey, body), () => PlanAsync(scope, table, work, id));

@@ -348,14 +348,14 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     private static ImmutableArray<byte> Hash(string database, DatabaseChange change)
     {
         var text = new CodecWriter();
-        PlacementChangeCodec.Write(text, change);
+        StoreCodec.Write(text, change);
         return RequestIds.Hash($"change database {database} {Convert.ToHexStringLower(text.Written)}");
     }
 
     private static ImmutableArray<byte> Hash(TableRef table, TableMove move)
     {
         var text = new CodecWriter();
-        PlacementChangeCodec.Write(text, move);
+        StoreCodec.Write(text, move);
         return RequestIds.Hash($"move table {table.Database} {table.Table} {Convert.ToHexStringLower(text.Written)}");
     }
 

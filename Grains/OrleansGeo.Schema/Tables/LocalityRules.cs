@@ -146,8 +146,8 @@ public static class LocalityRules
     private static bool IsSame(TableLocality a, TableLocality b)
     {
         var (one, other) = (new CodecWriter(), new CodecWriter());
-        LocalityCodec.Write(one, a);
-        LocalityCodec.Write(other, b);
+        StoreCodec.Write(one, a);
+        StoreCodec.Write(other, b);
         return one.Written.SequenceEqual(other.Written);
     }
 

@@ -22,73 +22,73 @@ public sealed class StoreRightTests : IDisposable
     private static readonly TransactionRequest s_writing = s_reading with { Writes = [new("orders", s_write)] };
 
     /// <summary>Each operation, and the name of the REST endpoint with the same effect.</summary>
-    private static readonly (object Request, string Endpoint)[] s_operations =
+    private static readonly Operation[] s_operations =
     [
-        (new GetCluster(), "getCluster"),
-        (new ListNodes(), "listNodes"),
-        (new ListRanges(null), "listRanges"),
-        (new ListLatencies(), "listLatencies"),
-        (new GetReadiness(), "getClusterHealth"),
-        (new SplitRange(1, null), "splitRange"),
-        (new TransferLeader(1, "n1"), "transferLeader"),
-        (new ChangeNode("n1", NodeLifecycleAction.Drain, true), "drainNode"),
-        (new GetSurvival(), "getSurvival"),
-        (new BackUp(new(new("l", "b"), new(Database))), "createBackup"),
-        (new ListBackups("l"), "listBackups"),
-        (new VerifyBackup(new("l", "b")), "verifyBackup"),
-        (new DeleteBackup(new("l", "b")), "deleteBackup"),
-        (new RestoreBackup(new(new("l", "b"), Database)), "restoreBackup"),
-        (new CopyTable(s_table, "copy", null), "copyTable"),
-        (new SetBackupSchedule(new("s", "* * * * *", "l", new(Database), 1)), "setBackupSchedule"),
-        (new ListBackupSchedules(), "listBackupSchedules"),
-        (new DropBackupSchedule("s"), "dropBackupSchedule"),
-        (new CreateDatabase(new(Database, "us-east1", ["us-east1"])), "createDatabase"),
-        (new GetDatabase(Database), "getDatabase"),
-        (new ListDatabases(), "listDatabases"),
-        (new DropDatabase(Database), "dropDatabase"),
-        (new ChangeDatabase(Database, new DatabaseChange.AddRegion("us-west1")), "addRegion"),
-        (new CreateTable(Database, new("orders", [], [], new TableLocality.Regional())), "createTable"),
-        (new GetTable(s_table, ReadBound.Strong), "getTable"),
-        (new ListTables(Database), "listTables"),
-        (new ChangeTable(s_table, new([])), "changeTable"),
-        (new MoveTable(s_table, new(new TableLocality.Global())), "changeTable"),
-        (new DropTable(s_table), "dropTable"),
-        (new AlterTable(s_table, new TableAlteration.DropColumn("total")), "dropColumn"),
-        (new AlterTable(s_table, new TableAlteration.AllowNull("total")), "changeColumn"),
-        (new AlterTable(s_table, new TableAlteration.DropFormerType("total")), "dropFormerColumnType"),
-        (new AlterTable(s_table, new TableAlteration.DropFormerColumnName("sum")), "dropFormerColumnName"),
-        (new AlterTable(s_table, new TableAlteration.Rename("sales")), "renameTable"),
-        (new AlterTable(s_table, new TableAlteration.DropFormerName("sales")), "dropFormerTableName"),
-        (new ForbidNull(s_table, "total"), "changeColumn"),
-        (new GetTableHistory(s_table, ReadBound.Strong), "getTable"),
-        (new ListDroppedTables(Database), "listDroppedTables"),
-        (new UndropTable(s_table, null), "undropTable"),
-        (new PurgeTable(s_table), "purgeTable"),
-        (new WorkOnIndex(s_table, new IndexWork.Drop("byTotal")), "dropIndex"),
-        (new GetExpiry(s_table), "getExpiry"),
-        (new SetExpiry(s_table, TableExpiry.At("until")), "setExpiry"),
-        (new SetExpiry(s_table, null), "removeExpiry"),
-        (new DeleteRows(s_table, RowSelection.All), "deleteRows"),
-        (new ReadRow(s_table, s_write.Key, ReadBound.Strong), "getRow"),
-        (new ReadRows(s_table, [s_write.Key], ReadBound.Strong), "getRow"),
-        (new Scan(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "listRows"),
-        (new ReadChanges(new(Database, null, ChangeStart.Now)), "streamDatabaseChanges"),
-        (new CountRows(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "countRows"),
-        (new EstimateRows(s_table, new([], null, null, [], false, 1, null)), "estimateRows"),
-        (new WriteRow(s_table, s_write), "putRow"),
-        (new WriteRows(s_table, [s_write]), "writeRows"),
-        (new Transact(Database, s_reading), "transact"),
-        (new BeginTransaction(Database, new()), "beginTransaction"),
-        (new StepTransaction(Database, "t", new TransactionStep.Read([])), "readInTransaction"),
-        (new StepTransaction(Database, "t", new TransactionStep.Write([])), "writeInTransaction"),
-        (new StepTransaction(Database, "t", new TransactionStep.Savepoint("s")), "markInTransaction"),
-        (new StepTransaction(Database, "t", new TransactionStep.RollbackTo("s")), "rollbackTransaction"),
-        (new StepTransaction(Database, "t", new TransactionStep.Commit()), "commitTransaction"),
-        (new Explain(new ExplainRequest.Transact(Database, s_writing)), "explain"),
-        (new ListOperations(), "listOperations"),
-        (new GetOperation("o"), "getOperation"),
-        (new SteerOperation("o", OperationCommand.Pause), "pauseOperation"),
-        (new ListLeftBehind("o", null, 1), "listLeftBehind"),
+        Of(new GetCluster(), "getCluster"),
+        Of(new ListNodes(), "listNodes"),
+        Of(new ListRanges(null), "listRanges"),
+        Of(new ListLatencies(), "listLatencies"),
+        Of(new GetReadiness(), "getClusterHealth"),
+        Of(new SplitRange(1, null), "splitRange"),
+        Of(new TransferLeader(1, "n1"), "transferLeader"),
+        Of(new ChangeNode("n1", NodeLifecycleAction.Drain, true), "drainNode"),
+        Of(new GetSurvival(), "getSurvival"),
+        Of(new BackUp(new(new("l", "b"), new(Database))), "createBackup"),
+        Of(new ListBackups("l"), "listBackups"),
+        Of(new VerifyBackup(new("l", "b")), "verifyBackup"),
+        Of(new DeleteBackup(new("l", "b")), "deleteBackup"),
+        Of(new RestoreBackup(new(new("l", "b"), Database)), "restoreBackup"),
+        Of(new CopyTable(s_table, "copy", null), "copyTable"),
+        Of(new SetBackupSchedule(new("s", "* * * * *", "l", new(Database), 1)), "setBackupSchedule"),
+        Of(new ListBackupSchedules(), "listBackupSchedules"),
+        Of(new DropBackupSchedule("s"), "dropBackupSchedule"),
+        Of(new CreateDatabase(new(Database, "us-east1", ["us-east1"])), "createDatabase"),
+        Of(new GetDatabase(Database), "getDatabase"),
+        Of(new ListDatabases(), "listDatabases"),
+        Of(new DropDatabase(Database), "dropDatabase"),
+        Of(new ChangeDatabase(Database, new DatabaseChange.AddRegion("us-west1")), "addRegion"),
+        Of(new CreateTable(Database, new("orders", [], [], new TableLocality.Regional())), "createTable"),
+        Of(new GetTable(s_table, ReadBound.Strong), "getTable"),
+        Of(new ListTables(Database), "listTables"),
+        Of(new ChangeTable(s_table, new([])), "changeTable"),
+        Of(new MoveTable(s_table, new(new TableLocality.Global())), "changeTable"),
+        Of(new DropTable(s_table), "dropTable"),
+        Of(new AlterTable(s_table, new TableAlteration.DropColumn("total")), "dropColumn"),
+        Of(new AlterTable(s_table, new TableAlteration.AllowNull("total")), "changeColumn"),
+        Of(new AlterTable(s_table, new TableAlteration.DropFormerType("total")), "dropFormerColumnType"),
+        Of(new AlterTable(s_table, new TableAlteration.DropFormerColumnName("sum")), "dropFormerColumnName"),
+        Of(new AlterTable(s_table, new TableAlteration.Rename("sales")), "renameTable"),
+        Of(new AlterTable(s_table, new TableAlteration.DropFormerName("sales")), "dropFormerTableName"),
+        Of(new ForbidNull(s_table, "total"), "changeColumn"),
+        Of(new GetTableHistory(s_table, ReadBound.Strong), "getTable"),
+        Of(new ListDroppedTables(Database), "listDroppedTables"),
+        Of(new UndropTable(s_table, null), "undropTable"),
+        Of(new PurgeTable(s_table), "purgeTable"),
+        Of(new WorkOnIndex(s_table, new IndexWork.Drop("byTotal")), "dropIndex"),
+        Of(new GetExpiry(s_table), "getExpiry"),
+        Of(new SetExpiry(s_table, TableExpiry.At("until")), "setExpiry"),
+        Of(new SetExpiry(s_table, null), "removeExpiry"),
+        Of(new DeleteRows(s_table, RowSelection.All), "deleteRows"),
+        Of(new ReadRow(s_table, s_write.Key, ReadBound.Strong), "getRow"),
+        Of(new ReadRows(s_table, [s_write.Key], ReadBound.Strong), "getRow"),
+        Of(new Scan(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "listRows"),
+        Of(new ReadChanges(new(Database, null, ChangeStart.Now)), "streamDatabaseChanges"),
+        Of(new CountRows(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "countRows"),
+        Of(new EstimateRows(s_table, new([], null, null, [], false, 1, null)), "estimateRows"),
+        Of(new WriteRow(s_table, s_write), "putRow"),
+        Of(new WriteRows(s_table, [s_write]), "writeRows"),
+        Of(new Transact(Database, s_reading), "transact"),
+        Of(new BeginTransaction(Database, new()), "beginTransaction"),
+        Of(new StepTransaction(Database, "t", new TransactionStep.Read([])), "readInTransaction"),
+        Of(new StepTransaction(Database, "t", new TransactionStep.Write([])), "writeInTransaction"),
+        Of(new StepTransaction(Database, "t", new TransactionStep.Savepoint("s")), "markInTransaction"),
+        Of(new StepTransaction(Database, "t", new TransactionStep.RollbackTo("s")), "rollbackTransaction"),
+        Of(new StepTransaction(Database, "t", new TransactionStep.Commit()), "commitTransaction"),
+        Of(new Explain(new ExplainRequest.Transact(Database, s_writing)), "explain"),
+        Of(new ListOperations(), "listOperations"),
+        Of(new GetOperation("o"), "getOperation"),
+        Of(new SteerOperation("o", OperationCommand.Pause), "pauseOperation"),
+        Of(new ListLeftBehind("o", null, 1), "listLeftBehind"),
     ];
 
     private readonly KeyFile _keys = new();
@@ -106,30 +106,27 @@ public sealed class StoreRightTests : IDisposable
             .ToDictionary(
                 static endpoint => endpoint.Metadata.GetMetadata<IEndpointNameMetadata>()!.EndpointName,
                 static endpoint => endpoint.Metadata.GetMetadata<EndpointRight>());
-        foreach (var (request, name) in s_operations)
+        foreach (var (type, needed, audit, name) in s_operations)
         {
-            var needed = Assert.NotNull(StoreRights.Of(request));
             var (right, database) = (EndpointRight.Of(needed), needed.Database);
-            Assert.True(endpoints[name] == right, $"{request.GetType().Name} needs {right.Describe("its database")}, unlike {name}");
+            Assert.True(endpoints[name] == right, $"{type} needs {right.Describe("its database")}, unlike {name}");
             Assert.Equal(right.IsOfDatabase ? Database : null, database);
 
             // The audit log has the requests that need the right of an administrator.
-            var (change, target) = ChangeNames.Of(request);
-            Assert.Equal(right.Right == Right.Admin ? (name, true) : ("", false), (change, target is not null));
+            Assert.True(right.Right != Right.Admin || (audit.Operation == name && audit.Target.Length > 0), name);
         }
 
         // REST checks this when it has read the body.
-        Assert.Equal(new StoreRight(RightLevel.Write, Database), StoreRights.Of(new Transact(Database, s_writing)));
+        Assert.Equal(new StoreRight(RightLevel.Write, Database), new Transact(Database, s_writing).Right);
     }
 
     [Fact]
     public void Every_operation_has_a_right()
     {
-        var all = typeof(IGeoStore).Assembly.GetTypes().Where(static type =>
-            type.BaseType is { IsGenericType: true } parent && parent.GetGenericTypeDefinition() == typeof(StoreRequest<>));
+        var all = typeof(IGeoStore).Assembly.GetTypes().Where(static type => type.IsDefined(typeof(StoreOperationAttribute), false));
         Assert.Equal(
             all.Select(static type => type.Name).Order(StringComparer.Ordinal),
-            s_operations.Select(static operation => operation.Request.GetType().Name).Distinct().Order(StringComparer.Ordinal));
+            s_operations.Select(static operation => operation.Type).Distinct().Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -224,6 +221,11 @@ public sealed class StoreRightTests : IDisposable
         (await api.SendAsync("POST", "/v1/store/elsewhere", [1], type)).IsProblem(404, "unknown-path", null);
         (await api.SendAsync("POST", Path, new byte[(17 * 1024 * 1024) + 1], type)).IsProblem(413, "body-too-large", "body");
     }
+
+    private static Operation Of<T>(StoreRequest<T> request, string endpoint)
+        where T : class => new(request.GetType().Name, request.Right, request.Audit, endpoint);
+
+    private sealed record Operation(string Type, StoreRight Right, AuditName Audit, string Endpoint);
 
     private sealed record Order(string Id);
 

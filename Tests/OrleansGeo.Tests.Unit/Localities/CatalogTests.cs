@@ -52,7 +52,7 @@ public sealed class CatalogTests
     {
         var cluster = WithTable();
         cluster.Script = call => new FakeAnswer(cluster.Answer(call.To, call.Range, call.Operation), DelayMs: 3);
-        var other = new Gateway(cluster);
+        IGeoStore other = new Gateway(cluster);
         var both = cluster.Loop.Run(() => Task.WhenAll(
             cluster.Store.CreateDatabaseAsync(s_app with { Name = "x" }, RequestOptions.Default, default),
             other.CreateDatabaseAsync(s_app with { Name = "y" }, RequestOptions.Default, default)));
@@ -70,7 +70,7 @@ public sealed class CatalogTests
         Assert.Equal(first.Value!.Id, again.Value.Id);
         Assert.Equal(GeoErrorKind.AlreadyExists, Create(cluster, s_app, WithKey("k2")).Error!.Kind);
         Assert.True(Create(cluster, Spec).IsOk);
-        var elsewhere = new Gateway(cluster);
+        IGeoStore elsewhere = new Gateway(cluster);
         var drop = cluster.Run(store => store.DropTableAsync(Table, WithKey("k3"), default));
         var dropAgain = cluster.Loop.Run(() => elsewhere.DropTableAsync(Table, WithKey("k3"), default));
         Assert.True(dropAgain.IsOk, dropAgain.Error?.Detail);

@@ -230,7 +230,7 @@ public sealed class RoutingTests
         var cluster = new FakeCluster(self: 7);
         cluster.Run(store => store.CreateDatabaseAsync(new("app", "east", ["east"]), RequestOptions.Default, default));
         cluster.HoldSystem = true;
-        var other = new Gateway(cluster);
+        IGeoStore other = new Gateway(cluster);
         var creating = cluster.Loop.Run(() => other.CreateTableAsync("app", Spec, new(TimeSpan.FromMilliseconds(500)), default));
         Assert.Equal(GeoErrorKind.OutcomeUnknown, creating.Error!.Kind);
         Assert.Equal(GeoErrorKind.NotFound, cluster.Read("a", new ReadBound.Exact(1_000)).Error!.Kind);
@@ -246,7 +246,7 @@ public sealed class RoutingTests
         var cluster = WithTable();
         cluster.Write(Put("a", 1));
         cluster.HoldSystem = true;
-        var other = new Gateway(cluster);
+        IGeoStore other = new Gateway(cluster);
         cluster.Loop.Run(() => other.PurgeTableAsync(Table, new(TimeSpan.FromMilliseconds(500)), default));
         cluster.HoldSystem = false;
         cluster.Publish();

@@ -192,7 +192,7 @@ public sealed class ScanTests
         cluster.Script = call => call.Operation switch
         {
             RangeOperation.TransactionalScan scan =>
-                new RangeOutcome.TransactionalRows([], null, scan.AtLeast, cluster.TableRange().Span, scan.AtLeast),
+                new RangeOutcome.TransactionalRows([], null, scan.AtLeast, cluster.TableRange().Span) { Clock = scan.AtLeast },
             RangeOperation.Refresh refresh => cluster.Truth.TryGetValue(call.Range, out var range)
                 && refresh.Spans[0].Intersect(range.Span) == refresh.Spans[0]
                     ? new RangeOutcome.ConditionChecked(true)

@@ -137,7 +137,7 @@ public sealed class WriteOutcomeTests
     public void One_idempotency_key_executes_one_write_and_rejects_other_bodies()
     {
         var cluster = WithTable();
-        var other = new Gateway(cluster);
+        IGeoStore other = new Gateway(cluster);
         var first = cluster.Write(Insert("a", 1), WithKey("k"));
         var again = cluster.Loop.Run(() => other.WriteRowAsync(Table, Insert("a", 1), WithKey("k"), default));
         Assert.True(again.IsOk, again.Error?.Detail);
@@ -145,7 +145,7 @@ public sealed class WriteOutcomeTests
         var body = cluster.Loop.Run(() => other.WriteRowAsync(Table, Insert("a", 2), WithKey("k"), default));
         Assert.Equal(GeoErrorKind.IdempotencyMismatch, body.Error!.Kind);
         Assert.Equal(GeoErrorKind.IdempotencyMismatch, cluster.Write(Insert("z", 1), WithKey("k")).Error!.Kind);
-        var third = new Gateway(cluster);
+        IGeoStore third = new Gateway(cluster);
         var elsewhere = cluster.Loop.Run(() => third.WriteRowAsync(Table, Insert("a", 3), WithKey("k"), default));
         Assert.Equal(GeoErrorKind.IdempotencyMismatch, elsewhere.Error!.Kind);
     }

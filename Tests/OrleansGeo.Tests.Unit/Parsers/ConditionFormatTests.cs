@@ -83,13 +83,13 @@ public sealed class ConditionFormatTests
     private static ScanCondition Decode(byte[] bytes)
     {
         var reader = new CodecReader(bytes);
-        return WireRows.ReadCondition(ref reader);
+        return StoreCodec.ReadScanCondition(ref reader);
     }
 
     private static byte[] Encode(ScanCondition condition)
     {
         var writer = new CodecWriter();
-        WireRows.WriteCondition(writer, condition);
+        StoreCodec.Write(writer, condition);
         return writer.ToArray();
     }
 

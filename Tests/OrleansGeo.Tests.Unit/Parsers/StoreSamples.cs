@@ -23,16 +23,25 @@ internal static class StoreSamples
     }
 
     /// <summary>Returns the error of a request whose answer cannot be read.</summary>
-    public static GeoError ErrorWithoutAnswer(MethodInfo operation, Prng prng)
-    {
-        var call = Call(new(), operation, prng);
-        var result = call.GetType().GetProperty(nameof(Task<>.Result))!.GetValue(call)!;
-        return (GeoError)result.GetType().GetProperty(nameof(GeoResult<>.Error))!.GetValue(result)!;
-    }
+    public static GeoError ErrorWithoutAnswer(MethodInfo operation, Prng prng) => ErrorOf(Call(new(), operation, prng));
+
+    /// <summary>Returns the error with which a store refuses a request whose timeout is zero.</summary>
+    public static GeoError ErrorWithoutTime(IGeoStore store, MethodInfo operation) => ErrorOf(operation.Invoke(
+        store,
+        [
+            .. operation.GetParameters().Select(static parameter => parameter.ParameterType)
+                .Select(static type => type == typeof(RequestOptions) ? new RequestOptions(TimeSpan.Zero) : Argument(type, new(1))),
+        ])!);
 
     /// <summary>Returns the encoded answer of a node with the given store.</summary>
     public static byte[] Answer(IGeoStore store, (StoreArea Area, byte[] Bytes) request) =>
         StoreWire.AnswerAsync(store, request.Area, request.Bytes, CancellationToken.None).GetAwaiter().GetResult();
+
+    private static GeoError ErrorOf(object call)
+    {
+        var result = call.GetType().GetProperty(nameof(Task<>.Result))!.GetValue(call)!;
+        return (GeoError)result.GetType().GetProperty(nameof(GeoResult<>.Error))!.GetValue(result)!;
+    }
 
     private static object Call(RecordingStore store, MethodInfo operation, Prng prng) =>
         operation.Invoke(store, [.. operation.GetParameters().Select(parameter => Argument(parameter.ParameterType, prng))])!;

@@ -49,15 +49,16 @@ public sealed class RowExpiryTests
     public void Older_clients_get_a_table_with_expiry_in_their_format()
     {
         var (with, without) = (new CodecWriter(), new CodecWriter());
-        WireSchema.WriteTable(with, s_table);
-        WireSchema.WriteTable(without, s_table with { Spec = s_spec with { Expiry = null } });
+        StoreCodec.Write(with, s_table);
+        StoreCodec.Write(without, s_table with { Spec = s_spec with { Expiry = null } });
         Assert.Equal(without.ToArray(), with.ToArray());
     }
 
     [Fact]
     public async Task A_remote_store_creates_a_table_with_its_expiry()
     {
-        var answer = StoreWire.EncodeAnswer(1, new GeoResult<TableInfo>(s_table, null, ResponseMeta.Local()), WireExpiry.WriteTable);
+        var answer = StoreWire.EncodeAnswer(
+            1, new GeoResult<TableInfo>(s_table, null, ResponseMeta.Local()), StoreCodec.WriteTableWithExpiry);
         var (remote, node) = (new RecordingStore { Answer = answer }, new CreatingStore());
         var created = await remote.CreateTableAsync("d", s_spec, RequestOptions.Default, TestContext.Current.CancellationToken);
         Assert.Equal(s_spec.Expiry, created.Value!.Spec.Expiry);
@@ -79,14 +80,14 @@ public sealed class RowExpiryTests
         static byte[] Encode(RangeOperation operation)
         {
             var writer = new CodecWriter();
-            EnvelopeCodecOperations.Write(writer, operation);
+            ProtocolCodec.Write(writer, operation);
             return writer.ToArray();
         }
 
         static RangeOperation Decode(byte[] bytes)
         {
             var reader = new CodecReader(bytes);
-            return EnvelopeCodecOperations.Read(ref reader);
+            return ProtocolCodec.ReadRangeOperation(ref reader);
         }
     }
 

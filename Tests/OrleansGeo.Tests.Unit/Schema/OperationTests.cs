@@ -69,7 +69,7 @@ public sealed class OperationTests
     {
         var cluster = WithTable();
         cluster.Script = call => new FakeAnswer(cluster.Answer(call.To, call.Range, call.Operation), DelayMs: 3);
-        var other = new Gateway(cluster);
+        IGeoStore other = new Gateway(cluster);
         var (drop, move) = cluster.Loop.Run(async () =>
         {
             var first = cluster.Store.ChangeDatabaseAsync("app", new DatabaseChange.DropRegion("west"), RequestOptions.Default, default);
@@ -123,7 +123,7 @@ public sealed class OperationTests
         var cluster = WithTable();
         var drop = new DatabaseChange.DropRegion("west");
         var first = Change(cluster, drop, WithKey("k"));
-        var again = cluster.Loop.Run(() => new Gateway(cluster).ChangeDatabaseAsync("app", drop, WithKey("k"), default));
+        var again = cluster.Loop.Run(() => ((IGeoStore)new Gateway(cluster)).ChangeDatabaseAsync("app", drop, WithKey("k"), default));
         Assert.True(again.IsOk, again.Error?.Detail);
         Assert.Equal(first.Value!.Id, again.Value.Id);
         Assert.Equal(GeoErrorKind.NotFound, Change(cluster, drop).Error!.Kind);

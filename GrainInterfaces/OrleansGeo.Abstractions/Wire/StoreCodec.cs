@@ -1,0 +1,303 @@
+namespace OrleansGeo.Wire;
+
+/// <summary>
+/// Encodes the public model, for calls between processes and for the records of the catalog. Most methods are generated from
+/// <see cref="EncodedAttribute"/>; this file has the irregular formats. Equal values have equal bytes, so a hash of them tells a repeated
+/// request from another one. Reading throws <see cref="CodecException"/> for data that is invalid, or from a newer build.
+/// </summary>
+[Codec]
+internal static partial class StoreCodec
+{
+    // Set in the operator of a comparison that is followed by a path. Older builds refuse it as an unknown operator.
+    private const byte HasPath = 0x80;
+
+    // Protects the stack. It is above the limit of conditions, so that a caller who exceeds that limit gets the error that names it.
+    private const int ConditionDepthMax = 4 * ScanCondition.DepthMax;
+
+    // A flag in the state of an operation: a loss report follows.
+    private const byte WithLosses = 0x80;
+
+    // A flag in the state of an operation: the progress of a job follows. The name of its index is empty if it concerns none.
+    private const byte WithProgress = 0x40;
+
+    private const byte GlobalEverywhere = 3;
+    private const byte GlobalExcept = 4;
+
+    public static void WriteResult<T>(CodecWriter writer, GeoResult<T> result, ItemWriter<T> write)
+        where T : class
+    {
+        writer.WriteBool(result.IsOk);
+        if (result.IsOk)
+        {
+            write(writer, result.Value);
+        }
+        else
+        {
+            Write(writer, result.Error);
+        }
+
+        Write(writer, result.Meta);
+    }
+
+    public static GeoResult<T> ReadResult<T>(ref CodecReader reader, ItemReader<T> read)
+        where T : class =>
+        reader.ReadBool()
+            ? new(read(ref reader), null, ReadResponseMeta(ref reader))
+            : new(null, ReadGeoError(ref reader), ReadResponseMeta(ref reader));
+
+    public static void Write(CodecWriter writer, GeoResult<WriteResult> result) => WriteResult(writer, result, Write);
+
+    public static GeoResult<WriteResult> ReadGeoResult(ref CodecReader reader) => ReadResult(ref reader, ReadWriteResult);
+
+    public static void Write(CodecWriter writer, GeoErrorKind kind) => writer.WriteByte((byte)kind);
+
+    public static GeoErrorKind ReadGeoErrorKind(ref CodecReader reader) =>
+        (GeoErrorKind)reader.ReadByte() is var kind && Enum.IsDefined(kind)
+            ? kind
+            : throw new CodecException($"this build does not know the error kind {kind}");
+
+    public static void Write(CodecWriter writer, ImmutableSortedDictionary<string, string> texts) =>
+        writer.WriteList<KeyValuePair<string, string>>(texts, static (writer, pair) =>
+        {
+            writer.WriteString(pair.Key);
+            writer.WriteString(pair.Value);
+        });
+
+    public static ImmutableSortedDictionary<string, string> ReadImmutableSortedDictionary(ref CodecReader reader) =>
+        ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal)
+            .SetItems(reader.ReadList(static (ref reader) => KeyValuePair.Create(reader.ReadString(), reader.ReadString())));
+
+    public static void Write(CodecWriter writer, Row row) => writer.WriteList(row.Values, static (writer, value) =>
+    {
+        writer.WriteString(value.Key);
+        writer.WriteDatum(value.Value);
+    });
+
+    public static Row ReadRow(ref CodecReader reader) =>
+        new(reader.ReadList(static (ref reader) => KeyValuePair.Create(reader.ReadString(), reader.ReadDatum())));
+
+    public static void Write(CodecWriter writer, ScanCondition condition)
+    {
+        writer.WriteString(condition.Column);
+        writer.WriteByte((byte)((byte)condition.Operator | (condition.Path.IsEmpty ? 0 : HasPath)));
+        if (condition.IsGroup)
+        {
+            writer.WriteList(condition.Operands, Write);
+            return;
+        }
+
+        writer.WriteDatum(condition.Literal);
+        if (!condition.Path.IsEmpty)
+        {
+            writer.WriteStrings(condition.Path);
+        }
+    }
+
+    public static ScanCondition ReadScanCondition(ref CodecReader reader) => ReadCondition(ref reader, 0);
+
+    // Only the last field of a request can have this format. An older node refuses the byte, instead of ignoring what it asks for.
+    public static void WriteTrailingFlag(CodecWriter writer, bool isSet)
+    {
+        if (isSet)
+        {
+            writer.WriteBool(true);
+        }
+    }
+
+    public static bool ReadTrailingFlag(ref CodecReader reader) =>
+        reader.Remaining > 0 && (reader.ReadBool() ? true : throw new CodecException("a request has a stray byte"));
+
+    public static void WriteTypeOrZero(CodecWriter writer, DatumType? type) => writer.WriteByte((byte)(type ?? DatumType.None));
+
+    public static DatumType? ReadTypeOrZero(ref CodecReader reader) => reader.ReadOptionalEnum<DatumType>("type");
+
+    public static void WriteOneIndex(CodecWriter writer, IndexSpec index) => writer.WriteList(ImmutableArray.Create(index), Write);
+
+    public static IndexSpec ReadOneIndex(ref CodecReader reader) =>
+        reader.ReadList(ReadIndexSpec) is [var index] ? index : throw new CodecException("an operation must add exactly one index");
+
+    public static void WriteOneSuperRegion(CodecWriter writer, SuperRegion group) => writer.WriteList(ImmutableArray.Create(group), Write);
+
+    public static SuperRegion ReadOneSuperRegion(ref CodecReader reader) =>
+        reader.ReadList(ReadSuperRegion) is [var group] ? group : throw new CodecException("a change must set exactly one super region");
+
+    public static void WriteFields(CodecWriter writer, TableLocality.RegionalByRow byRow)
+    {
+        writer.WriteString(byRow.Column);
+        writer.WriteByte((byte)byRow.Rehome);
+        writer.WriteList(byRow.As?.Cases ?? [], Write);
+    }
+
+    public static TableLocality.RegionalByRow ReadTableLocalityRegionalByRow(ref CodecReader reader) => new(
+        reader.ReadString(),
+        Rehome: reader.ReadEnum<RehomePolicy>("rehome policy"),
+        As: reader.ReadList(ReadRegionCase) is { IsEmpty: false } cases ? new(cases) : null);
+
+    public static void Write(CodecWriter writer, TableInfo table)
+    {
+        writer.WriteInt64(table.Id);
+        writer.WriteString(table.Database);
+        Write(writer, table.Spec);
+        writer.WriteList(table.ColumnIds, static (writer, id) => writer.WriteInt32(id));
+        writer.WriteInt32(table.SchemaVersion);
+        writer.WriteString(table.HomeRegion);
+        writer.WriteByte((byte)table.EffectiveGoal);
+        writer.WriteList(table.Partitions, Write);
+        WriteClosed(writer, table.Partitions);
+        writer.WriteOptional(table.Becomes, Write);
+        writer.WriteList(table.IndexStates, Write);
+        WriteIndexHistory(writer, table);
+    }
+
+    public static TableInfo ReadTableInfo(ref CodecReader reader)
+    {
+        var table = new TableInfo(
+            reader.ReadInt64(), reader.ReadString(), ReadTableSpec(ref reader), reader.ReadList(static (ref reader) => reader.ReadInt32()),
+            reader.ReadInt32(), reader.ReadString(), reader.ReadEnum<SurvivalGoal>("survival goal"))
+        {
+            Partitions = ReadClosed(ref reader, reader.ReadList(ReadTablePartition)),
+            Becomes = reader.ReadOptional(ReadTableLocality),
+            IndexStates = reader.ReadList(ReadIndexState),
+        };
+        return ReadIndexHistory(ref reader, table);
+    }
+
+    // Older clients refuse a table with further fields, so only the answers to newer requests have them.
+    public static void WriteTableWithHistory(CodecWriter writer, TableInfo table)
+    {
+        Write(writer, table);
+        writer.WriteStrings(table.FormerNames);
+        writer.WriteList(table.ColumnHistories, Write);
+    }
+
+    public static TableInfo ReadTableWithHistory(ref CodecReader reader) =>
+        ReadTableInfo(ref reader) with { FormerNames = reader.ReadStrings(), ColumnHistories = reader.ReadList(ReadColumnHistory) };
+
+    public static void WriteTableWithExpiry(CodecWriter writer, TableInfo table)
+    {
+        Write(writer, table);
+        writer.WriteOptional(table.Spec.Expiry, Write);
+    }
+
+    public static TableInfo ReadTableWithExpiry(ref CodecReader reader)
+    {
+        var table = ReadTableInfo(ref reader);
+        return table with { Spec = table.Spec with { Expiry = reader.ReadOptional(ReadTableExpiry) } };
+    }
+
+    /// <summary>Writes the ids of the partitions that accept no new rows.</summary>
+    public static void WriteClosed(CodecWriter writer, ImmutableArray<TablePartition> partitions) => writer.WriteList(
+        partitions.RemoveAll(static partition => partition.TakesRows), static (writer, partition) => writer.WriteInt64(partition.Id));
+
+    /// <summary>Reads which partitions accept no new rows, and returns the partitions with this information.</summary>
+    public static ImmutableArray<TablePartition> ReadClosed(ref CodecReader reader, ImmutableArray<TablePartition> partitions)
+    {
+        var closed = reader.ReadList(static (ref reader) => reader.ReadInt64());
+        return [.. partitions.Select(partition => closed.Contains(partition.Id) ? partition with { TakesRows = false } : partition)];
+    }
+
+    /// <summary>Writes the lowest schema version that the ranges of a table accept, and from when each index can be read.</summary>
+    public static void WriteIndexHistory(CodecWriter writer, TableInfo table)
+    {
+        writer.WriteInt32(table.MinSchemaVersion);
+        foreach (var state in table.IndexStates)
+        {
+            writer.WriteTimestamp(state.ReadableFrom);
+        }
+    }
+
+    /// <summary>Adds what <see cref="WriteIndexHistory"/> wrote to a table whose other members have been read.</summary>
+    public static TableInfo ReadIndexHistory(ref CodecReader reader, TableInfo table)
+    {
+        var min = reader.ReadInt32();
+        var states = table.IndexStates.ToArray();
+        for (var i = 0; i < states.Length; i++)
+        {
+            states[i] = states[i] with { ReadableFrom = reader.ReadTimestamp() };
+        }
+
+        return table with { MinSchemaVersion = min, IndexStates = [.. states] };
+    }
+
+    public static void Write(CodecWriter writer, OperationInfo operation)
+    {
+        var hasProgress = operation.Index is not null || operation.Examined > 0 || operation.Failure is not null;
+        writer.WriteString(operation.Id);
+        writer.WriteString(operation.Kind);
+        writer.WriteString(operation.Database);
+        writer.WriteOptional(operation.Table);
+        writer.WriteString(operation.What);
+        writer.WriteByte((byte)(
+            (byte)operation.State | (operation.StartedAnew.IsEmpty ? 0 : WithLosses) | (hasProgress ? WithProgress : 0)));
+        writer.WriteTimestamp(operation.Begun);
+        writer.WriteOptional(operation.Ended);
+        writer.WriteInt32(operation.Ranges);
+        writer.WriteInt32(operation.RangesDone);
+        writer.WriteOptional(operation.Waits);
+        writer.WriteList(operation.Lost, Write);
+        if (!operation.StartedAnew.IsEmpty)
+        {
+            writer.WriteList(operation.StartedAnew, Write);
+        }
+
+        if (hasProgress)
+        {
+            writer.WriteString(operation.Index ?? string.Empty);
+            writer.WriteInt64(operation.Examined);
+            writer.WriteOptional(operation.Failure);
+            writer.WriteInt64(operation.Faults);
+            writer.WriteList(operation.Findings, Write);
+        }
+    }
+
+    public static OperationInfo ReadOperationInfo(ref CodecReader reader)
+    {
+        var (id, kind, database) = (reader.ReadString(), reader.ReadString(), reader.ReadString());
+        var (table, what, state) = (reader.ReadOptionalString(), reader.ReadString(), reader.ReadByte());
+        var known = (OperationState)(state & ~(WithLosses | WithProgress));
+        var operation = new OperationInfo(
+            id, kind, database, table, what,
+            Enum.IsDefined(known) ? known : throw new CodecException($"this build does not know the operation state {state}"),
+            reader.ReadTimestamp(), reader.ReadOptionalTimestamp(), reader.ReadInt32(), reader.ReadInt32(), reader.ReadOptionalString())
+        {
+            Lost = reader.ReadList(ReadLostRange),
+            StartedAnew = (state & WithLosses) != 0 ? reader.ReadList(ReadRenewedRange) : [],
+        };
+        return (state & WithProgress) == 0 ? operation : operation with
+        {
+            Index = reader.ReadString() is { Length: > 0 } index ? index : null,
+            Examined = reader.ReadInt64(),
+            Failure = reader.ReadOptionalString(),
+            Faults = reader.ReadInt64(),
+            Findings = reader.ReadList(ReadIndexFinding),
+        };
+    }
+
+    private static void WriteCase(CodecWriter writer, TableLocality.Global global)
+    {
+        writer.WriteByte(global.Except.IsEmpty ? GlobalEverywhere : GlobalExcept);
+        if (!global.Except.IsEmpty)
+        {
+            WriteFields(writer, global);
+        }
+    }
+
+    private static TableLocality.Global ReadTableLocalityGlobal(ref CodecReader reader, byte number) =>
+        number == GlobalEverywhere ? new() : ReadTableLocalityGlobal(ref reader);
+
+    private static ScanCondition ReadCondition(ref CodecReader reader, int depth)
+    {
+        var (column, number) = (reader.ReadString(), reader.ReadByte());
+        if ((ScanOperator)number is ScanOperator.Or or ScanOperator.And)
+        {
+            return depth < ConditionDepthMax
+                ? ScanCondition.Group((ScanOperator)number, reader.ReadList((ref r) => ReadCondition(ref r, depth + 1)))
+                : throw new CodecException($"a condition has more than {ScanCondition.DepthMax} levels");
+        }
+
+        var comparison = (ScanOperator)(number & ~HasPath) is >= ScanOperator.Equal and <= ScanOperator.IsNotNull and var known
+            ? new ScanCondition(column, known, reader.ReadDatum())
+            : throw new CodecException($"this build does not know the operator {number}");
+        return (number & HasPath) == 0 ? comparison : comparison.At(reader.ReadStrings());
+    }
+}

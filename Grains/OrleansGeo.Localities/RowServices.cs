@@ -1,0 +1,77 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>The parts of a gateway that read and write rows, and the requests that they execute.</summary>
+internal sealed class RowServices
+{
+    public RowServices(GatewayServices core, RequestHandlers handlers)
+    {
+        (Catalog, FixedReads) = (new(core), new(core));
+        (TransactionReads, Resolver) = (new(core), new(core, new(core)));
+        Reads = new(core, Catalog, FixedReads, TransactionReads);
+        Scans = new(core, Catalog, FixedReads, new(core, Reads, FixedReads, TransactionReads));
+        Removal = new(core, TransactionReads, Resolver);
+        AddReads(core, handlers);
+        AddWrites(core, handlers);
+    }
+
+    public CatalogReader Catalog { get; }
+
+    public FixedTimestampReads FixedReads { get; }
+
+    public TransactionReads TransactionReads { get; }
+
+    public IntentResolver Resolver { get; }
+
+    public RowReads Reads { get; }
+
+    public TableScans Scans { get; }
+
+    public RowRemoval Removal { get; }
+
+    private void AddReads(GatewayServices core, RequestHandlers handlers)
+    {
+        var (counts, estimates) = (new RowCounts(core, Catalog, Scans), new RowEstimates(core, Catalog));
+        var feeds = new ChangeFeeds(core, Catalog, new(core, FixedReads));
+        handlers.Add("read-row", (RequestState scope, Requests.ReadRow request) =>
+            Reads.ReadAsync(scope, request.Table, request.Key, request.Bound));
+        handlers.Add("read-rows", (RequestState scope, ReadRows request) =>
+            Reads.ReadManyAsync(scope, request.Table, request.Keys, request.Bound));
+        handlers.Add("scan", (RequestState scope, Scan request) => Scans.ScanAsync(scope, request.Table, request.Query, request.Bound));
+        handlers.Add("count", (RequestState scope, CountRows request) =>
+            counts.CountAsync(scope, request.Table, request.Query, request.Bound));
+        handlers.Add("estimate", (RequestState scope, EstimateRows request) =>
+            estimates.EstimateAsync(scope, request.Table, request.Query));
+        handlers.Add("read-changes", (RequestState scope, ReadChanges request) => feeds.ReadAsync(scope, request.Request));
+    }
+
+    private void AddWrites(GatewayServices core, RequestHandlers handlers)
+    {
+        var idempotency = new IdempotencyTable(core.Host.Time);
+        var byRow = new RegionalByRowRequests(core, TransactionReads, Resolver, Reads);
+        Reads.Regional.Rehoming = new(core, byRow, Reads.Regional);
+        var lookup = new IdempotencyLookup(core, byRow);
+        var writes = new RowWrites(core, Catalog, idempotency, byRow, new(core, byRow, Reads.Regional, Reads.Regional.Rehoming), lookup);
+        var transactions = new RowTransactions(core, Catalog, idempotency, TransactionReads, Resolver, byRow, lookup);
+        var open = new OpenTransactions(core, new(core, Catalog, Reads, Scans, FixedReads, TransactionReads, Resolver));
+        handlers.Add("write-row", (RequestState scope, WriteRow request) =>
+            writes.WriteAsync(scope, request.Table, request.Write, scope.IdempotencyKey));
+        handlers.Add("write-rows", (RequestState scope, WriteRows request) => WriteManyAsync(writes, scope, request));
+        handlers.Add("transact", (RequestState scope, Transact request) =>
+            transactions.RunAsync(scope, request.Database, request.Transaction, scope.IdempotencyKey));
+        handlers.Add("begin-transaction", (RequestState scope, BeginTransaction request) =>
+            open.BeginAsync(scope, request.Database, request.Begin));
+        handlers.Add("step-transaction", (RequestState scope, StepTransaction request) =>
+            open.StepAsync(scope, request.Database, request.Transaction, request.Step));
+    }
+
+    private static async Task<GeoResult<Listing<GeoResult<WriteResult>>>> WriteManyAsync(
+        RowWrites writes, RequestState scope, WriteRows request) =>
+        request.Writes.Length > GeoLimits.BatchWritesMax
+            ? scope.Fail<Listing<GeoResult<WriteResult>>>(new(
+                GeoErrorKind.TooLarge, "too-many-writes", $"{request.Writes.Length} writes; the limit is {GeoLimits.BatchWritesMax}",
+                "writes"))
+            : scope.Ok(new Listing<GeoResult<WriteResult>>(
+                await writes.WriteManyAsync(scope, request.Table, request.Writes, scope.IdempotencyKey)));
+}

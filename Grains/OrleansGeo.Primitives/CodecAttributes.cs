@@ -1,0 +1,46 @@
+namespace OrleansGeo.Primitives;
+
+/// <summary>
+/// Marks the static partial class that gets the generated methods of its assembly: <c>Write</c> and <c>ReadName</c> for each type with
+/// <see cref="EncodedAttribute"/>. If a format is irregular, the class declares these two methods itself.
+/// </summary>
+/// <param name="others">The codecs of other assemblies whose types occur in fields.</param>
+[AttributeUsage(AttributeTargets.Class)]
+public sealed class CodecAttribute(params Type[] others) : Attribute
+{
+    /// <summary>The codecs of other assemblies.</summary>
+    public Type[] Others => others;
+}
+
+/// <summary>
+/// Generates the encoding of a type: the parameters of its positional constructor, and then its public init properties, in their order.
+/// <b>So to add, remove or move one changes a format.</b>
+/// <para>
+/// A nullable field begins with a flag, and a list with its length. An enum is a byte. A value of an abstract record is the number of its
+/// case, and then the fields of that nested record. A type of another assembly needs its own methods <c>Write</c> and <c>Read</c>, unless
+/// it is a tuple or a record struct.
+/// </para>
+/// </summary>
+/// <param name="numbers">
+/// The number of a case, which is never given to another one. A case has several numbers if it has several formats. The codec then chooses
+/// the format in <c>WriteCase</c>, and reads it in a <c>ReadName</c> that also takes the number. <c>WriteFields</c> writes no number.
+/// </param>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct, Inherited = false)]
+public sealed class EncodedAttribute(params byte[] numbers) : Attribute
+{
+    /// <summary>The numbers of a case.</summary>
+    public byte[] Numbers => numbers;
+}
+
+/// <summary>Encodes a field, or the result of a request, with the methods <c>WriteFormat</c> and <c>ReadFormat</c> of the codec.</summary>
+/// <param name="format">The end of the names of both methods.</param>
+[AttributeUsage(AttributeTargets.Parameter | AttributeTargets.Property | AttributeTargets.Class)]
+public sealed class EncodedAsAttribute(string format) : Attribute
+{
+    /// <summary>The end of the names of both methods.</summary>
+    public string Format => format;
+}
+
+/// <summary>Leaves a property out of the generated encoding. The codec may still write it in some formats.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+public sealed class NotEncodedAttribute : Attribute;

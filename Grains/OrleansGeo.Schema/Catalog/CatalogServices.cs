@@ -1,0 +1,82 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>The parts of a gateway that describe and change databases and tables at once, and the requests that they execute.</summary>
+internal sealed class CatalogServices
+{
+    private readonly GatewayServices _core;
+
+    public CatalogServices(GatewayServices core, CatalogReader reader, RequestHandlers handlers)
+    {
+        (_core, Reader, Commit, Fences) = (core, reader, new(core), new(core));
+        Changes = new(core, reader, Commit, Fences);
+        Placement = new(core, reader, Commit);
+        Alterations = new(core, reader, Commit, Fences);
+        AddQueries(handlers);
+        AddChanges(handlers);
+    }
+
+    public CatalogReader Reader { get; }
+
+    public CatalogCommit Commit { get; }
+
+    public SchemaFences Fences { get; }
+
+    public CatalogChanges Changes { get; }
+
+    public PlacementChanges Placement { get; }
+
+    public TableAlterations Alterations { get; }
+
+    /// <summary>Answers with a description of a record, or with the error of its look-up.</summary>
+    public static GeoResult<T> Describe<TRecord, T>(RequestState scope, (TRecord? Record, GeoError? Error) found, Func<TRecord, T> describe)
+        where TRecord : class
+        where T : class => found.Record is null ? scope.Fail<T>(found.Error!) : scope.Ok(describe(found.Record));
+
+    private void AddQueries(RequestHandlers handlers)
+    {
+        handlers.AddLocal("list-databases", (ListDatabases _) =>
+            new Listing<DatabaseInfo>([.. _core.View.Databases.Values.Select(Changes.Info)]));
+        handlers.Add("get-database", async (RequestState scope, GetDatabase request) =>
+            Describe(scope, await Reader.DatabaseAsync(scope, request.Database), Changes.Info));
+        handlers.Add("list-tables", async (RequestState scope, ListTables request) =>
+            Describe(scope, await Reader.DatabaseAsync(scope, request.Database), _ => TablesOf(request.Database)));
+        handlers.Add("get-table", (RequestState scope, GetTable request) => GetTableAsync(scope, request.Table, request.Bound));
+        handlers.Add("get-table", (RequestState scope, GetTableHistory request) => GetTableAsync(scope, request.Table, request.Bound));
+        handlers.Add("get-expiry", async (RequestState scope, GetExpiry request) =>
+            Describe(scope, await Reader.TableAsync(scope, request.Table), static table => new ExpiryInfo(table.Info.Spec.Expiry)));
+    }
+
+    private void AddChanges(RequestHandlers handlers)
+    {
+        var dropped = new DroppedTableRequests(_core, Reader, Commit, Fences, Placement);
+        var expiry = new ExpiryChanges(_core, Reader, Commit, Fences);
+        handlers.Add("create-database", (RequestState scope, CreateDatabase request) =>
+            Changes.CreateDatabaseAsync(scope, request.Spec, scope.IdempotencyKey));
+        handlers.Add("drop-database", (RequestState scope, DropDatabase request) =>
+            Changes.DropDatabaseAsync(scope, request.Database, scope.IdempotencyKey));
+        handlers.Add("create-table", (RequestState scope, CreateTable request) =>
+            Changes.CreateTableAsync(scope, request.Database, request.Spec, scope.IdempotencyKey));
+        handlers.Add("change-table", (RequestState scope, ChangeTable request) =>
+            Changes.ChangeTableAsync(scope, request.Table, request.Change, scope.IdempotencyKey));
+        handlers.Add("alter-table", (RequestState scope, AlterTable request) =>
+            Alterations.AlterAsync(scope, request.Table, request.Alteration, scope.IdempotencyKey));
+        handlers.Add("set-expiry", (RequestState scope, SetExpiry request) =>
+            expiry.SetAsync(scope, request.Table, request.Expiry, scope.IdempotencyKey));
+        handlers.Add("drop-table", (RequestState scope, DropTable request) =>
+            Changes.DropTableAsync(scope, request.Table, scope.IdempotencyKey));
+        handlers.Add("list-dropped-tables", (RequestState scope, ListDroppedTables request) => dropped.ListAsync(scope, request.Database));
+        handlers.Add("undrop-table", (RequestState scope, UndropTable request) =>
+            dropped.UndropAsync(scope, request.Table, request.Name, scope.IdempotencyKey));
+        handlers.Add("purge-table", (RequestState scope, PurgeTable request) => DroppedTables.IdIn(request.Table.Table) is { } id
+            ? dropped.PurgeAsync(scope, request.Table, id, scope.IdempotencyKey)
+            : Changes.DropTableAsync(scope, request.Table, scope.IdempotencyKey, purge: true));
+    }
+
+    private async Task<GeoResult<TableInfo>> GetTableAsync(RequestState scope, TableRef table, ReadBound bound) =>
+        Describe(scope, await Reader.TableToDescribeAsync(scope, table, bound), static record => record.Info);
+
+    private Listing<TableInfo> TablesOf(string database) =>
+        new([.. _core.View.Tables.Values.Where(table => table.Info.Database == database).Select(static table => table.Info)]);
+}

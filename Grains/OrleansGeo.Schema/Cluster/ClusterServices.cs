@@ -1,0 +1,35 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>The parts of a gateway that describe and steer nodes and ranges, and the requests that they execute.</summary>
+internal sealed class ClusterServices
+{
+    public ClusterServices(GatewayServices core, RowServices rows, CatalogServices catalog, RequestHandlers handlers)
+    {
+        Joins = new(core, catalog.Reader);
+        var cluster = new ClusterQueries(core, catalog.Changes);
+        var (nodes, survival) = (new NodeLifecycleChanges(core, catalog.Reader, cluster), new SurvivalQuery(core, cluster));
+        var known = new LastKnownRows(core, rows.FixedReads);
+        var explanations = new Explanations(
+            core, catalog.Reader, cluster, new(core, rows.FixedReads, known, rows.Scans), new(core, rows.TransactionReads, known));
+        handlers.AddLocal("cluster", (GetCluster _) => cluster.Cluster());
+        handlers.AddLocal("nodes", (ListNodes _) => cluster.Nodes());
+        handlers.AddLocal("latencies", (ListLatencies _) => cluster.Latencies());
+        handlers.AddLocal("survival", (GetSurvival _) => survival.Report());
+        handlers.Add("readiness", async (RequestState scope, GetReadiness _) => scope.Ok(await cluster.ReadinessAsync(scope)));
+        handlers.Add("ranges", async (RequestState scope, ListRanges request) => request.Table is not { } table
+            ? scope.Ok(cluster.Ranges(null))
+            : CatalogServices.Describe(
+                scope, await catalog.Reader.TableToDescribeAsync(scope, table, ReadBound.Strong), record => cluster.Ranges(record.Info)));
+        handlers.Add("split", (RequestState scope, SplitRange request) => cluster.SplitAsync(scope, request.Range, request.At));
+        handlers.Add("transfer-leader", (RequestState scope, TransferLeader request) =>
+            cluster.TransferAsync(scope, request.Range, request.Node));
+        handlers.Add("change-node", (RequestState scope, ChangeNode request) =>
+            nodes.ChangeAsync(scope, request.Node, request.Action, request.IsWanted));
+        handlers.Add("explain", (RequestState scope, Explain request) =>
+            explanations.ExplainAsync(scope, request.Request, scope.IdempotencyKey is not null));
+    }
+
+    public NodeJoins Joins { get; }
+}

@@ -1,0 +1,75 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>The parts of a gateway that begin operations and run their jobs, and the requests that they execute.</summary>
+internal sealed class OperationServices
+{
+    private readonly OperationQueries _operations;
+    private readonly PartitionJob _partitions;
+    private readonly JobRunner _jobs;
+    private readonly QuorumRecoveryJob _quorumRecovery;
+    private readonly DroppedTableCleanup _droppedTables;
+    private readonly OperationCleanup _cleanup;
+
+    /// <summary>Creates the parts. Jobs that move rows write them through <paramref name="store"/>.</summary>
+    public OperationServices(GatewayServices core, RowServices rows, CatalogServices catalog, IGeoStore store, RequestHandlers handlers)
+    {
+        var (reader, commit, fences, progress) = (catalog.Reader, catalog.Commit, catalog.Fences, new OperationProgress(core));
+        _operations = new(core, reader, commit, catalog.Placement, progress);
+        _partitions = new(core, reader, commit, fences, catalog.Placement, store);
+        (_jobs, _quorumRecovery) = (new(core, commit), new(core, reader, commit));
+        (_droppedTables, _cleanup) = (new(core, reader, commit, fences), new(core, commit, progress));
+
+        var indexJob = new IndexJob(
+            core, _jobs, fences, new(core, rows.TransactionReads, rows.Resolver), new(core, rows.Reads, rows.FixedReads));
+        _jobs.Add(IndexJob.Owns, indexJob.StepAsync);
+        _jobs.Add(new NullCheckJob(core, fences, rows.FixedReads));
+        Backups = new(core, catalog, rows.FixedReads, _jobs, _operations, handlers);
+        var deletion = new RowDeletionJob(core, reader, commit, rows.Scans, rows.Removal);
+        _jobs.Add(deletion);
+
+        var (indexes, leftBehind) = (new IndexRequests(core, reader, commit), new LeftBehindQuery(core, _operations));
+        handlers.Add("change-database", (RequestState scope, ChangeDatabase request) => MoveAsync(
+            scope, request.Database, catalog.Placement.ChangeDatabaseAsync(scope, request.Database, request.Change, scope.IdempotencyKey)));
+        handlers.Add("move-table", (RequestState scope, MoveTable request) => MoveAsync(
+            scope, request.Table.Database, catalog.Placement.MoveTableAsync(scope, request.Table, request.Move, scope.IdempotencyKey)));
+        handlers.Add("work-on-index", (RequestState scope, WorkOnIndex request) =>
+            _operations.AnswerAsync(scope, indexes.BeginAsync(scope, request.Table, request.Work, scope.IdempotencyKey)));
+        handlers.Add("forbid-null", (RequestState scope, ForbidNull request) => _operations.AnswerAsync(
+            scope, catalog.Alterations.ForbidNullAsync(scope, request.Table, request.Column, scope.IdempotencyKey)));
+        handlers.Add("delete-rows", (RequestState scope, DeleteRows request) =>
+            _operations.AnswerAsync(scope, deletion.BeginAsync(scope, request.Table, request.Rows, scope.IdempotencyKey)));
+        handlers.AddLocal("list-operations", (ListOperations _) => _operations.List());
+        handlers.Add("get-operation", (RequestState scope, GetOperation request) => _operations.GetAsync(scope, request.Id));
+        handlers.Add("steer-operation", (RequestState scope, SteerOperation request) =>
+            _operations.SteerAsync(scope, request.Id, request.Command, scope.IdempotencyKey));
+        handlers.Add("left-behind", (RequestState scope, ListLeftBehind request) =>
+            leftBehind.ListAsync(scope, request.Id, request.Page, request.RowsMax));
+    }
+
+    public BackupServices Backups { get; }
+
+    /// <summary>Continues all operations. The leader of the system range calls this regularly.</summary>
+    public void RunJobs()
+    {
+        _partitions.Run();
+        _jobs.Run();
+        _quorumRecovery.Run();
+        Backups.Scheduler.Run();
+        _droppedTables.Run();
+        _cleanup.Run();
+    }
+
+    // If every node is live, new partitions accept rows when the client gets its answer. Otherwise they do as soon as all nodes are.
+    private async Task<GeoResult<OperationInfo>> MoveAsync(RequestState scope, string database, Task<CatalogEnd> change)
+    {
+        var begun = await _operations.AnswerAsync(scope, change);
+        if (begun.IsOk)
+        {
+            await _partitions.OpenAsync(scope, database);
+        }
+
+        return begun;
+    }
+}

@@ -1,0 +1,13 @@
+using OrleansGeo.Tests.Parsers;
+
+namespace OrleansGeo.Tests.Unit.Localities;
+
+public sealed class RequestHandlerTests
+{
+    [Fact]
+    public void Every_operation_of_a_store_has_a_handler()
+    {
+        var store = new FakeCluster().Store;
+        Assert.All(StoreSamples.Operations, operation => Assert.Equal("bad-timeout", StoreSamples.ErrorWithoutTime(store, operation).Code));
+    }
+}

@@ -1,0 +1,41 @@
+namespace OrleansGeo.Generators;
+
+/// <summary>Questions about declarations, and their names in generated code.</summary>
+internal static class Symbols
+{
+    private static readonly SymbolDisplayFormat s_full = SymbolDisplayFormat.FullyQualifiedFormat
+        .AddMiscellaneousOptions(SymbolDisplayMiscellaneousOptions.IncludeNullableReferenceTypeModifier);
+
+    /// <summary>Returns all types in a namespace or type, also nested ones.</summary>
+    public static IEnumerable<INamedTypeSymbol> TypesIn(INamespaceOrTypeSymbol container) =>
+        container.GetMembers().OfType<INamespaceOrTypeSymbol>()
+            .SelectMany(static member => member is INamedTypeSymbol type ? TypesIn(type).Prepend(type) : TypesIn(member));
+
+    /// <summary>Returns the attribute with a name, without its suffix; null if the symbol does not have it.</summary>
+    public static AttributeData? Attribute(this ISymbol symbol, string name) =>
+        symbol.GetAttributes().FirstOrDefault(attribute => attribute.AttributeClass?.Name == $"{name}Attribute");
+
+    /// <summary>Returns the values of an attribute whose only parameter is an array.</summary>
+    public static List<object> Values(this AttributeData attribute) =>
+        [.. attribute.ConstructorArguments[0].Values.Select(static value => value.Value!)];
+
+    /// <summary>Returns true if a type has a method that takes a value of another type as its last parameter.</summary>
+    public static bool HasMethodFor(this ITypeSymbol type, string name, ITypeSymbol value) =>
+        type.GetMembers(name).OfType<IMethodSymbol>().Any(method => value.Is(method.Parameters.LastOrDefault()?.Type));
+
+    /// <summary>Returns the parameters of the longest public constructor of a type.</summary>
+    public static ImmutableArray<IParameterSymbol> PositionalParameters(this INamedTypeSymbol type) =>
+        type.InstanceConstructors.Where(static one => one.DeclaredAccessibility == Accessibility.Public)
+            .OrderByDescending(static one => one.Parameters.Length).First().Parameters;
+
+    public static bool Is(this ISymbol symbol, ISymbol? other) => SymbolEqualityComparer.Default.Equals(symbol, other);
+
+    public static string FullName(this ITypeSymbol type) => type.ToDisplayString(s_full);
+
+    /// <summary>The name of a type in names of methods: that of a nested type begins with the name of the outer one.</summary>
+    public static string FlatName(this ITypeSymbol type) => type.ContainingType?.FlatName() + type.Name;
+
+    /// <summary>The name of a type in messages, such as "read bound".</summary>
+    public static string Words(this ITypeSymbol type) =>
+        string.Concat(type.Name.Select(static c => char.IsUpper(c) ? $" {char.ToLowerInvariant(c)}" : $"{c}")).Trim();
+}
