@@ -84,6 +84,7 @@ internal class LeavingNode : SwarmFeature
 {
     private const string Left = "nodes left";
     private const int JoinerNumber = 9;
+    private const int AttemptsMax = 10;
     private NodeId _leaving;
 
     public override double Chance => 0.12;
@@ -96,9 +97,17 @@ internal class LeavingNode : SwarmFeature
         var node = Cluster.Cluster.Nodes[Pick(Cluster.Network.Topology.Nodes).Id].Record;
         Damage(node.Id);
         await new NodeJoiner(Run, JoinerNumber).JoinAsync(node.Region, node.Zone);
-        await DelayAsync(1_000, 3_000);
-        await TryAsync(
-            $"{node.Name} leaves", (store, options) => store.ChangeNodeAsync(node.Name, NodeLifecycleAction.Leave, true, options, default));
+
+        // The request is refused while the new node is not live. A member that stays down would also keep its ranges from being merged.
+        NodeInfo? leaving = null;
+        for (var attempt = 0; attempt < AttemptsMax && leaving is null; attempt++)
+        {
+            await DelayAsync(1_000, 3_000);
+            leaving = await TryAsync(
+                $"{node.Name} leaves",
+                (store, options) => store.ChangeNodeAsync(node.Name, NodeLifecycleAction.Leave, true, options, default));
+        }
+
         _leaving = node.Id;
     }
 
