@@ -164,7 +164,7 @@ public static class RowCodec
                 output.WriteInt64(value.AsInt64());
                 break;
             case DatumType.Float64:
-                output.WriteFixed64(BitConverter.DoubleToUInt64Bits(value.AsFloat64()));
+                output.WriteDouble(value.AsFloat64());
                 break;
             case DatumType.Decimal:
                 WriteDecimal(output, value.AsDecimal());
@@ -271,7 +271,7 @@ public static class RowCodec
 
     private static Datum ReadFloat64(ref CodecReader input)
     {
-        var value = BitConverter.UInt64BitsToDouble(input.ReadFixed64());
+        var value = input.ReadDouble();
         return double.IsFinite(value) ? Datum.FromFloat64(value) : throw new CodecException("a float64 of a row is not finite");
     }
 

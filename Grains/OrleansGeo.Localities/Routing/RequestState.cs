@@ -47,6 +47,8 @@ internal sealed class RequestState
 
     public string? Region => Options.Region;
 
+    public string? IdempotencyKey => Options.IdempotencyKey;
+
     /// <summary>
     /// The answer depends on which indexes or partitions the tables have. So a node that knows a newer schema must not answer.
     /// </summary>
@@ -71,9 +73,6 @@ internal sealed class RequestState
     /// not say otherwise is therefore returned as an unknown outcome.
     /// </summary>
     public bool HasOpenWrite { get; set; }
-
-    /// <summary>The idempotency key that the client gave, or null. Parts of a request have none.</summary>
-    public string? IdempotencyKey { get; init; }
 
     /// <summary>Expired rows to remove before the request is answered; see <see cref="ExpiredRows"/>. All parts share them.</summary>
     public List<(TableInfo Table, Key Row)>? RowsToRemove

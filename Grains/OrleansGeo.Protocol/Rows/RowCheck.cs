@@ -75,12 +75,7 @@ public sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Literal
             RowCodec.WriteValue(writer, Literal);
         }
 
-        writer.WriteBool(!Default.IsNull);
-        if (!Default.IsNull)
-        {
-            RowCodec.WriteValue(writer, Default);
-        }
-
+        writer.WriteDatum(Default);
         if (!IsPlain)
         {
             writer.WriteStrings(Path);
@@ -101,7 +96,7 @@ public sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Literal
         }
 
         var literal = comparison <= ScanOperator.GreaterOrEqual ? RowCodec.ReadValue(ref reader) : Datum.Null;
-        var check = new RowCheck(column, comparison, literal, reader.ReadBool() ? RowCodec.ReadValue(ref reader) : Datum.Null);
+        var check = new RowCheck(column, comparison, literal, reader.ReadDatum());
         if (isPlain)
         {
             return check;

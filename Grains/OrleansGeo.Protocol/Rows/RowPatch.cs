@@ -76,11 +76,7 @@ public static class RowPatch
             }
             else if (action == PatchAction.MergeJson && version == WithAddedDefaults)
             {
-                output.WriteBool(!missing.IsNull);
-                if (!missing.IsNull)
-                {
-                    RowCodec.WriteValue(output, missing);
-                }
+                output.WriteDatum(missing);
             }
         }
 

@@ -13,6 +13,8 @@ internal sealed record SystemRecoveryRecord(
     private const int ElectionBits = 32;
     private const int HashBits = 20;
 
+    private static readonly RecordFormat<SystemRecoveryRecord> s_format = new("a system recovery record", Write, Read);
+
     /// <summary>The number of recoveries of the cluster, including this one.</summary>
     public int Number => (int)(IdOf(Term) >> HashBits);
 
@@ -29,25 +31,19 @@ internal sealed record SystemRecoveryRecord(
     /// <summary>True if a node is not part of the recovered cluster. This includes nodes that joined in lost log entries.</summary>
     public bool Excludes(NodeId node) => node.Value < FirstNewNode.Value && !Survivors.Contains(node);
 
-    public byte[] Encode()
+    public byte[] Encode() => s_format.Encode(this);
+
+    public static SystemRecoveryRecord Decode(ReadOnlySpan<byte> bytes) => s_format.Decode(bytes);
+
+    private static void Write(CodecWriter writer, SystemRecoveryRecord record)
     {
-        var writer = new CodecWriter();
-        writer.WriteByte(1);
-        writer.WriteInt64(Term.Value);
-        writer.WriteList(Survivors, static (w, node) => w.WriteInt32(node.Value));
-        writer.WriteInt32(FirstNewNode.Value);
-        writer.WriteList(Lost, static (w, node) => w.WriteBytes(SystemRecords.Encode(node)));
-        return writer.ToArray();
+        writer.WriteInt64(record.Term.Value);
+        writer.WriteList(record.Survivors, static (w, node) => w.WriteInt32(node.Value));
+        writer.WriteInt32(record.FirstNewNode.Value);
+        writer.WriteList(record.Lost, static (w, node) => w.WriteBytes(SystemRecords.Encode(node)));
     }
 
-    public static SystemRecoveryRecord Decode(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new CodecReader(bytes);
-        reader.ReadVersion("a system recovery record", 1);
-        var record = new SystemRecoveryRecord(
-            new(reader.ReadInt64()), reader.ReadList(static (ref r) => new NodeId(r.ReadInt32())), new(reader.ReadInt32()),
-            reader.ReadList(static (ref r) => SystemRecords.DecodeNode(r.ReadBytes())));
-        reader.ExpectEnd("a system recovery record");
-        return record;
-    }
+    private static SystemRecoveryRecord Read(ref CodecReader reader) => new(
+        new(reader.ReadInt64()), reader.ReadList(static (ref r) => new NodeId(r.ReadInt32())), new(reader.ReadInt32()),
+        reader.ReadList(static (ref r) => SystemRecords.DecodeNode(r.ReadBytes())));
 }

@@ -56,7 +56,7 @@ public sealed class SystemViewBuilder
     }
 
     // A leaseholder that does not know yet that its partition was removed may still publish a range. No replica of it remains, so the
-    // entry would count as a lost range for ever. A partition is created together with its first ranges, and its id is not used again.
+    // entry would always count as a lost range. A partition is created together with its first ranges, and its id is not used again.
     private SystemView WithoutOrphans(SystemView view)
     {
         var partitions = view.TablesByPartition;

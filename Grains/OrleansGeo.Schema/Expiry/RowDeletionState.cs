@@ -9,34 +9,28 @@ namespace OrleansGeo.Schema;
 /// <param name="Next">The first key, without a partition, that was not examined yet; null at the beginning.</param>
 internal sealed record RowDeletionState(long TableId, RowSelection Rows, ImmutableArray<(string Name, int Id)> Columns, Key? Next)
 {
-    private const byte Format = 1;
+    private static readonly RecordFormat<RowDeletionState> s_format = new("the state of a deletion", Write, Read);
 
     /// <summary>Encodes the state.</summary>
-    public ImmutableArray<byte> Encode()
+    public ImmutableArray<byte> Encode() => [.. s_format.Encode(this)];
+
+    /// <summary>Reads what <see cref="Encode"/> wrote; else <see cref="CodecException"/>.</summary>
+    public static RowDeletionState Decode(ReadOnlySpan<byte> bytes) => s_format.Decode(bytes);
+
+    private static void Write(CodecWriter writer, RowDeletionState state)
     {
-        var writer = new CodecWriter();
-        writer.WriteByte(Format);
-        writer.WriteInt64(TableId);
-        StoreCodec.Write(writer, Rows);
-        writer.WriteList(Columns, static (writer, column) =>
+        writer.WriteInt64(state.TableId);
+        StoreCodec.Write(writer, state.Rows);
+        writer.WriteList(state.Columns, static (writer, column) =>
         {
             writer.WriteString(column.Name);
             writer.WriteInt32(column.Id);
         });
-        writer.WriteOptional(Next?.Array);
-        return [.. writer.Written];
+        writer.WriteOptional(state.Next?.Array);
     }
 
-    /// <summary>Reads what <see cref="Encode"/> wrote; else <see cref="CodecException"/>.</summary>
-    public static RowDeletionState Decode(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new CodecReader(bytes);
-        reader.ReadVersion("the state of a deletion", Format);
-        var state = new RowDeletionState(
-            reader.ReadInt64(), StoreCodec.ReadRowSelection(ref reader),
-            reader.ReadList(static (ref reader) => (reader.ReadString(), reader.ReadInt32())),
-            reader.ReadOptionalBytes() is { } next ? new Key(next) : null);
-        reader.ExpectEnd("the state of a deletion");
-        return state;
-    }
+    private static RowDeletionState Read(ref CodecReader reader) => new(
+        reader.ReadInt64(), StoreCodec.ReadRowSelection(ref reader),
+        reader.ReadList(static (ref reader) => (reader.ReadString(), reader.ReadInt32())),
+        reader.ReadOptionalBytes() is { } next ? new Key(next) : null);
 }
