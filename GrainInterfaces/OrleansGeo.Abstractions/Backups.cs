@@ -4,7 +4,11 @@ namespace OrleansGeo;
 /// <param name="Location">The name of a backup location in the settings of the nodes.</param>
 /// <param name="Name">The name of the backup in that location, with the rules of database names.</param>
 [Encoded]
-public sealed record BackupRef(string Location, string Name);
+public sealed record BackupRef(string Location, string Name)
+{
+    /// <summary>The backup as the audit log names it.</summary>
+    internal string Path => $"{Location}/{Name}";
+}
 
 /// <summary>The data that a backup contains, and the locations for the rows of single regions.</summary>
 /// <param name="Database">The database.</param>

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using OrleansGeo.Localities;
 using OrleansGeo.Requests;
-using OrleansGeo.Rights;
 using OrleansGeo.Schema;
 
 namespace OrleansGeo.Hosting;
@@ -61,7 +60,7 @@ public sealed class Gateway : INodeGateway, IForwardingStore
     {
         var handler = _handlers.Of(request);
         var answer = RunAsync(handler.Name, request, handler.ExecuteAsync, options, cancellation);
-        return request.Right.Level == RightLevel.Admin ? AuditAsync(answer, request.Audit, options.Source) : answer;
+        return request.Audited is { } name ? AuditAsync(answer, name, options.Source) : answer;
     }
 
     private async Task<GeoResult<T>> AuditAsync<T>(Task<GeoResult<T>> answer, AuditName name, RequestSource? source)
@@ -142,7 +141,7 @@ public sealed class Gateway : INodeGateway, IForwardingStore
 
         var caller = options.Trace ?? NodeTraces.Ambient;
         var span = caller is null ? null : NodeTraces.Begin(operation, ActivityKind.Internal, caller.Value, _host);
-        scope = new(_host, options, session, cancellation) { Span = span, IdempotencyKey = options.IdempotencyKey };
+        scope = new(_host, options, session, cancellation) { Span = span };
         return error;
     }
 }

@@ -13,10 +13,10 @@ public static class SourceTree
     public static string Read(string path) => File.ReadAllText(PathOf(path));
 
     /// <summary>Returns the path of a project's assembly in the configuration of the tests. It may not be built.</summary>
-    public static string AssemblyOf(string projectFolder, string name)
+    public static string AssemblyOf(string projectFolder, string name, string? framework = null)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);
-        return Path.Combine(Root, projectFolder, "bin", output.Parent!.Name, output.Name, $"{name}.dll");
+        return Path.Combine(Root, projectFolder, "bin", output.Parent!.Name, framework ?? output.Name, $"{name}.dll");
     }
 
     private static string FindRoot()

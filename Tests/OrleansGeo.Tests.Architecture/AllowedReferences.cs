@@ -46,6 +46,7 @@ public static class AllowedReferences
     {
         ["Primitives"] = [],
         ["Security"] = [],
+        ["Generators"] = [],
         ["Abstractions"] = ["Primitives"],
         ["Consensus"] = ["Primitives"],
         ["Transactions"] = ["Primitives"],

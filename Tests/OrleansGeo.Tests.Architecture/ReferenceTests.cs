@@ -8,8 +8,7 @@ public sealed class ReferenceTests
         ["OrleansGeo.Hosting uses System.Threading.Thread"] = "PreciseTimers.cs",
     };
 
-    private static IEnumerable<ProjectFile> Product =>
-        Repository.Current.Projects.Where(project => !project.IsTest && !project.Path.StartsWith("eng/", StringComparison.Ordinal));
+    private static IEnumerable<ProjectFile> Product => Repository.Current.Projects.Where(project => !project.IsTest);
 
     [Fact]
     public void Project_files_have_only_allowed_references() =>

@@ -13,6 +13,9 @@ public sealed record ProjectFile(string Path, XElement Xml)
 
     public string? Kind => (string?)Xml.Descendants("ProjectKind").FirstOrDefault();
 
+    /// <summary>The target framework; null if it is that of all other projects.</summary>
+    public string? Framework => (string?)Xml.Descendants("TargetFramework").FirstOrDefault();
+
     /// <summary>The names of the referenced projects, except those that are only built before it.</summary>
     public IReadOnlyList<string> References =>
         [.. Xml.Descendants("ProjectReference")
@@ -67,7 +70,7 @@ public sealed class Repository
 
     /// <summary>Returns the assembly of a project, in the configuration of this test; null if it was not built.</summary>
     public static string? AssemblyOf(ProjectFile project) =>
-        SourceTree.AssemblyOf(project.Folder, project.Name) is var path && File.Exists(path) ? path : null;
+        SourceTree.AssemblyOf(project.Folder, project.Name, project.Framework) is var path && File.Exists(path) ? path : null;
 
     private static IEnumerable<string> Walk(string folder) =>
         Directory.EnumerateFiles(folder)

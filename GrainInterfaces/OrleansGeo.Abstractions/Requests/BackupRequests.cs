@@ -8,7 +8,7 @@ namespace OrleansGeo.Requests;
 [StoreOperation(45, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record BackUp(BackupSpec Spec) : StoreRequest<OperationInfo>
 {
-    public override AuditName Audit => new("createBackup", $"{Spec.Source.Database}/{Spec.Backup.Location}/{Spec.Backup.Name}");
+    protected override AuditName Audit => new("createBackup", $"{Spec.Source.Database}/{Spec.Backup.Path}");
 }
 
 [StoreOperation(46, StoreArea.Cluster, RightLevel.Read)]
@@ -17,31 +17,31 @@ internal sealed partial record ListBackups(string Location) : StoreRequest<Listi
 [StoreOperation(47, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record VerifyBackup(BackupRef Backup) : StoreRequest<OperationInfo>
 {
-    public override AuditName Audit => AuditOf($"{Backup.Location}/{Backup.Name}");
+    protected override AuditName Audit => AuditOf(Backup.Path);
 }
 
 [StoreOperation(48, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record DeleteBackup(BackupRef Backup) : StoreRequest<OperationInfo>
 {
-    public override AuditName Audit => AuditOf($"{Backup.Location}/{Backup.Name}");
+    protected override AuditName Audit => AuditOf(Backup.Path);
 }
 
 [StoreOperation(49, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record RestoreBackup(RestoreSpec Spec) : StoreRequest<OperationInfo>
 {
-    public override AuditName Audit => AuditOf($"{Spec.Database}/{Spec.Backup.Location}/{Spec.Backup.Name}");
+    protected override AuditName Audit => AuditOf($"{Spec.Database}/{Spec.Backup.Path}");
 }
 
 [StoreOperation(50, StoreArea.Catalog, RightLevel.Admin)]
 internal sealed partial record CopyTable(TableRef Table, string Name, HlcTimestamp? At) : TableRequest<OperationInfo>(Table)
 {
-    public override AuditName Audit => AuditOf($"{Subject}/{Name}");
+    protected override AuditName Audit => AuditOf($"{Subject}/{Name}");
 }
 
 [StoreOperation(51, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record SetBackupSchedule(BackupSchedule Schedule) : StoreRequest<BackupScheduleInfo>
 {
-    public override AuditName Audit => AuditOf(Schedule.Name);
+    protected override AuditName Audit => AuditOf(Schedule.Name);
 }
 
 [StoreOperation(52, StoreArea.Cluster, RightLevel.Read)]
@@ -50,5 +50,5 @@ internal sealed partial record ListBackupSchedules : StoreRequest<Listing<Backup
 [StoreOperation(53, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record DropBackupSchedule(string Schedule) : StoreRequest<BackupScheduleInfo>
 {
-    public override AuditName Audit => AuditOf(Schedule);
+    protected override AuditName Audit => AuditOf(Schedule);
 }

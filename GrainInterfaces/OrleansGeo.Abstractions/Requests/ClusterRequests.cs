@@ -26,19 +26,19 @@ internal sealed partial record GetSurvival : StoreRequest<SurvivalInfo>;
 [StoreOperation(6, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record SplitRange(long Range, ImmutableArray<Datum>? At) : StoreRequest<RangeInfo>
 {
-    public override AuditName Audit => AuditOf(Range.ToString(CultureInfo.InvariantCulture));
+    protected override AuditName Audit => AuditOf(Range.ToString(CultureInfo.InvariantCulture));
 }
 
 [StoreOperation(7, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record TransferLeader(long Range, string Node) : StoreRequest<RangeInfo>
 {
-    public override AuditName Audit => AuditOf(string.Create(CultureInfo.InvariantCulture, $"{Range}/{Node}"));
+    protected override AuditName Audit => AuditOf(string.Create(CultureInfo.InvariantCulture, $"{Range}/{Node}"));
 }
 
 [StoreOperation(31, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record ChangeNode(string Node, NodeLifecycleAction Action, bool IsWanted) : StoreRequest<NodeInfo>
 {
-    public override AuditName Audit => Action == NodeLifecycleAction.Drain
+    protected override AuditName Audit => Action == NodeLifecycleAction.Drain
         ? new(IsWanted ? "drainNode" : "undrainNode", Node)
         : new(IsWanted ? "decommissionNode" : "recommissionNode", Node);
 }

@@ -1,9 +1,9 @@
 namespace OrleansGeo.Requests;
 
-/// <summary>A store that passes requests on. It needs this one method instead of one for every operation.</summary>
+/// <summary>A store that handles all requests alike. It needs this one method instead of one for every operation.</summary>
 internal interface IForwardingStore : IGeoStore
 {
-    /// <summary>Makes a request on the store behind this one.</summary>
+    /// <summary>Executes a request, or passes it on to another store.</summary>
     Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
         where T : class;
 }

@@ -6,7 +6,7 @@ namespace OrleansGeo.Requests;
 [StoreOperation(25, StoreArea.Catalog, RightLevel.Admin)]
 internal sealed partial record ChangeDatabase(string Database, DatabaseChange Change) : DatabaseRequest<OperationInfo>(Database)
 {
-    public override AuditName Audit => Change switch
+    protected override AuditName Audit => Change switch
     {
         DatabaseChange.AddRegion add => new("addRegion", $"{Database}/{add.Region}"),
         DatabaseChange.DropRegion drop => new("dropRegion", $"{Database}/{drop.Region}"),
@@ -20,20 +20,20 @@ internal sealed partial record ChangeDatabase(string Database, DatabaseChange Ch
 [StoreOperation(26, StoreArea.Catalog, RightLevel.Admin)]
 internal sealed partial record MoveTable(TableRef Table, TableMove Move) : TableRequest<OperationInfo>(Table)
 {
-    public override AuditName Audit => new("changeTable", Subject);
+    protected override AuditName Audit => new("changeTable", Subject);
 }
 
 [StoreOperation(33, StoreArea.Catalog, RightLevel.Admin)]
 internal sealed partial record WorkOnIndex(TableRef Table, IndexWork Work) : TableRequest<OperationInfo>(Table)
 {
-    public override AuditName Audit =>
+    protected override AuditName Audit =>
         new(Work is IndexWork.Add ? "addIndex" : Work is IndexWork.Drop ? "dropIndex" : "verifyIndex", $"{Subject}/{Work.Name}");
 }
 
 [StoreOperation(56, StoreArea.Catalog, RightLevel.Admin)]
 internal sealed partial record ForbidNull(TableRef Table, string Column) : TableRequest<OperationInfo>(Table)
 {
-    public override AuditName Audit => new("changeColumn", $"{Subject}/{Column}");
+    protected override AuditName Audit => new("changeColumn", $"{Subject}/{Column}");
 }
 
 [StoreOperation(66, StoreArea.Catalog, RightLevel.Admin)]
@@ -48,7 +48,7 @@ internal sealed partial record GetOperation(string Id) : StoreRequest<OperationI
 [StoreOperation(29, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record SteerOperation(string Id, OperationCommand Command) : StoreRequest<OperationInfo>
 {
-    public override AuditName Audit => Command switch
+    protected override AuditName Audit => Command switch
     {
         OperationCommand.Pause => new("pauseOperation", Id),
         OperationCommand.Resume => new("resumeOperation", Id),

@@ -34,7 +34,7 @@ internal sealed partial record CreateTable(string Database, TableSpec Spec) : Da
 
     public override StoreOperation<TableInfo> Operation => Spec.Expiry is null ? Definition : WithExpiry;
 
-    public override AuditName Audit => AuditOf($"{Database}/{Spec.Name}");
+    protected override AuditName Audit => AuditOf($"{Database}/{Spec.Name}");
 
     public override void WriteContent(CodecWriter writer)
     {
@@ -64,7 +64,7 @@ internal sealed partial record ChangeTable(TableRef Table, TableChange Change) :
 [EncodedAs("TableWithHistory")]
 internal sealed partial record AlterTable(TableRef Table, TableAlteration Alteration) : TableRequest<TableInfo>(Table)
 {
-    public override AuditName Audit => Alteration switch
+    protected override AuditName Audit => Alteration switch
     {
         TableAlteration.DropColumn drop => new("dropColumn", $"{Subject}/{drop.Column}"),
         TableAlteration.RenameColumn rename => new("changeColumn", $"{Subject}/{rename.Column}"),
@@ -98,5 +98,5 @@ internal sealed partial record GetExpiry(TableRef Table) : TableRequest<ExpiryIn
 [StoreOperation(65, StoreArea.Catalog, RightLevel.Admin)]
 internal sealed partial record SetExpiry(TableRef Table, TableExpiry? Expiry) : TableRequest<ExpiryInfo>(Table)
 {
-    public override AuditName Audit => new(Expiry is null ? "removeExpiry" : "setExpiry", Subject);
+    protected override AuditName Audit => new(Expiry is null ? "removeExpiry" : "setExpiry", Subject);
 }

@@ -19,14 +19,17 @@ internal abstract record StoreRequest<T>
     /// <summary>The right that a caller needs.</summary>
     public virtual StoreRight Right => new(Operation.Level, null);
 
-    /// <summary>The request in the audit log, which has those that need the right of an administrator.</summary>
-    public virtual AuditName Audit => AuditOf(Subject);
+    /// <summary>The request in the audit log; null unless it needs the right of an administrator.</summary>
+    public AuditName? Audited => Right.Level == RightLevel.Admin ? Audit : null;
 
     /// <summary>Whether the request may have changed something when no answer arrives.</summary>
     public virtual bool Changes => Right.Level >= RightLevel.Write;
 
     /// <summary>Whether the request can be sent again after a failure, because it has no effect.</summary>
     public virtual bool IsRepeatable => !Changes;
+
+    /// <summary>The name of the request, if it is <see cref="Audited"/>.</summary>
+    protected virtual AuditName Audit => AuditOf(Subject);
 
     /// <summary>Appends the fields of the request, in the order in which the operation reads them.</summary>
     public abstract void WriteContent(CodecWriter writer);

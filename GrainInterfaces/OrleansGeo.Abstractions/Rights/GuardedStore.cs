@@ -43,9 +43,9 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
             return request.CallAsync(store, options with { Source = Source }, cancellation);
         }
 
-        if (needed.Level == RightLevel.Admin)
+        if (request.Audited is { } name)
         {
-            Log?.Changed(new(request.Audit.Operation, request.Audit.Target, StoreRight.RefusalCode, Source));
+            Log?.Changed(new(name.Operation, name.Target, StoreRight.RefusalCode, Source));
         }
 
         var refusal = new GeoError(GeoErrorKind.Invalid, StoreRight.RefusalCode, Refuse(needed));

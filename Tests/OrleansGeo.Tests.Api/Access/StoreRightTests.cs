@@ -113,7 +113,7 @@ public sealed class StoreRightTests : IDisposable
             Assert.Equal(right.IsOfDatabase ? Database : null, database);
 
             // The audit log has the requests that need the right of an administrator.
-            Assert.True(right.Right != Right.Admin || (audit.Operation == name && audit.Target.Length > 0), name);
+            Assert.Equal(right.Right == Right.Admin ? (name, true) : ("", false), (audit?.Operation ?? "", audit?.Target.Length > 0));
         }
 
         // REST checks this when it has read the body.
@@ -123,7 +123,7 @@ public sealed class StoreRightTests : IDisposable
     [Fact]
     public void Every_operation_has_a_right()
     {
-        var all = typeof(IGeoStore).Assembly.GetTypes().Where(static type => type.IsDefined(typeof(StoreOperationAttribute), false));
+        var all = typeof(IGeoStore).Assembly.GetTypes().Where(static type => !type.IsAbstract && IsRequest(type));
         Assert.Equal(
             all.Select(static type => type.Name).Order(StringComparer.Ordinal),
             s_operations.Select(static operation => operation.Type).Distinct().Order(StringComparer.Ordinal));
@@ -222,10 +222,13 @@ public sealed class StoreRightTests : IDisposable
         (await api.SendAsync("POST", Path, new byte[(17 * 1024 * 1024) + 1], type)).IsProblem(413, "body-too-large", "body");
     }
 
-    private static Operation Of<T>(StoreRequest<T> request, string endpoint)
-        where T : class => new(request.GetType().Name, request.Right, request.Audit, endpoint);
+    private static bool IsRequest(Type type) => type.BaseType is { IsGenericType: true } parent
+        && (parent.GetGenericTypeDefinition() == typeof(StoreRequest<>) || IsRequest(parent));
 
-    private sealed record Operation(string Type, StoreRight Right, AuditName Audit, string Endpoint);
+    private static Operation Of<T>(StoreRequest<T> request, string endpoint)
+        where T : class => new(request.GetType().Name, request.Right, request.Audited, endpoint);
+
+    private sealed record Operation(string Type, StoreRight Right, AuditName? Audit, string Endpoint);
 
     private sealed record Order(string Id);
 

@@ -23,15 +23,11 @@ internal static class StoreSamples
     }
 
     /// <summary>Returns the error of a request whose answer cannot be read.</summary>
-    public static GeoError ErrorWithoutAnswer(MethodInfo operation, Prng prng) => ErrorOf(Call(new(), operation, prng));
+    public static GeoError ErrorWithoutAnswer(MethodInfo operation, Prng prng) => ErrorOf(Call(new RecordingStore(), operation, prng));
 
     /// <summary>Returns the error with which a store refuses a request whose timeout is zero.</summary>
-    public static GeoError ErrorWithoutTime(IGeoStore store, MethodInfo operation) => ErrorOf(operation.Invoke(
-        store,
-        [
-            .. operation.GetParameters().Select(static parameter => parameter.ParameterType)
-                .Select(static type => type == typeof(RequestOptions) ? new RequestOptions(TimeSpan.Zero) : Argument(type, new(1))),
-        ])!);
+    public static GeoError ErrorWithoutTime(IGeoStore store, MethodInfo operation) =>
+        ErrorOf(Call(store, operation, new(1), new(TimeSpan.Zero)));
 
     /// <summary>Returns the encoded answer of a node with the given store.</summary>
     public static byte[] Answer(IGeoStore store, (StoreArea Area, byte[] Bytes) request) =>
@@ -43,8 +39,12 @@ internal static class StoreSamples
         return (GeoError)result.GetType().GetProperty(nameof(GeoResult<>.Error))!.GetValue(result)!;
     }
 
-    private static object Call(RecordingStore store, MethodInfo operation, Prng prng) =>
-        operation.Invoke(store, [.. operation.GetParameters().Select(parameter => Argument(parameter.ParameterType, prng))])!;
+    private static object Call(IGeoStore store, MethodInfo operation, Prng prng, RequestOptions? options = null) => operation.Invoke(
+        store,
+        [
+            .. operation.GetParameters().Select(static parameter => parameter.ParameterType)
+                .Select(type => type == typeof(RequestOptions) && options is not null ? options : Argument(type, prng)),
+        ])!;
 
     private static object? Argument(Type type, Prng prng) =>
         type == typeof(CancellationToken) ? CancellationToken.None
