@@ -296,7 +296,7 @@ public sealed class NodeHost : IDisposable
             // Until the node has a replica of the system range, it knows other nodes only from the answer to its request to join.
             NodeRecord? Find(NodeId id) =>
                 node?.System.Nodes.GetValueOrDefault(id) ?? members.FirstOrDefault(member => member.Id == id)
-                ?? node?.SystemRecovery?.Lost.FirstOrDefault(lost => lost.Id == id);
+                ?? node?.Exclusion.SystemRecovery?.Lost.FirstOrDefault(lost => lost.Id == id);
         }
         catch
         {

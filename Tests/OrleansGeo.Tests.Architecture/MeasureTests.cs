@@ -5,6 +5,17 @@ public sealed class MeasureTests
     /// <summary>Files that may be longer, with the reason.</summary>
     private static readonly Dictionary<string, string> s_longFiles = [];
 
+    /// <summary>Types that may be longer, with their own limits.</summary>
+    private static readonly Dictionary<string, int> s_longTypes = new()
+    {
+        // One state machine, whose rules all read the same term, log and configuration. Transcripts test it as a whole.
+        ["OrleansGeo.Consensus.Replica"] = 2_600,
+
+        // Each implements or tests every operation of IGeoStore.
+        ["OrleansGeo.Testing.Fixtures.GeoStoreConformance"] = 2_400,
+        ["OrleansGeo.Testing.Fixtures.ModelGeoStore"] = 1_400,
+    };
+
     private static IReadOnlyList<TextFile> Sources => Repository.Current.Sources;
 
     [Fact]
@@ -16,6 +27,24 @@ public sealed class MeasureTests
         Expect.Nothing(s_longFiles
             .Where(entry => entry.Value.Length < 20 || !Sources.Any(file => file.Path == entry.Key && Measures.LongFile(file).Any()))
             .Select(entry => $"{entry.Key} needs no exception, or the exception needs a reason"));
+
+    [Fact]
+    public void Types_are_short_enough_with_all_their_files()
+    {
+        var types = Measures.LongTypes(Sources);
+        Expect.Nothing(types.Where(type => type.Value > s_longTypes.GetValueOrDefault(type.Key))
+            .Select(type => $"{type.Key} has {type.Value} lines; divide it by its state"));
+        Expect.Nothing(s_longTypes.Keys.Except(types.Keys).Select(name => $"{name} needs no exception"));
+    }
+
+    [Theory]
+    [InlineData("Grains/A/B.cs", 1)]
+    [InlineData("Grains/Other/B.cs", 0)]
+    public void The_files_of_a_partial_type_count_together(string second, int findings)
+    {
+        var text = "internal sealed partial class C\n" + new string('\n', 500);
+        Assert.Equal(findings, Measures.LongTypes([new("Grains/A/A.cs", text), new(second, text)]).Count);
+    }
 
     [Fact]
     public void Lines_are_short_enough() =>

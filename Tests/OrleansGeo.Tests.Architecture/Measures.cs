@@ -9,10 +9,20 @@ namespace OrleansGeo.Tests.Architecture;
 public static partial class Measures
 {
     public const int FileLines = 500;
+    public const int TypeLines = 1_000;
     public const int Columns = 140;
 
     public static IEnumerable<string> LongFile(TextFile file) =>
         LinesOf(file) is var lines && lines > FileLines ? [$"{file.Path} has {lines} lines; the limit is {FileLines}"] : [];
+
+    /// <summary>
+    /// Returns the partial types that are too long with all their files, as <c>Project.Type</c> with the number of lines.
+    /// </summary>
+    public static Dictionary<string, int> LongTypes(IEnumerable<TextFile> files) => files
+        .SelectMany(static file => PartialType().Matches(file.Text)
+            .Select(match => (Name: $"{file.Path.Split('/')[1]}.{match.Groups["name"].Value}", Lines: LinesOf(file))))
+        .AggregateBy(static part => part.Name, 0, static (lines, part) => lines + part.Lines)
+        .Where(static type => type.Value > TypeLines).ToDictionary();
 
     public static IEnumerable<string> LongLines(TextFile file) =>
         Find(file, line => line.Length > Columns, $"has more than {Columns} columns");
@@ -48,6 +58,10 @@ public static partial class Measures
 
     [GeneratedRegex(@"^\s*(\w+\s+)*(class|struct|record|interface|enum)\s+\w*(Helper|Manager|Util|Utility|Utilities)s?\b")]
     private static partial Regex EmptyName();
+
+    [GeneratedRegex(@"^(\w+ )*partial (class|interface|struct|record( struct)?) (?<name>\w+)",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    private static partial Regex PartialType();
 
     [GeneratedRegex(@"\b(Task|ValueTask|await|async|lock|TimeProvider|DateTime|DateTimeOffset|Stopwatch|CancellationToken|Prng)\b")]
     private static partial Regex Waiting();

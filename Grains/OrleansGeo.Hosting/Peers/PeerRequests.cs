@@ -50,13 +50,13 @@ public sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits lim
     /// </summary>
     public async Task<byte[]> AnswerAsync(Envelope envelope, RangeRequest request, CancellationToken cancellation)
     {
-        if (!node.TryAccept(envelope.From, request))
+        if (!node.IncomingRequests.TryAccept(envelope.From, request))
         {
             return Encode(envelope, request, new RangeOutcome.Expired(false), node.Id);
         }
 
         var timeout = TimeSpan.FromMicroseconds(request.TimeoutMicros);
-        var result = await node.CallAsync(
+        var result = await node.Calls.CallAsync(
             node.Id, request.Range, request.Operation, timeout, request.Trace?.ToContext(), cancellation);
         return result.Failure == CallFailure.NoAnswer
             ? throw new TimeoutException("the range did not answer before the timeout")

@@ -10,7 +10,7 @@ internal readonly record struct GlobalReadLease(MonoTime Until, HlcTimestamp Cei
 /// <summary>
 /// Leases that let one replica in each other region serve strong reads of a global range: the regional read replica. Two nodes exchange the
 /// leases of all their ranges at once. <see cref="Replica.GrantReads"/> decides which log entries wait for which replica, and explains why
-/// this is safe with leader leases. RangeReplica.GlobalReads.cs explains how a read is answered.
+/// this is safe with leader leases. <see cref="GlobalReadReplica"/> explains how a read is answered.
 /// <para>
 /// <b>Time.</b> A regional read replica requests its leases a few times a second. A lease lasts as long as the leaders' own leases still
 /// had to run when the leaders answered, less the drift of two clocks. The requesting node counts this time on its own clock, from the
@@ -129,7 +129,7 @@ internal sealed class GlobalReadLeases
         var until = now.AddMicros(_node.Options.SupportMicros);
         foreach (var (range, replica) in _global.ToArray())
         {
-            if (_node.Ask(
+            if (_node.Supervisor.Ask(
                 replica, to, (replica, to) => MayGrant(replica, to, ceiling, now) ? replica.Core.GrantReads(to, now) : null) is { } grant)
             {
                 until = MonoTime.Min(until, grant.Until);
@@ -202,8 +202,9 @@ internal sealed class GlobalReadLeases
         }
 
         // An update may arrive before the entries that it names. Until they are appended here, the previous lease stays valid.
-        GlobalReadLease? lease = replica.HasAppended(entry.Index, entry.Term) ? received.Current
-            : entry.Since == received.Sequence && entry.Before is { } before && replica.HasAppended(before, entry.Term) ? received.Previous
+        GlobalReadLease? lease = replica.Log.HasAppended(entry.Index, entry.Term) ? received.Current
+            : entry.Since == received.Sequence && entry.Before is { } before && replica.Log.HasAppended(before, entry.Term)
+            ? received.Previous
             : null;
         return lease is { } found && found.Until > _node.Clock.Mono() ? lease : null;
     }
@@ -217,7 +218,7 @@ internal sealed class GlobalReadLeases
     // Grant to one node of a region at a time, so that no more than one can delay a write. Leave out a range whose own lease is about to
     // end: it would shorten the leases of all other ranges.
     private bool MayGrant(RangeReplica replica, NodeId to, HlcTimestamp ceiling, MonoTime now) =>
-        replica.Leads && replica.IsDurablyGlobal && replica.Core.Bound >= ceiling
+        replica.Leads && replica.GlobalReads.IsDurablyGlobal && replica.Core.Bound >= ceiling
         && replica.Core.LeaseUntil(now).MicrosSince(now) >= _node.Options.SupportMicros / 2 && IsReaderFor(replica, to, _node.Id)
         && !replica.Core.HoldsGrantBeside(to, _areInOneRegion, now);
 

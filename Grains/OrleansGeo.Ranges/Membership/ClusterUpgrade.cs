@@ -80,7 +80,7 @@ internal sealed class ClusterUpgrade(Node node)
         var id = new byte[InstanceIdBytes];
         node.Prng.Fill(id);
         KeyWrite write = new(WriteKind.Put, SystemKeys.InstanceId, SystemRecords.EncodeInstanceId(id), Precondition.Absent);
-        return CallAsync(node.SystemWrite(write));
+        return CallAsync(node.SystemRange.CreateWrite(write));
     }
 
     // Every join changes the counter of nodes. So the write fails if a node has joined that was not asked.
@@ -91,7 +91,8 @@ internal sealed class ClusterUpgrade(Node node)
             && SystemRecords.DecodeVersion(version.Value) < ClusterVersions.Newest && node.Peers.All(ReadsNewest))
         {
             var unchanged = KeyCheck.AsFound(version.Key, version.Version).Precondition;
-            var write = node.SystemWrite(new(WriteKind.Put, version.Key, SystemRecords.Encode(ClusterVersions.Newest), unchanged));
+            var write = node.SystemRange.CreateWrite(
+                new(WriteKind.Put, version.Key, SystemRecords.Encode(ClusterVersions.Newest), unchanged));
             await CallAsync(write with { Checks = [KeyCheck.AsFound(lastNode.Key, lastNode.Version)] });
         }
 
@@ -99,5 +100,5 @@ internal sealed class ClusterUpgrade(Node node)
     }
 
     private Task<CallResult> CallAsync(RangeOperation operation) =>
-        node.CallAsync(node.Id, SystemKeys.RangeId, operation, s_timeout, null, CancellationToken.None);
+        node.Calls.CallAsync(node.Id, SystemKeys.RangeId, operation, s_timeout, null, CancellationToken.None);
 }

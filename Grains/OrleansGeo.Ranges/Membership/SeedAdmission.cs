@@ -88,7 +88,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
             _isGranted = true;
             var batch = new WriteBatch();
             batch.Delete(LocalKeys.PendingDisk);
-            node.WriteDurably(batch, () =>
+            node.Turns.WriteDurably(batch, () =>
             {
                 // A later refusal proves nothing: its sender may know this node from the heartbeats that begin now.
                 _disk = null;
@@ -139,7 +139,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
 
         var batch = new WriteBatch();
         NodeStore.PutDisk(batch, LocalKeys.DiskOf(seed), disk);
-        node.WriteDurably(batch, () => Send(seed, SeedAdmissionKind.Granted, disk));
+        node.Turns.WriteDurably(batch, () => Send(seed, SeedAdmissionKind.Granted, disk));
         if (known is null && IsPending)
         {
             // The asking seed has just started, so it did not receive this node's earlier requests.

@@ -88,11 +88,11 @@ internal sealed class GroupCommitBatch(Node node)
         if (ReloadsSystem)
         {
             ReloadsSystem = false;
-            node.LoadSystemView();
+            node.SystemRange.Load();
         }
         else
         {
-            node.ApplySystemChanges(_systemChanges);
+            node.SystemRange.Apply(_systemChanges);
         }
 
         _systemChanges.Clear();
@@ -102,7 +102,7 @@ internal sealed class GroupCommitBatch(Node node)
         for (var i = 0; i < _answers.Count; i++)
         {
             var (replica, request, outcome) = _answers[i];
-            node.Enter(replica, (request, outcome), static (replica, answer) => replica.Answer(answer.request, answer.outcome));
+            node.Enter(replica, (request, outcome), static (replica, answer) => replica.Sequencer.Finish(answer.request, answer.outcome));
         }
 
         _answers.Clear();
@@ -114,7 +114,7 @@ internal sealed class GroupCommitBatch(Node node)
         _replies.Clear();
         for (var i = 0; i < _serving.Count; i++)
         {
-            node.Enter(_serving[i], 0, static (replica, _) => replica.ServeAfterTurn());
+            node.Enter(_serving[i], 0, static (replica, _) => replica.Requests.ServeAfterTurn());
         }
 
         _serving.Clear();
@@ -126,7 +126,7 @@ internal sealed class GroupCommitBatch(Node node)
         {
             node.Counters.StorageBytesWritten += Batch.Bytes;
             node.Storage.Write(Batch);
-            node.Newest.Apply(Batch);
+            node.Rows.Newest.Apply(Batch);
             Batch.Clear();
         }
     }

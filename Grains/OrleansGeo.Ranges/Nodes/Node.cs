@@ -1,41 +1,22 @@
 using OrleansGeo.Consensus;
+using OrleansGeo.Placement;
 using OrleansGeo.Storage;
-using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 
 /// <summary>
 /// One node. It hosts replicas of ranges on one storage engine, exchanges heartbeats with every other node, and answers requests. All its
-/// work runs on the one scheduler that it was given, in turns. Inputs (messages, timers, calls) go to the cores. At the end of a turn the
-/// node performs all their effects together, with one write and one sync for all ranges. Time and random numbers are injected, too, so the
-/// same code runs in the simulator.
+/// work runs on the one scheduler that it was given, in turns (<see cref="NodeTurns"/>). Time and random numbers are injected, too, so the
+/// same code runs in the simulator. This class connects the parts of a node; each part owns its state.
 /// <para>
 /// A failed write or sync stops the node permanently. So does every exception outside the work of a replica (<see cref="Guard"/>). An
 /// exception in the work of a replica stops that replica alone: all work enters it through <see cref="Enter"/>.
 /// </para>
 /// </summary>
-public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
+public sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVoterView, IDisposable
 {
-    // A turn in which replicas keep creating work for each other would never end.
-    private const int RoundsMax = 1_000;
-
-    private readonly ReplicaTable _replicas = new();
-    private readonly Dictionary<RangeId, HardState> _removed = [];
-    private readonly List<RangeReplica> _removals = [];
     private readonly NodeScheduler _scheduler;
-    private readonly GroupCommitBatch _turn;
-    private List<RangeReplica> _dirty = [];
-    private List<RangeReplica> _draining = [];
-    private SyncWork _spareSync = new();
-    private HlcTimestamp _storedLimit;
-    private MonoTime _lastSync;
-    private NodeStatistics? _statistics;
-    private NodeStatisticsCollector? _collector;
-    private MonoTime _collectAt;
-    private long _collectMicros;
-    private bool _turnScheduled;
-    private bool _syncing;
-    private bool _stopped;
+    private readonly IncomingMessages _incoming;
 
     private Node(NodeOptions options, NodeIdentity identity, Incarnation incarnation, HlcTimestamp limit, NodeParts parts)
     {
@@ -43,13 +24,28 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         Identity = identity;
         Incarnation = incarnation;
         Storage = parts.Storage;
-        Newest = new(Storage, Mvcc, options.NewestVersionsBytes);
+        Rows = new(Storage, options.NewestVersionsBytes);
         _scheduler = parts.Scheduler;
         Prng = new(parts.Seed);
         Clock = new(parts.Time, limit);
         Messages = new(identity.Node, incarnation, parts.Transport);
         Timers = new(Clock, parts.Scheduler, Fail);
-        _timeouts = new(Clock, Timers, _calls.ContainsKey, FailCall);
+        Turns = new(this, parts.Scheduler);
+        SystemRange = new(this, parts.Scheduler);
+        Calls = new(this, parts.Scheduler);
+        _incoming = new(this);
+        IncomingRequests = new(this);
+        Supervisor = new(this);
+        Creation = new(this);
+        Removal = new(this);
+        Overlaps = new(this);
+        Publisher = new(this);
+        Housekeeping = new(this);
+        Heartbeats = new(this, limit);
+        PeerClocks = new(this);
+        Draining = new(this);
+        QuorumRecoveries = new(this);
+        Exclusion = new(this);
         Closed = new(this);
         GlobalReadLeases = new(this);
         Snapshots = new(this);
@@ -57,16 +53,11 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         GarbageCollector = new(this);
         Rebalancer = new(this);
         Space = new(this);
-        _rangeIds = new(parts.Time);
+        RangeIds = new(this);
         Upgrade = new(this);
         ClockMeasurement = new(this);
         Admission = new(this, BeginWork);
         Health = new(this);
-        _turn = new(this);
-        _lastCall = incarnation.Value << 40;
-        _storedLimit = limit;
-        _storedRecovery = NodeStore.ReadSystemRecovery(Storage);
-        _lastSync = Clock.Mono();
         Events = parts.Events;
         Metrics = parts.Metrics;
         var settings = new LivenessSettings
@@ -91,9 +82,41 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
     public Incarnation Incarnation { get; }
 
     /// <summary>True after the node has stopped, by request or because of a failure.</summary>
-    public bool IsStopped => _stopped;
+    public bool IsStopped { get; private set; }
+
+    public SystemView System => SystemRange.View;
+
+    public NodeRecord Self =>
+        System.Nodes.TryGetValue(Id, out var record) ? record : new(Id, Options.Name, Options.Region, Options.Zone, null);
+
+    public TimeSpan SupportDuration => TimeSpan.FromMicroseconds(Options.SupportMicros);
+
+    public long ClosedTargetMs => Options.ClosedTargetMs;
+
+    public long VersionRetentionMs => Options.VersionRetentionMs;
+
+    public long OpenTransactionBytesMax => Options.OpenTransactionBytesMax;
+
+    public TimeProvider Time => Clock.Time;
+
+    public ReadOnlyMemory<byte> TokenSecret => Identity.TokenSecret;
+
+    public NodeMetrics? Metrics { get; }
+
+    /// <summary>The gateway of this node. Other nodes call it for transactions that were begun here.</summary>
+    public INodeGateway? Gateway { get; set; }
+
+    /// <summary>Sends requests to other nodes; null if they are sent with the node's other messages.</summary>
+    public IRequestTransport? Requests { get; set; }
+
+
+    internal ReplicaTable Replicas { get; } = new();
+
+    internal IReadOnlyList<NodeId> Peers => SystemRange.Peers;
 
     internal IStorageEngine Storage { get; }
+
+    internal RowStorage Rows { get; }
 
     internal StoreLiveness Liveness { get; }
 
@@ -101,7 +124,48 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
 
     internal NodeTimers Timers { get; }
 
+    internal Prng Prng { get; }
+
+    internal INodeEvents Events { get; }
+
+    internal NodeCounters Counters { get; } = new();
+
     internal MessageBatcher Messages { get; }
+
+    internal NodeTurns Turns { get; }
+
+    /// <summary>The effects that the current turn collects.</summary>
+    internal GroupCommitBatch Turn => Turns.Current;
+
+    internal LocalSystemRange SystemRange { get; }
+
+    internal OutgoingCalls Calls { get; }
+
+    internal IncomingRequests IncomingRequests { get; }
+
+    internal ReplicaSupervisor Supervisor { get; }
+
+    internal ReplicaCreation Creation { get; }
+
+    internal ReplicaRemoval Removal { get; }
+
+    internal ReplicaOverlaps Overlaps { get; }
+
+    internal DirectoryPublisher Publisher { get; }
+
+    internal RangeIdAllocator RangeIds { get; }
+
+    internal Housekeeping Housekeeping { get; }
+
+    internal Heartbeats Heartbeats { get; }
+
+    internal PeerClocks PeerClocks { get; }
+
+    internal NodeDraining Draining { get; }
+
+    internal QuorumRecoveries QuorumRecoveries { get; }
+
+    internal NodeExclusion Exclusion { get; }
 
     internal ClosedTimestamps Closed { get; }
 
@@ -125,35 +189,21 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
 
     internal ReplicaHealth Health { get; }
 
-    internal Prng Prng { get; }
-
-    internal INodeEvents Events { get; }
-
-    internal NodeCounters Counters { get; } = new();
-
-    /// <summary>The latest statistics; null before they were first collected, and while the node is not watched.</summary>
-    internal NodeStatistics? Figures => Volatile.Read(ref _statistics);
-
+    /// <summary>The number of scans for changes that wait for <see cref="RunBesideAsync"/>.</summary>
+    internal int ScansBeside { get; set; }
     NodeCounters IMeasuredNode.Counters => Counters;
 
-    NodeStatistics? IMeasuredNode.Figures => Figures;
+    NodeStatistics? IMeasuredNode.Figures => Housekeeping.Figures;
 
-    internal MvccReader Mvcc { get; } = new();
+    HlcTimestamp IGatewayHost.Clock => Clock.Peek();
 
-    /// <summary>Reads single rows.</summary>
-    internal NewestVersions Newest { get; }
+    HlcTimestamp IGatewayHost.WallTime => HlcTimestamp.FromMillis(Clock.PhysicalMillis());
 
-    internal CodecWriter Scratch { get; } = new(1024);
+    HlcTimestamp IGatewayHost.GlobalWriteTimestamp => GlobalReadLeases.NextWriteTimestamp();
 
-    /// <summary>The effects that the current turn collects. Only the simulator reads them from outside.</summary>
-    internal GroupCommitBatch Turn => _turn;
+    long IGatewayHost.AppliedEntries => Counters.Applied;
 
-    /// <summary>Reused for each command that is about to be proposed. Propose it before anything else is evaluated.</summary>
-    internal TransactCommand ScratchCommand { get; } = new();
-
-    internal IReadOnlyList<NodeId> Peers { get; private set; } = [];
-
-    internal ReplicaTable Replicas => _replicas;
+    Prng IGatewayHost.Prng => Prng;
 
     /// <summary>
     /// Opens a node on storage that <see cref="NodeStore.InitialiseAsync"/> prepared, and starts it. Called on the node's scheduler.
@@ -164,7 +214,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         var identity = NodeStore.ReadIdentity(parts.Storage, options.Name);
         var incarnation = await NodeStore.RaiseIncarnationAsync(parts.Storage);
         var node = new Node(options, identity, incarnation, NodeStore.ReadLimit(parts.Storage), parts);
-        node.Load();
+        node.Creation.Load();
         node.Admission.Start();
         node.ScheduleTurn();
         node.Metrics?.Show(node);
@@ -174,113 +224,111 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
     /// <summary>Processes an envelope that arrived.</summary>
     public void Receive(Envelope envelope)
     {
-        if (!_stopped)
+        if (!IsStopped)
         {
-            Guard(envelope, static (node, envelope) => node.Take(envelope));
+            Guard(envelope, static (node, envelope) => node._incoming.Receive(envelope));
         }
     }
 
-    private void BeginWork()
+    public Task<CallResult> CallAsync(
+        NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, CancellationToken cancellation) =>
+        Calls.CallAsync(to, range, operation, timeout, NodeTraces.Ambient, cancellation);
+
+    public Task AwaitSystemAsync(LogIndex applied, CancellationToken cancellation) => SystemRange.AwaitAsync(applied, cancellation);
+
+    /// <inheritdoc cref="NodeDraining.Drain"/>
+    public int Drain() => Draining.Drain();
+
+    public Task<T> RunBesideAsync<T>(Func<T> work) => _scheduler.RunBesideAsync(work);
+
+    public bool TryObserve(HlcTimestamp timestamp) => Clock.TryObserve(timestamp);
+
+    public long? LastHeardMicros(NodeId node) => node == Id ? 0 : Liveness.LastHeardMicros(node, Clock.Mono());
+
+    public long? RttMicros(NodeId node) => node == Id ? 0 : Liveness.MeasuredRttMicros(node);
+
+    public bool IsLive(NodeId node) => node == Id || Liveness.Hears(node, Clock.Mono());
+
+    public bool IsDraining(NodeId node) => Liveness.Drains(node);
+
+    /// <inheritdoc />
+    public bool IsFit(RangeId range, NodeId member) => Health.IsFit(range, member);
+
+    public NodeStatus StatusOf(NodeId node) => Rebalancer.NodeStatuses.Of(node);
+
+    public Incarnation? IncarnationOf(NodeId node) => node == Id ? Incarnation : Messages.IncarnationOf(node);
+
+    public NodeId LeaderHint(RangeId range) => Replicas.TryGetValue(range, out var replica) ? replica.Core.Leader : NodeId.None;
+
+    public LocalReplicaStatus? LocalReplica(RangeId range)
     {
-        var now = Clock.Mono();
-        ClockMeasurement.Run();
-        ScheduleLiveness();
-        Timers.At(now.AddMicros(Options.ClosedPublishMicros), PublishClosed);
-        Timers.At(now.AddMicros(Options.GlobalReadLeaseMicros), RequestGlobalReadLeases);
-        Timers.At(now.AddMicros(Options.HousekeepingMicros), RunHousekeeping);
+        if (!Replicas.TryGetValue(range, out var replica) || replica.Descriptor is not { } descriptor || replica.Stopped
+            || replica.Core.IsLogOnly)
+        {
+            return null;
+        }
+
+        var (resolved, age) = replica.Timestamps.Resolved();
+        return new(
+            descriptor, replica.Core.Leader, replica.Core.Term, replica.MayServe(), replica.Applied, replica.Data.BelowIntents(resolved),
+                age,
+            replica.Data.SizeBytes)
+        {
+            ServesGlobalReads = replica.GlobalReads.IsServing,
+        };
     }
 
-    private void Take(Envelope envelope)
-    {
-        Invariant.Holds(envelope.To == Id);
-        if (Excludes(envelope.From))
-        {
-            TellExcluded(envelope);
-            return;
-        }
+    /// <summary>Returns the ranges that have a replica on this node.</summary>
+    public IReadOnlyCollection<RangeId> ReplicasHere() => Replicas.Keys;
 
-        Admission.Check(envelope);
-        if (Admission.IsPending && envelope.Messages is not [SeedAdmissionMessage or ClockReport])
-        {
-            return;
-        }
-
-        foreach (var message in envelope.Liveness)
-        {
-            ObserveClock(message);
-            Messages.NoteIncarnation(message.From, message.Incarnation);
-            Liveness.Receive(message, Clock.Mono(), Clock.Peek());
-        }
-
-        foreach (var message in envelope.Consensus)
-        {
-            StopIfRecoveryWasMissed(message);
-            if (Space.MustIgnore(message))
-            {
-                Space.NoteIgnored(message);
-            }
-            else if (ReplicaFor(message) is { } replica)
-            {
-                Enter(replica, message, static (replica, message) => replica.Receive(message));
-            }
-        }
-
-        var isFirstCopy = envelope.Messages.Count > 0 && IsFirstCopy(envelope);
-        foreach (var message in envelope.Messages)
-        {
-            if (isFirstCopy || message is not RangeRequest)
-            {
-                Receive(envelope.From, message);
-            }
-        }
-
-        if (envelope.Liveness.Count > 0)
-        {
-            BoundsMayHaveMoved();
-        }
-
-        if (!Liveness.Effects.IsEmpty)
-        {
-            ScheduleTurn();
-        }
-    }
+    /// <summary>Describes each replica in one line, for debugging.</summary>
+    public IEnumerable<string> DescribeReplicas() => Replicas.Values.Select(replica =>
+        $"{Id} {replica.Id} {replica.Core.Role} in {replica.Core.Term}, leader {replica.Core.Leader}, applied {replica.Applied} of "
+        + $"{replica.Core.CommitIndex}/{replica.Core.LastIndex}, promise {replica.Core.HardState}, "
+        + $"generation {replica.Descriptor?.Generation}, {Describe(replica.Core.Configuration)}"
+        + (replica.Core.IsLogOnly ? " log only" : string.Empty) + (replica.Descriptor?.Merge is { } merge ? $" {merge}" : string.Empty)
+        + $"{(replica.Stopped ? " stopped" : string.Empty)}{(replica.Core.IsTransferring ? " transferring" : string.Empty)}"
+        + (replica.Core.IsLeader ? $", {replica.Requests.DescribeLeadership()}" : string.Empty));
 
     /// <summary>Stops the node at once: it sends, writes and answers nothing more, as if the process had died.</summary>
     public void Dispose()
     {
-        if (_stopped)
+        if (IsStopped)
         {
             return;
         }
 
-        _stopped = true;
+        IsStopped = true;
         Metrics?.Hide(this);
         Timers.Dispose();
         Snapshots.Dispose();
-        FailCalls();
+        Calls.FailAll();
     }
+
+    HlcTimestamp IGatewayHost.NextTimestamp() => Clock.Now();
+
+    HlcTimestamp IGatewayHost.ClockAgo(long millis) => Clock.Ago(millis);
+
+    IBackupLocation? IGatewayHost.BackupLocation(string name) => Options.BackupLocations.GetValueOrDefault(name);
+
+    string IVoterView.RegionOf(NodeId voter) => System.Nodes.TryGetValue(voter, out var record) ? record.Region : string.Empty;
+
+    long IVoterView.RttMicros(NodeId voter) => Liveness.RttMicros(voter);
+
+    bool IVoterView.IsLeaving(NodeId voter) => StatusOf(voter) is NodeStatus.Draining or NodeStatus.Leaving;
+
+    bool IVoterView.IsSilent(NodeId voter) => LastHeardMicros(voter) is not null && !IsLive(voter);
 
     /// <summary>Closes storage. Call it after <see cref="Dispose"/> if the process continues.</summary>
     internal void Close() => Storage.Dispose();
 
-    internal void MarkDirty(RangeReplica replica)
-    {
-        if (!replica.IsDirty)
-        {
-            replica.IsDirty = true;
-            _dirty.Add(replica);
-            ScheduleTurn();
-        }
-    }
+    /// <inheritdoc cref="ReplicaSupervisor.Enter"/>
+    internal void Enter<T>(RangeReplica replica, T input, Action<RangeReplica, T> work) => Supervisor.Enter(replica, input, work);
 
-    internal void ScheduleTurn()
-    {
-        if (!_turnScheduled && !_stopped)
-        {
-            _turnScheduled = true;
-            _scheduler.Post(static node => ((Node)node!).Guard(0, static (node, _) => node.RunTurn()), this);
-        }
-    }
+    internal void ScheduleTurn() => Turns.Schedule();
+
+    /// <inheritdoc cref="IncomingRequests.Reply"/>
+    internal void Reply(Caller caller, RangeOutcome outcome) => IncomingRequests.Reply(caller, outcome);
 
     internal void Send(NodeId to, NodeMessage message)
     {
@@ -298,7 +346,7 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
                 Messages.Add(message);
             }
         }
-        else if (_replicas.TryGetValue(message.Range, out var replica) && !replica.Stopped)
+        else if (Replicas.TryGetValue(message.Range, out var replica) && !replica.Stopped)
         {
             Enter(replica, message, static (replica, message) => replica.Receive(message));
         }
@@ -310,175 +358,60 @@ public sealed partial class Node : IEnvelopeReceiver, IMeasuredNode, IDisposable
         ScheduleTurn();
     }
 
-    /// <summary>Writes records of the node itself, and runs an action when they are durable. Call it outside of turns.</summary>
-    internal void WriteDurably(WriteBatch batch, Action then)
+    /// <summary>Runs a piece of the node's work. Stops the node if it throws: its state or its storage can no longer be trusted.</summary>
+    internal void Guard<T>(T input, Action<Node, T> work)
     {
-        Storage.Write(batch);
-        _turn.Sync.Actions.Add(then);
-        _turn.NeedsSync();
-        ScheduleTurn();
+        try
+        {
+            work(this, input);
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
     }
 
     /// <summary>Stops the node because its storage or its own state can no longer be trusted.</summary>
     internal void Fail(Exception reason)
     {
-        if (!_stopped)
+        if (!IsStopped)
         {
             Events.NodeFailed(this, reason);
             Dispose();
         }
     }
 
-    private void RunTurn()
+    private static string Describe(Configuration? members) => members is null
+        ? "empty"
+        : $"[{string.Join(',', members.Voters)}|{string.Join(',', members.OutgoingVoters)}|{string.Join(',', members.NonVoters)}]";
+
+    private void BeginWork()
     {
-        _turnScheduled = false;
-        if (_stopped)
+        var now = Clock.Mono();
+        ClockMeasurement.Run();
+        Heartbeats.Schedule();
+        Timers.At(now.AddMicros(Options.ClosedPublishMicros), PublishClosed);
+        Timers.At(now.AddMicros(Options.GlobalReadLeaseMicros), RequestGlobalReadLeases);
+        Timers.At(now.AddMicros(Options.HousekeepingMicros), Housekeeping.Run);
+    }
+
+    private void PublishClosed()
+    {
+        if (IsStopped)
         {
             return;
         }
 
-        DrainLiveness();
-        for (var round = 0; _dirty.Count > 0 || _removals.Count > 0; round++)
-        {
-            Invariant.Holds(round < RoundsMax);
-            (_dirty, _draining) = (_draining, _dirty);
-            foreach (var replica in _draining)
-            {
-                Enter(replica, _turn, static (replica, turn) => replica.Drain(turn));
-            }
-
-            _draining.Clear();
-            RemoveReplicas();
-        }
-
-        _created.Clear();
-        _absorbed.Clear();
-        if (!_stopped)
-        {
-            _turn.Complete();
-        }
-
-        // Storage may have failed in this turn. Then the node sends nothing more.
-        if (!_stopped)
-        {
-            Messages.Flush();
-            if (_turn.Sync.IsNeeded && !_syncing)
-            {
-                _ = SyncAsync(_turn.TakeSync(_spareSync));
-            }
-        }
+        Timers.At(Clock.Mono().AddMicros(Options.ClosedPublishMicros), PublishClosed);
+        Closed.Publish();
     }
 
-    /// <summary>Runs one step of a replica's garbage collection, into the batch of the next turn. True if there is more to do.</summary>
-    internal bool CollectGarbageStep(RangeReplica replica, CodecWriter buffer)
+    private void RequestGlobalReadLeases()
     {
-        var more = Ask(replica, buffer, (replica, buffer) => replica.CollectGarbageStep(_turn.Batch, buffer));
-        ScheduleTurn();
-        return more;
-    }
-
-    // Only one sync runs at a time. Work that arrives meanwhile shares the next one. A sync takes work only at the end of a turn, when all
-    // of it is written.
-    private async Task SyncAsync(SyncWork work)
-    {
-        _syncing = true;
-        var began = Clock.Mono();
-        try
+        if (!IsStopped)
         {
-            await Storage.SyncAsync();
-            _syncing = false;
-            if (!_stopped)
-            {
-                _lastSync = Clock.Mono();
-                Metrics?.Synced(_lastSync.MicrosSince(began));
-                Perform(work);
-                work.Clear();
-                _spareSync = work;
-            }
+            Timers.At(Clock.Mono().AddMicros(Options.GlobalReadLeaseMicros), RequestGlobalReadLeases);
+            GlobalReadLeases.Ask();
         }
-        catch (Exception failure)
-        {
-            // Some of the work is done, and it is unknown which. A later message could leave before its data is durable.
-            Fail(failure);
-        }
-    }
-
-    private void Perform(SyncWork work)
-    {
-        foreach (var message in work.Messages)
-        {
-            Post(message);
-        }
-
-        foreach (var (replica, term, index) in work.Persisted)
-        {
-            Enter(replica, (Term: term, Index: index), static (replica, last) => replica.Persisted(last.Term, last.Index));
-        }
-
-        foreach (var replica in work.Declared)
-        {
-            replica.IsDurablyGlobal = true;
-        }
-
-        foreach (var replica in work.Failed)
-        {
-            RestartLater(replica);
-        }
-
-        foreach (var token in work.LivenessTokens)
-        {
-            Liveness.Persisted(token, Clock.Mono());
-        }
-
-        foreach (var message in work.Liveness)
-        {
-            Messages.SendNow(message);
-        }
-
-        work.Actions.ForEach(static action => action());
-        if (work.LivenessTokens.Count > 0)
-        {
-            BoundsMayHaveMoved();
-        }
-
-        ScheduleTurn();
-    }
-
-    private void RemoveReplicas()
-    {
-        foreach (var replica in _removals)
-        {
-            if (_replicas.TryGetValue(replica.Id, out var current) && current == replica && MustRemove(replica))
-            {
-                Enter(replica, this, static (replica, node) => node.RemoveNow(replica));
-            }
-        }
-
-        _removals.Clear();
-    }
-
-    private void RemoveNow(RangeReplica replica)
-    {
-        replica.Remove(_turn);
-        KeepHardState(replica.Id, replica.Core.HardState);
-        if (replica.Core.MayHaveGranted(Clock.Mono()))
-        {
-            _grantsOfRemoved[replica.Id] = replica.Core.GrantsEnd;
-        }
-
-        _replicas.Remove(replica.Id);
     }
 }
-
-/// <summary>The parts of a node, created by its host.</summary>
-/// <param name="Storage">The storage engine, initialised and open.</param>
-/// <param name="Transport">Sends messages to other nodes.</param>
-/// <param name="Scheduler">The one scheduler that runs the node.</param>
-/// <param name="Time">Clocks and timers.</param>
-/// <param name="Seed">The seed of the node's random numbers.</param>
-/// <param name="Events">Receives the failures of the node.</param>
-/// <param name="Recovery">Creates the component that ends transactions whose intents or records are left in ranges of this node.</param>
-/// <param name="Metrics">Publishes the node's metrics; null to publish none.</param>
-public sealed record NodeParts(
-    IStorageEngine Storage, ITransport Transport, NodeScheduler Scheduler, TimeProvider Time, ulong Seed, INodeEvents Events,
-    Func<IGatewayHost, ITransactionRecovery> Recovery, NodeMetrics? Metrics = null);

@@ -48,9 +48,9 @@ internal sealed class LeaseRebalancer(Node node)
         {
             node.Enter(node.Replicas[range], to, static (replica, to) =>
             {
-                if (replica.MayServe() && replica.Situation().Heirs.Contains(to))
+                if (replica.MayServe() && replica.Placement.Situation().Heirs.Contains(to))
                 {
-                    replica.Take(new RangeStep.HandOver([to]));
+                    replica.Placement.Take(new RangeStep.HandOver([to]));
                 }
             });
         }
@@ -69,9 +69,9 @@ internal sealed class LeaseRebalancer(Node node)
 
     private static double WeightOf(RangeReplica replica, long micros)
     {
-        var (applied, requests) = (replica.Applied, replica.Requests);
-        var (entriesBefore, requestsBefore) = replica.WeighedAt ?? (applied, requests);
-        replica.WeighedAt = (applied, requests);
+        var (applied, requests) = (replica.Applied, replica.Load.Requests);
+        var (entriesBefore, requestsBefore) = replica.Placement.WeighedAt ?? (applied, requests);
+        replica.Placement.WeighedAt = (applied, requests);
         var load = ((applied.Value - entriesBefore.Value) / EntriesAsLease) + ((requests - requestsBefore) / RequestsAsLease);
         return 1 + (load * 1e6 / micros);
     }

@@ -77,7 +77,7 @@ internal sealed class RangeRebalancer
 
         for (var plans = 0; plans < PlansPerPass && _checked < _checking.Length; _checked++)
         {
-            plans += _node.Ask(_checking[_checked], this, static (replica, rebalancer) => rebalancer.Check(replica)) ? 1 : 0;
+            plans += _node.Supervisor.Ask(_checking[_checked], this, static (replica, rebalancer) => rebalancer.Check(replica)) ? 1 : 0;
         }
     }
 
@@ -108,14 +108,14 @@ internal sealed class RangeRebalancer
     /// <summary>The next step of a range that is led here; null if there is none.</summary>
     private RangeStep? Plan(RangeReplica replica)
     {
-        var (situation, needs) = (replica.Situation(), NeedsOf(replica.Descriptor!));
+        var (situation, needs) = (replica.Placement.Situation(), NeedsOf(replica.Descriptor!));
         var result = PlacementCheck.Place(situation, replica.Id == SystemKeys.RangeId, needs, _nodes, _distances.From,
             _moves.GetValueOrDefault(replica.Id));
 
         // A table that is being dropped has no requirements. If the requirements cannot be met, the range stays as it is.
         var placed = result as PlacementResult.Placed;
         var step = placed is null ? null : RangePlanner.Next(situation, placed);
-        replica.LastPlacementCheck = new(
+        replica.Placement.LastCheck = new(
             _clusterVersion,
             replica.Descriptor!.Generation,
             needs,
@@ -155,7 +155,7 @@ internal sealed class RangeRebalancer
         foreach (var (range, until) in _inProgress.ToArray())
         {
             if (!_node.Replicas.TryGetValue(range, out var replica) || now > until
-                || !_node.Ask(replica, this, static (replica, rebalancer) => rebalancer.TakeStep(replica)))
+                || !_node.Supervisor.Ask(replica, this, static (replica, rebalancer) => rebalancer.TakeStep(replica)))
             {
                 _inProgress.Remove(range);
                 _moves.Remove(range);
@@ -177,7 +177,7 @@ internal sealed class RangeRebalancer
             return false;
         }
 
-        if (replica.Take(step) && step is RangeStep.Change { Target: var target })
+        if (replica.Placement.Take(step) && step is RangeStep.Change { Target: var target })
         {
             Count(target, replica.Descriptor!);
         }
@@ -193,7 +193,7 @@ internal sealed class RangeRebalancer
     private bool StartsMove(RangeReplica replica)
     {
         if (!(_isUneven || _node.Space.IsAnyLow) || _moves.Count >= _node.Options.RangeChangesMax || replica.Id == SystemKeys.RangeId
-            || replica.LastPlacementCheck is not { Conforms: true })
+            || replica.Placement.LastCheck is not { Conforms: true })
         {
             return false;
         }
@@ -216,9 +216,9 @@ internal sealed class RangeRebalancer
         ReplicaBalance.MoveOf(range, replicas, _nodes) is { } move && !_node.Space.WasLow(move.To) ? move : null;
 
     private static bool Leads(RangeReplica replica) =>
-        replica is { Stopped: false, Descriptor: not null, IsFrozen: false } && replica.MayServe();
+        replica is { Stopped: false, Descriptor: not null, MergeState.IsFrozen: false } && replica.MayServe();
 
-    private bool IsUnchanged(RangeReplica replica) => replica is { LastPlacementCheck: { IsSettled: true } last, Descriptor: { } range }
+    private bool IsUnchanged(RangeReplica replica) => replica is { Placement.LastCheck: { IsSettled: true } last, Descriptor: { } range }
         && last.IsCurrent(_clusterVersion, range.Generation, NeedsOf(range));
 
     // While an operation is paused its ranges have no requirements, unless a range would not survive the failures that it should survive.

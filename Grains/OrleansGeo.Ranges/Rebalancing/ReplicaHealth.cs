@@ -29,7 +29,7 @@ internal sealed class ReplicaHealth(Node node)
         }
 
         // The system range has a reserve of space.
-        return (range == SystemKeys.RangeId || !node.Liveness.IsLowOnSpace(member)) && !node.RejectsClockOf(member)
+        return (range == SystemKeys.RangeId || !node.Liveness.IsLowOnSpace(member)) && !node.PeerClocks.Rejects(member)
             && (_reports.Count == 0 || !IsReported(new(range, member)));
     }
 
@@ -42,7 +42,8 @@ internal sealed class ReplicaHealth(Node node)
             _reports.Remove(expired);
         }
 
-        ImmutableArray<ReplicaPlace> unfit = [.. Lagging.All(), .. node.FailedRanges.Select(range => new ReplicaPlace(range, node.Id))];
+        ImmutableArray<ReplicaPlace> unfit = [.. Lagging.All(),
+            .. node.Supervisor.FailedRanges.Select(range => new ReplicaPlace(range, node.Id))];
         if (unfit.SequenceEqual(_sent) && (unfit.IsEmpty || now < _repeatAt))
         {
             return;

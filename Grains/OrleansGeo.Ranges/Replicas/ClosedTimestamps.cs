@@ -20,8 +20,8 @@ internal readonly record struct ClosedPromise(LogIndex Index, HlcTimestamp Close
 /// </para>
 /// <para>
 /// <b>A promise is never taken back.</b> It holds across terms, whichever node leads later. When a leader names a range again, drops it or
-/// restarts, every replica first keeps the promise that ends (<see cref="RangeReplica.Keep"/>). So the replicas of a region that is cut off
-/// serve what was closed until then. A node receives its own updates like those of its peers.
+/// restarts, every replica first keeps the promise that ends (<see cref="ResolvedTimestamps.Keep"/>). So the replicas of a region that is
+/// cut off serve what was closed until then. A node receives its own updates like those of its peers.
 /// </para>
 /// </summary>
 internal sealed class ClosedTimestamps(Node node)
@@ -132,7 +132,7 @@ internal sealed class ClosedTimestamps(Node node)
             if (node.Replicas.TryGetValue(range, out var replica) && sender.PromiseFor(range) is { } ending
                 && !PlantedBug.Is(BugForgetsPromise))
             {
-                node.Enter(replica, ending, static (replica, ending) => replica.Keep(ending));
+                node.Enter(replica, ending, static (replica, ending) => replica.Timestamps.Keep(ending));
             }
         }
 
@@ -220,7 +220,7 @@ internal sealed class ClosedTimestamps(Node node)
     {
         var id = replica.Id;
         if (replica.Stopped || replica.Descriptor is null || !replica.Core.MayServe(now) || replica.Core.Bound < closed
-            || (replica.IsFrozen && !PlantedBug.Is(BugClosesFrozen)))
+            || (replica.MergeState.IsFrozen && !PlantedBug.Is(BugClosesFrozen)))
         {
             if (_led.Remove(id))
             {
@@ -236,7 +236,7 @@ internal sealed class ClosedTimestamps(Node node)
             return;
         }
 
-        var below = replica.ClosedLimit();
+        var below = replica.Proposals.ClosedLimit();
         HlcTimestamp? own = below < closed ? below : null;
         var entry = new ClosedEntry(id, replica.Core.LastIndex, own);
         if (!_led.TryGetValue(id, out var known) || known != entry)
@@ -245,7 +245,7 @@ internal sealed class ClosedTimestamps(Node node)
             _changed[id] = true;
         }
 
-        if (own is null && !replica.HasInFlight)
+        if (own is null && replica.Proposals.Count == 0)
         {
             _touched.Remove(id);
         }

@@ -3,32 +3,25 @@ using OrleansGeo.Consensus;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// One replica of one range on this node: the shell around the consensus core. It performs the effects of the core, applies committed
-/// entries and, while it leads, evaluates requests.
-/// <para>
-/// Why an answer is correct. Only a leader with a valid lease evaluates requests (<see cref="Replica.MayServe"/>), after it has applied its
-/// own first entry. So it has applied every write that was acknowledged before its term. After the evaluation it checks the lease again,
-/// with a fresh reading of the clock, so a process that was paused in between answers nothing. A write is evaluated under latches on its
-/// keys, which it holds until it is applied, so no two evaluations interleave on a key. A read records its timestamp in the timestamp
-/// cache, and a write takes a timestamp above that. A leader reads only up to a bound that a quorum has durably reserved, and its successor
-/// starts its cache above the bound.
-/// </para>
-/// <para>
-/// When leadership ends, every undecided write is answered as ambiguous. The caller sends it again, with the same request id, to the next
-/// leader. If the log of that leader holds the write, its record gives the answer. If not, the log will never hold it.
-/// </para>
+/// One replica of one range on this node: the shell around the consensus core. It performs the effects of the core, and connects the parts
+/// that apply committed entries (<see cref="EntryApplier"/>), serve requests (<see cref="RequestRouter"/>) and change the range. Each part
+/// owns its state.
 /// </summary>
-internal sealed partial class RangeReplica
+internal sealed class RangeReplica
 {
+    /// <summary>
+    /// The log of a new range begins after this index. It is above zero, so that a replica without state needs a snapshot.
+    /// </summary>
+    public static readonly LogIndex InitialIndex = new(10);
+
+    /// <summary>Test builds only: a new leader accepts intents below timestamps that its predecessor let others read.</summary>
+    public const string BugForgetsServed = "transactions.new-leader-forgets-reads";
+
     // Performing the effects of the core causes a few more. A core that never stops causing them is broken.
     private const int StepsMax = 10_000;
 
     private readonly Node _node;
-    private readonly MonoTime _startGraceEnds;
     private readonly Replica _core;
-    private readonly byte[] _appliedKey;
-    private ReplicaState _state;
-    private LogIndex _applied;
     private Term _leadingTerm;
     private Term _campaignTerm;
     private MonoTime _armedFor = MonoTime.Forever;
@@ -37,70 +30,136 @@ internal sealed partial class RangeReplica
     public RangeReplica(Node node, StoredReplica stored)
     {
         _node = node;
-        _startGraceEnds = node.Clock.Mono().AddMicros(2 * node.Options.SupportMicros);
-        Id = stored.Range;
-        _state = stored.State ?? new(null, default, default, null);
-        _applied = _storedApplied = stored.Applied;
-        _appliedKey = LocalKeys.Replica(Id, LocalKeys.AppliedKind);
-        _load = new(Id, node.Clock.Mono());
-        _latches = new(node.Options.LatchWaitersMax);
-        _locks = new(node.Options.LatchWaitersMax);
-        var settings = new ReplicaSettings(Id, node.Id)
-        {
-            SupportMicros = node.Options.SupportMicros,
-            DriftPpm = node.Options.DriftPpm,
-            StalledLeaderMicros = node.Options.StalledLeaderMicros,
-            WitnessLogBytesMax = 4 * node.Options.LogKeepBytes,
-        };
-        var restored = new RestoredReplica(
-            stored.HardState, _state.Truncated, _state.TruncatedTerm, _state.Base, stored.Log, LogIndex.Max(_applied, _state.Truncated))
-        {
-            IsLogOnly = _state.IsLogOnly,
-        };
-        _core = new(settings, restored, node.Liveness, node.Prng.Fork((ulong)Id.Value), node.Clock.Mono());
-        _lastStored = _core.LastIndex;
-        foreach (var entry in stored.Log)
-        {
-            NoteAppended(entry);
-        }
+        var startGraceEnds = node.Clock.Mono().AddMicros(2 * node.Options.SupportMicros);
+        var host = new ReplicaHost(node, this);
+        Log = new(host, stored, node.Id, node.Liveness, node.Prng.Fork((ulong)stored.Range.Value));
+        _core = Log.Core;
+        Data = new(node.Rows);
+        Lease = new(Log, node.Id, node.Clock, node.Liveness, startGraceEnds);
+        Load = new(Id, node.Clock.Mono());
+        MergeState = new(Log);
+        Timestamps = new(Log, node.Closed, node.Clock);
+        Garbage = new(host, Log, Data, Timestamps, MergeState);
+        View = new(node, this);
+        Evaluators = new(View, Lease, Data, node.Clock);
+        Requests = new(node, this);
+        Sequencer = new(host, Lease, Data, Requests);
+        Proposals = new(node, this);
+        AppliedWaiters = new(node, this);
+        Transactions = new(node, this);
+        RecordCleanup = new(node, this);
+        GlobalReads = new(node, this);
+        Changes = new(node, this);
+        Applier = new(node, this);
+        Content = new(node, this);
+        Splits = new(node, this);
+        MergeOffers = new(node, this);
+        Merges = new(node, this);
+        Snapshots = new(node, this, startGraceEnds);
+        Recovery = new(node, this);
+        Placement = new(node, this);
+        Housekeeping = new(node, this);
 
-        LoadResolved();
-        LoadTransactions(stored.Swept);
+        stored.Log.ForEach(entry => GlobalReads.NoteAppended(entry));
+        Timestamps.Load(node.Storage);
+        Content.Load(stored.Swept);
         RefreshCampaignDelay();
-        _node.GlobalReadLeases.Track(this);
+        node.GlobalReadLeases.Track(this);
     }
 
-    public RangeId Id { get; }
+    public RangeId Id => Log.Id;
 
-    /// <summary>The range as of the last applied entry; null while the replica waits for its first snapshot.</summary>
-    public RangeDescriptor? Descriptor => _state.Descriptor;
+    /// <inheritdoc cref="DurableLog.Descriptor"/>
+    public RangeDescriptor? Descriptor => Log.Descriptor;
+
+    public LogIndex Applied => Log.Applied;
 
     public Replica Core => _core;
 
-    public LogIndex Applied => _applied;
+    public DurableLog Log { get; }
+
+    public RangeData Data { get; }
+
+    public LeaderLease Lease { get; }
+
+    public RangeLoad Load { get; }
+
+    public ResolvedTimestamps Timestamps { get; }
+
+    public RangeGarbage Garbage { get; }
+
+    public ReplicaView View { get; }
+
+    public Evaluators Evaluators { get; }
+
+    public RequestRouter Requests { get; }
+
+    public RequestSequencer Sequencer { get; }
+
+    public Proposals Proposals { get; }
+
+    public AppliedWaiters AppliedWaiters { get; }
+
+    public TransactionWatcher Transactions { get; }
+
+    public RecordCleanup RecordCleanup { get; }
+
+    public GlobalReadReplica GlobalReads { get; }
+
+    public ChangeScans Changes { get; }
+
+    public EntryApplier Applier { get; }
+
+    public ReplicaContent Content { get; }
+
+    public RangeSplits Splits { get; }
+
+    public MergeStateChanges MergeState { get; }
+
+    public MergeOffers MergeOffers { get; }
+
+    public RangeMerges Merges { get; }
+
+    public SnapshotInstaller Snapshots { get; }
+
+    public ReplicaRecovery Recovery { get; }
+
+    public PlacementSteps Placement { get; }
+
+    public ReplicaHousekeeping Housekeeping { get; }
 
     public bool IsDirty { get; set; }
 
     /// <summary>True after an exception in the replica's work has stopped it; see <see cref="Node.Enter"/>.</summary>
     public bool HasFailed { get; set; }
 
-    /// <summary>The stored state of the replica, as it knows it. If its work fails, the node restores the earlier value.</summary>
-    public (ReplicaState State, LogIndex Applied) Stored
-    {
-        get => (_state, _applied);
-        set => (_state, _applied) = value;
-    }
+    /// <summary>True once the directory has the tombstone of the range. The replica is then kept only for quorum recovery.</summary>
+    public bool IsAbsorbed { get; private set; }
+
+    /// <summary>False after the directory was found to be older than the range. A leaseholder then checks it again soon.</summary>
+    public bool IsPublished { get; set; } = true;
 
     public bool Leads => _core.IsLeader;
 
-    public bool Stopped => _stopped || IsReplaced || IsAbsorbed;
+    /// <summary>True from the turn in which this replica became the leader until the turn in which that ended.</summary>
+    public bool HasLeadership => _leadingTerm != default;
 
-    public bool MayServe() => _core.MayServe(_node.Clock.Mono());
+    /// <summary>True after <see cref="Stop"/>.</summary>
+    public bool WasStopped => _stopped;
+
+    public bool Stopped => _stopped || Recovery.IsReplaced || IsAbsorbed;
+
+    public bool MayServe() => Lease.MayServe();
+
+    public RangeOutcome.Described Describe() => Describe(Descriptor is { } descriptor ? [descriptor] : []);
+
+    public RangeOutcome.Described Describe(ImmutableArray<RangeDescriptor> descriptors) =>
+        new(descriptors, _core.Leader, _core.Term, Applied, Data.SizeBytes);
 
     public void Receive(Message message)
     {
         _core.Receive(message, _node.Clock.Mono());
-        _node.MarkDirty(this);
+        _node.Turns.MarkDirty(this);
     }
 
     public void SupportChanged(NodeId peer)
@@ -108,7 +167,7 @@ internal sealed partial class RangeReplica
         RefreshCampaignDelay();
         _core.SupportChanged(peer, _node.Clock.Mono());
         _node.Closed.Touch(this);
-        _node.MarkDirty(this);
+        _node.Turns.MarkDirty(this);
     }
 
     public void Persisted(Term term, LogIndex upTo)
@@ -116,7 +175,7 @@ internal sealed partial class RangeReplica
         if (!_stopped)
         {
             _core.Persisted(term, upTo, _node.Clock.Mono());
-            _node.MarkDirty(this);
+            _node.Turns.MarkDirty(this);
         }
     }
 
@@ -126,8 +185,15 @@ internal sealed partial class RangeReplica
         if (_core.HasUnannouncedCommits)
         {
             _core.AnnounceCommits();
-            _node.MarkDirty(this);
+            _node.Turns.MarkDirty(this);
         }
+    }
+
+    /// <summary>Campaigns as the first leader of a new range.</summary>
+    public void CampaignAtBirth()
+    {
+        _core.CampaignAtBirth(_node.Clock.Mono());
+        _node.Turns.MarkDirty(this);
     }
 
     /// <summary>Performs all effects of the core, into the node's current turn.</summary>
@@ -139,14 +205,14 @@ internal sealed partial class RangeReplica
             return;
         }
 
-        _node.QueueHousekeeping(this);
+        _node.Housekeeping.Queue(this);
         _core.Flush(_node.Clock.Mono());
-        var before = _applied;
+        var before = Applied;
         var effects = _core.Effects;
         PerformAll(effects, turn);
-        if (_hasArrived && !_stopped)
+        if (Snapshots.HasArrived && !_stopped)
         {
-            InstallSnapshot(turn);
+            Snapshots.Install(turn);
             PerformAll(effects, turn);
 
             // A snapshot may leave the applied index as it was, but nothing of it is stored yet.
@@ -158,15 +224,11 @@ internal sealed partial class RangeReplica
             return;
         }
 
-        if (_applied != before)
+        if (Applied != before)
         {
-            CompactLog(turn);
-            StoreApplied(turn);
-            _unapplied.Applied(_applied);
-            if (_awaitingLog.Count > 0)
-            {
-                turn.ServeAfterTurn(this);
-            }
+            Log.Compact(_core.IsLogOnly ? Snapshots.NeededFrom : null, turn);
+            Log.StoreApplied(turn);
+            GlobalReads.NoteApplied();
         }
 
         ArmWake();
@@ -179,9 +241,9 @@ internal sealed partial class RangeReplica
         ReplicaStore.DeleteReplica(turn.Batch, Id);
         if (Descriptor is { } descriptor)
         {
-            foreach (var span in _node.SpansOnlyIn(this, descriptor.Span))
+            foreach (var span in _node.Overlaps.SpansOnlyIn(this, descriptor.Span))
             {
-                DeleteData(turn.Batch, span);
+                ReplicaStore.DeleteData(turn.Batch, span);
             }
         }
     }
@@ -201,6 +263,44 @@ internal sealed partial class RangeReplica
         }
     }
 
+    /// <summary>Ends the work of the replica. It does not apply the rest of its log, which may never have been committed.</summary>
+    public void MarkAbsorbed()
+    {
+        IsAbsorbed = true;
+        _core.StepDown(_node.Clock.Mono());
+        _node.Turns.MarkDirty(this);
+    }
+
+    public void LoseLeadership()
+    {
+        if (_leadingTerm != default)
+        {
+            _leadingTerm = default;
+            _node.Counters.LeadershipsLost++;
+            MergeState.ForgetProposal();
+            Merges.ForgetOffer();
+            Load.ForgetLow();
+            Requests.Abandon();
+        }
+    }
+
+    /// <summary>Updates how long this replica waits for better placed voters to campaign when a leader is lost.</summary>
+    public void RefreshCampaignDelay()
+    {
+        if (Descriptor is { } descriptor)
+        {
+            _core.CampaignDelayMicros = LeaseRanking.DelayMicros(_node, descriptor, _core.Leader);
+        }
+    }
+
+    public void At(MonoTime due, Action work) => _node.Timers.At(due, () =>
+    {
+        if (!_stopped && !IsAbsorbed)
+        {
+            _node.Enter(this, work, static (_, work) => work());
+        }
+    });
+
     // The followers of a stopped leader keep their promises to it while its node lives, unless they are told.
     private void FreeFollowers()
     {
@@ -216,15 +316,6 @@ internal sealed partial class RangeReplica
         if (_core.MayHaveGranted(now))
         {
             _node.Timers.At(_core.GrantsEnd, () => _node.Enter(this, 0, static (replica, _) => replica.FreeFollowers()));
-        }
-    }
-
-    /// <summary>Updates how long this replica waits for better placed voters to campaign when a leader is lost.</summary>
-    public void RefreshCampaignDelay()
-    {
-        if (Descriptor is { } descriptor)
-        {
-            _core.CampaignDelayMicros = LeaseRanking.DelayMicros(_node, descriptor, _core.Leader);
         }
     }
 
@@ -247,7 +338,7 @@ internal sealed partial class RangeReplica
 
         if (effects.DropsState)
         {
-            DropData(turn);
+            Content.DropData(turn);
         }
 
         turn.SendAfterSync(effects.SendAfterPersist);
@@ -258,13 +349,13 @@ internal sealed partial class RangeReplica
         effects.Clear();
         foreach (var entry in committed)
         {
-            Apply(entry, path, turn);
+            Applier.Apply(entry, path, turn);
         }
 
         turn.Return(committed);
         if (offered is not null)
         {
-            FetchSnapshot(offered.From, offered.Index);
+            Snapshots.Fetch(offered.From, offered.Index);
         }
 
         if (statusChanged)
@@ -275,27 +366,10 @@ internal sealed partial class RangeReplica
 
     private void Persist(ReplicaEffects effects, GroupCommitBatch turn)
     {
-        if (effects.HardState is { } hardState)
+        Log.Persist(effects, turn);
+        GlobalReads.NotePersisted(effects);
+        if (effects.Append is [.., var last])
         {
-            ReplicaStore.PutHardState(turn.Batch, Id, hardState, turn.Buffer);
-        }
-
-        if (effects.TruncateFrom is { } from)
-        {
-            ReplicaStore.DeleteEntries(turn.Batch, Id, from, LogIndex.Max(_lastStored, from));
-            _unapplied.TruncateFrom(from);
-        }
-
-        foreach (var entry in effects.Append)
-        {
-            ReplicaStore.PutEntry(turn.Batch, Id, entry, turn.Buffer);
-            NoteAppended(entry);
-        }
-
-        if (effects.Append.Count > 0)
-        {
-            var last = effects.Append[^1];
-            _lastStored = last.Index;
             turn.PersistedAfterSync(this, last.Term, last.Index);
         }
         else
@@ -307,7 +381,7 @@ internal sealed partial class RangeReplica
     private void StatusChanged(GroupCommitBatch turn)
     {
         CountCampaign();
-        CheckGrantEnded();
+        GlobalReads.CheckGrantEnded();
         if (_core.IsLeader && _leadingTerm != _core.Term)
         {
             LoseLeadership();
@@ -323,22 +397,30 @@ internal sealed partial class RangeReplica
         _node.Closed.Touch(this);
 
         // Do not retry them now: storage does not show yet what this turn applied, and an evaluation must see all of it.
-        if (_parked.Count > 0 || _awaitingLog.Count > 0)
+        if (Sequencer.Parked.Count > 0 || GlobalReads.HasWaitingReads)
         {
             turn.ServeAfterTurn(this);
         }
     }
 
-    private void LoseLeadership()
+    // A new leader must not write below any timestamp that its predecessors let others read. Their bounds came with the votes. Request a
+    // bound above them now, so that the answers arrive together with those to the leader's first entry.
+    private void StartAbovePredecessors()
     {
-        if (_leadingTerm != default)
+        if (Descriptor!.Generation == 1 && _core.LastIndex == InitialIndex.Next)
         {
-            _leadingTerm = default;
-            _node.Counters.LeadershipsLost++;
-            (_mergeProposed, _offerSeen) = (default, default);
-            _load.ForgetLow();
-            AbandonRequests();
+            // The range is as it was created with its table; otherwise the log would contain the first entry of an earlier leader. So
+            // nothing was served, and the clock need not be raised.
+            return;
         }
+
+        if (!PlantedBug.Is(BugForgetsServed))
+        {
+            Data.Reads.RaiseLowWater(_core.VotedBound);
+        }
+
+        _node.Clock.Raise(_core.VotedBound);
+        _node.Heartbeats.AwaitBound(this, _core.VotedBound.Next);
     }
 
     private void CountCampaign()
@@ -360,14 +442,6 @@ internal sealed partial class RangeReplica
         }
     }
 
-    private void At(MonoTime due, Action work) => _node.Timers.At(due, () =>
-    {
-        if (!_stopped && !IsAbsorbed)
-        {
-            _node.Enter(this, work, static (_, work) => work());
-        }
-    });
-
     private void Wake(MonoTime due)
     {
         if (_armedFor != due)
@@ -380,7 +454,7 @@ internal sealed partial class RangeReplica
         if (_core.NextWake <= now)
         {
             _core.Wake(now);
-            _node.MarkDirty(this);
+            _node.Turns.MarkDirty(this);
         }
         else
         {

@@ -1,5 +1,6 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Storage;
+using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 
@@ -139,6 +140,15 @@ internal static class ReplicaStore
         batch.Delete(LocalKeys.Resolved(range));
         batch.DeleteRange(LocalKeys.Replica(range, LocalKeys.LogKind), LocalKeys.Replica(range, LocalKeys.LogKind + 1));
         batch.Put(LocalKeys.Replica(range, LocalKeys.RemovedKind), [1]);
+    }
+
+    /// <summary>Removes all replicated data of a span.</summary>
+    public static void DeleteData(WriteBatch batch, KeySpan span)
+    {
+        foreach (var stretch in ReplicatedSpaces.Of(span))
+        {
+            batch.DeleteRange(stretch.Start, stretch.End);
+        }
     }
 
     /// <summary>Reads a replica's hard state, which is kept when the replica is removed; the initial one when there is none.</summary>

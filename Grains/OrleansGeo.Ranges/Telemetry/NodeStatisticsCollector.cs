@@ -28,12 +28,12 @@ internal sealed class NodeStatisticsCollector(Node node)
                 continue;
             }
 
-            dataBytes += replica.SizeBytes;
+            dataBytes += replica.Data.SizeBytes;
             if (replica.Leads)
             {
                 leads++;
                 serves += replica.MayServe() ? 1 : 0;
-                misplaced += replica.LastPlacementCheck is { Conforms: false } ? 1 : 0;
+                misplaced += replica.Placement.LastCheck is { Conforms: false } ? 1 : 0;
                 uncommitted += replica.Core.UncommittedBytes;
                 AddProgress(replica);
             }
@@ -65,7 +65,7 @@ internal sealed class NodeStatisticsCollector(Node node)
     // If no timestamp was ever closed here, the lag is unknown: the first closed timestamp is on its way, or the replica is.
     private void AddLag(SortedDictionary<string, double> lags, RangeReplica replica, long now)
     {
-        if (replica.Resolved().Resolved is var resolved && resolved != HlcTimestamp.Zero && HomeOf(replica) is { } home)
+        if (replica.Timestamps.Resolved().Resolved is var resolved && resolved != HlcTimestamp.Zero && HomeOf(replica) is { } home)
         {
             lags[home] = Math.Max(lags.GetValueOrDefault(home), (now - resolved.WallMillis) / 1000.0);
         }

@@ -44,7 +44,7 @@ public static class MergeChurn
         .FirstOrDefault(static problem => problem is not null);
 
     private static string? ProblemOf(Node node, RangeReplica replica) =>
-        node.DirectoryEntry(replica.Id) is not { } range ? "is not in the directory"
+        node.SystemRange.DirectoryEntry(replica.Id) is not { } range ? "is not in the directory"
         : range.Merge is { Offer: not null } or { Absorbed: not null } ? "has not finished its merge"
         : range.PartitionId != 0 && range.Span != TableKeys.Span(range.PartitionId) ? "is not merged with its neighbours"
         : replica.Core.IsLogOnly && range.Configuration.IsMember(node.Id) && !range.Configuration.IsWitness(node.Id) ? "has no data"

@@ -62,7 +62,7 @@ public static class PlantedBugs
         new("partitions.many-moments", Scenario.ByRow),
         new("partitions.not-unique", Scenario.ByRow),
         new("partitions.generated-is-new", Scenario.RepeatedRequests),
-        new(RangeReplica.BugMissesTransactions, Scenario.ChangeFeeds),
+        new(ChangeScans.BugMissesTransactions, Scenario.ChangeFeeds),
         new("witness.leads", Scenario.Witness),
         new("consensus.defortifies-own-term", Scenario.Overtaken),
         new("domicile.tells-elsewhere", Scenario.SuperRegions),

@@ -254,7 +254,7 @@ public sealed class SimWatch
         _cluster.World.IsObserved = true;
         foreach (var node in _cluster.Cluster.Nodes.Values)
         {
-            if (node.Node?.Replicas.GetValueOrDefault(append.Range) is { ServesGlobalReads: true } replica && !replica.Stopped
+            if (node.Node?.Replicas.GetValueOrDefault(append.Range) is { GlobalReads.IsServing: true } replica && !replica.Stopped
                 && replica.Core.LastIndex < append.Commit)
             {
                 _cluster.World.Fail(

@@ -49,7 +49,7 @@ public sealed class CatalogUnderSplitsTests
             for (var key = 9_999; !isOver; key--)
             {
                 var at = TableKeys.Row(range.PartitionId, TableKeys.PrimaryIndex, Datum.FromString($"{key}"));
-                leader.Scheduler!.Post(_ => leader.Node!.AskSplit(leader.Node.Replicas[range.Id], at), null);
+                leader.Scheduler!.Post(_ => leader.Node!.Replicas[range.Id].Splits.Request(at), null);
                 await Task.Delay(TimeSpan.FromMilliseconds(20), host.Time);
             }
         });

@@ -16,7 +16,7 @@ public sealed class BlockedRecoveryTests
 
     // A node that missed a split refuses the snapshot of the right half until that of the left half has arrived.
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugRefusedKeepsTurn, "the node has not caught up")]
+    [ShowsPlantedBug(SnapshotInstaller.BugRefusedKeepsTurn, "the node has not caught up")]
     public void A_refused_snapshot_does_not_block_the_one_that_it_waits_for()
     {
         var host = new ScenarioHost(810_008, syncMicros: 200);
@@ -46,7 +46,7 @@ public sealed class BlockedRecoveryTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [ShowsPlantedBug(RangeReplica.BugRetriesFailingEntry, "the range is not recovered", 1)]
+    [ShowsPlantedBug(ReplicaRecovery.BugRetriesFailingEntry, "the range is not recovered", 1)]
     public void A_lost_range_is_recovered_although_survivors_fail_at_an_entry(int failing)
     {
         var host = new ScenarioHost(810_011, syncMicros: 200);

@@ -182,7 +182,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugKeepsRecentWrites, "Expected: 100 Actual: 0")]
+    [ShowsPlantedBug(ChangeScans.BugKeepsRecentWrites, "Expected: 100 Actual: 0")]
     public void A_replica_that_caught_up_by_a_snapshot_serves_the_changes_in_it()
     {
         Start(options => options with { LogKeepBytes = 1 << 10 });
@@ -205,7 +205,7 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugChangesBelowThreshold, "Expected: Tuple (TooOld,")]
+    [ShowsPlantedBug(ReadEvaluator.BugChangesBelowThreshold, "Expected: Tuple (TooOld,")]
     public void Collected_changes_are_refused_with_the_oldest_timestamp()
     {
         Start(options => options with { VersionRetentionMs = 2_000 });

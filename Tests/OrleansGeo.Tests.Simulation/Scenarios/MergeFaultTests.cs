@@ -59,7 +59,7 @@ public sealed class MergeFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergeOverwrites, "has different data")]
+    [ShowsPlantedBug(RangeMerges.BugMergeOverwrites, "has different data")]
     public void A_merge_that_is_applied_late_does_not_overwrite_a_newer_range()
     {
         var (behind, _) = SplitAgainAheadOfOneReplica();
@@ -70,7 +70,7 @@ public sealed class MergeFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugRevivesRemoved, "Absorbed = AbsorbedRange")]
+    [ShowsPlantedBug(RangeSplits.BugRevivesRemoved, "Absorbed = AbsorbedRange")]
     public void A_split_that_is_applied_late_does_not_bring_a_removed_replica_back()
     {
         var (behind, newer) = SplitAgainAheadOfOneReplica();
@@ -85,7 +85,7 @@ public sealed class MergeFaultTests
     }
 
     [Fact]
-    [ShowsPlantedBug(Node.BugRemovesAbsorbedEarly, "Code = quorum-unavailable")]
+    [ShowsPlantedBug(ReplicaRemoval.BugRemovesAbsorbedEarly, "Code = quorum-unavailable")]
     public void A_lost_range_is_recovered_from_replicas_that_missed_its_merge()
     {
         _story.LeaveBehind(_story.LeftRange.Configuration.NonVoters);
@@ -120,7 +120,7 @@ public sealed class MergeFaultTests
         _story.Delay(Forever, message => message is Message sent
             && ((sent.Range == _story.Right && sent.To.Value > 3) || sent.Entries.Any(IsMerge)));
         Change(new DatabaseChange.Set(PrimaryRegion: "us-west1"));
-        _story.RunUntil(() => Host.NodeOf(RightLeader).Replicas[_story.Right].IsFrozen, "the range is not frozen");
+        _story.RunUntil(() => Host.NodeOf(RightLeader).Replicas[_story.Right].MergeState.IsFrozen, "the range is not frozen");
         Host.RunFor(500);
         Assert.Equal(ScenarioHost.NodesOf("us-west1"), _story.Ranges[0].Configuration.Voters);
         DropHome();
@@ -136,13 +136,14 @@ public sealed class MergeFaultTests
         _story.Delay(Forever, message => message is Message sent
             && ((sent.Range == _story.Left && sent.To.Value > 3) || sent.Entries.Any(IsMerge)));
         Change(new DatabaseChange.Set(PrimaryRegion: "us-west1"));
-        _story.RunUntil(() => Host.NodeOf(new(4)).Replicas.GetValueOrDefault(_story.Right)?.IsFrozen == true, "the range is not frozen");
+        _story.RunUntil(
+            () => Host.NodeOf(new(4)).Replicas.GetValueOrDefault(_story.Right)?.MergeState.IsFrozen == true, "the range is not frozen");
         Assert.Equal(ScenarioHost.NodesOf("us-west1"), _story.Ranges[1].Configuration.Voters);
         Assert.Equal(2, LoseHome());
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergesUnlatched, "the merge misses a write")]
+    [ShowsPlantedBug(RangeMerges.BugMergesUnlatched, "the merge misses a write")]
     public void A_replica_that_has_a_write_behind_a_merge_offers_it_for_recovery()
     {
         // The replica gets no message that only announces a commit.
@@ -154,7 +155,7 @@ public sealed class MergeFaultTests
         var (written, replica) = (leader.Applied, Host.NodeOf(survivor).Replicas[_story.Left]);
         _story.RunUntil(() => replica.Core.LastIndex >= written, "the write does not arrive");
         Host.RunFor(5);
-        Assert.True(replica.AsSurvivor().Through >= written, "the merge misses a write");
+        Assert.True(replica.Recovery.AsSurvivor().Through >= written, "the merge misses a write");
     }
 
     // One replica of the left range is still before the merge, while its node has the right half of a later split.

@@ -72,7 +72,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugServesFrozen, "Expected: new Actual: old")]
+    [ShowsPlantedBug(MergeOffers.BugServesFrozen, "Expected: new Actual: old")]
     public void A_write_to_a_frozen_range_waits_for_the_merge()
     {
         var story = new MergeStory();
@@ -83,7 +83,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergesCancelled, "is not merged with its neighbours")]
+    [ShowsPlantedBug(RangeMerges.BugMergesCancelled, "is not merged with its neighbours")]
     public void Data_of_a_cancelled_merge_does_not_replace_later_writes()
     {
         var story = new MergeStory();
@@ -109,7 +109,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergeForgetsThreshold, "Expected: timestamp-too-old Actual: row-not-found")]
+    [ShowsPlantedBug(RangeMerges.BugMergeForgetsThreshold, "Expected: timestamp-too-old Actual: row-not-found")]
     public void Collected_versions_of_the_right_range_stay_unreadable()
     {
         var story = new MergeStory(static options => options with { VersionRetentionMs = 1_000, MergeAfterMicros = 5_000_000 });
@@ -122,7 +122,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergeForgetsReads, "the commit is below an earlier read")]
+    [ShowsPlantedBug(RangeMerges.BugMergeForgetsReads, "the commit is below an earlier read")]
     public void A_late_intent_is_written_above_reads_of_the_absorbed_range()
     {
         // Timestamps are closed late, so that only the timestamp cache protects the read.
@@ -136,11 +136,11 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugMergesAboveBound, "the bound is below a served read")]
+    [ShowsPlantedBug(RangeMerges.BugMergesAboveBound, "the bound is below a served read")]
     public void A_merge_waits_until_later_leaders_would_start_above_its_timestamp()
     {
         var story = new MergeStory();
-        story.RunUntil(() => story.Host.NodeOf(RightLeader).Replicas[story.Right].IsFrozen, "the range is not frozen");
+        story.RunUntil(() => story.Host.NodeOf(RightLeader).Replicas[story.Right].MergeState.IsFrozen, "the range is not frozen");
         story.Delay(300_000, static message => message is LivenessMessage);
         OlderBuild.JumpClock(story.Host, RightLeader, 20_000);
         var served = story.Host.NodeOf(RightLeader).Clock.Peek();
@@ -149,7 +149,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugFreezesIntents, "Expected: new Actual: old")]
+    [ShowsPlantedBug(MergeOffers.BugFreezesIntents, "Expected: new Actual: old")]
     public void A_range_is_merged_only_after_its_intents_are_resolved()
     {
         var story = new MergeStory();
@@ -162,7 +162,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugAcceptsOldRoutes, "Actual: typeof(OrleansGeo.Protocol.RangeOutcome+Written)")]
+    [ShowsPlantedBug(RequestRouter.BugAcceptsOldRoutes, "Actual: typeof(OrleansGeo.Protocol.RangeOutcome+Written)")]
     public void A_write_that_was_rejected_after_a_split_stays_rejected()
     {
         var story = new MergeStory();
@@ -211,7 +211,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugReadKeepsStart, "Item not found in collection")]
+    [ShowsPlantedBug(ReadEvaluator.BugReadKeepsStart, "Item not found in collection")]
     public void A_scan_that_waits_during_a_merge_sees_all_absorbed_rows()
     {
         // The scan waits for the intent on "a", whose coordinator fails after the merge.

@@ -21,7 +21,7 @@ internal static class OlderBuild
     public static void SetVersion(ScenarioHost host, ClusterVersion version)
     {
         var leader = host.NodeOf(new(1)).LeaderHint(SystemKeys.RangeId);
-        var write = host.NodeOf(leader).SystemWrite(
+        var write = host.NodeOf(leader).SystemRange.CreateWrite(
             new(WriteKind.Put, SystemKeys.Version, SystemRecords.Encode(version), Precondition.None));
         var answer = host.World.RunTask(
             host.Cluster.Driver, () => host.Cluster.CallAsync(leader, SystemKeys.RangeId, write, TimeSpan.FromSeconds(2)), 5_000_000);

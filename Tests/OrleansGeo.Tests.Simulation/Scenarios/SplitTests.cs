@@ -34,7 +34,7 @@ public sealed class SplitTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RangeReplica.BugKeepsOutdatedSnapshot, "the left half does not arrive")]
+    [ShowsPlantedBug(SnapshotInstaller.BugKeepsOutdatedSnapshot, "the left half does not arrive")]
     public void A_new_replica_gets_its_data_when_a_split_overtakes_its_snapshot()
     {
         var range = _host.RangeOf(ScenarioHost.Zonal);
@@ -119,7 +119,7 @@ public sealed class SplitTests
     [InlineData(SurvivalGoal.Zone, 20, 0)]
     [InlineData(SurvivalGoal.Region, 200, 0)]
     [InlineData(SurvivalGoal.Region, 210, 5_000)]
-    [ShowsPlantedBug(Node.BugLosesEarlyVotes, "ms instead of", SurvivalGoal.Region, 210, 5_000)]
+    [ShowsPlantedBug(ReplicaCreation.BugLosesEarlyVotes, "ms instead of", SurvivalGoal.Region, 210, 5_000)]
     public void A_split_delays_writes_to_its_right_half_only_briefly(SurvivalGoal goal, int delayMsMax, int commitDelayMicros)
     {
         var table = goal == SurvivalGoal.Zone ? ScenarioHost.Zonal : ScenarioHost.Regional;

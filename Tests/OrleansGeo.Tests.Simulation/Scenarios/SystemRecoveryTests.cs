@@ -113,10 +113,10 @@ public sealed class SystemRecoveryTests
         Stop(lost);
         RecoverEurope();
         Assert.True(CreateDatabase(7, "new") > range.Id.Value, "an id is used again");
-        Assert.True(NodeOf(7).SystemRecovery!.Excludes(new(lost)), "the id of a lost node is free");
+        Assert.True(NodeOf(7).Exclusion.SystemRecovery!.Excludes(new(lost)), "the id of a lost node is free");
         var joined = Join(7, "new", Europe);
         Assert.True(joined > lost);
-        _host.RunUntil(() => NodeOf(joined).SystemRecovery is not null, 20_000, "the new node did not learn of the recovery");
+        _host.RunUntil(() => NodeOf(joined).Exclusion.SystemRecovery is not null, 20_000, "the new node did not learn of the recovery");
         CreateDatabase(joined, "newer");
     }
 
@@ -240,7 +240,8 @@ public sealed class SystemRecoveryTests
 
         // Both n7 and n8 are the only voter of their own log, and have n9 as a follower.
         Start(s_survivors);
-        Assert.Single(s_survivors.Where(node => !HasMissedRecovery(node)).Select(node => NodeOf(node).SystemRecovery!.Term).Distinct());
+        Assert.Single(
+            s_survivors.Where(node => !HasMissedRecovery(node)).Select(node => NodeOf(node).Exclusion.SystemRecovery!.Term).Distinct());
     }
 
     [Fact]

@@ -130,7 +130,7 @@ public sealed class FailedReplicaTests : ITransport, INodeEvents
     public async Task A_broken_invariant_in_background_work_stops_the_replica()
     {
         var node = await StartAsync();
-        await OnNodeAsync(() => node.WatchAsync(node.Replicas[SystemKeys.RangeId], BreakAsync()));
+        await OnNodeAsync(() => node.Supervisor.WatchAsync(node.Replicas[SystemKeys.RangeId], BreakAsync()));
         AssertStopped(node, SystemKeys.RangeId);
 
         static async Task BreakAsync()
@@ -164,9 +164,9 @@ public sealed class FailedReplicaTests : ITransport, INodeEvents
         {
             // The configuration of the replica cannot be read any more.
             var replica = node.Replicas[range];
-            replica.Stored = replica.Stored with
+            replica.Log.Stored = replica.Log.Stored with
             {
-                State = replica.Stored.State with { Descriptor = replica.Descriptor! with { Configuration = null! } },
+                State = replica.Log.Stored.State with { Descriptor = replica.Descriptor! with { Configuration = null! } },
             };
             switch (about)
             {
@@ -184,7 +184,7 @@ public sealed class FailedReplicaTests : ITransport, INodeEvents
                     node.Snapshots.Answer(new(3), new() { Range = range, Snapshot = 0, AtLeast = default, After = [] });
                     break;
                 case "the system view":
-                    node.LoadSystemView();
+                    node.SystemRange.Load();
                     break;
                 default:
                     node.Rebalancer.Run();
@@ -218,7 +218,7 @@ public sealed class FailedReplicaTests : ITransport, INodeEvents
     {
         var descriptor = SystemBootstrap.SystemRange(s_nodes) with { Id = id };
         descriptor = isAlone ? descriptor with { Configuration = Configuration.Of([s_self], []), IsGlobal = true } : descriptor;
-        return node.CreateReplica(
+        return node.Creation.Create(
             id, new(descriptor, RangeReplica.InitialIndex, NodeStore.FirstTerm, descriptor.Configuration), NodeStore.FirstTerm,
             isAlone ? s_self : new(1));
     }

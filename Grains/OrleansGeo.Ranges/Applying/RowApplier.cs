@@ -1,0 +1,131 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>Applies the commands that write versions, intents, transaction records and request records.</summary>
+internal sealed class RowApplier(Node node, RangeReplica replica)
+{
+    public void Apply(in WriteCommand write, GroupCommitBatch turn)
+    {
+        node.Clock.Raise(write.Timestamp);
+        EncodeRecord(write.Request, turn);
+        if (node.Options.VerifiesRecords)
+        {
+            VerifyRecord(turn.Key.Written, turn.Buffer.Written);
+        }
+
+        turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+        replica.Garbage.NoteRequestRecord(write.Request.KeepUntil);
+        if (write.Operations.Length > 0)
+        {
+            replica.Garbage.NoteVersion(write.Timestamp);
+        }
+
+        foreach (var (key, value) in write.Operations)
+        {
+            replica.GlobalReads.CheckAnswered(key, write.Timestamp);
+            replica.Changes.NoteWritten(key, write.Timestamp);
+            MvccKey.Encode(turn.Key, key, write.Timestamp);
+            if (value is null)
+            {
+                turn.Batch.Put(turn.Key.Written, MvccValue.EncodedTombstone);
+            }
+            else
+            {
+                MvccValue.Encode(turn.Buffer, value);
+                turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+            }
+
+            replica.Data.BytesWritten += key.Length + (value?.Length ?? 0) + 24;
+        }
+
+        if (replica.Id == SystemKeys.RangeId)
+        {
+            turn.SystemChanges(write.Timestamp, write.Operations);
+        }
+    }
+
+    public void Apply(TransactCommand command, GroupCommitBatch turn)
+    {
+        var now = node.Clock.Mono();
+        foreach (var intent in command.Intents)
+        {
+            node.Clock.Raise(intent.Timestamp);
+            replica.Data.Intents.Put(intent, now);
+            IntentKey.Encode(turn.Key, intent);
+            turn.Buffer.Clear();
+            intent.Write(turn.Buffer);
+            turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+        }
+
+        foreach (var resolution in command.Resolutions)
+        {
+            ApplyResolution(resolution, turn);
+        }
+
+        foreach (var (anchor, id, record) in command.Records)
+        {
+            TransactionRecordKey.Encode(turn.Key, anchor, id);
+            if (record is null)
+            {
+                replica.Data.Records.Remove(id);
+                turn.Batch.Delete(turn.Key.Written);
+                continue;
+            }
+
+            replica.Data.Records.Put(record);
+            turn.Buffer.Clear();
+            record.Write(turn.Buffer);
+            turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+        }
+
+        foreach (var request in command.Requests)
+        {
+            replica.Garbage.NoteRequestRecord(request.KeepUntil);
+            EncodeRecord(request, turn);
+            turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+        }
+    }
+
+    private void ApplyResolution(Resolution resolution, GroupCommitBatch turn)
+    {
+        if (!replica.Data.Intents.TryRemove(resolution.Key, resolution.Id, out var intent))
+        {
+            return;
+        }
+
+        IntentKey.Encode(turn.Key, intent);
+        turn.Batch.Delete(turn.Key.Written);
+        if (resolution.Commit is { } at && !intent.IsSharedLock)
+        {
+            Invariant.Holds(at >= intent.Timestamp);
+            replica.GlobalReads.CheckAnswered(resolution.Key, at);
+            replica.Garbage.NoteVersion(at);
+            replica.Changes.NoteCommitted(resolution.Key, at);
+            node.Clock.Raise(at);
+            MvccKey.Encode(turn.Key, resolution.Key, at);
+            MvccValue.Encode(turn.Buffer, resolution.Id, intent.Value);
+            turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+            replica.Data.BytesWritten += resolution.Key.Length + (intent.Value?.Length ?? 0) + 40;
+        }
+
+        replica.Sequencer.NoteResolved(intent, resolution.Commit);
+        turn.ServeAfterTurn(replica);
+    }
+
+    private static void EncodeRecord(in RequestStamp request, GroupCommitBatch turn)
+    {
+        RequestRecordKey.Encode(turn.Key, request.Anchor, request.Id.AsSpan());
+        new RequestRecord(request.KeepUntil, [.. request.BodyHash], request.Outcome).Encode(turn.Buffer);
+    }
+
+    // A record that exists already is this entry's own, from before a crash, or that of an aborted attempt.
+    private void VerifyRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)
+    {
+        if (node.Storage.TryGet(key, out var stored) && !record.SequenceEqual(stored)
+            && RecordedOutcome.Read(RequestRecord.Decode(stored).Outcome) is not RecordedOutcome.Claimed)
+        {
+            Invariant.Fail($"{replica.Id} applies a request twice");
+        }
+    }
+}

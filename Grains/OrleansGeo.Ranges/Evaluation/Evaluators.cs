@@ -1,0 +1,36 @@
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Evaluates the requests of one replica. An evaluation reads the data and the clock, records its reads in the timestamp cache, and returns
+/// a <see cref="NextStep"/>. It never answers, waits or writes.
+/// </summary>
+internal sealed class Evaluators
+{
+    private readonly WriteEvaluator _writes;
+    private readonly IntentEvaluator _intents;
+
+    public Evaluators(IRangeView view, ILease lease, RangeData data, NodeClock clock)
+    {
+        var (recorded, rows) = (new RecordedRequests(view, data), new KeyWriteEvaluator(view, lease, data));
+        Schema = new(view, lease);
+        Reads = new(view, lease, data, clock, Schema);
+        Records = new(view, lease, data, clock, Schema, recorded);
+        _writes = new(view, lease, data, clock, Schema, recorded, rows);
+        _intents = new(view, data, Schema, recorded, rows);
+    }
+
+    public SchemaFence Schema { get; }
+
+    public ReadEvaluator Reads { get; }
+
+    public RecordEvaluator Records { get; }
+
+    /// <summary>Evaluates a request that holds its latches.</summary>
+    public NextStep Evaluate(LatchedRequest request) => request switch
+    {
+        PendingWrite write => _writes.Evaluate(write),
+        PendingRead read => Reads.Evaluate(read),
+        PendingIntentWrite intents => _intents.Evaluate(intents),
+        _ => Records.Evaluate((PendingDecision)request),
+    };
+}

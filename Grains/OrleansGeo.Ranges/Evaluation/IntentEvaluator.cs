@@ -1,0 +1,136 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Evaluates the writes of a transaction. <see cref="RecordRules"/> explains why a transaction is atomic. It requires the following of each
+/// range:
+/// <para>
+/// - Intents are evaluated under latches on their keys, which are held until the intents are applied. They are evaluated against the newest
+///   versions, and only if no other transaction has an intent on these keys. From then on an intent keeps all others off its key, at and
+///   above its timestamp.
+/// - Intents get a timestamp as a write does: above every version, every read and the closed timestamp. If possible it is that of the
+///   transaction.
+/// - A shared lock is written like an intent, on a key that the transaction only reads. It keeps off all that would write the key. It
+///   becomes no version. Instead, the commit records a read of the key at its timestamp, which keeps every later write above it.
+/// - A request that comes twice or late changes nothing: it meets its own intent, its record, or the version that the intent became.
+/// </para>
+/// </summary>
+internal sealed class IntentEvaluator(
+    IRangeView view, RangeData data, SchemaFence schema, RecordedRequests recorded, KeyWriteEvaluator rows)
+{
+    /// <summary>Test builds only: a record is staged although the rows that the transaction has read may have changed.</summary>
+    public const string BugStagesMoved = "transactions.stages-moved";
+
+    public NextStep Evaluate(PendingIntentWrite pending)
+    {
+        var operation = pending.Operation;
+        if (rows.Redirect(operation.Writes, []) is { } redirect)
+        {
+            return redirect;
+        }
+
+        if (FindOutcome(operation) is { } known)
+        {
+            return new NextStep.Answer(known);
+        }
+
+        var refused = recorded.IsTooOldToTell(operation.Transaction)
+            ? new RangeOutcome.TooOld(data.Threshold)
+            : schema.OutdatedWriter(pending.Caller) ?? view.RefuseForSpace(operation.Writes);
+        if (refused is not null && !HasOwnIntent(operation))
+        {
+            return new NextStep.Answer(MadeBy(operation) ?? refused);
+        }
+
+        if (view.LockAgainst(pending) is not { } locked)
+        {
+            return WriteOrRefuse(pending);
+        }
+
+        return !pending.HasWaited && MadeBy(operation) is { } made ? new NextStep.Answer(made) : new NextStep.AwaitLock(locked);
+    }
+
+    // The answer if this attempt was decided, or if another attempt has settled its request; null if there is something to do.
+    private RangeOutcome? FindOutcome(RangeOperation.WriteIntents operation)
+    {
+        var tag = operation.Transaction;
+        if (operation.Stage is not { } stage)
+        {
+            return null;
+        }
+
+        if (data.Records.TryGet(tag.Id, out var record) && record.Status != TransactionStatus.Staging)
+        {
+            return PlantedBug.Is(RecordRules.BugStagesAborted) ? null : new RangeOutcome.CurrentRecord(record, null);
+        }
+
+        return recorded.OutcomeOf(tag.Anchor, stage.Request, tag.Id);
+    }
+
+    private bool HasOwnIntent(RangeOperation.WriteIntents operation) =>
+        data.Intents.Find(operation.Writes[0].Key, operation.Transaction.Id) is not null;
+
+    // The answer to a late copy: its intents were written before, and were committed at this timestamp.
+    private RangeOutcome.CurrentRecord? MadeBy(RangeOperation.WriteIntents operation) =>
+        recorded.MadeBy(operation.Writes[0].Key, operation.Transaction, operation.At) is { } made ? new(made, null) : null;
+
+    private NextStep WriteOrRefuse(PendingIntentWrite pending)
+    {
+        var operation = pending.Operation;
+
+        // Each intent is logged with the key of its transaction's record.
+        pending.Result = rows.Evaluate(operation.Writes, operation.Checks, extraBytesEach: operation.Transaction.Anchor.Length);
+        var existing = data.Intents.Find(operation.Writes[0].Key, operation.Transaction.Id);
+
+        // The versions of an earlier copy lie at or above the timestamp that it asked for. After a refusal not all keys were checked, so
+        // search then, too.
+        var mayBeMade = existing is null && !pending.HasWaited
+            && (pending.Result.Refusal is not null || pending.Result.Newest >= operation.At);
+        if (mayBeMade && MadeBy(operation) is { } made)
+        {
+            return new NextStep.Answer(made);
+        }
+
+        if (pending.Result.Refusal is { } refusal)
+        {
+            return refusal.Reason == RefusalReason.Check ? new NextStep.RefuseCheck(refusal) : new NextStep.Answer(refusal);
+        }
+
+        if (existing is not null)
+        {
+            pending.Timestamp = existing.Timestamp;
+            pending.Staged = data.Records.TryGet(operation.Transaction.Id, out var record) && record.Status == TransactionStatus.Staging;
+            return new NextStep.Answer(pending.Outcome(null));
+        }
+
+        pending.Timestamp = WriteTimestamps.Choose(pending.Result.Newest, rows.NewestRead(operation.Writes), view.WriteFloor, operation.At);
+        pending.Staged = operation.Stage is { } stage
+            && (stage.MayMove || pending.Timestamp <= operation.At || PlantedBug.Is(BugStagesMoved));
+        return rows.MustWaitForClock(pending.Timestamp)
+            ? new NextStep.AwaitBound(operation, pending.Timestamp)
+            : new NextStep.Propose(CommandOf(pending).Encode(data.Rows.Scratch));
+    }
+
+    private TransactCommand CommandOf(PendingIntentWrite pending)
+    {
+        var (operation, command) = (pending.Operation, data.Rows.ScratchCommand.Clear());
+        for (var i = 0; i < operation.Writes.Length; i++)
+        {
+            var write = operation.Writes[i];
+            command.Intents.Add(
+                new(write.Key, operation.Transaction, pending.Timestamp, pending.Result.Values[i], write.IsSharedLock));
+        }
+
+        if (pending.Staged)
+        {
+            var staged = new TransactionRecord(
+                operation.Transaction, TransactionStatus.Staging, pending.Timestamp, operation.Stage!.Keys, operation.Stage.Request);
+            var decision = RecordRules.Stage(data.Records.Find(operation.Transaction.Id), staged);
+            Invariant.Holds(decision.IsNew);
+            RecordedRequests.Stage(command, staged);
+        }
+
+        return command;
+    }
+}

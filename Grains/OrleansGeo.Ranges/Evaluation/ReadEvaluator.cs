@@ -1,0 +1,364 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Evaluates reads. Strong reads run on the leaseholder, at a timestamp that it chooses. Other reads come with a timestamp, and run on any
+/// replica that can serve it.
+/// <para>
+/// A strong read of one key never waits for a write of that key. The newest applied version is the newest acknowledged one. The read takes
+/// a timestamp just below the undecided write, so every later read at that timestamp gives the same answer. A read of several keys takes
+/// one timestamp for all of them, so it waits for undecided writes on them. Reads wait for intents of transactions that were there when
+/// they came, and for no others.
+/// </para>
+/// </summary>
+internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData data, NodeClock clock, SchemaFence schema)
+{
+    /// <summary>Test builds only: a read also waits for intents that came after it.</summary>
+    public const string BugReadsAwaitAll = "reads.await-later-intents";
+
+    /// <summary>Test builds only: a read that waits during a merge reads the new keys at its old timestamp.</summary>
+    public const string BugReadKeepsStart = "merges.read-keeps-start";
+
+    /// <summary>Test builds only: changes are returned although some of them were collected.</summary>
+    public const string BugChangesBelowThreshold = "changes.below-threshold";
+
+    /// <summary>Test builds only: a search that does not find an intent is not recorded as a read.</summary>
+    public const string BugNoFence = "transactions.no-fence";
+
+    /// <summary>Test builds only: rows that were added to a span after it was read are ignored.</summary>
+    public const string BugNoSpans = "transactions.no-spans";
+
+    /// <summary>
+    /// Test builds only: a version that an intent became counts as written after the first read of its range in every transaction.
+    /// </summary>
+    public const string BugIntentsAreNews = "transactions.intents-are-news";
+
+    private readonly List<MvccRow> _rows = [];
+
+    /// <summary>Evaluates a strong read of one key without a latch, below the undecided write of that key if there is one.</summary>
+    public NextStep EvaluateOne(in Caller caller, RangeOperation.Get get, HlcTimestamp? undecided)
+    {
+        var key = get.Keys[0];
+        if (!view.Descriptor.Span.Contains(key))
+        {
+            return new NextStep.Redirect(view.MovedFrom(key));
+        }
+
+        var at = undecided is { } write ? HlcTimestamp.Earlier(clock.Now(), write.Previous) : clock.Now();
+        if (at > lease.Bound)
+        {
+            return new NextStep.AwaitBound(get, at);
+        }
+
+        if (data.Intents.Count > 0 && data.FirstLock(get, at) is { } intent)
+        {
+            return new NextStep.AwaitIntent(intent);
+        }
+
+        RangeOutcome outcome = data.IsTooOld(at) ? new RangeOutcome.TooOld(data.Threshold)
+            : schema.OutdatedReader(caller, get) is { } outdated ? outdated
+            : new RangeOutcome.Found([data.Rows.Find(key, at)], at, true, view.NodeId);
+        data.Reads.Record(key, at);
+        return new NextStep.Answer(outcome);
+    }
+
+    public NextStep Evaluate(PendingRead pending)
+    {
+        var operation = pending.Operation;
+        if ((lease.MayServe() ? OutOfRange(operation) as RangeOutcome : lease.NotLeaseholder()) is { } elsewhere)
+        {
+            return new NextStep.Redirect(elsewhere);
+        }
+
+        if (pending.Start?.Generation < view.Descriptor.MergeGeneration && !PlantedBug.Is(BugReadKeepsStart))
+        {
+            // The absorbed range may have acknowledged writes above the timestamp that the read has fixed.
+            return new NextStep.Restart(operation);
+        }
+
+        var latest = PlantedBug.Is(BugReadsAwaitAll) ? clock.Now() : pending.Start?.Latest ?? clock.Now();
+        var highest = ReadOperations.HighestOf(operation, latest);
+        if (data.Intents.Count > 0 && data.FirstLock(operation, highest) is { } intent)
+        {
+            pending.Start ??= StartOf(operation, latest);
+            return new NextStep.AwaitIntent(intent);
+        }
+
+        var at = operation switch
+        {
+            RangeOperation.TransactionalGet get => TimeOf(get, HlcTimestamp.Earlier(get.UpTo, latest)),
+            RangeOperation.TransactionalScan scan => TimeOf(scan, HlcTimestamp.Earlier(scan.UpTo, latest)),
+            _ => highest,
+        };
+        if (at > lease.Bound)
+        {
+            return new NextStep.AwaitBound(operation, at);
+        }
+
+        var isRead = operation is not (RangeOperation.Refresh or RangeOperation.FindIntents);
+        var isStrong = operation is RangeOperation.Get { At: null } or RangeOperation.Scan { At: null } or RangeOperation.LatestTimestamp;
+        var outcome = isRead && data.IsTooOld(at) ? new RangeOutcome.TooOld(data.Threshold)
+            : schema.OutdatedReader(pending.Caller, operation) ?? Read(operation, at, isStrong, true);
+
+        // The read need not see what was written while it waited, neither now nor when its transaction reads here again.
+        return new NextStep.Answer(outcome is RangeOutcome.TransactionalRows read && pending.Start is { } start
+            ? read with { Held = start.Settled, Clock = latest }
+            : outcome);
+    }
+
+    // Reads at a timestamp at which no intent is in the way. The leaseholder records the read.
+    public RangeOutcome Read(RangeOperation operation, HlcTimestamp at, bool strong, bool record)
+    {
+        switch (operation)
+        {
+            case RangeOperation.Get get:
+                var values = ImmutableArray.CreateBuilder<FoundValue>(get.Keys.Length);
+                foreach (var key in get.Keys)
+                {
+                    values.Add(data.Rows.Find(key, at));
+                    Record(record, KeySpan.Of(key), at);
+                }
+
+                return new RangeOutcome.Found(values.MoveToImmutable(), at, strong, lease.Leader);
+            case RangeOperation.Scan scan:
+                return Scan(scan, at, strong, record);
+            case RangeOperation.TransactionalGet get:
+                return new RangeOutcome.TransactionalRows(
+                    [.. get.Keys.Select(key => ReadForTransaction(key, at))], null, at, SettledAround(get.Keys[0]))
+                {
+                    Clock = clock.Now(),
+                };
+            case RangeOperation.TransactionalScan scan:
+                return ReadForTransaction(scan, at);
+            case RangeOperation.Refresh refresh:
+                return HoldsAt(refresh);
+            case RangeOperation.LatestTimestamp:
+                return new RangeOutcome.Found([], at, strong, lease.Leader);
+            case RangeOperation.FindIntents find:
+                return new RangeOutcome.ConditionChecked(HasIntents(find));
+            default:
+                Invariant.Fail($"{operation.GetType().Name} is not a read");
+                return null;
+        }
+    }
+
+    public RangeOutcome.Moved? OutOfRange(RangeOperation operation)
+    {
+        foreach (var key in ReadOperations.KeysOf(operation))
+        {
+            if (!view.Descriptor.Span.Contains(key))
+            {
+                return view.MovedFrom(key);
+            }
+        }
+
+        // The caller has already divided a refresh by ranges. The answer to a scan says where the scan continues.
+        if (operation is RangeOperation.Refresh or RangeOperation.LatestTimestamp)
+        {
+            foreach (var span in ReadOperations.SpansOf(operation))
+            {
+                if (span.Intersect(view.Descriptor.Span) != span)
+                {
+                    return view.MovedFrom(view.Descriptor.Span.Contains(span.Start) ? view.Descriptor.Span.End : span.Start);
+                }
+            }
+        }
+
+        return null;
+    }
+
+    public RangeOutcome? Refuse(RangeOperation.Scan scan)
+    {
+        var range = view.Descriptor.Span;
+        if (scan.Span.Intersect(range).IsEmpty || (scan.Descending ? scan.Span.End > range.End : scan.Span.Start < range.Start))
+        {
+            return view.MovedFrom(scan.Descending ? scan.Span.End : scan.Span.Start);
+        }
+
+        return scan.ChangesAfter is { } after && data.IsTooOld(after) && !PlantedBug.Is(BugChangesBelowThreshold)
+            ? new RangeOutcome.TooOld(data.Threshold)
+            : null;
+    }
+
+    // A deleted row is read just above its deletion. A transaction that writes the row elsewhere because of that does so later.
+    public HlcTimestamp TimeOf(RangeOperation.TransactionalGet get, HlcTimestamp upTo)
+    {
+        var at = get.AtLeast;
+        foreach (var key in get.Keys)
+        {
+            at = !data.Rows.TryGet(key, upTo, out var newest) ? at
+                : HlcTimestamp.Later(at, newest.IsTombstone ? newest.Timestamp.Next : newest.Timestamp);
+        }
+
+        return at;
+    }
+
+    private ReadStart StartOf(RangeOperation operation, HlcTimestamp latest) => new(
+        latest, ReadOperations.TouchedBy(operation), operation switch
+        {
+            RangeOperation.TransactionalGet get => SettledAround(get.Keys[0]),
+            RangeOperation.TransactionalScan scan => SettledAround(scan.Span.Intersect(view.Descriptor.Span).Start),
+            _ => default,
+        })
+    {
+        Generation = view.Descriptor.Generation,
+    };
+
+    private RangeOutcome Scan(RangeOperation.Scan scan, HlcTimestamp at, bool strong, bool record)
+    {
+        if (Refuse(scan) is { } refusal)
+        {
+            return refusal;
+        }
+
+        var span = scan.Span.Intersect(view.Descriptor.Span);
+        if (scan.IsBulk || scan.ChangesAfter is not null)
+        {
+            Record(record, span, at);
+            return scan.IsBulk
+                ? new([], scan.Span, at, strong, lease.Leader) { Stored = new StoredRows(data.Storage, span, scan.ChangesAfter, at) }
+                : view.ReadChanges(scan, at);
+        }
+
+        _rows.Clear();
+        var limits = new MvccScanLimits(scan.RowsMax, scan.BytesMax);
+        var end = data.Rows.Scan(span, at, limits, scan.Descending, _rows);
+        Record(record, end.Read, at);
+        view.NoteScanned(end.Read);
+        var rows = ImmutableArray.CreateBuilder<FoundValue>(_rows.Count);
+        foreach (var row in _rows)
+        {
+            rows.Add(new(row.Key, row.Timestamp, row.Value));
+        }
+
+        var rest = scan.Descending
+            ? new KeySpan(scan.Span.Start, end.Rest?.End ?? span.Start)
+            : new KeySpan(end.Rest?.Start ?? span.End, scan.Span.End);
+        return new RangeOutcome.Scanned(rows.MoveToImmutable(), rest.IsEmpty ? null : rest, at, strong, lease.Leader);
+    }
+
+    // If a row that the scan answers, or would answer, has a later version, the whole scan moves up to the highest allowed timestamp.
+    private HlcTimestamp TimeOf(RangeOperation.TransactionalScan scan, HlcTimestamp upTo)
+    {
+        _rows.Clear();
+        var limits = new MvccScanLimits(scan.RowsMax, scan.BytesMax);
+        var span = scan.Span.Intersect(view.Descriptor.Span);
+        var read = data.Rows.Scan(span, scan.AtLeast, limits, scan.Descending, _rows).Read;
+        return data.Rows.HasVersion(read, scan.AtLeast, upTo) ? upTo : scan.AtLeast;
+    }
+
+    private RangeOutcome ReadForTransaction(RangeOperation.TransactionalScan operation, HlcTimestamp at)
+    {
+        var scan = new RangeOperation.Scan(operation.Span, at, operation.Descending, operation.RowsMax, operation.BytesMax);
+        return Scan(scan, at, strong: true, record: true) is RangeOutcome.Scanned scanned
+            ? new RangeOutcome.TransactionalRows(
+                scanned.Rows, scanned.Resume, at, SettledAround(operation.Span.Intersect(view.Descriptor.Span).Start))
+            {
+                Clock = clock.Now(),
+            }
+            : view.MovedFrom(operation.Descending ? operation.Span.End : operation.Span.Start);
+    }
+
+    private FoundValue ReadForTransaction(Key key, HlcTimestamp at)
+    {
+        data.Reads.Record(key, at);
+        return data.Rows.Find(key, at);
+    }
+
+    // The part of the range in which everything that was acknowledged lies below this node's clock. The commit of an intent may have been
+    // acknowledged at a time of another node's clock, which this node does not know.
+    private KeySpan SettledAround(Key key)
+    {
+        var span = data.Intents.FreeAround(key, view.Descriptor.Span);
+        return PlantedBug.Is(BugIntentsAreNews) ? view.Descriptor.Span
+            : !view.HasUnappliedWrites(span) ? span
+            : default;
+    }
+
+    private RangeOutcome.ConditionChecked HoldsAt(RangeOperation.Refresh refresh)
+    {
+        if (PlantedBug.Is(KeyCheck.BugNoRefresh))
+        {
+            return new(true);
+        }
+
+        // A later version that made it untrue may have been collected.
+        if (data.IsTooOld(refresh.From))
+        {
+            return new(false);
+        }
+
+        var upTo = refresh.IsNewest ? HlcTimestamp.Max : refresh.To;
+        var isLocked = false;
+        foreach (var key in refresh.Keys)
+        {
+            if (data.Rows.HasVersion(KeySpan.Of(key), refresh.From, upTo))
+            {
+                return new(false);
+            }
+
+            isLocked |= data.Intents.TryGet(key, out var intent) && IsInTheWay(intent);
+        }
+
+        foreach (var span in PlantedBug.Is(BugNoSpans) ? [] : refresh.Spans)
+        {
+            if (data.Rows.HasVersion(span, refresh.From, upTo))
+            {
+                return new(false);
+            }
+
+            isLocked |= data.Intents.In(span).Any(IsInTheWay);
+        }
+
+        if (isLocked)
+        {
+            return new(false, MayHoldLater: true);
+        }
+
+        foreach (var span in refresh.Spans)
+        {
+            data.Reads.Record(span, refresh.To);
+        }
+
+        foreach (var key in refresh.Keys)
+        {
+            data.Reads.Record(key, refresh.To);
+        }
+
+        return new(true);
+
+        // The transaction's own intents do not change what it has read.
+        bool IsInTheWay(Intent intent) => intent.By.Id != refresh.By && intent.Timestamp <= upTo;
+    }
+
+    // If an intent is missing, that stays true: the search is recorded as a read at its timestamp, so an intent that comes later lies above
+    // it.
+    private bool HasIntents(RangeOperation.FindIntents find)
+    {
+        var all = true;
+        foreach (var key in find.Keys)
+        {
+            if (data.Intents.Find(key, find.Id) is { } intent && intent.Timestamp <= find.At)
+            {
+                continue;
+            }
+
+            all = false;
+            if (!PlantedBug.Is(BugNoFence))
+            {
+                data.Reads.Record(key, find.At);
+            }
+        }
+
+        return all;
+    }
+
+    private void Record(bool record, KeySpan span, HlcTimestamp at)
+    {
+        if (record)
+        {
+            data.Reads.Record(span, at);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+namespace OrleansGeo.Ranges;
+
+/// <summary>What an evaluation knows of its range, besides the data and the lease.</summary>
+internal interface IRangeView
+{
+    NodeId NodeId { get; }
+
+    ClusterVersion Version { get; }
+
+    /// <summary>The range as of the last applied entry.</summary>
+    RangeDescriptor Descriptor { get; }
+
+    LogIndex Applied { get; }
+
+    /// <summary>Nothing is written at or below this timestamp, because followers or regional read replicas serve it.</summary>
+    HlcTimestamp WriteFloor { get; }
+
+    /// <summary>The answer to a request for a key that the range does not have.</summary>
+    RangeOutcome.Moved MovedFrom(Key key);
+
+    /// <inheritdoc cref="DiskSpace.Refuse"/>
+    RangeOutcome? RefuseForSpace(ImmutableArray<KeyWrite> writes);
+
+    /// <summary>The first key that the request must wait for; null if there is none.</summary>
+    Key? LockAgainst(PendingChange request);
+
+    /// <summary>True on a follower whose log has writes to a span that it has not applied.</summary>
+    bool HasUnappliedWrites(KeySpan span);
+
+    /// <summary>Answers a scan for the changes up to a timestamp.</summary>
+    RangeOutcome.Scanned ReadChanges(RangeOperation.Scan scan, HlcTimestamp upTo);
+
+    /// <summary>Reports the keys that a scan has read.</summary>
+    void NoteScanned(KeySpan span);
+}
+
+internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
+{
+    public NodeId NodeId => node.Id;
+
+    public ClusterVersion Version => node.System.Version;
+
+    public RangeDescriptor Descriptor => replica.Descriptor!;
+
+    public LogIndex Applied => replica.Applied;
+
+    // Regional read replicas have read up to their ceilings, or may do so.
+    public HlcTimestamp WriteFloor => Descriptor.IsGlobal && !PlantedBug.Is(GlobalReadLeases.BugWritesBelowCeiling)
+        ? HlcTimestamp.Later(node.Closed.Floor, node.GlobalReadLeases.Ceiling)
+        : node.Closed.Floor;
+
+    public RangeOutcome.Moved MovedFrom(Key key) => node.Overlaps.MovedFrom(replica, key);
+
+    public RangeOutcome? RefuseForSpace(ImmutableArray<KeyWrite> writes) => node.Space.Refuse(replica, writes);
+
+    public Key? LockAgainst(PendingChange request) => replica.Sequencer.LockAgainst(request);
+
+    public bool HasUnappliedWrites(KeySpan span) => !replica.Leads && replica.GlobalReads.HasUnappliedWrites(span);
+
+    public RangeOutcome.Scanned ReadChanges(RangeOperation.Scan scan, HlcTimestamp upTo) => replica.Changes.Read(scan, upTo);
+
+    public void NoteScanned(KeySpan span)
+    {
+        if (replica.Load.AwaitsScan)
+        {
+            replica.Load.Sample(span);
+        }
+    }
+}

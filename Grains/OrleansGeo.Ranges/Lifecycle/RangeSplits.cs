@@ -1,0 +1,235 @@
+using OrleansGeo.Consensus;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Splits a range. A split is one log entry. The leader latches the whole range from the evaluation until the entry is applied, so no
+/// request is in progress when the range becomes two. Each replica that applies the entry creates the right-hand replica from its own data,
+/// in the same batch. The new replica has the same members and an empty log, which begins after a fixed index, in the term of the entry.
+/// The node that led the range campaigns for the right-hand range at once. Like any new leader, it starts its clock and its timestamp cache
+/// above every bound that its voters have acknowledged. That covers everything that the left-hand leader has served, because a majority of
+/// the same voters had acknowledged its bound.
+/// </summary>
+internal sealed class RangeSplits(Node node, RangeReplica replica)
+{
+    /// <summary>Test builds only: a split that is applied late creates a replica that the node has removed before.</summary>
+    public const string BugRevivesRemoved = "merges.revives-removed";
+
+    private bool _splitAsked;
+
+    // The last search found no key to split at, for example because all data is versions of one row. Each attempt would use a range id.
+    private bool _isIndivisible;
+
+    public bool MustSplit => replica.Data.SizeBytes > node.Options.SplitBytes && !_isIndivisible;
+
+    public void Handle(Caller caller, RangeOperation.Split split)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, split))
+        {
+            return;
+        }
+
+        if (replica.Id == SystemKeys.RangeId)
+        {
+            node.Reply(caller, new RangeOutcome.Unsuitable("the system range cannot be split"));
+            return;
+        }
+
+        if (node.Removal.HasOrHad(split.NewRange))
+        {
+            // A caller that did not receive the answer repeats the split.
+            var right = node.LocalReplica(split.NewRange)?.Descriptor;
+            node.Reply(
+                caller,
+                right is not null && right.Span.Start == replica.Descriptor!.Span.End
+                    && (split.At is not { } key || key == right.Span.Start)
+                    ? replica.Describe([replica.Descriptor, right])
+                    : new RangeOutcome.Unsuitable($"{split.NewRange} exists already"));
+            return;
+        }
+
+        if (split.At is { } at && (!replica.Descriptor!.Span.Contains(at) || at == replica.Descriptor.Span.Start))
+        {
+            node.Reply(
+                caller,
+                replica.Descriptor.Span.Contains(at)
+                    ? new RangeOutcome.Unsuitable("the range begins at that key already")
+                    : node.Overlaps.MovedFrom(replica, at));
+            return;
+        }
+
+        var pending = new PendingSplit(caller, split);
+        pending.Latch.AddWholeRange();
+        replica.Sequencer.Acquire(pending);
+    }
+
+    public void Run(PendingSplit pending)
+    {
+        var descriptor = replica.Descriptor!;
+        if (!replica.MayServe())
+        {
+            replica.Sequencer.Finish(pending, replica.Lease.NotLeaseholder());
+            return;
+        }
+
+        if (descriptor.Configuration.IsJoint || replica.Merges.IsMergeUnpublished)
+        {
+            replica.Sequencer.Finish(pending, RangeOutcome.Unsuitable.CreateTemporary("the range is being reconfigured"));
+            return;
+        }
+
+        var at = pending.Split.At ?? MiddleKey.Find(node.Storage, descriptor.Span);
+        _isIndivisible = at is null;
+        if (at is not { } key || !descriptor.Span.Contains(key) || key == descriptor.Span.Start)
+        {
+            replica.Sequencer.Finish(pending, new RangeOutcome.Unsuitable("the range has no key to split at"));
+            return;
+        }
+
+        // A split withdraws an offer to be merged.
+        descriptor = descriptor with { Merge = descriptor.Merge is { } merge ? merge with { Offer = null } : null };
+        var left = descriptor with { Span = new(descriptor.Span.Start, key), Generation = descriptor.Generation + 1 };
+        var right = descriptor with
+        {
+            Id = pending.Split.NewRange,
+            Span = new(key, descriptor.Span.End),
+            Generation = descriptor.Generation + 1,
+        };
+
+        // Later writes to the right half go to another log. So replicas must have applied the split before they serve timestamps that are
+        // closed from now on.
+        if (!replica.Log.TryPropose(RangeCommand.Split(left, right), out var index))
+        {
+            replica.Sequencer.Finish(pending, replica.Lease.NotLeaseholder());
+            return;
+        }
+
+        pending.Outcome = _ => OutcomeOf(right);
+        replica.Proposals.Add(pending, index);
+    }
+
+    public void Apply(in LogEntry entry, RangeDescriptor left, RangeDescriptor right, GroupCommitBatch turn)
+    {
+        if (replica.Descriptor!.Generation + 1 != left.Generation)
+        {
+            // The members have changed since the split was evaluated. It was made for an earlier descriptor, and has no effect.
+            return;
+        }
+
+        replica.Content.SetDescriptor(left, turn);
+        replica.Data.SizeBytes /= 2;
+        replica.Data.BytesWritten = 0;
+        replica.Load.Restart(replica.Applied.Value, node.Clock.Mono());
+        replica.Load.ForgetLow();
+        var state = new ReplicaState(right, RangeReplica.InitialIndex, entry.Term, right.Configuration)
+        {
+            IsLogOnly = replica.Core.IsLogOnly,
+        };
+        if (right.MergeGeneration > 0 && node.Removal.HasRemoved(right.Id) && !PlantedBug.Is(BugRevivesRemoved))
+        {
+            // The right half came to this node and left it while this replica was still before a merge. A new replica with the first
+            // members would vote without the entries that the removed one has acknowledged.
+            if (!replica.Core.IsLogOnly)
+            {
+                ReplicaStore.DeleteData(turn.Batch, right.Span);
+            }
+        }
+        else if (node.Creation.Create(right.Id, state, entry.Term, replica.Core.Leader) is { } created)
+        {
+            created.Content.Inherit(replica, turn);
+            created.Timestamps.Keep(replica.Timestamps.PromiseForNewRange());
+        }
+
+        replica.Garbage.Rewind();
+        replica.Data.Intents.DropFrom(right.Span.Start);
+        replica.Data.Records.DropFrom(right.Span.Start);
+        replica.Sequencer.NoteSplit();
+        turn.ServeAfterTurn(replica);
+    }
+
+    /// <summary>Estimates the size of the range again, if much was written since the last time.</summary>
+    public void EstimateSize(RangeDescriptor descriptor)
+    {
+        if (replica.Data.BytesWritten > node.Options.SplitBytes / 16)
+        {
+            replica.Data.BytesWritten = 0;
+            var bounds = MvccKey.SpanBounds(descriptor.Span);
+            replica.Data.SizeBytes = node.Storage.EstimateBytes(bounds.Start, bounds.End);
+            _isIndivisible = _isIndivisible && MiddleKey.Find(node.Storage, descriptor.Span) is null;
+        }
+    }
+
+    // A range is split when it is large, near its middle, or when it has had many requests for a while, where they are divided. Dividing
+    // the requests helps only if another node can take half of them.
+    public void RequestIfDue(RangeDescriptor descriptor)
+    {
+        var now = node.Clock.Mono();
+        var isBusy = replica.Load.IsHigh(node.Options.SplitReadsPerSecond, replica.Applied.Value, now);
+        if (replica.Id == SystemKeys.RangeId || _splitAsked)
+        {
+            return;
+        }
+
+        if (MustSplit)
+        {
+            Request(null);
+        }
+        else if (isBusy)
+        {
+            var divider = node.Rebalancer.CanShareLoad(replica) ? replica.Load.ChooseKey(descriptor.Span) : null;
+            replica.Load.Restart(replica.Applied.Value, now);
+            if (divider is not null)
+            {
+                Request(divider);
+            }
+        }
+    }
+
+    /// <summary>Allocates a range id in the background and splits the range at a key, or near its middle if there is none.</summary>
+    public void Request(Key? at)
+    {
+        _splitAsked = true;
+        _ = node.Supervisor.WatchAsync(replica, SplitAsync(at));
+    }
+
+    // Several writes in one request may belong to several transactions, so each of them stands for itself.
+    public void SampleLoad(RangeOperation operation)
+    {
+        var pick = (int)(replica.Load.Requests % int.MaxValue);
+        replica.Load.Sample(
+            operation switch
+            {
+                RangeOperation.Get get => Around(get.Keys),
+                RangeOperation.TransactionalGet get => Around(get.Keys),
+                RangeOperation.Write write => Around(
+                    [.. write.Writes.Select(static one => one.Key), .. write.Checks.Select(static one => one.Key)]),
+                RangeOperation.WriteIntents { Writes: { Length: > 0 } writes } => KeySpan.Of(writes[pick % writes.Length].Key),
+                _ => null,
+            },
+            operation is RangeOperation.Scan or RangeOperation.TransactionalScan);
+
+        static KeySpan? Around(ImmutableArray<Key> keys) => keys.IsEmpty ? null : new(keys.Min(), keys.Max().Successor);
+    }
+
+    // Both halves, so that the caller knows them before the directory does.
+    private RangeOutcome OutcomeOf(RangeDescriptor right) => replica.Descriptor!.Span.End == right.Span.Start
+        ? replica.Describe([replica.Descriptor, right])
+        : RangeOutcome.Unsuitable.CreateTemporary("the range was reconfigured meanwhile");
+
+    private async Task SplitAsync(Key? at)
+    {
+        try
+        {
+            if (await node.RangeIds.TakeAsync() is { } id)
+            {
+                var split = new RangeOperation.Split(at, id).RoutedTo(replica.Descriptor!);
+                await node.CallAsync(node.Id, replica.Id, split, TimeSpan.FromSeconds(10), CancellationToken.None);
+            }
+        }
+        finally
+        {
+            _splitAsked = false;
+        }
+    }
+}

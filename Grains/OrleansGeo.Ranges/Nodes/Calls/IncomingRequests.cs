@@ -1,0 +1,143 @@
+using System.Diagnostics;
+using OrleansGeo.Wire;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>Passes the requests that this node receives to its replicas or its gateway, and sends their answers.</summary>
+internal sealed class IncomingRequests(Node node)
+{
+    public RequestAges Ages { get; } = new();
+
+    public void Receive(NodeId from, RangeRequest request)
+    {
+        if (!TryAccept(from, request))
+        {
+            Reply(new(from, request.CallId, request.Path, node.Clock.Mono()), new RangeOutcome.Expired(false));
+            return;
+        }
+
+        var deadline = node.Clock.Mono().AddMicros(request.TimeoutMicros);
+        var span = BeginSpan(request.Range, request.Operation, request.Trace?.ToContext());
+        Handle(request.Range, new(from, request.CallId, request.Path, deadline, span), request.Operation);
+    }
+
+    /// <summary>
+    /// Accepts a request of another node, and takes note of the node's clock. False if it is too late, or from an excluded node.
+    /// </summary>
+    public bool TryAccept(NodeId from, RangeRequest request)
+    {
+        if (node.Exclusion.Excludes(from) || Ages.IsTooOld(from, request, node.Clock.Peek()))
+        {
+            return false;
+        }
+
+        node.Clock.TryObserve(request.Observed);
+        return true;
+    }
+
+    // Background work has no parent and gets no spans.
+    public Activity? BeginSpan(RangeId range, RangeOperation operation, ActivityContext? context) => context is { } parent
+        ? NodeTraces.Begin($"serve {NodeTraces.NameOf(operation)}", ActivityKind.Server, parent, node).About(range)
+        : null;
+
+    public void Handle(RangeId range, Caller caller, RangeOperation operation)
+    {
+        if (operation is RangeOperation.Versioned versioned)
+        {
+            (caller, operation) = (caller with { SchemaVersion = versioned.SchemaVersion }, versioned.Operation);
+        }
+
+        if (operation is RangeOperation.Routed routed)
+        {
+            (caller, operation) = (caller with { Generation = routed.Generation }, routed.Operation);
+        }
+
+        if (node.Admission.IsPending)
+        {
+            Reply(caller, new RangeOutcome.NoReplica());
+        }
+        else if (operation is RangeOperation.MeasuredRtts)
+        {
+            Reply(caller, new RangeOutcome.Rtts([.. node.Peers.Where(peer => node.RttMicros(peer) is not null)
+                .Select(peer => KeyValuePair.Create(peer, node.RttMicros(peer)!.Value))]));
+        }
+        else if (operation is RangeOperation.FindSurvivors find)
+        {
+            Reply(caller, new RangeOutcome.Survivors([.. node.QuorumRecoveries.SurvivorsOf(find.Spans)]));
+        }
+        else if (operation is RangeOperation.ReadLeftBehind left)
+        {
+            Reply(caller, node.QuorumRecoveries.ReadLeftBehind(left));
+        }
+        else if (operation is RangeOperation.AskGateway ask)
+        {
+            _ = AnswerAsync(caller, gateway => StoreWire.AnswerAsync(gateway, StoreArea.Write, [.. ask.Request], CancellationToken.None));
+        }
+        else if (operation is RangeOperation.BackupWork work)
+        {
+            _ = AnswerAsync(caller, gateway => gateway.WorkOnBackupAsync(work.Request));
+        }
+        else if (node.Replicas.TryGetValue(range, out var replica) && !replica.Stopped)
+        {
+            node.Enter(replica, (caller, operation), static (replica, call) => replica.Requests.Handle(call.caller, call.operation));
+        }
+        else
+        {
+            Reply(caller, AnswerWithoutReplica(range));
+        }
+    }
+
+    /// <summary>Answers a request: a local one immediately, others with the next envelope.</summary>
+    public void Reply(Caller caller, RangeOutcome outcome)
+    {
+        if (outcome is RangeOutcome.Overloaded overloaded)
+        {
+            node.Metrics?.Refused(overloaded.Queue);
+        }
+
+        if (caller.Span is { } span)
+        {
+            var (name, isError) = NodeTraces.Of(outcome);
+            span.End(node.Time, name, isError);
+        }
+
+        if (caller.From == node.Id)
+        {
+            node.Calls.Complete(caller.CallId, new(outcome, node.Id, caller.Path, CallFailure.None));
+        }
+        else
+        {
+            node.Send(caller.From, new RangeReply
+            {
+                CallId = caller.CallId,
+                ServedBy = node.Id,
+                Clock = node.Clock.Peek(),
+                Outcome = outcome,
+                Path = caller.Path,
+            });
+        }
+    }
+
+    // This can take long. The encoded request has its own timeout.
+    private async Task AnswerAsync(Caller caller, Func<INodeGateway, Task<byte[]>> ask)
+    {
+        RangeOutcome outcome;
+        try
+        {
+            outcome = node.Gateway is null ? new RangeOutcome.NoReplica() : new RangeOutcome.GatewayAnswered([.. await ask(node.Gateway)]);
+        }
+        catch (CodecException unreadable)
+        {
+            outcome = new RangeOutcome.Unsuitable(unreadable.Message);
+        }
+
+        Reply(caller, outcome);
+    }
+
+    // Tells the caller of a merge before the directory does. A region that is cut off cannot update the directory.
+    private RangeOutcome AnswerWithoutReplica(RangeId range) =>
+        node.Removal.IsRemoved(range)
+        && node.Replicas.Values.FirstOrDefault(replica => replica.Descriptor?.Merge?.Absorbed?.Id == range) is { Stopped: false } left
+            ? new RangeOutcome.NotLeaseholder(left.Core.Leader, false, false, left.Descriptor)
+            : new RangeOutcome.NoReplica();
+}

@@ -1,0 +1,162 @@
+using OrleansGeo.Storage;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// The turns of a node. Inputs (messages, timers, calls) go to the cores of the replicas. At the end of a turn the node performs all their
+/// effects together, with one write and one sync for all ranges.
+/// </summary>
+internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
+{
+    // A turn in which replicas keep creating work for each other would never end.
+    private const int RoundsMax = 1_000;
+
+    private List<RangeReplica> _dirty = [];
+    private List<RangeReplica> _draining = [];
+    private SyncWork _spareSync = new();
+    private MonoTime _lastSync = node.Clock.Mono();
+    private bool _turnScheduled;
+    private bool _syncing;
+
+    /// <summary>The effects that the current turn collects.</summary>
+    public GroupCommitBatch Current { get; } = new(node);
+
+    // Storage that has completed no sync for half a support duration is not healthy. The node then counts as dead, and shows this by
+    // silence.
+    public bool IsStorageHealthy() => node.Clock.Mono().MicrosSince(_lastSync) <= node.Options.SupportMicros / 2;
+
+    public void MarkDirty(RangeReplica replica)
+    {
+        if (!replica.IsDirty)
+        {
+            replica.IsDirty = true;
+            _dirty.Add(replica);
+            Schedule();
+        }
+    }
+
+    public void Schedule()
+    {
+        if (!_turnScheduled && !node.IsStopped)
+        {
+            _turnScheduled = true;
+            scheduler.Post(static node => ((Node)node!).Guard(0, static (node, _) => node.Turns.Run()), node);
+        }
+    }
+
+    /// <summary>Writes records of the node itself, and runs an action when they are durable. Call it outside of turns.</summary>
+    public void WriteDurably(WriteBatch batch, Action then)
+    {
+        node.Storage.Write(batch);
+        Current.Sync.Actions.Add(then);
+        Current.NeedsSync();
+        Schedule();
+    }
+
+    private void Run()
+    {
+        _turnScheduled = false;
+        if (node.IsStopped)
+        {
+            return;
+        }
+
+        node.Heartbeats.PerformEffects();
+        for (var round = 0; _dirty.Count > 0 || node.Removal.IsDue; round++)
+        {
+            Invariant.Holds(round < RoundsMax);
+            (_dirty, _draining) = (_draining, _dirty);
+            foreach (var replica in _draining)
+            {
+                node.Enter(replica, Current, static (replica, turn) => replica.Drain(turn));
+            }
+
+            _draining.Clear();
+            node.Removal.RemoveDue();
+        }
+
+        node.Creation.EndTurn();
+        node.Removal.EndTurn();
+        if (!node.IsStopped)
+        {
+            Current.Complete();
+        }
+
+        // Storage may have failed in this turn. Then the node sends nothing more.
+        if (!node.IsStopped)
+        {
+            node.Messages.Flush();
+            if (Current.Sync.IsNeeded && !_syncing)
+            {
+                _ = SyncAsync(Current.TakeSync(_spareSync));
+            }
+        }
+    }
+
+    // Only one sync runs at a time. Work that arrives meanwhile shares the next one. A sync takes work only at the end of a turn, when all
+    // of it is written.
+    private async Task SyncAsync(SyncWork work)
+    {
+        _syncing = true;
+        var began = node.Clock.Mono();
+        try
+        {
+            await node.Storage.SyncAsync();
+            _syncing = false;
+            if (!node.IsStopped)
+            {
+                _lastSync = node.Clock.Mono();
+                node.Metrics?.Synced(_lastSync.MicrosSince(began));
+                Perform(work);
+                work.Clear();
+                _spareSync = work;
+            }
+        }
+        catch (Exception failure)
+        {
+            // Some of the work is done, and it is unknown which. A later message could leave before its data is durable.
+            node.Fail(failure);
+        }
+    }
+
+    private void Perform(SyncWork work)
+    {
+        foreach (var message in work.Messages)
+        {
+            node.Post(message);
+        }
+
+        foreach (var (replica, term, index) in work.Persisted)
+        {
+            node.Enter(replica, (Term: term, Index: index), static (replica, last) => replica.Persisted(last.Term, last.Index));
+        }
+
+        foreach (var replica in work.Declared)
+        {
+            replica.GlobalReads.IsDurablyGlobal = true;
+        }
+
+        foreach (var replica in work.Failed)
+        {
+            node.Supervisor.RestartLater(replica);
+        }
+
+        foreach (var token in work.LivenessTokens)
+        {
+            node.Liveness.Persisted(token, node.Clock.Mono());
+        }
+
+        foreach (var message in work.Liveness)
+        {
+            node.Messages.SendNow(message);
+        }
+
+        work.Actions.ForEach(static action => action());
+        if (work.LivenessTokens.Count > 0)
+        {
+            node.Heartbeats.BoundsMayHaveMoved();
+        }
+
+        Schedule();
+    }
+}

@@ -1,0 +1,150 @@
+using OrleansGeo.Consensus;
+using OrleansGeo.Placement;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// The members and the leader of the range: lease transfers, and the steps with which a leader brings its range to its required placement.
+/// RangePlanner decides which step is next, and RangeRebalancer decides when it runs.
+/// </summary>
+internal sealed class PlacementSteps(Node node, RangeReplica replica)
+{
+    // Ahead of the applied index while a declaration is in flight.
+    private LogIndex _declared;
+
+    /// <summary>The result when this leader last compared its range with the required placement; null before the first time.</summary>
+    public PlacementCheckResult? LastCheck { get; set; }
+
+    /// <summary>The applied index and the number of requests when the load was last measured; null before the first time.</summary>
+    public (LogIndex Applied, long Requests)? WeighedAt { get; set; }
+
+    // Voters that are to be removed do not get the lease.
+    private ImmutableArray<NodeId> Unwanted => LastCheck?.Unwanted ?? [];
+
+    /// <summary>True when a voter that stays could lead the range as soon as it has caught up.</summary>
+    public bool CanBeHandedOver()
+    {
+        foreach (var voter in replica.Descriptor?.Configuration.Voters ?? [])
+        {
+            if (voter != node.Id && CouldLead(replica.Descriptor!, voter))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// Hands the lease to a better region than this node's, for example after that region has returned. It goes to the live voter in the
+    /// best region that has the whole log. A node that drains or leaves hands it to the best voter there is.
+    /// </summary>
+    public void HandOver()
+    {
+        var descriptor = replica.Descriptor!;
+        if (descriptor.Configuration.IsJoint || replica.Core.IsTransferring)
+        {
+            return;
+        }
+
+        var best = NodeId.None;
+        var isLeaving = node.StatusOf(node.Id) != NodeStatus.Live;
+        var bestRank = (isLeaving ? int.MaxValue : LeaseRanking.RegionRank(node, descriptor, node.Id), long.MinValue);
+        foreach (var peer in replica.Core.Progress(node.Clock.Mono()))
+        {
+            var rank = (LeaseRanking.RegionRank(node, descriptor, peer.Peer), node.Liveness.RttMicros(peer.Peer));
+            if (rank.CompareTo(bestRank) < 0 && CouldLead(descriptor, peer.Peer) && peer.Fortified
+                && peer.Match >= replica.Core.CommitIndex)
+            {
+                (best, bestRank) = (peer.Peer, rank);
+            }
+        }
+
+        if (best.IsSome)
+        {
+            replica.Core.TransferLeadership(best, node.Clock.Mono());
+            node.Turns.MarkDirty(replica);
+        }
+    }
+
+    /// <summary>The state of the range as its leader knows it.</summary>
+    public RangeSituation Situation()
+    {
+        var (descriptor, now) = (replica.Descriptor!, node.Clock.Mono());
+        var situation = descriptor.ToSituation(replica.Core.Leader);
+        ImmutableArray<NodeId> ready = [.. descriptor.Configuration.Members().Where(member => replica.Core.IsReadyToVote(member, now))];
+        return situation with { Ready = ready, Heirs = ready.RemoveAll(member => !CouldLead(descriptor, member)) };
+    }
+
+    /// <summary>Starts a step. False if it is refused now; it is then planned again.</summary>
+    public bool Take(RangeStep step)
+    {
+        var now = node.Clock.Mono();
+        var outcome = step switch
+        {
+            RangeStep.Change { Target: var target } => replica.Core.ProposeConfiguration(
+                new(target.Voters, [], target.NonVoters, target.Witnesses), now),
+            RangeStep.Declare declare when replica.Applied >= _declared => replica.Core.Propose(
+                RangeCommand.Declare(declare), now, out _declared),
+            RangeStep.HandOver { Heirs: var heirs } => replica.Core.TransferLeadership(
+                heirs.MinBy(heir => (LeaseRanking.RegionRank(node, replica.Descriptor!, heir), node.Liveness.RttMicros(heir), heir)), now),
+            _ => ProposeOutcome.Busy,
+        };
+        node.Turns.MarkDirty(replica);
+        return outcome == ProposeOutcome.Accepted;
+    }
+
+    public void HandleTransfer(Caller caller, RangeOperation.TransferLeader transfer)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, transfer))
+        {
+            return;
+        }
+
+        var configuration = replica.Descriptor!.Configuration;
+        if (transfer.To == node.Id)
+        {
+            node.Reply(caller, replica.Describe());
+        }
+        else if (!configuration.Voters.Contains(transfer.To) || configuration.IsWitness(transfer.To))
+        {
+            node.Reply(caller, new RangeOutcome.Unsuitable($"{transfer.To} is not a voter of the range that can lead"));
+        }
+        else if (replica.Core.TransferLeadership(transfer.To, node.Clock.Mono()) == ProposeOutcome.Accepted)
+        {
+            node.Turns.MarkDirty(replica);
+            node.Reply(caller, replica.Describe());
+        }
+        else
+        {
+            node.Reply(caller, RangeOutcome.Unsuitable.CreateTemporary("the leader or the members of the range are changing"));
+        }
+    }
+
+    public void HandleReconfigure(Caller caller, RangeOperation.Reconfigure change)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, change))
+        {
+            return;
+        }
+
+        if (change.Generation != replica.Descriptor!.Generation)
+        {
+            node.Reply(caller, new RangeOutcome.Moved([replica.Descriptor]));
+            return;
+        }
+
+        // A split holds the latches of the range until it is applied. If this change is applied first, the split has no effect: see
+        // RangeSplits.Apply.
+        var outcome = replica.Core.ProposeConfiguration(change.Target, node.Clock.Mono());
+        node.Turns.MarkDirty(replica);
+        node.Reply(
+            caller, outcome == ProposeOutcome.Accepted
+                ? replica.Describe()
+                : new RangeOutcome.Unsuitable($"members cannot change now: {outcome}"));
+    }
+
+    private bool CouldLead(RangeDescriptor descriptor, NodeId voter) =>
+        descriptor.Configuration.Voters.Contains(voter) && !descriptor.Configuration.IsWitness(voter)
+        && node.StatusOf(voter) == NodeStatus.Live && !Unwanted.Contains(voter);
+}

@@ -1,0 +1,75 @@
+using OrleansGeo.Storage;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>The data of a range as of the last applied entry: its rows in storage, and in memory what is known about them.</summary>
+internal sealed class RangeData(RowStorage rows)
+{
+    /// <summary>Test builds only: reads below the threshold are answered.</summary>
+    public const string BugReadsBelow = "garbage.reads-below-threshold";
+
+    /// <summary>Test builds only: reads ignore intents.</summary>
+    public const string BugReadsIgnoreIntents = "transactions.reads-ignore-intents";
+
+    public RowStorage Rows => rows;
+
+    public IStorageEngine Storage => rows.Storage;
+
+    public IntentTable Intents { get; } = new();
+
+    public RecordTable Records { get; } = new();
+
+    /// <summary>The timestamps at which this replica has read keys as the leader.</summary>
+    public TimestampCache Reads { get; } = new(65_536, 16 << 20, HlcTimestamp.Zero);
+
+    /// <summary>The oldest timestamp at which the range can be read.</summary>
+    public HlcTimestamp Threshold { get; set; }
+
+    /// <summary>The size of the range when it was last estimated.</summary>
+    public long SizeBytes { get; set; }
+
+    /// <summary>The bytes that were written since that estimate.</summary>
+    public long BytesWritten { get; set; }
+
+    public bool IsTooOld(HlcTimestamp at) => at < Threshold && !PlantedBug.Is(BugReadsBelow);
+
+    /// <summary>
+    /// The newest timestamp at which every key can be read here: the resolved timestamp, and below every intent that is not resolved yet.
+    /// </summary>
+    public HlcTimestamp BelowIntents(HlcTimestamp resolved) => HlcTimestamp.Earlier(resolved, Intents.Earliest.Previous);
+
+    // The intent that a read must wait for, if it may be answered at a timestamp or below. A search for intents waits for none: its caller
+    // may be about to decide them. A refresh does not wait either: its transaction may have intents itself, for which the transaction of
+    // this intent waits.
+    public Intent? FirstLock(RangeOperation operation, HlcTimestamp highest)
+    {
+        if (operation is RangeOperation.FindIntents or RangeOperation.Refresh || PlantedBug.Is(BugReadsIgnoreIntents))
+        {
+            return null;
+        }
+
+        if (operation is RangeOperation.Scan scan)
+        {
+            return Intents.FirstLocked(scan.Span, highest);
+        }
+
+        foreach (var span in ReadOperations.SpansOf(operation))
+        {
+            if (Intents.FirstLocked(span, highest) is { } first)
+            {
+                return first;
+            }
+        }
+
+        foreach (var key in ReadOperations.KeysOf(operation))
+        {
+            if (Intents.TryGet(key, out var intent) && intent.Timestamp <= highest)
+            {
+                return intent;
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,30 @@
+namespace OrleansGeo.Ranges;
+
+/// <summary>Intents from their arrival until they are decided.</summary>
+internal sealed class PendingIntentWrite(Caller caller, RangeOperation.WriteIntents operation) : PendingChange(caller, operation.Writes)
+{
+    public RangeOperation.WriteIntents Operation { get; } = operation;
+
+    public override ImmutableArray<KeyCheck> Checks => Operation.Checks;
+
+    protected override Key? FormIdentity()
+    {
+        var writer = new CodecWriter(64);
+        Operation.Transaction.Id.Write(writer);
+        writer.WriteKey(Operation.Writes[0].Key);
+        return new(writer.ToArray());
+    }
+
+    /// <summary>True if an earlier attempt of the transaction was refused here shortly before.</summary>
+    public bool IsRetry { get; set; }
+
+    public bool Staged { get; set; }
+
+    public RangeOutcome.IntentsWritten Outcome(WanPath? path) => new(Timestamp, Result.Written(), Result.Checked, Staged, path);
+}
+
+/// <summary>An update of transaction records, or of intents, from its arrival until it is decided.</summary>
+internal sealed class PendingDecision(Caller caller, RangeOperation operation) : PendingCommand(caller)
+{
+    public RangeOperation Operation { get; } = operation;
+}

@@ -1,0 +1,152 @@
+using System.Diagnostics;
+using OrleansGeo.Consensus;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>The requests that this leader has proposed. Each holds its latches until its entry is applied.</summary>
+internal sealed class Proposals(Node node, RangeReplica replica)
+{
+    private readonly Dictionary<long, LatchedRequest> _proposed = [];
+    private readonly Dictionary<Key, HlcTimestamp> _inFlight = [];
+
+    public int Count => _proposed.Count;
+
+    /// <summary>The timestamp of the undecided write of a key; null if there is none.</summary>
+    public HlcTimestamp? UndecidedOn(Key key) => _inFlight.TryGetValue(key, out var at) ? at : null;
+
+    /// <summary>The highest timestamp below every write in flight.</summary>
+    public HlcTimestamp ClosedLimit() => EarliestInFlight().Previous;
+
+    /// <summary>False if the proposal was refused. The caller then has its answer.</summary>
+    public bool TryPropose(LatchedRequest request, byte[] command)
+    {
+        // Followers apply a merge at once, to redirect requests.
+        var proposed = replica.Log.Propose(command, out var index, replica.Log.MayLag && request is not PendingMerge);
+        if (proposed != ProposeOutcome.Accepted)
+        {
+            replica.Sequencer.Finish(request, proposed == ProposeOutcome.TooMuchInFlight
+                ? new RangeOutcome.Overloaded("bytes in flight of the range")
+                : replica.Lease.NotLeaseholder());
+            return false;
+        }
+
+        node.Counters.Proposals++;
+        Add(request, index);
+        if (request is PendingWrite write)
+        {
+            write.ProposedAt = node.Clock.Mono();
+            if (write.Caller.Span is { } span)
+            {
+                write.Replication = NodeTraces.Begin("replicate", ActivityKind.Internal, span.Context, node).About(replica.Id);
+            }
+
+            MarkUndecided(write, write.Refusal is null ? write.Writes.Length : 0);
+        }
+        else if (request is PendingIntentWrite intents)
+        {
+            MarkUndecided(intents, intents.Writes.Length);
+        }
+
+        return true;
+    }
+
+    /// <summary>Adds a request whose command the log has accepted at an index.</summary>
+    public void Add(LatchedRequest request, LogIndex index)
+    {
+        request.Term = replica.Core.Term;
+        _proposed.Add(index.Value, request);
+    }
+
+    // An entry was applied at an index, so the request that was proposed there is decided.
+    public void Decide(in LogEntry entry, WanPath? path, MonoTime now, GroupCommitBatch turn)
+    {
+        if (!_proposed.Remove(entry.Index.Value, out var request))
+        {
+            return;
+        }
+
+        if (request is PendingChange change)
+        {
+            foreach (var write in change.Writes)
+            {
+                if (!write.IsSharedLock)
+                {
+                    _inFlight.Remove(write.Key);
+                }
+            }
+        }
+
+        switch (request)
+        {
+            case PendingWrite write:
+                var isOwnEntry = write.Term == entry.Term;
+                write.Replication.End(node.Time, isOwnEntry ? "applied" : "lost", !isOwnEntry, CausalPath.RoundTrips(path));
+                if (isOwnEntry)
+                {
+                    node.Counters.Commits++;
+                    node.Metrics?.Committed(now.MicrosSince(write.ProposedAt));
+                }
+
+                turn.AfterWrite(replica, write, isOwnEntry ? Made(write, entry.Index, path) : replica.Lease.NotLeaseholder());
+                break;
+            case PendingIntentWrite intentWrite:
+                turn.AfterWrite(
+                    replica, intentWrite, intentWrite.Term == entry.Term ? intentWrite.Outcome(path) : replica.Lease.NotLeaseholder());
+                break;
+            default:
+                turn.AfterWrite(replica, request, request.Term == entry.Term
+                    ? ((PendingCommand)request).Outcome!(path)
+                    : replica.Lease.NotLeaseholder());
+                break;
+        }
+    }
+
+    /// <summary>Answers all requests as ambiguous: the next leader may still commit them.</summary>
+    public void Abandon()
+    {
+        var proposed = _proposed.OrderBy(pair => pair.Key).Select(pair => pair.Value).ToArray();
+        _proposed.Clear();
+        _inFlight.Clear();
+        foreach (var request in proposed)
+        {
+            (request as PendingWrite)?.Replication.End(node.Time, "abandoned", true);
+            node.Reply(request.Caller, replica.Lease.NotLeaseholder(ambiguous: !PlantedBug.Is("engine.ambiguous-as-failed")));
+            replica.Sequencer.Latches.TryRelease(request);
+        }
+    }
+
+    // Until the write is decided, reads at or above its timestamp wait. Reads below it do not.
+    private void MarkUndecided(PendingChange pending, int writes)
+    {
+        for (var i = 0; i < writes; i++)
+        {
+            if (!pending.Writes[i].IsSharedLock)
+            {
+                _inFlight[pending.Writes[i].Key] = pending.Timestamp;
+            }
+        }
+
+        replica.Sequencer.Latches.AssignTimestamp(pending);
+    }
+
+    private static RangeOutcome Made(PendingWrite write, LogIndex index, WanPath? path)
+    {
+        if (write.Refusal is not null)
+        {
+            return write.Refusal;
+        }
+
+        return new RangeOutcome.Written(write.Timestamp, write.Result.Written(), false, index, path) { Checked = write.Result.Checked };
+    }
+
+    private HlcTimestamp EarliestInFlight()
+    {
+        var earliest = HlcTimestamp.Max;
+        foreach (var timestamp in _inFlight.Values)
+        {
+            earliest = HlcTimestamp.Earlier(earliest, timestamp);
+        }
+
+        return earliest;
+    }
+}

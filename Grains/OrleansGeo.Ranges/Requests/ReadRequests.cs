@@ -1,0 +1,156 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>Admits reads: answers those at a resolved timestamp on any replica, and latches the others at the leaseholder.</summary>
+internal sealed class ReadRequests(Node node, RangeReplica replica)
+{
+    /// <summary>Test builds only: a search for intents does not see a shared lock that is on its way into the log.</summary>
+    public const string BugLooksPastHolds = "transactions.looks-past-holds";
+
+    public void Get(Caller caller, RangeOperation.Get get)
+    {
+        if (get.At is { } at && TryServeLocally(caller, get, at, get.LocalOnly))
+        {
+            return;
+        }
+
+        if (replica.Requests.MustGoElsewhere(caller, get))
+        {
+            return;
+        }
+
+        if (get.At is null && get.Keys.Length == 1)
+        {
+            ReadOne(caller, get);
+            return;
+        }
+
+        var pending = new PendingRead(caller, get);
+        foreach (var key in get.Keys)
+        {
+            pending.Latch.Add(key, LatchAccess.Read);
+        }
+
+        pending.Latch.ReadAtOrBelow = get.At;
+        replica.Sequencer.Acquire(pending);
+    }
+
+    public void Scan(Caller caller, RangeOperation.Scan scan)
+    {
+        if (scan.At is { } at && TryServeLocally(caller, scan, at, scan.LocalOnly))
+        {
+            return;
+        }
+
+        if (replica.Requests.MustGoElsewhere(caller, scan))
+        {
+            return;
+        }
+
+        var pending = new PendingRead(caller, scan);
+        pending.Latch.Add(scan.Span, LatchAccess.Read);
+        pending.Latch.ReadAtOrBelow = scan.At;
+        replica.Sequencer.Acquire(pending);
+    }
+
+    public void ReadForTransaction(Caller caller, RangeOperation operation)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, operation))
+        {
+            return;
+        }
+
+        // A shared lock takes read latches, so that it lets other reads pass. A search for intents takes write latches, so that it waits
+        // for a shared lock that is on its way into the log: a transaction whose lock was not found is aborted.
+        var access = operation is RangeOperation.FindIntents && !PlantedBug.Is(BugLooksPastHolds) ? LatchAccess.Write : LatchAccess.Read;
+        var pending = new PendingRead(caller, operation);
+        foreach (var key in ReadOperations.KeysOf(operation))
+        {
+            pending.Latch.Add(key, access);
+        }
+
+        foreach (var span in ReadOperations.SpansOf(operation))
+        {
+            pending.Latch.Add(span, LatchAccess.Read);
+        }
+
+        replica.Sequencer.Acquire(pending);
+    }
+
+    // An estimate takes no latch and ignores intents.
+    public void Estimate(Caller caller, RangeOperation.EstimateRows estimate)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, estimate))
+        {
+            return;
+        }
+
+        node.Reply(caller, replica.Descriptor!.Span.Intersect(estimate.Span) == estimate.Span
+            ? new RangeOutcome.RowsEstimated(RowEstimator.Estimate(node.Storage, estimate.Span))
+            : new RangeOutcome.Moved([replica.Descriptor]));
+    }
+
+    // It takes a latch only to wait for an intent.
+    private void ReadOne(Caller caller, RangeOperation.Get get)
+    {
+        switch (replica.Evaluators.Reads.EvaluateOne(caller, get, replica.Proposals.UndecidedOn(get.Keys[0])))
+        {
+            case NextStep.Answer answer:
+                node.Reply(caller, replica.Requests.IfLeased(answer.Outcome));
+                break;
+            case NextStep.Redirect redirect:
+                node.Reply(caller, redirect.Outcome);
+                break;
+            case NextStep.AwaitBound wait:
+                replica.Sequencer.Parked.AwaitBound(caller, get, wait.Bound);
+                break;
+            default:
+                var pending = new PendingRead(caller, get);
+                pending.Latch.Add(get.Keys[0], LatchAccess.Read);
+                replica.Sequencer.Acquire(pending);
+                break;
+        }
+    }
+
+    private bool TryServeLocally(Caller caller, RangeOperation operation, HlcTimestamp at, bool localOnly)
+    {
+        if (replica.Descriptor is null || replica.Core.IsLogOnly)
+        {
+            node.Reply(caller, new RangeOutcome.NoReplica());
+            return true;
+        }
+
+        if (replica.Data.IsTooOld(at))
+        {
+            node.Reply(caller, new RangeOutcome.TooOld(replica.Data.Threshold));
+            return true;
+        }
+
+        var (resolved, _) = replica.Timestamps.Resolved();
+        if (at <= resolved && (replica.Data.Intents.Count == 0 || replica.Data.FirstLock(operation, at) is null))
+        {
+            var refusal = replica.Evaluators.Reads.OutOfRange(operation) as RangeOutcome
+                ?? replica.Evaluators.Schema.OutdatedReader(caller, operation);
+            if (refusal is null && operation is RangeOperation.Scan { ChangesAfter: not null, IsBulk: false } scan
+                && replica.Evaluators.Reads.Refuse(scan) is null)
+            {
+                replica.Changes.Answer(caller, scan, at);
+            }
+            else
+            {
+                node.Reply(caller, refusal ?? replica.Evaluators.Reads.Read(operation, at, false, false));
+            }
+
+            return true;
+        }
+
+        if (localOnly)
+        {
+            node.Reply(caller, new RangeOutcome.TooFresh(replica.Data.BelowIntents(resolved)));
+            return true;
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,250 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Leads each request through a replica: the sequencer decides when it runs, an evaluator chooses its <see cref="NextStep"/>, and this
+/// class performs that step.
+/// <para>
+/// Why an answer is correct. Only a leader with a valid lease evaluates requests (<see cref="ILease.MayServe"/>), after it has applied its
+/// own first entry. So it has applied every write that was acknowledged before its term. After the evaluation it checks the lease again,
+/// with a fresh reading of the clock, so a process that was paused in between answers nothing. A write is evaluated under latches on its
+/// keys, which it holds until it is applied, so no two evaluations interleave on a key. A read records its timestamp in the timestamp
+/// cache, and a write takes a timestamp above that. A leader reads only up to a bound that a quorum has durably reserved, and its successor
+/// starts its cache above the bound.
+/// </para>
+/// <para>
+/// When leadership ends, every undecided write is answered as ambiguous. The caller sends it again, with the same request id, to the next
+/// leader. If the log of that leader holds the write, its record gives the answer. If not, the log will never hold it.
+/// </para>
+/// </summary>
+internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestRunner
+{
+    /// <summary>Test builds only: a merged range executes requests that were sent before the merge.</summary>
+    public const string BugAcceptsOldRoutes = "merges.accepts-old-routes";
+
+    private readonly ReadRequests _reads = new(node, replica);
+    private readonly WriteRequests _writes = new(node, replica);
+
+    /// <summary>True while requests wait that housekeeping must retry or drop.</summary>
+    public bool HasWaiting => replica.Sequencer.HasWaitingWrites || replica.Sequencer.Parked.Count > 0
+        || replica.GlobalReads.HasWaitingReads || replica.AppliedWaiters.Count > 0;
+
+    public void Handle(Caller caller, RangeOperation operation)
+    {
+        node.Housekeeping.Queue(replica);
+        CountRequest(operation);
+        switch (operation)
+        {
+            case RangeOperation.Get get:
+                _reads.Get(caller, get);
+                break;
+            case RangeOperation.Scan scan:
+                _reads.Scan(caller, scan);
+                break;
+            case RangeOperation.Write write:
+                _writes.Write(caller, write);
+                break;
+            case RangeOperation.Freshness:
+                var (resolved, age) = replica.Timestamps.Resolved();
+                node.Reply(caller, new RangeOutcome.Fresh(replica.Data.BelowIntents(resolved), age));
+                break;
+            case RangeOperation.WriteIntents intents:
+                _writes.WriteIntents(caller, intents);
+                break;
+            case RangeOperation.LatestTimestamp:
+                if (!MustGoElsewhere(caller, operation))
+                {
+                    replica.Sequencer.Acquire(new PendingRead(caller, operation));
+                }
+
+                break;
+            case RangeOperation.TransactionalGet or RangeOperation.TransactionalScan or RangeOperation.Refresh
+                or RangeOperation.FindIntents:
+                _reads.ReadForTransaction(caller, operation);
+                break;
+            case RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.RefuseRequest:
+                _writes.Decide(caller, operation);
+                break;
+            case RangeOperation.Fence fence:
+                _writes.Fence(caller, fence);
+                break;
+            case RangeOperation.Split split:
+                replica.Splits.Handle(caller, split);
+                break;
+            case RangeOperation.Freeze freeze:
+                replica.MergeOffers.HandleFreeze(caller, freeze);
+                break;
+            case RangeOperation.TransferLeader transfer:
+                replica.Placement.HandleTransfer(caller, transfer);
+                break;
+            case RangeOperation.Reconfigure change:
+                replica.Placement.HandleReconfigure(caller, change);
+                break;
+            case RangeOperation.AwaitApplied wait:
+                replica.AppliedWaiters.Await(caller, wait.Index, null);
+                break;
+            case RangeOperation.EstimateRows estimate:
+                _reads.Estimate(caller, estimate);
+                break;
+            case RangeOperation.Status:
+                node.Reply(caller, replica.Describe());
+                break;
+            default:
+                node.Reply(caller, new RangeOutcome.Unsuitable($"this node does not know the operation {operation.GetType().Name}"));
+                break;
+        }
+    }
+
+    // A leader that cannot serve yet waits for its first entry or for heartbeats. It will serve within a round trip, or step down. Waiting
+    // for that here is faster than asking other nodes. A leader that hears no majority says so at once.
+    public bool MustGoElsewhere(Caller caller, RangeOperation operation)
+    {
+        if (replica.Descriptor is null)
+        {
+            node.Reply(caller, new RangeOutcome.NoReplica());
+            return true;
+        }
+
+        if (replica.MergeOffers.RefusesAsFrozen(operation))
+        {
+            node.Reply(caller, new RangeOutcome.NotLeaseholder(NodeId.None, false, false, replica.Descriptor));
+            return true;
+        }
+
+        if (replica.MayServe())
+        {
+            return false;
+        }
+
+        if (replica.GlobalReads.TryServe(caller, operation))
+        {
+            return true;
+        }
+
+        if (replica.Lease.LeadsSoon && replica.Sequencer.Parked.HasRoom && !replica.Lease.KnowsNoQuorum())
+        {
+            replica.Sequencer.Parked.Add(caller, operation);
+        }
+        else
+        {
+            node.Reply(caller, replica.Lease.NotLeaseholder());
+        }
+
+        return true;
+    }
+
+    /// <summary>The outcome if the lease is still valid. So a process that was paused during an evaluation answers nothing.</summary>
+    public RangeOutcome IfLeased(RangeOutcome outcome) => replica.MayServe() ? outcome : replica.Lease.NotLeaseholder();
+
+    /// <summary>Continues requests that waited for the end of a turn, when storage shows what was applied.</summary>
+    public void ServeAfterTurn()
+    {
+        if (!replica.WasStopped)
+        {
+            replica.Sequencer.WakeUnlocked();
+            replica.Sequencer.Parked.Serve();
+            replica.GlobalReads.ServeWaitingReads();
+        }
+    }
+
+    /// <summary>Drops requests whose callers no longer wait, and retries those that wait for a lease or a bound.</summary>
+    public void RetryWaiting()
+    {
+        replica.Sequencer.Parked.Serve();
+        replica.Sequencer.DropExpired();
+        replica.GlobalReads.ServeWaitingReads();
+        replica.AppliedWaiters.DropExpired();
+    }
+
+    /// <summary>Answers all requests when leadership ends.</summary>
+    public void Abandon()
+    {
+        replica.Sequencer.RefuseWaiting();
+        replica.Evaluators.Records.ForgetRemovals();
+        replica.Proposals.Abandon();
+        replica.Sequencer.Parked.Refuse();
+        replica.Sequencer.Latches.RunGranted();
+    }
+
+    /// <summary>Describes the leadership of this replica, for people who search for a fault.</summary>
+    public string DescribeLeadership() =>
+        $"{(replica.MayServe() ? "serves" : "does not serve")}, lease until {replica.Core.LeaseUntil(node.Clock.Mono()).Micros} of "
+        + $"{node.Clock.Mono().Micros} us, bound {replica.Lease.Bound}, clock {node.Clock.Peek()}, {replica.Sequencer}, "
+        + $"{replica.Data.Intents.Count} intents, {replica.Data.Records.Count} transaction records";
+
+    // See RangeOperation.Routed.
+    RangeOutcome? IRequestRunner.RefuseOldRoute(LatchedRequest request) =>
+        request.Caller.Generation < replica.Descriptor!.MergeGeneration
+        && request is PendingChange or PendingSplit or PendingRead { Operation: RangeOperation.LatestTimestamp }
+        && !PlantedBug.Is(BugAcceptsOldRoutes)
+            ? new RangeOutcome.Moved([replica.Descriptor])
+            : null;
+
+    void IRequestRunner.Run(LatchedRequest request)
+    {
+        switch (request)
+        {
+            case PendingSplit split:
+                replica.Splits.Run(split);
+                break;
+            case PendingMerge merge:
+                replica.Merges.Run(merge);
+                break;
+            default:
+                Perform(request, replica.Evaluators.Evaluate(request));
+                break;
+        }
+    }
+
+    void IRequestRunner.Watch(TransactionTag transaction, bool mustEnd) => replica.Transactions.Watch(transaction, mustEnd);
+
+    private void Perform(LatchedRequest request, NextStep step)
+    {
+        var sequencer = replica.Sequencer;
+        switch (step)
+        {
+            case NextStep.Propose propose:
+                replica.Proposals.TryPropose(request, propose.Command);
+                break;
+            case NextStep.Answer answer:
+                sequencer.Finish(request, IfLeased(answer.Outcome));
+                break;
+            case NextStep.Redirect redirect:
+                sequencer.Finish(request, redirect.Outcome);
+                break;
+            case NextStep.RefuseCheck refuse:
+                sequencer.NoteRefused((PendingIntentWrite)request);
+                sequencer.Finish(request, IfLeased(refuse.Refusal));
+                break;
+            case NextStep.AwaitLock wait:
+                sequencer.AwaitLock((PendingChange)request, wait.Key);
+                break;
+            case NextStep.AwaitIntent wait:
+                sequencer.AwaitIntent((PendingRead)request, wait.Intent);
+                break;
+            case NextStep.AwaitBound wait:
+                sequencer.AwaitBound(request, wait.Operation, wait.Bound);
+                break;
+            case NextStep.Restart restart:
+                sequencer.Release(request);
+                Handle(request.Caller, restart.Operation);
+                break;
+            default:
+                Invariant.Fail($"a step of type {step.GetType().Name}");
+                break;
+        }
+    }
+
+    private void CountRequest(RangeOperation operation)
+    {
+        if (replica.Core.IsLeader)
+        {
+            node.Counters.LeaderRequests++;
+            if (replica.Load.Count())
+            {
+                replica.Splits.SampleLoad(operation);
+            }
+        }
+    }
+}

@@ -1,0 +1,165 @@
+using OrleansGeo.Consensus;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>Admits the requests that change rows, transaction records or the schema fence, and chooses their latches.</summary>
+internal sealed class WriteRequests(Node node, RangeReplica replica)
+{
+    /// <summary>Test builds only: a range of a dropped table is removed although transactions that began there are not finished.</summary>
+    public const string BugGoesUnfinished = "dropping.goes-unfinished";
+
+    private static readonly RangeOutcome.Unsuitable s_unfinished = new("transactions that began here are not finished");
+
+    public void Write(Caller caller, RangeOperation.Write write)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, write))
+        {
+            return;
+        }
+
+        var pending = new PendingWrite(caller, write);
+        foreach (var check in write.Checks)
+        {
+            pending.Latch.Add(check.Key, LatchAccess.Read);
+        }
+
+        Admit(pending);
+    }
+
+    public void WriteIntents(Caller caller, RangeOperation.WriteIntents operation)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, operation))
+        {
+            return;
+        }
+
+        if (replica.Id == SystemKeys.RangeId)
+        {
+            node.Reply(caller, new RangeOutcome.Unsuitable("the system range does not support transactions"));
+            return;
+        }
+
+        if (replica.Data.Intents.Bytes > node.Options.IntentBytesMax)
+        {
+            node.Reply(caller, new RangeOutcome.Overloaded("intents of the range"));
+            return;
+        }
+
+        var pending = new PendingIntentWrite(caller, operation);
+
+        // Two copies of one request must run one after the other. The latches of shared locks do not ensure that.
+        if (operation.Stage is not null || operation.Writes[0].IsSharedLock)
+        {
+            pending.Latch.Add(RecordLatch(operation.Transaction), LatchAccess.Write);
+        }
+
+        Admit(pending);
+    }
+
+    public void Decide(Caller caller, RangeOperation operation)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, operation))
+        {
+            return;
+        }
+
+        var pending = new PendingDecision(caller, operation);
+        switch (operation)
+        {
+            case RangeOperation.UpdateTransactionRecord update:
+                LatchFor(pending, update);
+                break;
+            case RangeOperation.Finish finish:
+                foreach (var commit in finish.Commits)
+                {
+                    LatchFor(pending, commit);
+                }
+
+                break;
+            case RangeOperation.RefuseRequest refuse:
+                pending.Latch.Add(refuse.Anchor, LatchAccess.Write);
+                pending.Latch.Add(NameLatch(refuse.Anchor, refuse.Request), LatchAccess.Write);
+                break;
+            default:
+                // Even without keys, the latch keeps the range as it is: no split comes between the evaluation and the proposal.
+                break;
+        }
+
+        replica.Sequencer.Acquire(pending);
+    }
+
+    public void Fence(Caller caller, RangeOperation.Fence fence)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, fence))
+        {
+            return;
+        }
+
+        if (replica.AppliedWaiters.FindMissingPart(fence.Span) is { } moved)
+        {
+            node.Reply(caller, moved);
+        }
+        else if (replica.Descriptor!.MinSchemaVersion >= fence.SchemaVersion)
+        {
+            node.Reply(
+                caller, fence.SchemaVersion == RangeDescriptor.DroppedSchema && HoldsUnfinished() ? s_unfinished : replica.Describe());
+        }
+        else if (replica.Core.Propose(RangeCommand.Fence(fence.SchemaVersion), node.Clock.Mono(), out var index) == ProposeOutcome.Accepted)
+        {
+            replica.Evaluators.Schema.NoteProposed(fence.SchemaVersion);
+            node.Turns.MarkDirty(replica);
+
+            // A split that is in the log before the fence leaves its right half without it. The answer then names that half.
+            replica.AppliedWaiters.Await(caller, index, fence.Span);
+        }
+        else
+        {
+            node.Reply(caller, replica.Lease.NotLeaseholder());
+        }
+    }
+
+    private void Admit(PendingChange pending)
+    {
+        if (replica.Proposals.Count >= node.Options.ProposalsMax)
+        {
+            node.Reply(pending.Caller, new RangeOutcome.Overloaded("proposals of the range"));
+            return;
+        }
+
+        if (!replica.Sequencer.JoinsWaitingCopy(pending))
+        {
+            replica.Sequencer.Acquire(pending);
+        }
+    }
+
+    private void LatchFor(PendingDecision pending, RangeOperation.UpdateTransactionRecord update)
+    {
+        pending.Latch.Add(RecordLatch(update.Transaction), LatchAccess.Write);
+        if (update.Request.IsSome)
+        {
+            pending.Latch.Add(NameLatch(update.Transaction.Anchor, update.Request), LatchAccess.Write);
+        }
+    }
+
+    // Records have latches of their own, so that an update of a record does not wait for a row.
+    private Key RecordLatch(TransactionTag tag)
+    {
+        TransactionRecordKey.Encode(node.Rows.Scratch, tag.Anchor, tag.Id);
+        return new(node.Rows.Scratch.ToArray());
+    }
+
+    // The record of a request changes with intents, which hold the latch of the anchor itself, with a transaction record, and with a
+    // refusal.
+    private Key NameLatch(Key anchor, RequestName request)
+    {
+        RequestRecordKey.Encode(node.Rows.Scratch, anchor, request.Id.AsSpan());
+        return new(node.Rows.Scratch.ToArray());
+    }
+
+    private bool HoldsUnfinished()
+    {
+        replica.RecordCleanup.Run();
+        return replica.Data.Records.HasUnfinished && !PlantedBug.Is(BugGoesUnfinished);
+    }
+}

@@ -1,0 +1,110 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>Resolves the intents that requests wait for, and ends the transactions that are abandoned or must give way.</summary>
+internal sealed class TransactionWatcher(Node node, RangeReplica replica)
+{
+    public const long WatchTimeoutMs = 3_000;
+
+    private const long WatchDelayMs = 20;
+    private const long WatchDelayMsMax = 320;
+
+    // A live coordinator finishes its transactions, however long it waits elsewhere. But it may be cut off from a range that others reach.
+    // So requests wait no longer than this for it.
+    private const long LongestLockMs = 10_000;
+    private const long AbandonedMs = 1_000;
+
+    private readonly HashSet<TransactionId> _watched = [];
+    private readonly HashSet<TransactionId> _ending = [];
+
+    /// <inheritdoc cref="IRequestRunner.Watch"/>
+    public void Watch(TransactionTag tag, bool mustEnd)
+    {
+        if (_watched.Add(tag.Id))
+        {
+            _ = node.Supervisor.WatchAsync(replica, WatchAsync(tag));
+        }
+
+        if (mustEnd)
+        {
+            _ = node.Supervisor.WatchAsync(replica, EndAsync(tag));
+        }
+    }
+
+    // Watches intents that hold back the timestamps that followers may serve, although no request waits for them.
+    public void WatchAbandoned()
+    {
+        var longAgo = node.Clock.Peek().AddMillis(-LongestLockMs);
+        foreach (var intent in replica.Data.Intents.LockedBefore(node.Clock.Peek().AddMillis(-AbandonedMs)))
+        {
+            if (intent.Timestamp < longAgo || !node.IsLive(intent.By.Coordinator))
+            {
+                Watch(intent.By, mustEnd: false);
+            }
+        }
+    }
+
+    // Ends when the transaction holds nothing here any more, or another replica leads.
+    private async Task WatchAsync(TransactionTag tag)
+    {
+        var began = node.Clock.Mono();
+        var delayMs = WatchDelayMs;
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(delayMs + node.Prng.Below(delayMs)), node.Time);
+                if (replica.WasStopped || node.IsStopped || !replica.HasLeadership || replica.Data.Intents.Of(tag.Id).Count == 0)
+                {
+                    return;
+                }
+
+                var waitedMs = node.Clock.Mono().MicrosSince(began) / 1_000;
+                await ResolveTransactionAsync(
+                    tag, !node.IsLive(tag.Coordinator) || waitedMs > LongestLockMs
+                        || (waitedMs > WoundWait.AfterMs && replica.Sequencer.IsWounded(tag)));
+                delayMs = Math.Min(WatchDelayMsMax, delayMs * 2);
+            }
+        }
+        finally
+        {
+            _watched.Remove(tag.Id);
+        }
+    }
+
+    // A request that began earlier has met an old intent. Its transaction waits elsewhere, maybe for this request.
+    private async Task EndAsync(TransactionTag tag)
+    {
+        if (_ending.Add(tag.Id))
+        {
+            try
+            {
+                await ResolveTransactionAsync(tag, mustEnd: true);
+            }
+            finally
+            {
+                _ending.Remove(tag.Id);
+            }
+        }
+    }
+
+    private async Task ResolveTransactionAsync(TransactionTag tag, bool mustEnd)
+    {
+        var record = await node.Recovery.DecideAsync(tag, mustEnd, TimeSpan.FromMilliseconds(WatchTimeoutMs));
+        if (record is { Status: TransactionStatus.Committed or TransactionStatus.Aborted })
+        {
+            ResolveHere(record);
+        }
+    }
+
+    private void ResolveHere(TransactionRecord record)
+    {
+        if (!replica.WasStopped && replica.Data.Intents.Of(record.Tag.Id).Count > 0)
+        {
+            var (keys, commit) = (replica.Data.Intents.Of(record.Tag.Id), record.CommittedAt);
+            var resolve = RangeOperation.Finish.Resolve(record.Tag.Id, [.. keys], commit);
+            _ = node.CallAsync(node.Id, replica.Id, resolve, TimeSpan.FromMilliseconds(WatchTimeoutMs), CancellationToken.None);
+        }
+    }
+}
