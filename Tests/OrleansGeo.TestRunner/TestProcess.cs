@@ -19,6 +19,9 @@ internal static class TestProcess
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             UseShellExecute = false,
+
+            // The servers that tests start end before the runtime's profiling and optimising would pay back.
+            Environment = { ["DOTNET_TieredPGO"] = "0", ["DOTNET_TC_CallCountThreshold"] = "0xFA0" },
         })!;
         process.StandardInput.Close();
         var gate = new Lock();

@@ -4,7 +4,9 @@ namespace OrleansGeo.Tests.Conformance.Storage;
 
 public static class EngineModelSeeds
 {
-    public static TheoryData<int> All => [.. Enumerable.Range(1, 12)];
+    public static TheoryData<int> First => [.. Enumerable.Range(1, 3)];
+
+    public static TheoryData<int> Further => [.. Enumerable.Range(4, 9)];
 }
 
 /// <summary>Compares random operations on an engine and on a sorted dictionary, including reopens, snapshots and cursors.</summary>
@@ -26,15 +28,25 @@ public abstract class EngineModel<THarness> : IDisposable
 
     /// <summary>With few keys, all operations affect each other.</summary>
     [Theory]
-    [MemberData(nameof(EngineModelSeeds.All), MemberType = typeof(EngineModelSeeds))]
+    [MemberData(nameof(EngineModelSeeds.First), MemberType = typeof(EngineModelSeeds))]
     public Task Engine_matches_a_sorted_dictionary_with_few_keys(int seed) =>
         RunAsync((ulong)seed, steps: 400, new(FewKeys, BatchMax: 8, RangesPerMille: 30));
 
     /// <summary>With many keys and large batches, trees become deep and there are many files.</summary>
     [Theory]
-    [MemberData(nameof(EngineModelSeeds.All), MemberType = typeof(EngineModelSeeds))]
+    [MemberData(nameof(EngineModelSeeds.First), MemberType = typeof(EngineModelSeeds))]
     public Task Engine_matches_a_sorted_dictionary_with_many_keys(int seed) =>
         RunAsync((ulong)seed + 1000, steps: 60, new(ManyKeys, BatchMax: 1500, RangesPerMille: 2));
+
+    [Theory]
+    [Long]
+    [MemberData(nameof(EngineModelSeeds.Further), MemberType = typeof(EngineModelSeeds))]
+    public Task Further_seeds_with_few_keys_match_too(int seed) => Engine_matches_a_sorted_dictionary_with_few_keys(seed);
+
+    [Theory]
+    [Long]
+    [MemberData(nameof(EngineModelSeeds.Further), MemberType = typeof(EngineModelSeeds))]
+    public Task Further_seeds_with_many_keys_match_too(int seed) => Engine_matches_a_sorted_dictionary_with_many_keys(seed);
 
     private static byte[] FewKeys(Prng prng)
     {

@@ -22,7 +22,9 @@ public sealed class PowerCutTests : IDisposable
     private long _appended;
     private long _trimmed;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
+    public static TheoryData<int> Seeds => [1, 2, 9, 10];
+
+    public static TheoryData<int> FurtherSeeds => [3, 4, 5, 6, 7, 8, 11, 12];
 
     private string Folder => Path.Combine(_scratch.Root, "db");
 
@@ -78,6 +80,12 @@ public sealed class PowerCutTests : IDisposable
 
         engine.Dispose();
     }
+
+    [Theory]
+    [Long]
+    [MemberData(nameof(FurtherSeeds))]
+    public Task Further_seeds_keep_all_synced_batches_too(int seed) =>
+        Power_loss_keeps_all_synced_batches_and_possibly_some_later_ones(seed);
 
     private void CheckCut(int synced, Prng prng)
     {
