@@ -110,14 +110,14 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
         {
             node.Reply(caller, new RangeOutcome.Unsuitable($"{transfer.To} is not a voter of the range that can lead"));
         }
-        else if (replica.Core.TransferLeadership(transfer.To, node.Clock.Mono()) == ProposeOutcome.Accepted)
+        else if (replica.Core.TransferLeadership(transfer.To, node.Clock.Mono()) is not ProposeOutcome.Accepted and var refusal)
         {
-            node.Turns.MarkDirty(replica);
-            node.Reply(caller, replica.Describe());
+            node.Reply(caller, ExplainRefusedTransfer(transfer.To, refusal));
         }
         else
         {
-            node.Reply(caller, RangeOutcome.Unsuitable.CreateTemporary("the leader or the members of the range are changing"));
+            node.Turns.MarkDirty(replica);
+            node.Reply(caller, replica.Describe());
         }
     }
 
@@ -142,6 +142,15 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
             caller, outcome == ProposeOutcome.Accepted
                 ? replica.Describe()
                 : new RangeOutcome.Unsuitable($"members cannot change now: {outcome}"));
+    }
+
+    // A node with a full disk ignores log entries, so waiting for it does not help.
+    private RangeOutcome.Unsuitable ExplainRefusedTransfer(NodeId to, ProposeOutcome refusal)
+    {
+        var name = node.System.Nodes.TryGetValue(to, out var record) ? record.Name : $"{to}";
+        return refusal != ProposeOutcome.NotCaughtUp ? RangeOutcome.Unsuitable.CreateTemporary("the leader of the range is changing")
+            : node.Liveness.IsLowOnSpace(to) ? new($"{name} is low on disk space and cannot catch up with the range; choose another node")
+            : RangeOutcome.Unsuitable.CreateTemporary($"{name} has not caught up with the range");
     }
 
     private bool CouldLead(RangeDescriptor descriptor, NodeId voter) =>

@@ -128,6 +128,9 @@ internal sealed class DiskFullOfRows : BulkFeature
         Run.Note("the large rows are deleted");
     }
 
+    // A node that was decommissioned and removed learns nothing more from the cluster.
     public override string? FirstUnsettled() => Cluster.DiskOf(_full) is var disk && disk.CapacityBytes - disk.UsedBytes < FreeBytesMin
-        && !Run.Lost.Contains(_full) ? $"the large rows are deleted, but {_full} still uses {disk.UsedBytes} bytes" : null;
+        && !Run.Lost.Contains(_full) && Cluster.View.Nodes.ContainsKey(_full)
+            ? $"the large rows are deleted, but {_full} still uses {disk.UsedBytes} bytes"
+            : null;
 }
