@@ -168,6 +168,9 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>True for a decimal that ends in a zero after the point.</summary>
     public bool HasTrailingZeros => _type == DatumType.Decimal && (_scale & ~NegativeFlag) > 0 && Mantissa % 10 == 0;
 
+    /// <summary>The value of a type that is one number, or seconds with nanoseconds.</summary>
+    internal (long Number, int More) Numbers => (_number, _more);
+
     private UInt128 Mantissa => new((uint)_more, (ulong)_number);
 
     /// <summary>The value as a stored key returns it: decimals have no trailing zeros there.</summary>
@@ -215,27 +218,8 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// network order, times chronologically, bytes as unsigned numbers, and JSON as <see cref="DatumJson"/> defines. Values of different
     /// types are ordered by type number.
     /// </summary>
-    public int CompareTo(Datum other)
-    {
-        if (_type != other._type)
-        {
-            return _type.CompareTo(other._type);
-        }
-
-        return _type switch
-        {
-            DatumType.None => 0,
-            DatumType.String => DatumText.CompareCodePoints(AsString(), other.AsString()),
-            DatumType.Float64 => AsFloat64().CompareTo(other.AsFloat64()),
-            DatumType.Decimal => AsDecimal().CompareTo(other.AsDecimal()),
-            DatumType.Uuid => CompareUuids(AsUuid(), other.AsUuid()),
-            DatumType.Timestamp or DatumType.DateTime =>
-                _number != other._number ? _number.CompareTo(other._number) : _more.CompareTo(other._more),
-            DatumType.Bytes => AsBytes().AsSpan().SequenceCompareTo(other.AsBytes()),
-            DatumType.Json => DatumJson.Compare(AsJson(), other.AsJson()),
-            _ => _number.CompareTo(other._number),
-        };
-    }
+    public int CompareTo(Datum other) =>
+        _type != other._type ? _type.CompareTo(other._type) : IsNull ? 0 : ColumnType.Of(_type).Compare(this, other);
 
     /// <inheritdoc />
     public bool Equals(Datum other)
@@ -294,15 +278,6 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
 
     /// <summary>The text form (see <see cref="DatumText"/>), or <c>null</c>.</summary>
     public override string ToString() => IsNull ? "null" : DatumText.Format(this);
-
-    private static int CompareUuids(Guid a, Guid b)
-    {
-        Span<byte> left = stackalloc byte[16];
-        Span<byte> right = stackalloc byte[16];
-        a.TryWriteBytes(left, bigEndian: true, out _);
-        b.TryWriteBytes(right, bigEndian: true, out _);
-        return left.SequenceCompareTo(right);
-    }
 
     private Datum Of(DatumType type) =>
         _type == type ? this : throw new InvalidOperationException($"the value has type {_type}, not {type}");

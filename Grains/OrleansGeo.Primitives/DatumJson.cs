@@ -33,29 +33,13 @@ public static class DatumJson
     /// <summary>Writes a value or null.</summary>
     public static void Write(Utf8JsonWriter writer, Datum value)
     {
-        switch (value.Type)
+        if (value.IsNull)
         {
-            case DatumType.None:
-                writer.WriteNullValue();
-                break;
-            case DatumType.Int64:
-                writer.WriteNumberValue(value.AsInt64());
-                break;
-            case DatumType.Float64:
-                writer.WriteNumberValue(value.AsFloat64());
-                break;
-            case DatumType.Bool:
-                writer.WriteBooleanValue(value.AsBool());
-                break;
-            case DatumType.Bytes:
-                writer.WriteBase64StringValue(value.AsBytes());
-                break;
-            case DatumType.Json:
-                writer.WriteRawValue(value.AsJson(), skipInputValidation: true);
-                break;
-            default:
-                writer.WriteStringValue(DatumText.Format(value));
-                break;
+            writer.WriteNullValue();
+        }
+        else
+        {
+            ColumnType.Of(value.Type).WriteJson(writer, value);
         }
     }
 
@@ -65,37 +49,8 @@ public static class DatumJson
     /// </summary>
     public static bool TryRead(DatumType type, JsonElement element, out Datum value, out string why)
     {
-        value = default;
-        why = "";
-        switch (element.ValueKind)
-        {
-            case JsonValueKind.Null:
-                return true;
-            case var _ when type == DatumType.Json:
-                if (!TryCanonicalise(element, out var text, out why))
-                {
-                    return false;
-                }
-
-                value = Datum.FromJson(text);
-                return true;
-            case JsonValueKind.True or JsonValueKind.False when type == DatumType.Bool:
-                value = Datum.FromBool(element.ValueKind == JsonValueKind.True);
-                return true;
-            case JsonValueKind.Number when type is DatumType.Int64 or DatumType.Float64 or DatumType.Decimal:
-                return DatumText.TryParse(type, element.GetRawText(), out value, out why);
-            case JsonValueKind.String when type != DatumType.Bool:
-                if (TryGetString(element, out var content))
-                {
-                    return DatumText.TryParse(type, content, out value, out why);
-                }
-
-                why = $"expected {DatumText.Expected(type)}, got a string with an unpaired surrogate";
-                return false;
-            default:
-                why = $"expected {DatumText.Expected(type)}, got {KindName(element.ValueKind)}";
-                return false;
-        }
+        (value, why) = (default, "");
+        return element.ValueKind == JsonValueKind.Null || ColumnType.Of(type).TryReadJson(element, out value, out why);
     }
 
     /// <summary>
@@ -192,7 +147,7 @@ public static class DatumJson
         return number;
     }
 
-    private static string KindName(JsonValueKind kind) => kind switch
+    internal static string KindName(JsonValueKind kind) => kind switch
     {
         JsonValueKind.Null => "null",
         JsonValueKind.True or JsonValueKind.False => "a bool",
@@ -329,7 +284,7 @@ public static class DatumJson
     }
 
     // JsonElement reports an unpaired surrogate such as "\ud800" only with an exception.
-    private static bool TryGetString(JsonElement element, [NotNullWhen(true)] out string? text)
+    internal static bool TryGetString(JsonElement element, [NotNullWhen(true)] out string? text)
     {
         try
         {

@@ -183,12 +183,7 @@ public sealed record TablesView(ImmutableArray<TableView> Tables)
 public static class SchemaWords
 {
     /// <summary>Column types.</summary>
-    public static (string Word, DatumType Value)[] Types { get; } =
-    [
-        ("string", DatumType.String), ("int64", DatumType.Int64), ("float64", DatumType.Float64), ("decimal", DatumType.Decimal),
-        ("bool", DatumType.Bool), ("uuid", DatumType.Uuid), ("timestamp", DatumType.Timestamp), ("bytes", DatumType.Bytes),
-        ("json", DatumType.Json), ("date", DatumType.Date), ("datetime", DatumType.DateTime),
-    ];
+    public static (string Word, DatumType Value)[] Types { get; } = [.. ColumnType.All.Select(static type => (type.Name, type.Type))];
 
     /// <summary>Survival goals.</summary>
     public static (string Word, SurvivalGoal Value)[] Goals { get; } = [("zone", SurvivalGoal.Zone), ("region", SurvivalGoal.Region)];

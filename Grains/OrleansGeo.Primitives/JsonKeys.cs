@@ -1,51 +1,57 @@
 using System.Text;
 using System.Text.Json;
+using static OrleansGeo.Primitives.KeyBytes;
 
 namespace OrleansGeo.Primitives;
 
-/// <content>JSON values, in the order defined by <see cref="DatumJson"/>.</content>
-public static partial class KeyEncoding
+/// <summary>
+/// JSON values in keys, in the order defined by <see cref="DatumJson"/>: elements and members after their tags, then 0x00, which is below
+/// every tag.
+/// </summary>
+internal static class JsonKeys
 {
-    private const byte TagJsonNull = 0x50;
-    private const byte TagJsonFalse = 0x51;
-    private const byte TagJsonTrue = 0x52;
-    private const byte TagJsonNumber = 0x54;
-    private const byte TagJsonString = 0x56;
-    private const byte TagJsonArray = 0x57;
-    private const byte TagJsonObject = 0x58;
+    private const byte TagNull = 0x50;
+    private const byte TagFalse = 0x51;
+    private const byte TagTrue = 0x52;
+    private const byte TagNumber = 0x54;
+    private const byte TagString = 0x56;
+    private const byte TagArray = 0x57;
+    private const byte TagObject = 0x58;
     private const byte TagMember = 0x01;
     private const byte EndOfList = 0x00;
 
-    private static void EncodeJson(CodecWriter output, string text)
+    public static (byte First, byte Last) Tags => (TagNull, TagObject);
+
+    public static void Encode(CodecWriter output, string text)
     {
         using var document = JsonDocument.Parse(text);
-        EncodeJson(output, document.RootElement);
+        Encode(output, document.RootElement);
     }
 
-    private static void EncodeJson(CodecWriter output, JsonElement element)
+    private static void Encode(CodecWriter output, JsonElement element)
     {
         switch (element.ValueKind)
         {
             case JsonValueKind.Null:
-                output.WriteByte(TagJsonNull);
+                output.WriteByte(TagNull);
                 break;
             case JsonValueKind.False or JsonValueKind.True:
-                output.WriteByte(element.ValueKind == JsonValueKind.True ? TagJsonTrue : TagJsonFalse);
+                output.WriteByte(element.ValueKind == JsonValueKind.True ? TagTrue : TagFalse);
                 break;
             case JsonValueKind.Number:
                 var isNumber = DatumNumber.TryParse(element.GetRawText(), out var number);
                 Invariant.Holds(isNumber);
-                EncodeNumber(output, TagJsonNumber, number);
+                NumberKeys.Encode(output, TagNumber, number);
                 break;
             case JsonValueKind.String:
-                output.WriteByte(TagJsonString);
+                output.WriteByte(TagString);
                 EncodeText(output, element.GetString()!);
                 break;
             case JsonValueKind.Array:
-                output.WriteByte(TagJsonArray);
+                output.WriteByte(TagArray);
                 foreach (var item in element.EnumerateArray())
                 {
-                    EncodeJson(output, item);
+                    Encode(output, item);
                 }
 
                 output.WriteByte(EndOfList);
@@ -58,7 +64,7 @@ public static partial class KeyEncoding
 
     private static void EncodeMembers(CodecWriter output, JsonElement element)
     {
-        output.WriteByte(TagJsonObject);
+        output.WriteByte(TagObject);
         string? previous = null;
         foreach (var member in element.EnumerateObject())
         {
@@ -67,41 +73,41 @@ public static partial class KeyEncoding
             previous = name;
             output.WriteByte(TagMember);
             EncodeText(output, name);
-            EncodeJson(output, member.Value);
+            Encode(output, member.Value);
         }
 
         output.WriteByte(EndOfList);
     }
 
-    private static string DecodeJson(ref ReadOnlySpan<byte> source, byte tag)
+    public static string Decode(ref ReadOnlySpan<byte> source, byte tag)
     {
         var output = new StringBuilder();
-        DecodeJson(ref source, tag, output, 0);
+        Decode(ref source, tag, output, 0);
         return output.ToString();
     }
 
-    private static void DecodeJson(ref ReadOnlySpan<byte> source, byte tag, StringBuilder output, int depth)
+    private static void Decode(ref ReadOnlySpan<byte> source, byte tag, StringBuilder output, int depth)
     {
         switch (tag)
         {
-            case TagJsonNull:
+            case TagNull:
                 output.Append("null");
                 break;
-            case TagJsonFalse or TagJsonTrue:
-                output.Append(tag == TagJsonTrue ? "true" : "false");
+            case TagFalse or TagTrue:
+                output.Append(tag == TagTrue ? "true" : "false");
                 break;
-            case >= TagJsonNumber - 1 and <= TagJsonNumber + 1:
-                output.Append(DecodeNumber(ref source, tag - TagJsonNumber).ToString());
+            case >= TagNumber - 1 and <= TagNumber + 1:
+                output.Append(NumberKeys.Decode(ref source, tag - TagNumber).ToString());
                 break;
-            case TagJsonString:
+            case TagString:
                 DatumJson.AppendString(output, DecodeText(ref source));
                 break;
-            case TagJsonArray or TagJsonObject when depth >= DatumJson.DepthMax:
+            case TagArray or TagObject when depth >= DatumJson.DepthMax:
                 throw new CodecException($"a JSON value in a key has more than {DatumJson.DepthMax} levels");
-            case TagJsonArray:
+            case TagArray:
                 DecodeItems(ref source, output, depth + 1);
                 break;
-            case TagJsonObject:
+            case TagObject:
                 DecodeMembers(ref source, output, depth + 1);
                 break;
             default:
@@ -117,7 +123,7 @@ public static partial class KeyEncoding
         {
             output.Append(first ? "" : ",");
             first = false;
-            DecodeJson(ref source, tag, output, depth);
+            Decode(ref source, tag, output, depth);
         }
 
         output.Append(']');
@@ -141,7 +147,7 @@ public static partial class KeyEncoding
             previous = name;
             DatumJson.AppendString(output, name);
             output.Append(':');
-            DecodeJson(ref source, TakeByte(ref source), output, depth);
+            Decode(ref source, TakeByte(ref source), output, depth);
         }
 
         output.Append('}');

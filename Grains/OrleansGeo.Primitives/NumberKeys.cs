@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
+using static OrleansGeo.Primitives.KeyBytes;
 
 namespace OrleansGeo.Primitives;
 
-/// <content>Decimal numbers of any length.</content>
-public static partial class KeyEncoding
+/// <summary>Decimal numbers of any length.</summary>
+internal static class NumberKeys
 {
     // Exponents this close to zero take one byte. That covers every System.Decimal.
     private const int NearExponentMax = 100;
@@ -17,7 +18,7 @@ public static partial class KeyEncoding
     /// follow the exponent of 0.DIGITS × 10^exponent, the digits in pairs encoded as 1 to 100, and 0. For a negative number, all bytes
     /// after the tag are complemented.
     /// </summary>
-    private static void EncodeNumber(CodecWriter output, byte zeroTag, DatumNumber number)
+    public static void Encode(CodecWriter output, byte zeroTag, DatumNumber number)
     {
         if (number.IsZero)
         {
@@ -49,7 +50,7 @@ public static partial class KeyEncoding
         output.WriteByte(flip);
     }
 
-    private static DatumNumber DecodeNumber(ref ReadOnlySpan<byte> source, int sign)
+    public static DatumNumber Decode(ref ReadOnlySpan<byte> source, int sign)
     {
         if (sign == 0)
         {

@@ -1,0 +1,104 @@
+using System.Text.Json;
+
+namespace OrleansGeo.Primitives;
+
+/// <summary>One type of columns: the order of its values, and their forms as text, as JSON, in rows and in keys.</summary>
+public abstract class ColumnType
+{
+    private static readonly ColumnType?[] s_byNumber = new ColumnType?[byte.MaxValue + 1];
+    private static readonly ColumnType?[] s_byKeyTag = new ColumnType?[byte.MaxValue + 1];
+
+    private protected ColumnType(DatumType type) => (Type, Name) = (type, type.ToString().ToLowerInvariant());
+
+    /// <summary>All types, in the order of their numbers.</summary>
+    public static ImmutableArray<ColumnType> All { get; } = Register(
+    [
+        new StringType(), new Int64Type(), new Float64Type(), new DecimalType(), new BoolType(), new UuidType(), new TimestampType(),
+        new BytesType(), new JsonType(), new DateType(), new DateTimeType(),
+    ]);
+
+    /// <summary>The number of the type.</summary>
+    public DatumType Type { get; }
+
+    /// <summary>The name of the type in requests, files and messages.</summary>
+    public string Name { get; }
+
+    /// <summary>Describes the text of a value, for error messages.</summary>
+    public abstract string Expected { get; }
+
+    /// <summary>True if values can be added, and can be given as numbers in JSON.</summary>
+    public virtual bool IsNumber => false;
+
+    /// <summary>The first bytes that keys of this type can have. Their order among the types is that of the numbers of the types.</summary>
+    internal abstract (byte First, byte Last) KeyTags { get; }
+
+    /// <summary>Returns a type. Throws <see cref="ArgumentOutOfRangeException"/> for the type of null and for an unknown number.</summary>
+    public static ColumnType Of(DatumType type) =>
+        Find(type) ?? throw new ArgumentOutOfRangeException(nameof(type), type, "not a column type");
+
+    internal static ColumnType? Find(DatumType type) => s_byNumber[(byte)type];
+
+    internal static ColumnType? FindByKeyTag(byte tag) => s_byKeyTag[tag];
+
+    internal virtual int Compare(Datum a, Datum b) => a.Numbers.CompareTo(b.Numbers);
+
+    internal abstract string Format(Datum value);
+
+    internal abstract bool TryParse(ReadOnlySpan<char> text, out Datum value);
+
+    internal virtual bool TryParse(ReadOnlySpan<char> text, out Datum value, out string why)
+    {
+        var isRead = TryParse(text, out value);
+        why = isRead ? "" : $"expected {Expected}, got {DatumText.Quote(text)}";
+        return isRead;
+    }
+
+    internal virtual void WriteJson(Utf8JsonWriter writer, Datum value) => writer.WriteStringValue(Format(value));
+
+    /// <summary>Reads an element that is not null.</summary>
+    internal virtual bool TryReadJson(JsonElement element, out Datum value, out string why)
+    {
+        if (element.ValueKind == JsonValueKind.Number && IsNumber)
+        {
+            return TryParse(element.GetRawText(), out value, out why);
+        }
+
+        if (element.ValueKind == JsonValueKind.String && DatumJson.TryGetString(element, out var text))
+        {
+            return TryParse(text, out value, out why);
+        }
+
+        value = default;
+        why = element.ValueKind == JsonValueKind.String
+            ? $"expected {Expected}, got a string with an unpaired surrogate"
+            : Unexpected(element);
+        return false;
+    }
+
+    /// <summary>Appends the form of a value in a row.</summary>
+    internal abstract void WriteValue(CodecWriter output, Datum value);
+
+    /// <summary>Reads the output of <see cref="WriteValue"/>. Throws <see cref="CodecException"/> for other bytes.</summary>
+    internal abstract Datum ReadValue(ref CodecReader input);
+
+    internal virtual void SkipValue(ref CodecReader input) => ReadValue(ref input);
+
+    /// <summary>Appends the form of a value in a key, with its tag: see <see cref="KeyEncoding"/>.</summary>
+    internal abstract void EncodeKey(CodecWriter output, Datum value);
+
+    /// <summary>Reads the bytes after a tag of this type. Throws <see cref="CodecException"/> for every other form of a value.</summary>
+    internal abstract Datum DecodeKey(ref ReadOnlySpan<byte> source, byte tag);
+
+    private protected string Unexpected(JsonElement element) => $"expected {Expected}, got {DatumJson.KindName(element.ValueKind)}";
+
+    private static ImmutableArray<ColumnType> Register(ImmutableArray<ColumnType> types)
+    {
+        foreach (var type in types)
+        {
+            s_byNumber[(byte)type.Type] = type;
+            s_byKeyTag.AsSpan(type.KeyTags.First..(type.KeyTags.Last + 1)).Fill(type);
+        }
+
+        return types;
+    }
+}
