@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace OrleansGeo.Ranges;
 
 /// <summary>
@@ -31,6 +33,7 @@ internal sealed class Evaluators
         PendingWrite write => _writes.Evaluate(write),
         PendingRead read => Reads.Evaluate(read),
         PendingIntentWrite intents => _intents.Evaluate(intents),
-        _ => Records.Evaluate((PendingDecision)request),
+        PendingDecision decision => Records.Evaluate(decision),
+        _ => throw new UnreachableException($"{request.GetType().Name} has no evaluator"),
     };
 }

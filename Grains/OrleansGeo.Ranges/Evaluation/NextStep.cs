@@ -2,7 +2,7 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
 
-/// <summary>What must happen with a request that was evaluated.</summary>
+/// <summary>The result of evaluating a request.</summary>
 internal abstract record NextStep
 {
     /// <summary>Answer the caller, if the lease is still valid.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
@@ -27,7 +28,8 @@ internal sealed class RecordEvaluator(
         {
             RangeOperation.UpdateTransactionRecord update => Evaluate(pending, update),
             RangeOperation.Finish finish => Evaluate(pending, finish),
-            _ => Evaluate(pending, (RangeOperation.RefuseRequest)pending.Operation),
+            RangeOperation.RefuseRequest refuse => Evaluate(pending, refuse),
+            var other => throw new UnreachableException($"{other.GetType().Name} decides nothing"),
         };
 
     public void AddRecordRemovals(TransactCommand command)

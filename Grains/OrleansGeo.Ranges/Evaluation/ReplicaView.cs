@@ -1,6 +1,6 @@
 namespace OrleansGeo.Ranges;
 
-/// <summary>What an evaluation knows of its range, besides the data and the lease.</summary>
+/// <summary>The range as an evaluation sees it, besides its data and its lease.</summary>
 internal interface IRangeView
 {
     NodeId NodeId { get; }

@@ -64,9 +64,8 @@ internal sealed class WriteEvaluator(
     private static bool IsAboutRequest(RangeOperation.Write write, RangeOutcome.Refused refusal) =>
         !write.ChecksAreGuards || (refusal.Reason != RefusalReason.Check && write.Writes.Length == 1);
 
-    // The gateway decides about expired rows wherever it reads them. Only the timestamp of a write is chosen here, so only here can it be
-    // compared with the time at which a row expires.
-    // Evaluates a write again at its timestamp. Returns false if it has to wait for a new bound.
+    // Evaluates a write again at its timestamp. Returns false if it has to wait for a new bound. The gateway decides about expired rows
+    // wherever it reads them, but the timestamp of a write is known only here.
     private bool TryApplyExpiry(PendingWrite pending)
     {
         var (write, at) = (pending.Write, pending.Timestamp);

@@ -204,7 +204,7 @@ internal sealed class GlobalReadLeases
         // An update may arrive before the entries that it names. Until they are appended here, the previous lease stays valid.
         GlobalReadLease? lease = replica.Log.HasAppended(entry.Index, entry.Term) ? received.Current
             : entry.Since == received.Sequence && entry.Before is { } before && replica.Log.HasAppended(before, entry.Term)
-            ? received.Previous
+                ? received.Previous
             : null;
         return lease is { } found && found.Until > _node.Clock.Mono() ? lease : null;
     }

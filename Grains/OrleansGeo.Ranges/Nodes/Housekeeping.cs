@@ -98,7 +98,7 @@ internal sealed class Housekeeping(Node node)
         }
     }
 
-    public void Visit(RangeReplica replica)
+    private void Visit(RangeReplica replica)
     {
         if (node.SystemRange.IsMerged(replica.Id) && replica.Descriptor is not null)
         {
@@ -110,7 +110,7 @@ internal sealed class Housekeeping(Node node)
         replica.Housekeeping.Run();
         replica.Timestamps.Store(node.Turn.Batch, node.Turn.Buffer);
         node.Publisher.Publish(replica);
-        if (node.Removal.WasRemoved(replica))
+        if (node.Removal.IsNoLongerMember(replica))
         {
             node.Removal.RemoveSoon(replica);
         }

@@ -270,9 +270,8 @@ public sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVote
 
         var (resolved, age) = replica.Timestamps.Resolved();
         return new(
-            descriptor, replica.Core.Leader, replica.Core.Term, replica.MayServe(), replica.Applied, replica.Data.BelowIntents(resolved),
-                age,
-            replica.Data.SizeBytes)
+            descriptor, replica.Core.Leader, replica.Core.Term, replica.MayServe(), replica.Applied,
+            replica.Data.BelowIntents(resolved), age, replica.Data.SizeBytes)
         {
             ServesGlobalReads = replica.GlobalReads.IsServing,
         };

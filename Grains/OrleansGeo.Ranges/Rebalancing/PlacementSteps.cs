@@ -110,9 +110,16 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
         {
             node.Reply(caller, new RangeOutcome.Unsuitable($"{transfer.To} is not a voter of the range that can lead"));
         }
+        else if (LacksSpace(transfer.To) && !LacksSpace(node.Id))
+        {
+            // It may be ignoring log entries, and it would hand the lease on at once.
+            node.Reply(caller, new RangeOutcome.Unsuitable($"{NameOf(transfer.To)} is low on disk space; choose another node"));
+        }
         else if (replica.Core.TransferLeadership(transfer.To, node.Clock.Mono()) is not ProposeOutcome.Accepted and var refusal)
         {
-            node.Reply(caller, ExplainRefusedTransfer(transfer.To, refusal));
+            node.Reply(caller, RangeOutcome.Unsuitable.CreateTemporary(refusal == ProposeOutcome.NotCaughtUp
+                ? $"{NameOf(transfer.To)} does not answer or has not caught up with the range"
+                : "the leader of the range is changing"));
         }
         else
         {
@@ -144,14 +151,10 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
                 : new RangeOutcome.Unsuitable($"members cannot change now: {outcome}"));
     }
 
-    // A node with a full disk ignores log entries, so waiting for it does not help.
-    private RangeOutcome.Unsuitable ExplainRefusedTransfer(NodeId to, ProposeOutcome refusal)
-    {
-        var name = node.System.Nodes.TryGetValue(to, out var record) ? record.Name : $"{to}";
-        return refusal != ProposeOutcome.NotCaughtUp ? RangeOutcome.Unsuitable.CreateTemporary("the leader of the range is changing")
-            : node.Liveness.IsLowOnSpace(to) ? new($"{name} is low on disk space and cannot catch up with the range; choose another node")
-            : RangeOutcome.Unsuitable.CreateTemporary($"{name} has not caught up with the range");
-    }
+    // The system range has a reserve of space.
+    private bool LacksSpace(NodeId voter) => replica.Id != SystemKeys.RangeId && node.IsLive(voter) && node.Liveness.IsLowOnSpace(voter);
+
+    private string NameOf(NodeId voter) => node.System.Nodes.TryGetValue(voter, out var record) ? record.Name : $"{voter}";
 
     private bool CouldLead(RangeDescriptor descriptor, NodeId voter) =>
         descriptor.Configuration.Voters.Contains(voter) && !descriptor.Configuration.IsWitness(voter)

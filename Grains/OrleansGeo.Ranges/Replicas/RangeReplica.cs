@@ -4,8 +4,8 @@ namespace OrleansGeo.Ranges;
 
 /// <summary>
 /// One replica of one range on this node: the shell around the consensus core. It performs the effects of the core, and connects the parts
-/// that apply committed entries (<see cref="EntryApplier"/>), serve requests (<see cref="RequestRouter"/>) and change the range. Each part
-/// owns its state.
+/// that apply committed entries (<see cref="EntryApplier"/>), serve requests (<see cref="RequestRouter"/>) and change the range. They share
+/// <see cref="Log"/> and <see cref="Data"/>; all other state belongs to one part.
 /// </summary>
 internal sealed class RangeReplica
 {
@@ -147,6 +147,7 @@ internal sealed class RangeReplica
     /// <summary>True after <see cref="Stop"/>.</summary>
     public bool WasStopped => _stopped;
 
+    /// <summary>True if the replica takes no more messages or requests. Unless it was stopped, it may still apply entries.</summary>
     public bool Stopped => _stopped || Recovery.IsReplaced || IsAbsorbed;
 
     public bool MayServe() => Lease.MayServe();

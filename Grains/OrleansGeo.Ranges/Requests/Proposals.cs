@@ -20,6 +20,8 @@ internal sealed class Proposals(Node node, RangeReplica replica)
     /// <summary>False if the proposal was refused. The caller then has its answer.</summary>
     public bool TryPropose(LatchedRequest request, byte[] command)
     {
+        (request as PendingWrite)?.ProposedAt = node.Clock.Mono();
+
         // Followers apply a merge at once, to redirect requests.
         var proposed = replica.Log.Propose(command, out var index, replica.Log.MayLag && request is not PendingMerge);
         if (proposed != ProposeOutcome.Accepted)
@@ -34,7 +36,6 @@ internal sealed class Proposals(Node node, RangeReplica replica)
         Add(request, index);
         if (request is PendingWrite write)
         {
-            write.ProposedAt = node.Clock.Mono();
             if (write.Caller.Span is { } span)
             {
                 write.Replication = NodeTraces.Begin("replicate", ActivityKind.Internal, span.Context, node).About(replica.Id);

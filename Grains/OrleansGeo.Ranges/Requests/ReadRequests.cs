@@ -105,10 +105,13 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
             case NextStep.AwaitBound wait:
                 replica.Sequencer.Parked.AwaitBound(caller, get, wait.Bound);
                 break;
-            default:
+            case NextStep.AwaitIntent:
                 var pending = new PendingRead(caller, get);
                 pending.Latch.Add(get.Keys[0], LatchAccess.Read);
                 replica.Sequencer.Acquire(pending);
+                break;
+            case var other:
+                Invariant.Fail($"a read of one key has a step of type {other.GetType().Name}");
                 break;
         }
     }

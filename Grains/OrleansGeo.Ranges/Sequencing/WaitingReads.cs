@@ -37,11 +37,19 @@ internal sealed class WaitingReads
     public List<PendingRead> TakeAll(Predicate<PendingRead> matches)
     {
         var taken = new List<PendingRead>();
+        Predicate<PendingRead> take = read =>
+        {
+            var isMatch = matches(read);
+            if (isMatch)
+            {
+                taken.Add(read);
+            }
+
+            return isMatch;
+        };
         foreach (var (key, reads) in _byKey.ToArray())
         {
-            var matching = reads.FindAll(matches);
-            taken.AddRange(matching);
-            if (reads.RemoveAll(matching.ToHashSet().Contains) > 0 && reads.Count == 0)
+            if (reads.RemoveAll(take) > 0 && reads.Count == 0)
             {
                 _byKey.Remove(key);
             }

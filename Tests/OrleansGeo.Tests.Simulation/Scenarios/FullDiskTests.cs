@@ -30,16 +30,9 @@ public sealed class FullDiskTests
         var full = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != leader);
         Fill([full]);
         _host.RunFor(2_000);
-
-        // The node ignores these entries, until the log no longer has them.
-        for (var i = 0; i < 20; i++)
-        {
-            Ok(_host.Write(4, ScenarioHost.Zonal, "k", new('v', 2_000)));
-        }
-
         var range = _host.RangeOf(ScenarioHost.Zonal).Id.Value;
         var error = _host.Ask(4, store => store.TransferLeaderAsync(range, $"{full}", RequestOptions.Default, default)).Error;
-        Assert.Equal($"{full} is low on disk space and cannot catch up with the range; choose another node", error?.Detail);
+        Assert.Equal($"{full} is low on disk space; choose another node", error?.Detail);
         Assert.Null(error?.RetryAfterMs);
     }
 

@@ -49,7 +49,7 @@ public sealed class RequestSequencerTests : IRequestRunner, IDisposable
     }
 
     [Fact]
-    public void A_write_waits_for_an_intent_until_the_turn_that_resolves_it_ends()
+    public void A_write_continues_after_the_turn_that_resolves_its_intent()
     {
         var intent = _range.AddIntent("b", _range.Transaction(9));
         Write(1, "b");
@@ -117,7 +117,7 @@ public sealed class RequestSequencerTests : IRequestRunner, IDisposable
     }
 
     [Fact]
-    public void A_write_keeps_its_position_for_longer_than_its_caller_waits()
+    public void A_waiting_write_expires_later_than_a_waiting_read()
     {
         _range.AddIntent("b", _range.Transaction(9));
         Write(1, "b");
@@ -136,13 +136,38 @@ public sealed class RequestSequencerTests : IRequestRunner, IDisposable
     public void The_end_of_leadership_answers_every_waiting_request_once()
     {
         _range.AddIntent("b", _range.Transaction(9));
+        var intent = _range.AddIntent("d", _range.Transaction(8));
         Write(1, "b");
         Read(2, "b");
-        Write(3, "c");
-        Write(4, "c");
-        _range.Expect("watch 9", "watch 9", "run 3");
+        Write(3, "c", "d");
+        Read(4, "c");
+
+        // The write is now both in a lock queue and waiting for the latch of the read.
+        Resolve(intent, null);
+        _sequencer.WakeUnlocked();
+        _range.Expect("watch 9", "watch 9", "watch 8", "run 4");
         _sequencer.RefuseWaiting();
-        _range.Expect("answer 4: NotLeaseholder", "answer 1: NotLeaseholder", "answer 2: NotLeaseholder");
+        _range.Expect("answer 3: NotLeaseholder", "answer 1: NotLeaseholder", "answer 2: NotLeaseholder");
+    }
+
+    [Fact]
+    public void A_transaction_that_is_refused_twice_keeps_its_position()
+    {
+        Refuse(attempt: 1);
+        _sequencer.Finish(Write(2, "b"), s_done);
+        _range.Expect("run 1", "set a timer", "run 2", "answer 2: ConditionChecked");
+        Refuse(attempt: 3);
+        Write(4, "b");
+        _range.Expect("run 3");
+
+        void Refuse(int attempt)
+        {
+            var request = new PendingIntentWrite(
+                _range.Caller(attempt), new(_range.Transaction(attempt, beganMs: -1), _range.Start, [Put("b")], [], null));
+            _sequencer.Acquire(request);
+            _sequencer.NoteRefused(request);
+            _sequencer.Release(request);
+        }
     }
 
     [Fact]

@@ -159,7 +159,7 @@ internal sealed class ReplicaCreation(Node node)
 
     public void EndTurn() => _created.Clear();
 
-    /// <summary>Takes back the replicas that were created in this turn, except the first ones.</summary>
+    /// <summary>Takes back the replicas that were created in this turn after the given count.</summary>
     public void RollBackTo(int created)
     {
         foreach (var (replica, earlier) in _created.Skip(created))

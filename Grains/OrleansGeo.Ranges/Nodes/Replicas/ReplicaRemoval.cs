@@ -141,7 +141,7 @@ internal sealed class ReplicaRemoval(Node node)
     // entries that a removal would delete. That is ruled out if its log has no later configuration, or ends before the generation of the
     // directory. It is also ruled out if the replica knows no leader and its latest configuration does not make it a voter, because each
     // new leader starts to count acknowledgements again.
-    public bool WasRemoved(RangeReplica replica)
+    public bool IsNoLongerMember(RangeReplica replica)
     {
         if (replica.Descriptor is not { } descriptor)
         {
@@ -169,7 +169,7 @@ internal sealed class ReplicaRemoval(Node node)
 
     // Check again before the removal: since the decision, the replica may have become a member again and acknowledged entries.
     private bool MustRemove(RangeReplica replica) =>
-        replica.Core.Configuration?.IsMember(node.Id) != true || replica.Recovery.IsRetired || WasRemoved(replica)
+        replica.Core.Configuration?.IsMember(node.Id) != true || replica.Recovery.IsRetired || IsNoLongerMember(replica)
             || IsUnneededAfterMerge(replica)
         || (replica.Descriptor is { PartitionId: not 0 and var partition } && node.System.TableOf(partition) is null);
 
