@@ -30,10 +30,11 @@ internal static class PartitionPages
         var inKey = columns.IndexOf(regions.Name);
         var named = scan.Where.Where(condition => condition.Column == regions.Name && condition.Operator == ScanOperator.Equal)
             .Select(condition => condition.Literal.AsString());
+        var known = regions.IsComputed ? FixedValues(table, scan, columns) : [];
         partitions =
         [
             .. regions.Partitions.Where(partition => (scan.Region ?? partition.Region) == partition.Region
-                && named.All(name => name == partition.Region)
+                && named.All(name => name == partition.Region) && regions.MayCompute(partition.Region, known)
                 && (inKey < 0 || inKey >= scan.Prefix.Length || scan.Prefix[inKey].AsString() == partition.Region)),
         ];
         return null;
@@ -63,5 +64,22 @@ internal static class PartitionPages
         var ordered = descending ? known.OrderByDescending(row => row.Name) : known.OrderBy(row => row.Name);
         KeySpan? left = stop is not { } from ? null : descending ? new(span.Start, from) : new(from, span.End);
         return ([.. ordered.Select(row => row.Row)], left);
+    }
+
+    // The values that all rows of a scan have, by position. An index element such as lower(email) is no column, so it fixes none.
+    private static Dictionary<int, Datum> FixedValues(TableInfo table, ScanRequest scan, ImmutableArray<string> keyColumns)
+    {
+        var equal = scan.Where.Where(static condition => condition is { Operator: ScanOperator.Equal, Path.IsEmpty: true })
+            .Select(static condition => (condition.Column, condition.Literal));
+        var values = new Dictionary<int, Datum>();
+        foreach (var (column, value) in keyColumns.Zip(scan.Prefix).Concat(equal))
+        {
+            if (table.IndexOf(column) is >= 0 and var position && value.Type == table.Spec.Columns[position].Type)
+            {
+                values[position] = value;
+            }
+        }
+
+        return values;
     }
 }

@@ -11,6 +11,7 @@ public sealed class RowRegions
     private readonly int[] _keyPositions;
     private readonly int _inKey;
     private readonly (string Region, (int Position, ImmutableArray<Datum> Among)[] When)[] _cases;
+    private readonly bool _reliesOnRule;
     private readonly byte[] _names;
     private readonly byte[][] _prefixes;
 
@@ -18,9 +19,10 @@ public sealed class RowRegions
     {
         (_table, _keyPositions, Position) = (table, keyPositions, positionOf(locality.Column));
         _inKey = Array.IndexOf(keyPositions, Position);
+        _reliesOnRule = locality.As is not null;
         _cases =
         [
-            .. (locality.As?.Cases ?? []).Select(one =>
+            .. ((locality.As ?? FormerRegionRule.Of(table))?.Cases ?? []).Select(one =>
                 (one.Region, one.When.Select(test => (positionOf(test.Column), test.Among)).ToArray())),
         ];
         FollowsFromKey = FollowsFrom(keyPositions);
@@ -37,7 +39,9 @@ public sealed class RowRegions
     /// <summary>True when the region column is part of the key.</summary>
     public bool IsInKey => _inKey >= 0;
 
-    /// <summary>True when the region is computed from other columns.</summary>
+    /// <summary>
+    /// True when the region of a row that is written is computed from other columns, also by a <see cref="FormerRegionRule"/>.
+    /// </summary>
     public bool IsComputed => _cases.Length > 0;
 
     /// <summary>True when the key determines the partition. Then no other partition can have the row.</summary>
@@ -50,8 +54,7 @@ public sealed class RowRegions
     public bool DependsOn(int position) => Array.Exists(_cases, one => Array.Exists(one.When, test => test.Position == position));
 
     /// <summary>True when the columns at these positions determine the partition of a row.</summary>
-    public bool FollowsFrom(int[] positions) => Array.IndexOf(positions, Position) >= 0 || (IsComputed && Array.TrueForAll(
-        _cases, one => Array.TrueForAll(one.When, test => Array.IndexOf(positions, test.Position) >= 0)));
+    public bool FollowsFrom(int[] positions) => Array.IndexOf(positions, Position) >= 0 || (_reliesOnRule && IsComputedFrom(positions));
 
     /// <summary>Computes the region from the columns of a row by position; null when it is not computed.</summary>
     public string? Compute(ReadOnlySpan<Datum> row)
@@ -92,7 +95,24 @@ public sealed class RowRegions
             }
         }
 
-        return FollowsFrom([.. given]) ? Compute(row) : null;
+        return IsInKey || IsComputedFrom([.. given]) ? Compute(row) : null;
+    }
+
+    /// <summary>False if the rule that computes the region sends no row with the given values to a region.</summary>
+    /// <param name="region">The region.</param>
+    /// <param name="known">The values of some columns, by position.</param>
+    public bool MayCompute(string region, IReadOnlyDictionary<int, Datum> known)
+    {
+        foreach (var (result, when) in _reliesOnRule ? _cases : [])
+        {
+            var mayHold = when.All(test => !known.TryGetValue(test.Position, out var value) || test.Among.Contains(value));
+            if (mayHold && (result == region || when.All(test => known.ContainsKey(test.Position))))
+            {
+                return result == region;
+            }
+        }
+
+        return !_reliesOnRule;
     }
 
     /// <summary>Returns the region that a key determines; null when it determines none.</summary>
@@ -151,7 +171,7 @@ public sealed class RowRegions
         RetryAfterMs: 1000);
 
     /// <summary>The error for a write that contains another region than the computed one.</summary>
-    public GeoError NotComputed(string? region) => new(
+    public GeoError NotComputed(string? region) => !_reliesOnRule ? RuleIsEnding() : new(
         GeoErrorKind.Unprocessable,
         "region-computed",
         region is null
@@ -193,6 +213,16 @@ public sealed class RowRegions
 
     /// <summary>Converts the bound of a read in a partition to a name.</summary>
     public Key NameOfBound(TablePartition partition, Key bound) => Bound(bound, _prefixes[Partitions.IndexOf(partition)], _names);
+
+    private bool IsComputedFrom(int[] positions) =>
+        IsComputed && Array.TrueForAll(_cases, one => Array.TrueForAll(one.When, test => Array.IndexOf(positions, test.Position) >= 0));
+
+    private GeoError RuleIsEnding() => new(
+        GeoErrorKind.Conflict,
+        "region-closed",
+        $"the column {Name} is still computed until every range of the table knows that its rule was removed; leave it out, or try again",
+        Name,
+        RetryAfterMs: 1000);
 
     private static Key Bound(Key bound, byte[] from, byte[] to) =>
         bound.Span.StartsWith(from) ? Moved(bound, from, to) : new Key(to).PrefixEnd;

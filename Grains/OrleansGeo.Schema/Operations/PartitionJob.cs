@@ -51,7 +51,7 @@ internal sealed class PartitionJob(
         foreach (var (_, table) in core.View.Tables)
         {
             if (core.View.Databases.TryGetValue(table.Info.Database, out var database)
-                && (table.Info.Becomes is null ? NextRecord(table.Info, database.Spec) is not null : !IsPaused(table.Info)))
+                && (MovesRowsNext(table.Info) ? !IsPaused(table.Info) : NextRecord(table.Info, database.Spec) is not null))
             {
                 if (string.CompareOrdinal(NameOf(table.Info), _last) > 0)
                 {
@@ -65,7 +65,10 @@ internal sealed class PartitionJob(
         return first;
     }
 
-    // Returns the next record of a table whose locality is not changing. It may be written once the ranges reject requests that use a
+    // A former rule would keep rows from moving, so it ends first.
+    private static bool MovesRowsNext(TableInfo table) => table.Becomes is not null && FormerRegionRule.Of(table) is null;
+
+    // Returns the next record of a table whose rows do not move next. It may be written once the ranges reject requests that use a
     // record older than the current one.
     private TableInfo? NextRecord(TableInfo table, DatabaseSpec database)
     {
@@ -89,7 +92,7 @@ internal sealed class PartitionJob(
             // The ranges do not reject requests of a node that learns of the change in time.
             await commit.AwaitEverywhereAsync(scope.Fork(s_announceTimeout), core.View.Applied);
             var obstacle = (await fences.RaiseAsync(scope, table.Info))?.Detail;
-            if (obstacle is null && table.Info.Becomes is null)
+            if (obstacle is null && !MovesRowsNext(table.Info))
             {
                 await WriteAsync(scope, table, database => NextRecord(table.Info, database));
             }

@@ -1,0 +1,62 @@
+using OrleansGeo.Consensus;
+using OrleansGeo.Protocol;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Localities;
+
+/// <summary>A table loses the rule that computes the region of its rows, while a node still looks for rows by that rule.</summary>
+public sealed class RuleRemovalTests
+{
+    private static readonly TableRef s_rides = new("geo", "rides");
+    private static readonly RequestOptions s_options = new(TimeSpan.FromSeconds(10));
+
+    private readonly ScenarioHost _host = new(73);
+
+    private OperationState State => Assert.Single(_host.NodeOf(new(1)).System.Operations.Values).State;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ShowsPlantedBug(FormerRegionRule.BugEndsAtOnce, "row-not-found", false)]
+    public void A_node_that_knows_the_removed_rule_finds_new_rows(bool becomesRegional)
+    {
+        TableLocality next = becomesRegional ? new TableLocality.Regional() : new TableLocality.RegionalByRow("region");
+
+        // The leader of the system range would reach a range in its own region without a message.
+        var far = ScenarioHost.RegionOf(_host.NodeOf(new(1)).LeaderHint(SystemKeys.RangeId)) == "us-west1" ? "europe-west1" : "us-west1";
+        RegionRule rule = new(
+            [new(far, [new("city", [Datum.FromString("paris"), Datum.FromString("rome")])]), new(ScenarioHost.Home, [])]);
+        var spec = new TableSpec(s_rides.Table, [new("city", DatumType.String)], ["city"], new TableLocality.RegionalByRow("region", rule));
+        Ok(_host.Ask(1, store => store.CreateTableAsync("geo", spec, s_options, default)));
+        _host.RunFor(5_000);
+
+        // The node does not learn of the change, and the range in its region does not either.
+        var behind = ScenarioHost.NodesOf(far)[^1];
+        _host.Cluster.Net.Delays = sent => sent is Message message && message.Range == SystemKeys.RangeId && message.To == behind
+            ? 30_000_000
+            : 0;
+        _host.Cluster.Net.Loses = static (_, message) => message is RangeRequest { Operation.Unwrapped: RangeOperation.Fence };
+        Assert.Equal("outcome-unknown", _host.Ask(1, store => store.MoveTableAsync(s_rides, new(next), s_options, default)).Error?.Code);
+        Ok(Put("paris"));
+        Assert.Null(_host.Read(behind.Value, s_rides, "paris").Error?.Code);
+        Assert.Equal("region-closed", Put("rome", ScenarioHost.Home).Error?.Code);
+        Assert.Equal(OperationState.Running, State);
+
+        (_host.Cluster.Net.Delays, _host.Cluster.Net.Loses) = (null, null);
+        for (var second = 0; second < 120 && State == OperationState.Running; second++)
+        {
+            _host.RunFor(1_000);
+        }
+
+        Assert.Equal(OperationState.Done, State);
+        Ok(Put("rome", ScenarioHost.Home));
+        Assert.All((string[])["paris", "rome"], city => Ok(_host.Read(behind.Value, s_rides, city)));
+    }
+
+    private GeoResult<WriteResult> Put(string city, string? region = null) => _host.Ask(1, store => store.WriteRowAsync(
+        s_rides,
+            new(WriteKind.Put, ScenarioHost.Key(city), region is null ? [] : [new("region", Datum.FromString(region))], Precondition.None),
+        s_options, default));
+}
