@@ -30,13 +30,20 @@ internal static class PartitionPages
         var inKey = columns.IndexOf(regions.Name);
         var named = scan.Where.Where(condition => condition.Column == regions.Name && condition.Operator == ScanOperator.Equal)
             .Select(condition => condition.Literal.AsString());
-        var known = regions.IsComputed ? FixedValues(table, scan, columns) : [];
         partitions =
         [
             .. regions.Partitions.Where(partition => (scan.Region ?? partition.Region) == partition.Region
-                && named.All(name => name == partition.Region) && regions.MayCompute(partition.Region, known)
+                && named.All(name => name == partition.Region)
                 && (inKey < 0 || inKey >= scan.Prefix.Length || scan.Prefix[inKey].AsString() == partition.Region)),
         ];
+        if (regions.IsComputed)
+        {
+            // The rule may have been removed. Only a range can tell this node so, and therefore a scan always asks one.
+            var known = FixedValues(table, scan, columns);
+            var possible = partitions.RemoveAll(partition => !regions.MayCompute(partition.Region, known));
+            partitions = possible.IsEmpty ? partitions : possible;
+        }
+
         return null;
     }
 

@@ -35,7 +35,7 @@ public sealed class RuleRemovalTests
         // The node does not learn of the change, and the range in its region does not either.
         var behind = ScenarioHost.NodesOf(far)[^1];
         _host.Cluster.Net.Delays = sent => sent is Message message && message.Range == SystemKeys.RangeId && message.To == behind
-            ? 30_000_000
+            ? 90_000_000
             : 0;
         _host.Cluster.Net.Loses = static (_, message) => message is RangeRequest { Operation.Unwrapped: RangeOperation.Fence };
         Assert.Equal("outcome-unknown", _host.Ask(1, store => store.MoveTableAsync(s_rides, new(next), s_options, default)).Error?.Code);
@@ -44,14 +44,17 @@ public sealed class RuleRemovalTests
         Assert.Equal("region-closed", Put("rome", ScenarioHost.Home).Error?.Code);
         Assert.Equal(OperationState.Running, State);
 
-        (_host.Cluster.Net.Delays, _host.Cluster.Net.Loses) = (null, null);
-        for (var second = 0; second < 120 && State == OperationState.Running; second++)
-        {
-            _host.RunFor(1_000);
-        }
-
-        Assert.Equal(OperationState.Done, State);
+        // Once the rule has ended, the node must not answer by it, even if the rule leaves no region to ask.
+        _host.Cluster.Net.Loses = null;
+        _host.RunUntil(() => FormerRegionRule.Of(_host.NodeOf(new(1)).System.FindTable(s_rides)!.Info) is null, 30_000, "the rule stays");
         Ok(Put("rome", ScenarioHost.Home));
+        var scan = new ScanRequest(ScenarioHost.Key("rome"), null, null, [], false, 10, null) { Region = ScenarioHost.Home };
+        var page = _host.Ask(behind.Value, store => store.ScanAsync(s_rides, scan, ReadBound.Strong, s_options, default));
+        Assert.NotEqual(0, page.Value?.Rows.Length);
+
+        _host.Cluster.Net.Delays = null;
+        _host.RunUntil(() => State == OperationState.Done, 120_000, "the change does not end");
+        _host.RunUntil(() => _host.NodeOf(behind).System.Applied == _host.NodeOf(new(1)).System.Applied, 120_000, "the node stays behind");
         Assert.All((string[])["paris", "rome"], city => Ok(_host.Read(behind.Value, s_rides, city)));
     }
 
