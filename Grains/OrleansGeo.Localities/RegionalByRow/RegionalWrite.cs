@@ -34,6 +34,15 @@ internal sealed record RegionalWrite(ImmutableArray<Datum> Key, KeyWrite Write, 
             return invalid;
         }
 
+        if (FormerRegionRule.MayBreak(table, write))
+        {
+            // The gateway repeats the request with each newer catalog, until its deadline.
+            return GatewayServices.Outdated with
+            {
+                Detail = $"not every range of {table.Spec.Name} knows yet that its regions are no longer computed; nothing was done",
+            };
+        }
+
         var (home, error) = regions.FollowsFromKey ? regions.PartitionOf(key.AsSpan()) : HomeOf(layout, write, key, keyWrite);
         if ((error ?? CheckGiven(regions, write, key, home) ?? CheckOpen(regions, write, home)) is { } refused)
         {

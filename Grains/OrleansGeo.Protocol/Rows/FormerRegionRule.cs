@@ -2,16 +2,32 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// The rule that computed the regions of a table's rows, shortly after its removal. A node that still has the rule looks for a row only in
-/// the computed region. So the rule ends in two steps: first no node relies on it, but all still place rows by it. It ends when the ranges
-/// reject the older record (see <see cref="EarlierTable.LeftAt"/>). Pure.
+/// the computed region. So no write may break the rule until the ranges reject such nodes, which <see cref="EarlierTable.LeftAt"/> then
+/// records. These writes wait: placing them by the rule would record their requests in other places than later attempts use. Pure.
 /// </summary>
 internal static class FormerRegionRule
 {
     /// <summary>Test builds only: rows may be placed anywhere as soon as the rule is removed.</summary>
     public const string BugEndsAtOnce = "locality.rule-ends-at-once";
 
-    /// <summary>Returns the removed rule that still places rows, with today's names of its columns; null if there is none.</summary>
-    public static RegionRule? Of(TableInfo table)
+    /// <summary>True while some node may still rely on a rule that the table has lost.</summary>
+    public static bool IsInUse(TableInfo table) => TableWithRule(table) is not null;
+
+    /// <summary>True if a write could leave a row in another region than such a rule gives.</summary>
+    public static bool MayBreak(TableInfo table, RowWrite write)
+    {
+        if (write.Kind == WriteKind.Delete || TableWithRule(table) is not { } then)
+        {
+            return false;
+        }
+
+        var (before, changed) = (RowLayout.Of(then).Regions!, write.Values.Select(value => table.IndexOf(value.Key)));
+        return write.Kind is WriteKind.Put or WriteKind.Insert || changed.Where(static position => position >= 0)
+            .Select(position => then.ColumnIds.IndexOf(table.ColumnIds[position]))
+            .Any(position => position == before.Position || before.DependsOn(position));
+    }
+
+    private static TableInfo? TableWithRule(TableInfo table)
     {
         if (table.Spec.Locality is not TableLocality.RegionalByRow { As: null } || PlantedBug.Is(BugEndsAtOnce))
         {
@@ -20,24 +36,12 @@ internal static class FormerRegionRule
 
         foreach (var (then, leftAt) in table.Earlier)
         {
-            if (leftAt == HlcTimestamp.Zero && then.Spec.Locality is TableLocality.RegionalByRow { As: { } rule })
+            if (leftAt == HlcTimestamp.Zero && then.Spec.Locality is TableLocality.RegionalByRow { As: not null })
             {
-                return Renamed(rule, then, table);
+                return then;
             }
         }
 
         return null;
-    }
-
-    // Null if a column is gone: an older build lets it be dropped during the first step.
-    private static RegionRule? Renamed(RegionRule rule, TableInfo then, TableInfo now)
-    {
-        return rule.Cases.All(one => one.When.All(test => PositionOf(test) >= 0))
-            ? new([.. rule.Cases.Select(one => one with { When = [.. one.When.Select(Rename)] })])
-            : null;
-
-        int PositionOf(RegionTest test) => now.ColumnIds.IndexOf(then.ColumnIds[then.IndexOf(test.Column)]);
-
-        RegionTest Rename(RegionTest test) => test with { Column = now.Spec.Columns[PositionOf(test)].Name };
     }
 }

@@ -11,7 +11,6 @@ public sealed class RowRegions
     private readonly int[] _keyPositions;
     private readonly int _inKey;
     private readonly (string Region, (int Position, ImmutableArray<Datum> Among)[] When)[] _cases;
-    private readonly bool _reliesOnRule;
     private readonly byte[] _names;
     private readonly byte[][] _prefixes;
 
@@ -19,10 +18,9 @@ public sealed class RowRegions
     {
         (_table, _keyPositions, Position) = (table, keyPositions, positionOf(locality.Column));
         _inKey = Array.IndexOf(keyPositions, Position);
-        _reliesOnRule = locality.As is not null;
         _cases =
         [
-            .. ((locality.As ?? FormerRegionRule.Of(table))?.Cases ?? []).Select(one =>
+            .. (locality.As?.Cases ?? []).Select(one =>
                 (one.Region, one.When.Select(test => (positionOf(test.Column), test.Among)).ToArray())),
         ];
         FollowsFromKey = FollowsFrom(keyPositions);
@@ -39,9 +37,7 @@ public sealed class RowRegions
     /// <summary>True when the region column is part of the key.</summary>
     public bool IsInKey => _inKey >= 0;
 
-    /// <summary>
-    /// True when the region of a row that is written is computed from other columns, also by a <see cref="FormerRegionRule"/>.
-    /// </summary>
+    /// <summary>True when the region is computed from other columns.</summary>
     public bool IsComputed => _cases.Length > 0;
 
     /// <summary>True when the key determines the partition. Then no other partition can have the row.</summary>
@@ -54,7 +50,8 @@ public sealed class RowRegions
     public bool DependsOn(int position) => Array.Exists(_cases, one => Array.Exists(one.When, test => test.Position == position));
 
     /// <summary>True when the columns at these positions determine the partition of a row.</summary>
-    public bool FollowsFrom(int[] positions) => Array.IndexOf(positions, Position) >= 0 || (_reliesOnRule && IsComputedFrom(positions));
+    public bool FollowsFrom(int[] positions) => Array.IndexOf(positions, Position) >= 0 || (IsComputed && Array.TrueForAll(
+        _cases, one => Array.TrueForAll(one.When, test => Array.IndexOf(positions, test.Position) >= 0)));
 
     /// <summary>Computes the region from the columns of a row by position; null when it is not computed.</summary>
     public string? Compute(ReadOnlySpan<Datum> row)
@@ -95,7 +92,7 @@ public sealed class RowRegions
             }
         }
 
-        return IsInKey || IsComputedFrom([.. given]) ? Compute(row) : null;
+        return FollowsFrom([.. given]) ? Compute(row) : null;
     }
 
     /// <summary>False if the rule that computes the region sends no row with the given values to a region.</summary>
@@ -103,7 +100,7 @@ public sealed class RowRegions
     /// <param name="known">The values of some columns, by position.</param>
     public bool MayCompute(string region, IReadOnlyDictionary<int, Datum> known)
     {
-        foreach (var (result, when) in _reliesOnRule ? _cases : [])
+        foreach (var (result, when) in _cases)
         {
             var mayHold = when.All(test => !known.TryGetValue(test.Position, out var value) || test.Among.Contains(value));
             if (mayHold && (result == region || when.All(test => known.ContainsKey(test.Position))))
@@ -112,7 +109,7 @@ public sealed class RowRegions
             }
         }
 
-        return !_reliesOnRule;
+        return !IsComputed;
     }
 
     /// <summary>Returns the region that a key determines; null when it determines none.</summary>
@@ -171,7 +168,7 @@ public sealed class RowRegions
         RetryAfterMs: 1000);
 
     /// <summary>The error for a write that contains another region than the computed one.</summary>
-    public GeoError NotComputed(string? region) => !_reliesOnRule ? RuleIsEnding() : new(
+    public GeoError NotComputed(string? region) => new(
         GeoErrorKind.Unprocessable,
         "region-computed",
         region is null
@@ -213,16 +210,6 @@ public sealed class RowRegions
 
     /// <summary>Converts the bound of a read in a partition to a name.</summary>
     public Key NameOfBound(TablePartition partition, Key bound) => Bound(bound, _prefixes[Partitions.IndexOf(partition)], _names);
-
-    private bool IsComputedFrom(int[] positions) =>
-        IsComputed && Array.TrueForAll(_cases, one => Array.TrueForAll(one.When, test => Array.IndexOf(positions, test.Position) >= 0));
-
-    private GeoError RuleIsEnding() => new(
-        GeoErrorKind.Conflict,
-        "region-closed",
-        $"the column {Name} is still computed until every range of the table knows that its rule was removed; leave it out, or try again",
-        Name,
-        RetryAfterMs: 1000);
 
     private static Key Bound(Key bound, byte[] from, byte[] to) =>
         bound.Span.StartsWith(from) ? Moved(bound, from, to) : new Key(to).PrefixEnd;

@@ -98,7 +98,7 @@ internal static class ColumnRules
         table.Spec.Locality is TableLocality.RegionalByRow byRow && byRow.Column == column ? "it holds the region of each row" : null;
 
     private static string? RuleUse(TableInfo table, string column) =>
-        ((table.Spec.Locality as TableLocality.RegionalByRow)?.As ?? FormerRegionRule.Of(table)) is { } rule
+        table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
         && rule.Cases.Any(one => one.When.Any(test => test.Column == column)) ? "the region of each row is computed from it" : null;
 
     private static string? ExpiryUse(TableInfo table, string column) =>

@@ -148,8 +148,9 @@ internal sealed class OperationProgress(GatewayServices core)
     private string? PendingChange(TableInfo table) =>
         core.View.Dropped.ContainsKey(table.Id) ? null
         : table.Becomes is not null ? $"moving the rows of {table.Spec.Name} to one region"
-        : table.Partitions.Length > 1 && core.View.Databases.TryGetValue(table.Database, out var database)
-            && (TableLocalityChanges.Opened(table, database.Spec) is not null || FormerRegionRule.Of(table) is not null)
+        : FormerRegionRule.IsInUse(table) || (table.Partitions.Length > 1
+            && core.View.Databases.TryGetValue(table.Database, out var database)
+            && TableLocalityChanges.Opened(table, database.Spec) is not null)
             ? $"waiting until every node looks for rows of {table.Spec.Name} in all regions"
         : null;
 

@@ -66,7 +66,7 @@ internal sealed class PartitionJob(
     }
 
     // A former rule would keep rows from moving, so it ends first.
-    private static bool MovesRowsNext(TableInfo table) => table.Becomes is not null && FormerRegionRule.Of(table) is null;
+    private static bool MovesRowsNext(TableInfo table) => table.Becomes is not null && !FormerRegionRule.IsInUse(table);
 
     // Returns the next record of a table whose rows do not move next. It may be written once the ranges reject requests that use a
     // record older than the current one.

@@ -19,8 +19,8 @@ public sealed class RuleRemovalTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [ShowsPlantedBug(FormerRegionRule.BugEndsAtOnce, "row-not-found", false)]
-    public void A_node_that_knows_the_removed_rule_finds_new_rows(bool becomesRegional)
+    [ShowsPlantedBug(FormerRegionRule.BugEndsAtOnce, "Expected: null Actual: row-not-found", false)]
+    public void A_node_that_knows_the_removed_rule_misses_no_row(bool becomesRegional)
     {
         TableLocality next = becomesRegional ? new TableLocality.Regional() : new TableLocality.RegionalByRow("region");
 
@@ -28,9 +28,12 @@ public sealed class RuleRemovalTests
         var far = ScenarioHost.RegionOf(_host.NodeOf(new(1)).LeaderHint(SystemKeys.RangeId)) == "us-west1" ? "europe-west1" : "us-west1";
         RegionRule rule = new(
             [new(far, [new("city", [Datum.FromString("paris"), Datum.FromString("rome")])]), new(ScenarioHost.Home, [])]);
-        var spec = new TableSpec(s_rides.Table, [new("city", DatumType.String)], ["city"], new TableLocality.RegionalByRow("region", rule));
+        var spec = new TableSpec(
+            s_rides.Table, [new("city", DatumType.String), new("note", DatumType.String)], ["city"],
+            new TableLocality.RegionalByRow("region", rule));
         Ok(_host.Ask(1, store => store.CreateTableAsync("geo", spec, s_options, default)));
         _host.RunFor(5_000);
+        Ok(Put("oslo"));
 
         // The node does not learn of the change, and the range in its region does not either.
         var behind = ScenarioHost.NodesOf(far)[^1];
@@ -39,14 +42,15 @@ public sealed class RuleRemovalTests
             : 0;
         _host.Cluster.Net.Loses = static (_, message) => message is RangeRequest { Operation.Unwrapped: RangeOperation.Fence };
         Assert.Equal("outcome-unknown", _host.Ask(1, store => store.MoveTableAsync(s_rides, new(next), s_options, default)).Error?.Code);
-        Ok(Put("paris"));
-        Assert.Null(_host.Read(behind.Value, s_rides, "paris").Error?.Code);
-        Assert.Equal("region-closed", Put("rome", ScenarioHost.Home).Error?.Code);
+        var put = Put("paris");
+        Assert.Equal(put.IsOk ? null : "row-not-found", _host.Read(behind.Value, s_rides, "paris").Error?.Code);
+        Assert.Equal("schema-changed", put.Error?.Code);
+        Assert.Null(Merge("note").Error?.Code);
+        Assert.Equal("schema-changed", Merge("region").Error?.Code);
         Assert.Equal(OperationState.Running, State);
 
-        // Once the rule has ended, the node must not answer by it, even if the rule leaves no region to ask.
+        // A write waits for the end of the rule. Then the node must not answer by it, even if it leaves no region to ask.
         _host.Cluster.Net.Loses = null;
-        _host.RunUntil(() => FormerRegionRule.Of(_host.NodeOf(new(1)).System.FindTable(s_rides)!.Info) is null, 30_000, "the rule stays");
         Ok(Put("rome", ScenarioHost.Home));
         var scan = new ScanRequest(ScenarioHost.Key("rome"), null, null, [], false, 10, null) { Region = ScenarioHost.Home };
         var page = _host.Ask(behind.Value, store => store.ScanAsync(s_rides, scan, ReadBound.Strong, s_options, default));
@@ -55,11 +59,15 @@ public sealed class RuleRemovalTests
         _host.Cluster.Net.Delays = null;
         _host.RunUntil(() => State == OperationState.Done, 120_000, "the change does not end");
         _host.RunUntil(() => _host.NodeOf(behind).System.Applied == _host.NodeOf(new(1)).System.Applied, 120_000, "the node stays behind");
-        Assert.All((string[])["paris", "rome"], city => Ok(_host.Read(behind.Value, s_rides, city)));
+        Assert.All((string[])["oslo", "rome"], city => Ok(_host.Read(behind.Value, s_rides, city)));
     }
 
-    private GeoResult<WriteResult> Put(string city, string? region = null) => _host.Ask(1, store => store.WriteRowAsync(
-        s_rides,
-            new(WriteKind.Put, ScenarioHost.Key(city), region is null ? [] : [new("region", Datum.FromString(region))], Precondition.None),
-        s_options, default));
+    private GeoResult<WriteResult> Put(string city, string? region = null) =>
+        Write(WriteKind.Put, city, region is null ? [] : [new("region", Datum.FromString(region))]);
+
+    private GeoResult<WriteResult> Merge(string column) => Write(WriteKind.Merge, "oslo", [new(column, Datum.FromString("us-west1"))]);
+
+    private GeoResult<WriteResult> Write(WriteKind kind, string city, ImmutableArray<KeyValuePair<string, Datum>> values) =>
+        _host.Ask(
+            1, store => store.WriteRowAsync(s_rides, new(kind, ScenarioHost.Key(city), values, Precondition.None), s_options, default));
 }
