@@ -446,8 +446,9 @@ public sealed class TransactionStoryTests
         var read = _story.Host.Read(7, TransactionStory.Near, "k", options: new(TimeSpan.FromSeconds(20)));
         Assert.True(read.IsOk, read.Error?.ToString());
         Assert.Equal(1, read.Value.Row["v"].AsInt64());
-        var near = _story.Host.NodeOf(_story.Host.LeaseholderOf(TransactionStory.Near)).DescribeReplicas();
-        Assert.Contains(near, static replica => replica.Contains("0 intents, 0 waiting for them, 0 trans", StringComparison.Ordinal));
+        var near = _story.Host.NodeOf(_story.Host.LeaseholderOf(TransactionStory.Near))
+            .Replicas[_story.Host.RangeOf(TransactionStory.Near).Id];
+        Assert.Equal((0, 0, true), (near.Data.Intents.Count, near.Data.Records.Count, near.Sequencer.IsIdle));
     }
 
     private void PauseAfterIntents(int ms)
