@@ -40,7 +40,7 @@ internal sealed class EntryApplier(Node node, RangeReplica replica)
                 break;
         }
 
-        replica.Log.MarkApplied(entry.Index);
+        replica.Log.MarkApplied(entry);
         Applying = null;
         node.Counters.Applied++;
         var now = node.Clock.Mono();

@@ -215,6 +215,9 @@ public sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVote
         var incarnation = await NodeStore.RaiseIncarnationAsync(parts.Storage);
         var node = new Node(options, identity, incarnation, NodeStore.ReadLimit(parts.Storage), parts);
         node.Creation.Load();
+
+        // The entries that the node has missed arrive before its first housekeeping.
+        node.Space.Measure();
         node.Admission.Start();
         node.ScheduleTurn();
         node.Metrics?.Show(node);

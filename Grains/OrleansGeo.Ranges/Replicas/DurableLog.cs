@@ -17,12 +17,14 @@ namespace OrleansGeo.Ranges;
 /// </summary>
 internal sealed class DurableLog
 {
-    // How many writes of a range a node may have to apply again after a restart.
+    // How many writes of a range, and how many bytes, a node may have to apply again after a restart. They need space on its disk.
     private const int WritesAheadMax = 128;
+    private const long BytesAheadMax = 256 << 10;
 
     private readonly IReplicaHost _host;
     private readonly byte[] _appliedKey;
     private LogIndex _storedApplied;
+    private long _bytesAhead;
     private bool _storesApplied;
 
     public DurableLog(IReplicaHost host, StoredReplica stored, NodeId self, StoreLiveness liveness, Prng prng)
@@ -121,7 +123,11 @@ internal sealed class DurableLog
         ReplicaStore.PutState(turn.Batch, Id, state, turn.Buffer);
     }
 
-    public void MarkApplied(LogIndex index) => Applied = index;
+    public void MarkApplied(in LogEntry entry)
+    {
+        Applied = entry.Index;
+        _bytesAhead += entry.Payload.Length;
+    }
 
     /// <summary>Makes the next call of <see cref="StoreApplied"/> store the index, so that no entry up to it is applied again.</summary>
     public void RequireStoredIndex() => _storesApplied = true;
@@ -129,7 +135,8 @@ internal sealed class DurableLog
     // The system view is built from single changes, and none of them may come twice. So the system range always stores its index.
     public void StoreApplied(GroupCommitBatch turn)
     {
-        if (_storesApplied || Id == SystemKeys.RangeId || Applied.Value - _storedApplied.Value >= WritesAheadMax)
+        if (_storesApplied || Id == SystemKeys.RangeId || Applied.Value - _storedApplied.Value >= WritesAheadMax
+            || _bytesAhead >= BytesAheadMax)
         {
             PutApplied(turn.Batch, turn.Buffer);
             _storesApplied = false;
@@ -139,7 +146,7 @@ internal sealed class DurableLog
     public void PutApplied(WriteBatch batch, CodecWriter buffer)
     {
         ReplicaStore.PutApplied(batch, _appliedKey, Applied, buffer);
-        _storedApplied = Applied;
+        (_storedApplied, _bytesAhead) = (Applied, 0);
     }
 
     // A member that was offline for longer than the log is kept needs a snapshot. Each replica truncates its own log, up to its applied

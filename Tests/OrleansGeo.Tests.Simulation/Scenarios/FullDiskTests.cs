@@ -1,3 +1,4 @@
+using OrleansGeo.Consensus;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
@@ -21,6 +22,27 @@ public sealed class FullDiskTests
         {
             Ok(_host.Write(1, ScenarioHost.Zonal, $"old{i}", "v"));
         }
+    }
+
+    [Theory]
+    [InlineData(4 << 10)]
+    [InlineData(64 << 20)]
+    public void A_node_that_starts_with_a_full_disk_keeps_running(long logKeepBytes)
+    {
+        // It has missed more than fits on its disk, and is offered that as a snapshot or as entries.
+        var host = new ScenarioHost(84, options => options with { LogKeepBytes = logKeepBytes }, syncMicros: 200);
+        var full = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != host.LeaseholderOf(ScenarioHost.Zonal));
+        host.Crash([full]);
+        host.RunFor(3_000);
+        Assert.All((string[])["a", "b", "c"], key => Ok(host.Write(4, ScenarioHost.Zonal, key, new('v', 600_000))));
+        host.Cluster.DiskOf(full).CapacityBytes = host.Cluster.DiskOf(full).UsedBytes + (1 << 20);
+
+        // They arrive before it has heard the third voter.
+        var leader = host.LeaseholderOf(ScenarioHost.Zonal);
+        host.Cluster.Net.Delays = sent => sent is LivenessMessage beat && beat.To == full && beat.From != leader ? 1_000_000 : 0;
+        host.Restart([full]);
+        host.RunFor(10_000);
+        Assert.False(host.NodeOf(full).IsStopped);
     }
 
     [Fact]

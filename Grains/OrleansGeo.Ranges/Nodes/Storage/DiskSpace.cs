@@ -27,6 +27,7 @@ internal sealed class DiskSpace(Node node)
     // A node that was low on space gets no replicas for balance for this long. They would fill it again.
     private const long LowMemoryMicros = 6 * 3_600_000_000L;
 
+    private readonly MonoTime _startGraceEnds = node.Clock.Mono().AddMicros(2 * node.Options.SupportMicros);
     private readonly ReplicaShrinking _shrinking = new(node);
     private readonly Dictionary<NodeId, MonoTime> _lowAt = [];
     private readonly HashSet<NodeId> _low = [];
@@ -102,7 +103,8 @@ internal sealed class DiskSpace(Node node)
             return false;
         }
 
-        return message.Kind == MessageKind.SnapshotOffer
+        // A node that has just started has not heard the other voters yet, so it cannot tell whether the majority needs it.
+        return message.Kind == MessageKind.SnapshotOffer || node.Clock.Mono() < _startGraceEnds
             || !node.Replicas.TryGetValue(message.Range, out var replica) || replica.Descriptor is not { } descriptor
             || HasRoom(descriptor.Configuration);
     }
