@@ -14,7 +14,7 @@ internal sealed class RecordEvaluator(
 
     public const int ForgetMax = 256;
 
-    // A message that is older than this is no longer on its way; see RequestName.
+    // No message arrives later than this; see RequestName.
     private const long AbortedKeptMs = 10 * 60_000;
 
     // Records that are no longer needed. Their removal joins the next command.

@@ -93,7 +93,7 @@ internal sealed class RangeGarbage(
         {
             _versions.Abandon();
             _requests.Abandon();
-            (_versionPoint, _requestPoint) = (null, null);
+            Rewind();
         }
         else if (_versions.IsRunning)
         {
@@ -137,14 +137,14 @@ internal sealed class RangeGarbage(
 
     public void NoteRequestRecord(HlcTimestamp keepUntil) => _requests.Note(keepUntil);
 
-    /// <summary>Continues a running search from the first key, because the range has lost some of its keys.</summary>
+    /// <summary>Continues a running search from the first key, for example after a split.</summary>
     public void Rewind() => (_versionPoint, _requestPoint) = (null, null);
 
     // The content of this replica is unknown, or was exchanged during a search. Start from the beginning.
     public void Restart(HlcTimestamp threshold, HlcTimestamp swept)
     {
         (data.Threshold, _swept) = (PlantedBug.Is(BugForgetsThreshold) ? HlcTimestamp.Zero : threshold, swept);
-        (_versionPoint, _requestPoint) = (null, null);
+        Rewind();
         _versions.Forget();
         _requests.Forget();
 

@@ -15,6 +15,9 @@ public sealed record NodeOptions
     /// <summary>How long support lasts (D).</summary>
     public long SupportMicros { get; init; } = 1_500_000;
 
+    /// <summary>For this long after a start, a peer that was not heard yet may still be alive.</summary>
+    internal long StartGraceMicros => 2 * SupportMicros;
+
     /// <summary>How often heartbeats are sent.</summary>
     public long HeartbeatMicros { get; init; } = 300_000;
 

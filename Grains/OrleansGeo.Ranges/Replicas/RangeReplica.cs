@@ -30,7 +30,7 @@ internal sealed class RangeReplica
     public RangeReplica(Node node, StoredReplica stored)
     {
         _node = node;
-        var startGraceEnds = node.Clock.Mono().AddMicros(2 * node.Options.SupportMicros);
+        var startGraceEnds = node.Clock.Mono().AddMicros(node.Options.StartGraceMicros);
         var host = new ReplicaHost(node, this);
         Log = new(host, stored, node.Id, node.Liveness, node.Prng.Fork((ulong)stored.Range.Value));
         _core = Log.Core;

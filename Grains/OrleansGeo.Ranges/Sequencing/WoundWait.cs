@@ -9,7 +9,7 @@ namespace OrleansGeo.Ranges;
 internal static class WoundWait
 {
     /// <summary>Test builds only: a transaction does not give way to requests that began earlier.</summary>
-    public const string BugNobodyGivesWay = "transactions.nobody-gives-way";
+    public const string BugWoundsNone = "transactions.nobody-gives-way";
 
     // Transactions that wait for each other in a cycle lose this much time. A shorter time would cost requests that wait without a cycle.
     public const long AfterMs = 150;
@@ -19,5 +19,5 @@ internal static class WoundWait
         (request is PendingIntentWrite intentWrite
             ? intentWrite.Operation.Transaction.GoesBefore(held)
             : request.Position.Since <= held.Priority)
-        && !PlantedBug.Is(BugNobodyGivesWay);
+        && !PlantedBug.Is(BugWoundsNone);
 }

@@ -27,7 +27,7 @@ internal sealed class DiskSpace(Node node)
     // A node that was low on space gets no replicas for balance for this long. They would fill it again.
     private const long LowMemoryMicros = 6 * 3_600_000_000L;
 
-    private readonly MonoTime _startGraceEnds = node.Clock.Mono().AddMicros(2 * node.Options.SupportMicros);
+    private readonly MonoTime _startGraceEnds = node.Clock.Mono().AddMicros(node.Options.StartGraceMicros);
     private readonly ReplicaShrinking _shrinking = new(node);
     private readonly Dictionary<NodeId, MonoTime> _lowAt = [];
     private readonly HashSet<NodeId> _low = [];

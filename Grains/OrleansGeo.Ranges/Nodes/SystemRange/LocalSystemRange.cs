@@ -74,7 +74,7 @@ internal sealed class LocalSystemRange(Node node, NodeScheduler scheduler)
         }
 
         var rows = new List<MvccRow>();
-        node.Rows.Mvcc.Scan(node.Storage, SystemKeys.Span, HlcTimestamp.Max, new(int.MaxValue, long.MaxValue), false, rows);
+        node.Rows.Scan(SystemKeys.Span, HlcTimestamp.Max, new(int.MaxValue, long.MaxValue), false, rows);
         _builder.Reset();
         Publish(_builder.Apply(rows.Select(row => new SystemChange(row.Key, row.Value, row.Timestamp)), system.Applied));
     }
