@@ -136,9 +136,6 @@ public sealed class ImportOptions
     public static string WordOf(char delimiter) =>
         delimiter switch { ',' => "comma", ';' => "semicolon", '\t' => "tab", '|' => "pipe", _ => $"{delimiter}" };
 
-    /// <summary>Returns the word for a type.</summary>
-    public static string WordOf(DatumType type) => type.ToString().ToLowerInvariant();
-
     internal string Spell(string name, string value = "true") => _spell(name, value);
 
     internal FileRefusedException Wrong(string name, string advice) =>
@@ -157,7 +154,9 @@ public sealed class ImportOptions
         {
             if (names.Find(name) is >= 0 and var at && table.Columns[at].Type is var has && has != type && !DatumWidening.Widens(type, has))
             {
-                throw Wrong("types", $"{table.Name} exists, and the type of {name} is {WordOf(has)}; drop it first, or use another table");
+                throw Wrong(
+                    "types",
+                    $"{table.Name} exists, and the type of {name} is {ColumnType.NameOf(has)}; drop it first, or use another table");
             }
         }
     }
@@ -178,12 +177,7 @@ public sealed class ImportOptions
         _ => throw Wrong("delimiter", "use one character other than a quote or a space, or comma, semicolon, tab or pipe"),
     };
 
-    private (string, DatumType) ReadType(string text)
-    {
-        var types = Enum.GetValues<DatumType>()[1..];
-        return text.Split(':') is [var name, var word]
-            && Array.Find(types, type => WordOf(type) == word) is not DatumType.None and var found
-            ? (name, found)
-            : throw Wrong("types", $"use NAME:TYPE with the types {string.Join(", ", types.Select(WordOf))}");
-    }
+    private (string, DatumType) ReadType(string text) => text.Split(':') is [var name, var word] && ColumnType.Find(word) is { } found
+        ? (name, found.Type)
+        : throw Wrong("types", $"use NAME:TYPE with the types {string.Join(", ", ColumnType.All.Select(static type => type.Name))}");
 }

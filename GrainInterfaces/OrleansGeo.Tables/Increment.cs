@@ -29,7 +29,7 @@ public sealed class Increment<TRow>
     public Increment<TRow> By<TValue>(Expression<Func<TRow, TValue>> property, TValue value)
     {
         var column = RowMap<TRow>.Instance.ColumnOf(property);
-        return column.Type is DatumType.Int64 or DatumType.Float64 or DatumType.Decimal
+        return ColumnType.Find(column.Type) is { IsNumber: true }
             ? new(Values.RemoveAll(one => one.Key == column.Column).Add(new(column.Column, column.Write(value))))
             : throw column.Wrong("is not numeric, so it cannot be incremented");
     }

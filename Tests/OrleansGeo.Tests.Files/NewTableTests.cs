@@ -102,5 +102,5 @@ public sealed class NewTableTests
     }
 
     private static string Describe(RowFile file) =>
-        string.Join(',', file.Table.Columns.Select(static column => $"{column.Name}:{ImportOptions.WordOf(column.Type)}"));
+        string.Join(',', file.Table.Columns.Select(static column => $"{column.Name}:{ColumnType.NameOf(column.Type)}"));
 }

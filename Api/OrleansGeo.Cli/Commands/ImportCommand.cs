@@ -97,7 +97,7 @@ internal static class ImportCommand
             foreach (var column in table.Columns)
             {
                 var generated = column.HasDefault ? $"={ColumnText.RandomUuid}" : "";
-                ColumnText.Write(body, $"{column.Name}:{ImportOptions.WordOf(column.Type)}{generated}");
+                ColumnText.Write(body, $"{column.Name}:{ColumnType.NameOf(column.Type)}{generated}");
             }
 
             body.WriteEndArray();

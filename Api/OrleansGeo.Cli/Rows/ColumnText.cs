@@ -15,7 +15,7 @@ internal static class ColumnText
         var (name, type, isRequired, value) = Parse(text);
         writer.WriteStartObject();
         writer.WriteString("name", name);
-        writer.WriteString("type", WordOf(type));
+        writer.WriteString("type", ColumnType.NameOf(type));
         if (isRequired)
         {
             writer.WriteBoolean("nullable", false);
@@ -34,13 +34,7 @@ internal static class ColumnText
     public static string NameOf(string text) => Parse(text).Name;
 
     /// <summary>Reads the word for a type; null if there is no such type.</summary>
-    public static DatumType? TypeOf(string word)
-    {
-        var found = Array.Find(Enum.GetValues<DatumType>(), type => WordOf(type) == word);
-        return found == DatumType.None ? null : found;
-    }
-
-    private static string WordOf(DatumType type) => type.ToString().ToLowerInvariant();
+    public static DatumType? TypeOf(string word) => ColumnType.Find(word)?.Type;
 
     private static (string Name, DatumType Type, bool IsRequired, string? Default) Parse(string text)
     {
@@ -52,7 +46,7 @@ internal static class ColumnText
         }
 
         var type = TypeOf(parts[1]) ?? throw CommandFailedException.Usage($"'{text}' has no type of a column: the types are "
-            + string.Join(", ", Enum.GetValues<DatumType>().Skip(1).Select(WordOf)));
+            + string.Join(", ", ColumnType.All.Select(static known => known.Name)));
         return (parts[0], type, parts.Length == 3, equals < 0 ? null : text[(equals + 1)..]);
     }
 

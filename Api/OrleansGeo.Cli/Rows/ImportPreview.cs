@@ -18,7 +18,7 @@ internal static class ImportPreview
         foreach (var (at, column) in file.Table.Columns.Index())
         {
             columns.Add(
-                column.Name, ImportOptions.WordOf(column.Type), file.Table.Key.Contains(at) ? "yes" : "",
+                column.Name, ColumnType.NameOf(column.Type), file.Table.Key.Contains(at) ? "yes" : "",
                 PrintableText.Of(file.SourceOf(at) ?? ""));
         }
 

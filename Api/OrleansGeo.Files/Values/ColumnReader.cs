@@ -28,7 +28,7 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
 
     public FileColumn Column => column;
 
-    public bool IsNumber => column.Type is DatumType.Int64 or DatumType.Float64 or DatumType.Decimal;
+    public bool IsNumber => ColumnType.Find(column.Type) is { IsNumber: true };
 
     public bool IsTime => column.Type is DatumType.Timestamp or DatumType.Date or DatumType.DateTime;
 
@@ -153,7 +153,7 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
         if (column.Type != DatumType.Timestamp)
         {
             why = parts.Offset is not null
-                ? $"{DatumText.Quote(text)} has a time zone, which a {ImportOptions.WordOf(column.Type)} cannot keep"
+                ? $"{DatumText.Quote(text)} has a time zone, which a {ColumnType.NameOf(column.Type)} cannot keep"
                 : column.Type == DatumType.Date && time != TimeText.Midnight
                 ? $"{DatumText.Quote(text)} has a time, which a date cannot keep"
                 : "";

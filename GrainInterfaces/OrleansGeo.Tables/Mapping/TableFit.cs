@@ -26,8 +26,8 @@ internal sealed class TableFit<TRow>
             if (!HasType(table, at, column.Type))
             {
                 throw column.Wrong(
-                    $"has the type {column.Property.PropertyType.Name}, which is stored as {Name(column.Type)}, but the column has the "
-                    + $"type {Name(spec.Columns[at].Type)} in the table {spec.Name}");
+                    $"has the type {column.Property.PropertyType.Name}, which is stored as {ColumnType.NameOf(column.Type)}, "
+                    + $"but the column has the type {ColumnType.NameOf(spec.Columns[at].Type)} in the table {spec.Name}");
             }
         }
 
@@ -84,6 +84,4 @@ internal sealed class TableFit<TRow>
 
     private static ImmutableArray<string> NamesOf(TableInfo table, string column) =>
         [column, .. table.HistoryOf(table.IndexOf(column))?.FormerNames ?? []];
-
-    private static string Name(DatumType type) => type.ToString().ToLowerInvariant();
 }

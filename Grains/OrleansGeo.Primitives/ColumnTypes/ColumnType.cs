@@ -8,7 +8,7 @@ public abstract class ColumnType
     private static readonly ColumnType?[] s_byNumber = new ColumnType?[byte.MaxValue + 1];
     private static readonly ColumnType?[] s_byKeyTag = new ColumnType?[byte.MaxValue + 1];
 
-    private protected ColumnType(DatumType type) => (Type, Name) = (type, type.ToString().ToLowerInvariant());
+    private protected ColumnType(DatumType type) => (Type, Name) = (type, NameOf(type));
 
     /// <summary>All types, in the order of their numbers.</summary>
     public static ImmutableArray<ColumnType> All { get; } = Register(
@@ -36,7 +36,14 @@ public abstract class ColumnType
     public static ColumnType Of(DatumType type) =>
         Find(type) ?? throw new ArgumentOutOfRangeException(nameof(type), type, "not a column type");
 
-    internal static ColumnType? Find(DatumType type) => s_byNumber[(byte)type];
+    /// <summary>Returns a type; null for the type of null and for an unknown number.</summary>
+    public static ColumnType? Find(DatumType type) => s_byNumber[(byte)type];
+
+    /// <summary>Returns the type with a name; null if there is none.</summary>
+    public static ColumnType? Find(string name) => All.FirstOrDefault(type => type.Name == name);
+
+    /// <summary>Returns the <see cref="Name"/> of a type. It also names the type of null and unknown numbers, for messages.</summary>
+    public static string NameOf(DatumType type) => type.ToString().ToLowerInvariant();
 
     internal static ColumnType? FindByKeyTag(byte tag) => s_byKeyTag[tag];
 

@@ -8,7 +8,7 @@ public static class DatumSum
     private static readonly BigInteger s_mantissaMax = (BigInteger.One << 96) - 1;
 
     /// <summary>True for types whose values can be added.</summary>
-    public static bool IsNumber(DatumType type) => type is DatumType.Int64 or DatumType.Float64 or DatumType.Decimal;
+    public static bool IsNumber(DatumType type) => ColumnType.Find(type) is { IsNumber: true };
 
     /// <summary>Returns the number, or zero of its type if it is null.</summary>
     public static Datum OrZero(Datum number, DatumType type) => !number.IsNull ? number : type switch

@@ -372,6 +372,6 @@ public static class RowMapper
     private static GeoError WrongType(ColumnSpec column, Datum value) => new(
         GeoErrorKind.Unprocessable,
         "wrong-type",
-        $"the column {column.Name} holds {DatumText.Expected(column.Type)}, not a value of type {value.Type.ToString().ToLowerInvariant()}",
+        $"the column {column.Name} holds {DatumText.Expected(column.Type)}, not a value of type {ColumnType.NameOf(value.Type)}",
         column.Name);
 }

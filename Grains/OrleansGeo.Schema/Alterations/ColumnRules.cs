@@ -85,8 +85,8 @@ internal static class ColumnRules
     private static GeoError? CheckWider(ColumnSpec column, DatumType type) => DatumWidening.Widens(column.Type, type) ? null
         : PlacementRules.Refusal(
             "not-wider",
-            $"the column {column.Name} cannot change from {column.Type.ToString().ToLowerInvariant()} to "
-            + $"{type.ToString().ToLowerInvariant()}: only int64 can be widened, to decimal; for other types, add a column and copy to it",
+            $"the column {column.Name} cannot change from {ColumnType.NameOf(column.Type)} to "
+            + $"{ColumnType.NameOf(type)}: only int64 can be widened, to decimal; for other types, add a column and copy to it",
             "type");
 
     private static GeoError? InUse(string column, string change, string? use) =>

@@ -60,7 +60,7 @@ internal sealed record ManifestTable(
 /// <summary>A column, and the id under which rows store it.</summary>
 internal sealed record ManifestColumn(int Id, string Name, string Type)
 {
-    public static ManifestColumn Of(ColumnSpec column, int id) => new(id, column.Name, column.Type.ToString().ToLowerInvariant());
+    public static ManifestColumn Of(ColumnSpec column, int id) => new(id, column.Name, ColumnType.NameOf(column.Type));
 }
 
 /// <summary>A span of the rows of one partition, as a chain of files. It names no key, so it may leave the region of the rows.</summary>
