@@ -52,6 +52,9 @@ public sealed class Gateway : INodeGateway, IForwardingStore
 
     public void RemoveExpiredRows() => _expiredRows.Run();
 
+    async Task<bool> INodeGateway.RefreshSystemAsync() =>
+        await _core.RefreshSystemAsync(new(_host, RequestOptions.Default, HlcTimestamp.Zero, CancellationToken.None)) is null;
+
     Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _operations.Backups.Worker.AnswerAsync(task);
 
     BackupStatistics INodeGateway.MeasureBackups() => _operations.Backups.Measure();

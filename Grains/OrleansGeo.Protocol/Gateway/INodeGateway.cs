@@ -9,6 +9,11 @@ public interface INodeGateway : IGeoStore
     /// <summary>Removes expired rows from the ranges that this node leads, in the background. Every node calls this regularly.</summary>
     void RemoveExpiredRows();
 
+    /// <summary>
+    /// Updates the node's view of the system range to all that was acknowledged before now. False if that takes too long.
+    /// </summary>
+    Task<bool> RefreshSystemAsync();
+
     /// <summary>Executes a task of a backup or restore, and returns the encoded result.</summary>
     Task<byte[]> WorkOnBackupAsync(ImmutableArray<byte> task);
 

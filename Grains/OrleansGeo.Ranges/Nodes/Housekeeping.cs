@@ -83,6 +83,7 @@ internal sealed class Housekeeping(Node node)
         for (var visited = 0; visited < VisitsPerStep && !node.IsStopped && _pass.TryDequeue(out var replica); visited++)
         {
             replica.Housekeeping.IsQueued = false;
+            node.RemovedPartitions.Check(replica);
             if (replica.Stopped)
             {
                 node.Removal.RemoveIfUnneeded(replica);

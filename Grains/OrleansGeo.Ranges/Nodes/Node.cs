@@ -38,6 +38,7 @@ public sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVote
         Supervisor = new(this);
         Creation = new(this);
         Removal = new(this);
+        RemovedPartitions = new(this);
         Overlaps = new(this);
         Publisher = new(this);
         Housekeeping = new(this);
@@ -148,6 +149,8 @@ public sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVote
     internal ReplicaCreation Creation { get; }
 
     internal ReplicaRemoval Removal { get; }
+
+    internal RemovedPartitions RemovedPartitions { get; }
 
     internal ReplicaOverlaps Overlaps { get; }
 

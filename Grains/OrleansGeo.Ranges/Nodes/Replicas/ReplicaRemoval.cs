@@ -65,25 +65,6 @@ internal sealed class ReplicaRemoval(Node node)
         }
     }
 
-    public void RemoveDroppedPartitions(SystemView before, SystemView view)
-    {
-        foreach (var partition in before.TablesByPartition.Keys)
-        {
-            if (view.TablesByPartition.ContainsKey(partition))
-            {
-                continue;
-            }
-
-            foreach (var replica in node.Replicas.Values)
-            {
-                if (replica.Descriptor?.PartitionId == partition)
-                {
-                    RemoveSoon(replica);
-                }
-            }
-        }
-    }
-
     public void RemoveDue()
     {
         foreach (var replica in _removals)
@@ -170,8 +151,7 @@ internal sealed class ReplicaRemoval(Node node)
     // Check again before the removal: since the decision, the replica may have become a member again and acknowledged entries.
     private bool MustRemove(RangeReplica replica) =>
         replica.Core.Configuration?.IsMember(node.Id) != true || replica.Recovery.IsRetired || IsNoLongerMember(replica)
-            || IsUnneededAfterMerge(replica)
-        || (replica.Descriptor is { PartitionId: not 0 and var partition } && node.System.TableOf(partition) is null);
+        || IsUnneededAfterMerge(replica) || node.RemovedPartitions.IsUnknown(replica);
 
     // If quorum recovery has replaced the keys, it decides when the replica is removed.
     private bool IsUnneededAfterMerge(RangeReplica replica) =>

@@ -122,7 +122,7 @@ internal sealed class LocalSystemRange(Node node, NodeScheduler scheduler)
 
         if (!ReferenceEquals(before.TablesByPartition, view.TablesByPartition))
         {
-            node.Removal.RemoveDroppedPartitions(before, view);
+            node.RemovedPartitions.RemoveBetween(before, view);
         }
 
         if (!ReferenceEquals(before.Operations, view.Operations) || !ReferenceEquals(before.Dropped, view.Dropped)
