@@ -21,7 +21,6 @@ public sealed class Gateway : INodeGateway, IForwardingStore
     private readonly RowServices _rows;
     private readonly OperationServices _operations;
     private readonly ClusterServices _cluster;
-    private readonly ExpiredRowCleanup _expiredRows;
 
     public Gateway(IGatewayHost host)
     {
@@ -30,7 +29,6 @@ public sealed class Gateway : INodeGateway, IForwardingStore
         var catalog = new CatalogServices(_core, _rows.Catalog, _handlers);
         _operations = new(_core, _rows, catalog, this, _handlers);
         _cluster = new(_core, _rows, catalog, _handlers);
-        _expiredRows = new(_core, _rows.Removal);
     }
 
     /// <summary>Receives changes and slow requests, or null.</summary>
@@ -48,9 +46,9 @@ public sealed class Gateway : INodeGateway, IForwardingStore
     /// <summary>Returns a table that this node knows, or null. Can be called from any thread, because the view is immutable.</summary>
     public TableInfo? FindTable(TableRef table) => _host.System.FindTable(table)?.Info;
 
-    public void RunJobs() => _operations.RunJobs();
+    public void RunJobs() => _operations.Runner.RunOnLeader();
 
-    public void RemoveExpiredRows() => _expiredRows.Run();
+    public void RunLocalJobs() => _operations.Runner.RunOnEveryNode();
 
     async Task<bool> INodeGateway.RefreshSystemAsync() =>
         await _core.RefreshSystemAsync(new(_host, RequestOptions.Default, HlcTimestamp.Zero, CancellationToken.None)) is null;

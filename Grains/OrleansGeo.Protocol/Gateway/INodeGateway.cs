@@ -6,8 +6,8 @@ public interface INodeGateway : IGeoStore
     /// <summary>Runs the background jobs of operations. The leader of the system range calls this regularly.</summary>
     void RunJobs();
 
-    /// <summary>Removes expired rows from the ranges that this node leads, in the background. Every node calls this regularly.</summary>
-    void RemoveExpiredRows();
+    /// <summary>Runs the background work of this node, such as the removal of expired rows. Every node calls this regularly.</summary>
+    void RunLocalJobs();
 
     /// <summary>
     /// Updates the node's view of the system range to all that was acknowledged before now. False if that takes too long.

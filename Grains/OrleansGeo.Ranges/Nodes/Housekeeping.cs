@@ -45,7 +45,7 @@ internal sealed class Housekeeping(Node node)
         node.Health.Run();
         node.Upgrade.Run();
         node.SystemRange.RunJobs();
-        node.Gateway?.RemoveExpiredRows();
+        node.Gateway?.RunLocalJobs();
         node.QuorumRecoveries.ReportUnrecoveredWrites();
         var isUnderWay = _pass.Count > 0;
         QueuePass();

@@ -47,7 +47,7 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
         var step = !state.HasHeaders ? await WriteHeadersAsync(job, state)
             : state.Parts.Any(static part => !part.Progress.IsDone) ? await ExportAsync(job, state)
             : await WriteManifestAsync(scope, job, state);
-        return step.IsWaiting && step.Job.Failure is null && IsTooLate(state)
+        return step.IsWaiting && step.Job is { Failure: null } && IsTooLate(state)
             ? new(step.Job with { Failure = $"the rows of its moment are no longer kept, and it was still waiting: {step.Job.Waits}" })
             : step;
     }

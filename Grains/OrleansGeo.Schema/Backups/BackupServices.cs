@@ -8,8 +8,7 @@ internal sealed class BackupServices
     private readonly GatewayServices _core;
 
     public BackupServices(
-        GatewayServices core, CatalogServices schema, FixedTimestampReads fixedReads, JobRunner jobs, OperationQueries operations,
-        RequestHandlers handlers)
+        GatewayServices core, CatalogServices schema, FixedTimestampReads fixedReads, OperationQueries operations, RequestHandlers handlers)
     {
         _core = core;
         var (reader, commit, fences) = (schema.Reader, schema.Commit, schema.Fences);
@@ -19,15 +18,17 @@ internal sealed class BackupServices
         var begins = new OperationBegins(core, reader, commit);
         var requests = new BackupRequests(core, begins, commit, catalog);
         Scheduler = new(core, commit, begins, requests, catalog);
-        jobs.Add(new BackupJob(core, tasks, catalog, deletion));
-        jobs.Add(new BackupVerification(tasks));
-        jobs.Add(deletion);
-        jobs.Add(new RestoreJob(RestoreJob.Restore, core, tasks, fences));
-        jobs.Add(new RestoreJob(RestoreJob.Copy, core, tasks, fences));
+        Jobs =
+        [
+            new BackupJob(core, tasks, catalog, deletion), new BackupVerification(tasks), deletion,
+            new RestoreJob(RestoreJob.Restore, core, tasks, fences), new RestoreJob(RestoreJob.Copy, core, tasks, fences),
+        ];
         Add(handlers, requests, new(core, reader, commit, requests), operations);
     }
 
     public BackupWorker Worker { get; }
+
+    public ImmutableArray<IOperationJob> Jobs { get; }
 
     public BackupScheduler Scheduler { get; }
 

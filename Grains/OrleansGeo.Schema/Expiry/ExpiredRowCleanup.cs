@@ -4,7 +4,7 @@ namespace OrleansGeo.Schema;
 /// Removes expired rows. Every node scans the ranges that it leads, so rows are read from its own disk and never leave their home. It reads
 /// at a resolved timestamp, which delays no write. No result of a request depends on when this runs, so it keeps no state on disk.
 /// </summary>
-internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal)
+internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal) : IPeriodicTask
 {
     private const int ScanRows = 1_000;
     private const int ScanBytes = 1024 * 1024;
@@ -17,18 +17,14 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
     // The tables whose rows expire, by id, each with the time of its next pass.
     private SortedDictionary<long, TimeSpan> _due = [];
     private object? _knownTables;
-    private bool _isBusy;
+
+    public bool RunsOnEveryNode => true;
 
     private TimeSpan Now => core.Host.Time.GetElapsedTime(0);
 
-    /// <summary>Starts the passes that are due. Called regularly by the node.</summary>
-    public void Run()
+    /// <summary>Starts the passes that are due.</summary>
+    public Task? StartStep()
     {
-        if (_isBusy)
-        {
-            return;
-        }
-
         if (!ReferenceEquals(_knownTables, core.View.Tables))
         {
             _knownTables = core.View.Tables;
@@ -36,11 +32,7 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
                 static table => table.Info.Id, table => _due.TryGetValue(table.Info.Id, out var due) ? due : Now + s_restMin));
         }
 
-        if (_due.Count > 0)
-        {
-            _isBusy = true;
-            _ = RunAsync([.. _due.Where(table => table.Value <= Now).Select(static table => table.Key)]);
-        }
+        return _due.Count > 0 ? RunAsync([.. _due.Where(table => table.Value <= Now).Select(static table => table.Key)]) : null;
     }
 
     // A table with a name that users cannot give is still being restored. Its index entries are written later, from rows that must stay.
@@ -48,22 +40,15 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
 
     private async Task RunAsync(long[] tables)
     {
-        try
+        foreach (var id in tables)
         {
-            foreach (var id in tables)
+            var reading = TimeSpan.Zero;
+            foreach (var (range, span) in LedSpans(id))
             {
-                var reading = TimeSpan.Zero;
-                foreach (var (range, span) in LedSpans(id))
-                {
-                    reading += await CleanAsync(id, range, span);
-                }
-
-                _due[id] = Now + (reading * RestFactor > s_restMin ? reading * RestFactor : s_restMin);
+                reading += await CleanAsync(id, range, span);
             }
-        }
-        finally
-        {
-            _isBusy = false;
+
+            _due[id] = Now + (reading * RestFactor > s_restMin ? reading * RestFactor : s_restMin);
         }
     }
 
@@ -124,5 +109,5 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
         return Array.TrueForAll(ends, static end => end.Error is null);
     }
 
-    private RequestState NewScope() => new(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
+    private RequestState NewScope() => core.Host.NewRequest(s_stepTimeout);
 }

@@ -44,7 +44,7 @@ internal sealed class RowDeletionJob(
             _deleted.Remove(id);
         }
 
-        _deleted[operation.Id] = step.Job.Examined;
+        _deleted[operation.Id] = step.Job!.Examined;
         return step;
     }
 

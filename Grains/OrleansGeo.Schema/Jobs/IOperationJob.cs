@@ -6,6 +6,9 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal interface IOperationJob
 {
+    /// <summary>The kind of the job for operations on indexes, whose records have no <see cref="JobState"/>.</summary>
+    const string IndexKind = "index";
+
     /// <summary>The <see cref="JobState.Kind"/> of its operations.</summary>
     string Kind { get; }
 
@@ -16,8 +19,8 @@ internal interface IOperationJob
 }
 
 /// <summary>The result of a step. It is recorded only if the record of the operation has not changed since the step began.</summary>
-/// <param name="Job">The state after the step.</param>
-internal sealed record JobStep(JobState Job)
+/// <param name="Job">The state after the step. Null for an index: <see cref="Writes"/> then begins with the operation's record.</param>
+internal sealed record JobStep(JobState? Job)
 {
     /// <summary>
     /// True if the operation ends: as failed if <see cref="JobState.Failure"/> is set, as cancelled if that was requested, else as done.

@@ -19,28 +19,22 @@ namespace OrleansGeo.Schema;
 /// </para>
 /// </summary>
 internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
+    : IPeriodicTask
 {
     private const int TracesRemovedMax = 100;
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(5);
     private long _last;
-    private bool _isBusy;
 
-    /// <summary>Starts the next step if there is one. Called regularly by the node.</summary>
-    public void Run()
+    public Task? StartStep()
     {
-        if (_isBusy || core.View.Dropped.IsEmpty)
+        if (core.View.Dropped.IsEmpty)
         {
-            return;
+            return null;
         }
 
         // Take turns, so that a table whose cleanup is blocked does not delay the others.
         var due = core.View.Dropped.Values.Where(table => !IsKept(table) || !fences.AreRaised(table.Info));
-        if ((due.FirstOrDefault(table => table.Info.Id > _last) ?? due.FirstOrDefault()) is { } next)
-        {
-            _last = next.Info.Id;
-            _isBusy = true;
-            _ = StepAsync(next);
-        }
+        return (due.FirstOrDefault(table => table.Info.Id > _last) ?? due.FirstOrDefault()) is { } next ? StepAsync(next) : null;
     }
 
     /// <summary>Returns the writes that begin the removal of a kept table.</summary>
@@ -63,35 +57,29 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
 
     private async Task StepAsync(TableRecord table)
     {
-        var scope = new RequestState(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
-        try
+        _last = table.Info.Id;
+        var scope = core.Host.NewRequest(s_stepTimeout);
+        if (IsKept(table))
         {
-            if (IsKept(table))
-            {
-                await fences.RaiseAsync(scope, table.Info);
-                return;
-            }
-
-            if (DroppedTables.IsKeptName(table.Info.Spec.Name) && core.View.Databases.ContainsKey(table.Info.Database))
-            {
-                await commit.WriteOnceAsync(scope, Purge(table));
-                return;
-            }
-
-            for (var round = 0; !scope.IsOver; round++)
-            {
-                if (!core.View.Databases.ContainsKey(table.Info.Database) || await IsFinishedAsync(scope, table.Info))
-                {
-                    await RemoveAsync(scope, table);
-                    return;
-                }
-
-                await core.BackOffAsync(scope, round);
-            }
+            await fences.RaiseAsync(scope, table.Info);
+            return;
         }
-        finally
+
+        if (DroppedTables.IsKeptName(table.Info.Spec.Name) && core.View.Databases.ContainsKey(table.Info.Database))
         {
-            _isBusy = false;
+            await commit.WriteOnceAsync(scope, Purge(table));
+            return;
+        }
+
+        for (var round = 0; !scope.IsOver; round++)
+        {
+            if (!core.View.Databases.ContainsKey(table.Info.Database) || await IsFinishedAsync(scope, table.Info))
+            {
+                await RemoveAsync(scope, table);
+                return;
+            }
+
+            await core.BackOffAsync(scope, round);
         }
     }
 

@@ -4,23 +4,16 @@ namespace OrleansGeo.Schema;
 /// Ends operations whose data is in place, and removes old ones. The leader of the system range runs it. It depends only on the records, so
 /// a new leader continues where the old one stopped.
 /// </summary>
-internal sealed class OperationCleanup(GatewayServices core, CatalogCommit commit, OperationProgress progress)
+internal sealed class OperationCleanup(GatewayServices core, CatalogCommit commit, OperationProgress progress) : IPeriodicTask
 {
     /// <summary>Test builds only: an operation ends before its data is in place.</summary>
     public const string BugEndsEarly = "operations.ends-early";
 
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(10);
-    private bool _isBusy;
 
-    /// <summary>Starts the next step if there is one. Called regularly by the node.</summary>
-    public void Run()
-    {
-        if (!_isBusy && core.View.Operations.Count > 0 && Next() is { } write)
-        {
-            _isBusy = true;
-            _ = WriteAsync(write);
-        }
-    }
+    // The write fails if the record has changed in the meantime. The next step then reads it again.
+    public Task? StartStep() =>
+        core.View.Operations.Count > 0 && Next() is { } write ? commit.WriteOnceAsync(core.Host.NewRequest(s_stepTimeout), write) : null;
 
     /// <summary>Returns the next change of an operation's record; null when there is none.</summary>
     private KeyWrite? Next()
@@ -57,19 +50,5 @@ internal sealed class OperationCleanup(GatewayServices core, CatalogCommit commi
             ? new(
                 WriteKind.Delete, SystemKeys.Operation(oldest.Id), ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(oldest.Version))
             : null;
-    }
-
-    // The write fails if the record has changed in the meantime. The next run then reads it again.
-    private async Task WriteAsync(KeyWrite write)
-    {
-        var scope = new RequestState(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
-        try
-        {
-            await commit.WriteOnceAsync(scope, write);
-        }
-        finally
-        {
-            _isBusy = false;
-        }
     }
 }

@@ -14,7 +14,7 @@ internal sealed class OperationObstacles(GatewayServices core, CatalogCommit com
             return;
         }
 
-        var scope = new RequestState(core.Host, new(s_timeout), HlcTimestamp.Zero, CancellationToken.None);
+        var scope = core.Host.NewRequest(s_timeout);
         var end = await commit.WriteOnceAsync(scope, OperationQueries.Write(operation with { Obstacle = obstacle }));
         if (end.Outcome is RangeOutcome.Written written)
         {

@@ -49,7 +49,7 @@ internal sealed class OperationQueries(
 
             var operation = OperationRecord.Decode(bytes, found.Values[0].Version);
             return Refuse(operation, command) is { } refused ? (null, refused)
-                : command == OperationCommand.Cancel && operation.Job is not null ? (JobRunner.PlanCancel(operation), null)
+                : command == OperationCommand.Cancel && operation.Job is not null ? (PlanCancel(operation), null)
                 : command == OperationCommand.Cancel ? operation.Index is null
                     ? await changes.PlanUndoAsync(scope, operation) : (IndexRequests.PlanUndo(operation, core.Host.Clock), null)
                 : (new([Write(operation with
@@ -61,6 +61,9 @@ internal sealed class OperationQueries(
 
     internal static KeyWrite Write(OperationRecord operation) => new(
         WriteKind.Put, SystemKeys.Operation(operation.Id), operation.Encode(), Precondition.VersionIs(operation.Version));
+
+    // The job of the operation then removes what it has made, and ends it.
+    private static CatalogPlan PlanCancel(OperationRecord operation) => new([Write(operation with { State = OperationState.Cancelling })]);
 
     private static GeoError? Refuse(OperationRecord operation, OperationCommand command) =>
         operation.HasEnded ? PlacementRules.Refusal(

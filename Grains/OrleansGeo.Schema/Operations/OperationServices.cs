@@ -7,10 +7,6 @@ internal sealed class OperationServices
 {
     private readonly OperationQueries _operations;
     private readonly PartitionJob _partitions;
-    private readonly JobRunner _jobs;
-    private readonly QuorumRecoveryJob _quorumRecovery;
-    private readonly DroppedTableCleanup _droppedTables;
-    private readonly OperationCleanup _cleanup;
 
     /// <summary>Creates the parts. Jobs that move rows write them through <paramref name="store"/>.</summary>
     public OperationServices(GatewayServices core, RowServices rows, CatalogServices catalog, IGeoStore store, RequestHandlers handlers)
@@ -18,16 +14,25 @@ internal sealed class OperationServices
         var (reader, commit, fences, progress) = (catalog.Reader, catalog.Commit, catalog.Fences, new OperationProgress(core));
         _operations = new(core, reader, commit, catalog.Placement, progress);
         _partitions = new(core, reader, commit, fences, catalog.Placement, store);
-        (_jobs, _quorumRecovery) = (new(core, commit), new(core, reader, commit));
-        (_droppedTables, _cleanup) = (new(core, reader, commit, fences), new(core, commit, progress));
-
-        var indexJob = new IndexJob(
-            core, _jobs, fences, new(core, rows.TransactionReads, rows.Resolver), new(core, rows.Reads, rows.FixedReads));
-        _jobs.Add(IndexJob.Owns, indexJob.StepAsync);
-        _jobs.Add(new NullCheckJob(core, fences, rows.FixedReads));
-        Backups = new(core, catalog, rows.FixedReads, _jobs, _operations, handlers);
+        Backups = new(core, catalog, rows.FixedReads, _operations, handlers);
         var deletion = new RowDeletionJob(core, reader, commit, rows.Scans, rows.Removal);
-        _jobs.Add(deletion);
+        IOperationJob[] jobs =
+        [
+            new IndexJob(core, fences, new(core, rows.TransactionReads, rows.Resolver), new(core, rows.Reads, rows.FixedReads)),
+            new NullCheckJob(core, fences, rows.FixedReads),
+            .. Backups.Jobs,
+            deletion,
+        ];
+        Runner = new(
+        [
+            _partitions,
+            .. jobs.Select(job => new JobTurns(core, commit, job)),
+            new QuorumRecoveryJob(core, reader, commit),
+            Backups.Scheduler,
+            new DroppedTableCleanup(core, reader, commit, fences),
+            new OperationCleanup(core, commit, progress),
+            new ExpiredRowCleanup(core, rows.Removal),
+        ]);
 
         var (indexes, leftBehind) = (new IndexRequests(core, reader, commit), new LeftBehindQuery(core, _operations));
         handlers.Add("change-database", (RequestState scope, ChangeDatabase request) => MoveAsync(
@@ -50,16 +55,7 @@ internal sealed class OperationServices
 
     public BackupServices Backups { get; }
 
-    /// <summary>Continues all operations. The leader of the system range calls this regularly.</summary>
-    public void RunJobs()
-    {
-        _partitions.Run();
-        _jobs.Run();
-        _quorumRecovery.Run();
-        Backups.Scheduler.Run();
-        _droppedTables.Run();
-        _cleanup.Run();
-    }
+    public JobRunner Runner { get; }
 
     // If every node is live, new partitions accept rows when the client gets its answer. Otherwise they do as soon as all nodes are.
     private async Task<GeoResult<OperationInfo>> MoveAsync(RequestState scope, string database, Task<CatalogEnd> change)

@@ -11,24 +11,15 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal sealed class PartitionJob(
     GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences, PlacementChanges placement, IGeoStore store)
+    : IPeriodicTask
 {
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_announceTimeout = TimeSpan.FromSeconds(2);
     private readonly RowGathering _gathering = new(core, store);
     private readonly OperationObstacles _obstacles = new(core, commit);
     private string _last = string.Empty;
-    private bool _isBusy;
 
-    /// <summary>Starts the next step if there is one. Called regularly by the node.</summary>
-    public void Run()
-    {
-        if (!_isBusy && Next() is { } table)
-        {
-            _last = NameOf(table.Info);
-            _isBusy = true;
-            _ = StepAsync(table);
-        }
-    }
+    public Task? StartStep() => Next() is { } table ? StepAsync(table) : null;
 
     /// <summary>Opens the new partitions of a database's tables right after a change that every live node has applied.</summary>
     public async Task OpenAsync(RequestState scope, string database)
@@ -86,29 +77,24 @@ internal sealed class PartitionJob(
 
     private async Task StepAsync(TableRecord table)
     {
-        var scope = new RequestState(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
-        try
-        {
-            // The ranges do not reject requests of a node that learns of the change in time.
-            await commit.AwaitEverywhereAsync(scope.Fork(s_announceTimeout), core.View.Applied);
-            var obstacle = (await fences.RaiseAsync(scope, table.Info))?.Detail;
-            if (obstacle is null && !MovesRowsNext(table.Info))
-            {
-                await WriteAsync(scope, table, database => NextRecord(table.Info, database));
-            }
-            else
-            {
-                obstacle ??= await GatherAsync(scope, table);
-            }
+        _last = NameOf(table.Info);
+        var scope = core.Host.NewRequest(s_stepTimeout);
 
-            foreach (var operation in OperationsOn(table.Info))
-            {
-                await _obstacles.RecordAsync(operation.Id, obstacle);
-            }
-        }
-        finally
+        // The ranges do not reject requests of a node that learns of the change in time.
+        await commit.AwaitEverywhereAsync(scope.Fork(s_announceTimeout), core.View.Applied);
+        var obstacle = (await fences.RaiseAsync(scope, table.Info))?.Detail;
+        if (obstacle is null && !MovesRowsNext(table.Info))
         {
-            _isBusy = false;
+            await WriteAsync(scope, table, database => NextRecord(table.Info, database));
+        }
+        else
+        {
+            obstacle ??= await GatherAsync(scope, table);
+        }
+
+        foreach (var operation in OperationsOn(table.Info))
+        {
+            await _obstacles.RecordAsync(operation.Id, obstacle);
         }
     }
 
@@ -132,7 +118,7 @@ internal sealed class PartitionJob(
     // Returns null, or why the operation has not ended yet.
     private async Task<string?> FailAsync(TableInfo table, string failure)
     {
-        var scope = new RequestState(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
+        var scope = core.Host.NewRequest(s_stepTimeout);
         var (plan, error) = await placement.PlanFailureAsync(
             scope, table, [.. OperationsOn(table).Where(static operation => operation.Move?.Locality is not null)], failure);
         if (plan is not null && (await commit.WriteOnceAsync(scope, plan.Writes)).Outcome is RangeOutcome.Written written)

@@ -9,7 +9,7 @@ namespace OrleansGeo.Schema;
 /// cref="QuorumRecoveryRules"/>) to the range directory. The nodes do the rest when they apply these records (<c>Node.QuorumRecovery</c>).
 /// The new ranges get their replicas like any other range.
 /// </summary>
-internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader catalog, CatalogCommit commit)
+internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader catalog, CatalogCommit commit) : IPeriodicTask
 {
     /// <summary>Test builds only: a range is recovered although its left neighbour may still merge it.</summary>
     public const string BugRecoversOffered = "merges.recovers-offered";
@@ -19,27 +19,20 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
     private static readonly TimeSpan s_nodeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(10);
     private readonly Dictionary<RangeId, long> _askedAt = [];
-    private bool _isBusy;
 
-    /// <summary>Starts to recover ranges if an operation asks for it. Called regularly by the node.</summary>
-    public void Run()
+    public Task? StartStep()
     {
-        if (_isBusy)
-        {
-            return;
-        }
-
         foreach (var operation in core.View.Operations.Values)
         {
             if (operation.State == OperationState.Running
                 && operation.Change is DatabaseChange.DropRegion { Force: true } or DatabaseChange.StartAnew
                 && RangesToRecover(operation) is { Length: > 0 } lost)
             {
-                _isBusy = true;
-                _ = RecoverAsync(operation, lost);
-                return;
+                return RecoverAsync(operation, lost);
             }
         }
+
+        return null;
     }
 
     private ImmutableArray<RangeDescriptor> RangesToRecover(OperationRecord operation)
@@ -67,19 +60,12 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
 
     private async Task RecoverAsync(OperationRecord operation, ImmutableArray<RangeDescriptor> lost)
     {
-        var scope = new RequestState(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
+        var scope = core.Host.NewRequest(s_stepTimeout);
         var unbegun = core.View.QuorumRecoveries.Values.Where(recovery => UnbegunRange(recovery) is not null)
             .ToDictionary(static recovery => recovery.New);
-        try
+        if (await AskAllAsync(lost) is { } survivors)
         {
-            if (await AskAllAsync(lost) is { } survivors)
-            {
-                await WriteAsync(scope, operation, lost, unbegun, survivors);
-            }
-        }
-        finally
-        {
-            _isBusy = false;
+            await WriteAsync(scope, operation, lost, unbegun, survivors);
         }
     }
 

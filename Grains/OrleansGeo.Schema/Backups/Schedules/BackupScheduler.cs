@@ -5,45 +5,29 @@ namespace OrleansGeo.Schema;
 /// write that advances its schedule, so each due time gets at most one. Times that passed during an outage get one backup together.
 /// </summary>
 internal sealed class BackupScheduler(
-    GatewayServices core, CatalogCommit commit, OperationBegins begins, BackupRequests requests, BackupCatalog catalog)
+    GatewayServices core, CatalogCommit commit, OperationBegins begins, BackupRequests requests, BackupCatalog catalog) : IPeriodicTask
 {
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(20);
 
     // A slow listing must leave time to begin a full backup.
     private static readonly TimeSpan s_baseTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
-    private bool _isBusy;
 
-    /// <summary>Starts the next steps if there are schedules. Called regularly by the node.</summary>
-    public void Run()
-    {
-        if (!_isBusy && !core.View.BackupSchedules.IsEmpty)
-        {
-            _isBusy = true;
-            _ = RunAsync();
-        }
-    }
+    public Task? StartStep() => core.View.BackupSchedules.IsEmpty ? null : RunAsync();
 
     private async Task RunAsync()
     {
-        try
+        foreach (var found in core.View.BackupSchedules.Values)
         {
-            foreach (var found in core.View.BackupSchedules.Values)
+            var scope = NewScope();
+            if (await NextAsync(scope, found) is { } writes
+                && (await commit.WriteOnceAsync(scope = NewScope(), writes)).Outcome is RangeOutcome.Written written)
             {
-                var scope = NewScope();
-                if (await NextAsync(scope, found) is { } writes
-                    && (await commit.WriteOnceAsync(scope = NewScope(), writes)).Outcome is RangeOutcome.Written written)
-                {
-                    await core.AwaitViewAsync(scope, written.Index);
-                }
+                await core.AwaitViewAsync(scope, written.Index);
             }
+        }
 
-            await Task.Delay(s_pause, core.Host.Time);
-        }
-        finally
-        {
-            _isBusy = false;
-        }
+        await Task.Delay(s_pause, core.Host.Time);
     }
 
     private async Task<ImmutableArray<KeyWrite>?> NextAsync(RequestState scope, FoundValue found)
@@ -117,5 +101,5 @@ internal sealed class BackupScheduler(
         return (plan is null ? record with { DeletionFailure = error?.Detail ?? failure } : record with { Deletion = id }, plan);
     }
 
-    private RequestState NewScope() => new(core.Host, new(s_stepTimeout), HlcTimestamp.Zero, CancellationToken.None);
+    private RequestState NewScope() => core.Host.NewRequest(s_stepTimeout);
 }

@@ -31,5 +31,5 @@ internal sealed class TaskRun(IGatewayHost host, PartProgress progress)
     /// <summary>Gives the calls to ranges their full time again. The transfer of a file may have used it up.</summary>
     public void RenewScope() => Scope = NewScope(host);
 
-    private static RequestState NewScope(IGatewayHost host) => new(host, new(s_timeout), HlcTimestamp.Zero, CancellationToken.None);
+    private static RequestState NewScope(IGatewayHost host) => host.NewRequest(s_timeout);
 }
