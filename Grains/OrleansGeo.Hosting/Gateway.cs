@@ -2,6 +2,8 @@ using System.Diagnostics;
 using OrleansGeo.Localities;
 using OrleansGeo.Requests;
 using OrleansGeo.Schema;
+using OrleansGeo.Schema.Cluster;
+using OrleansGeo.Schema.Services;
 
 namespace OrleansGeo.Hosting;
 

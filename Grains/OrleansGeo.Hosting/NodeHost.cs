@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using OrleansGeo.Ranges;
 using OrleansGeo.Requests;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Storage;
 using OrleansGeo.Wire;
 

@@ -1,5 +1,5 @@
 using OrleansGeo.Ranges;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Storage;
 
 namespace OrleansGeo.Hosting;

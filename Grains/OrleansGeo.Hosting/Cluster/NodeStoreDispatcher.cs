@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using OrleansGeo.Ranges;
 using OrleansGeo.Requests;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Cluster;
 
 namespace OrleansGeo.Hosting;
 

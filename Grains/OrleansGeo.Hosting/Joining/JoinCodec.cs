@@ -1,4 +1,4 @@
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Cluster;
 
 namespace OrleansGeo.Hosting;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using OrleansGeo.Ranges;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Storage;
 
 namespace OrleansGeo.Hosting;

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Decides which tables of a backup are written as changes since a base. That is right only if the base shows an earlier state of this

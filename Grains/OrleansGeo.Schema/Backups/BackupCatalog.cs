@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>A database and its tables at one moment.</summary>
 internal sealed record SchemaAtMoment(HlcTimestamp At, DatabaseRecord Database, ImmutableArray<TableInfo> Tables);

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The state of a deletion.</summary>
 /// <param name="Location">The location of the backups.</param>

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Computes the metrics of backups from the records of schedules and operations. Pure.</summary>
 internal static class BackupHealth

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The state of a backup that is being written.</summary>
 /// <param name="Location">The location of its manifest.</param>

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The names of backups and of their folders. Pure.</summary>
 internal static class BackupNames

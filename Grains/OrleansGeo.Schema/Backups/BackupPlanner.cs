@@ -1,6 +1,6 @@
 using OrleansGeo.Descriptions;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Plans a backup: checks the request, chooses the moment, and divides the rows into parts. The view must be up to date.</summary>
 internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Begins the operations on backups. Each is checked while its request runs, so most mistakes are errors of the request.</summary>
 internal sealed class BackupRequests(GatewayServices core, OperationBegins begins, CatalogCommit commit, BackupCatalog catalog)
@@ -46,7 +46,7 @@ internal sealed class BackupRequests(GatewayServices core, OperationBegins begin
     private Task<CatalogEnd> BeginAsync(RequestState scope, string database, ImmutableArray<byte> content, OperationPlanner plan)
     {
         var key = scope.Options.IdempotencyKey;
-        var id = PlacementChanges.NewId(core, database, key);
+        var id = OperationRecords.NewId(core, database, key);
         var body = RequestIds.Hash(Convert.ToHexStringLower(content.AsSpan()));
         return commit.RunAsync(scope, new(database, SystemKeys.Operation(id), key, body), () => begins.PlanAsync(scope, id, plan));
     }

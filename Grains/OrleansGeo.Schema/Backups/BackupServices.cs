@@ -1,6 +1,8 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Jobs;
+using OrleansGeo.Schema.Operations;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The parts of a gateway for backups and restores. ADR 0021 explains how they work together.</summary>
 internal sealed class BackupServices

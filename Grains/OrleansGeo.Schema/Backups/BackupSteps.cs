@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Turns the results of tasks into steps of jobs. Pure.</summary>
 internal static class BackupSteps

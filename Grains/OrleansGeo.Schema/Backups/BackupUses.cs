@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Finds the open operations that write, read or delete a backup. Pure.</summary>
 internal static class BackupUses

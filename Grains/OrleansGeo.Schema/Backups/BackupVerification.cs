@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The state of a verification: the location and folder of the backup, and the progress in each part.</summary>
 internal sealed record VerifyState(string Location, string Folder, ImmutableArray<VerifiedPart> Parts);

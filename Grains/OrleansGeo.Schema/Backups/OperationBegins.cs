@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The record of a new operation, and the writes that are executed together with it.</summary>
 internal sealed record PlannedOperation(string Database, JobState Job)
@@ -30,7 +30,7 @@ internal sealed class OperationBegins(GatewayServices core, CatalogReader reader
         for (var reserved = (First: 0L, Count: 0L); ;)
         {
             var (before, error) = await ReadCounterAsync(scope);
-            if ((error ??= PlacementChanges.TooMany(core)) is not null)
+            if ((error ??= OperationRecords.TooMany(core)) is not null)
             {
                 return (null, error);
             }
@@ -77,7 +77,7 @@ internal sealed class OperationBegins(GatewayServices core, CatalogReader reader
 
     private CatalogPlan WritesOf(string id, PlannedOperation planned, FoundValue counter, long ids) => new(
     [
-        PlacementChanges.Begin(
+        OperationRecords.Begin(
             new(id, planned.Database, planned.Table, OperationState.Running, core.Host.Clock, null) { Job = planned.Job }),
         CatalogChanges.Counter(counter, CatalogChanges.NextId(counter) + ids),
         .. planned.Writes,

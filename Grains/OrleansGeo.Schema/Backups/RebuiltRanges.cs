@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Finds ranges that were rebuilt after the loss of their quorum. Such a range answers like any other, but may lack rows. A job checks this

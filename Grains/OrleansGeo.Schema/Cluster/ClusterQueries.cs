@@ -1,7 +1,7 @@
 using System.Reflection;
 using OrleansGeo.Descriptions;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Cluster;
 
 /// <summary>Answers queries about the cluster as this node knows it, and executes an operator's commands on single ranges.</summary>
 internal sealed class ClusterQueries(GatewayServices core, CatalogChanges changes)

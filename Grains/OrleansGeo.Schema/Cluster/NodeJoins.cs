@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Cluster;
 
 /// <summary>A node's request to join a cluster.</summary>
 /// <param name="ClusterId">The cluster to join.</param>

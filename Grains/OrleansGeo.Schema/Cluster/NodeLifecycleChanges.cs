@@ -1,6 +1,6 @@
 using OrleansGeo.Placement;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Cluster;
 
 /// <summary>
 /// Drains and decommissions nodes for operators. Each change is a record in the system range, which every node sees. The node itself then

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Expiry;
 
 /// <summary>
 /// Removes expired rows. Every node scans the ranges that it leads, so rows are read from its own disk and never leave their home. It reads
@@ -68,7 +70,7 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
     // Returns how long the reading took. After a failure, the rest of the span is left to the next pass.
     private async Task<TimeSpan> CleanAsync(long id, RangeId range, KeySpan span)
     {
-        var (reading, throttle, expired) = (TimeSpan.Zero, new IndexJobThrottle(core), new List<Key>());
+        var (reading, throttle, expired) = (TimeSpan.Zero, new JobThrottle(core), new List<Key>());
         (KeySpan? rest, var bytes) = (span, 0);
         while (rest is { IsEmpty: false } todo && core.View.TableOf(id)?.Info is { Spec.Expiry: not null } table
             && !core.View.Dropped.ContainsKey(id) && core.Host.LocalReplica(range) is { HasLease: true } replica)

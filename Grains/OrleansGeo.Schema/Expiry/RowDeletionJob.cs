@@ -1,6 +1,7 @@
+using OrleansGeo.Schema.Jobs;
 using OrleansGeo.Wire;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Expiry;
 
 /// <summary>
 /// Deletes the rows with a prefix that satisfy conditions, in key order. A strong scan finds them, in all partitions at one timestamp, so a
@@ -23,7 +24,7 @@ internal sealed class RowDeletionJob(
     /// <summary>Begins an operation. The result is its record.</summary>
     public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef name, RowSelection rows, string? idempotencyKey)
     {
-        var id = PlacementChanges.NewId(core, name.Database, idempotencyKey);
+        var id = OperationRecords.NewId(core, name.Database, idempotencyKey);
         var text = new CodecWriter();
         StoreCodec.Write(text, rows);
         var body = RequestIds.Hash($"delete rows of {name.Database} {name.Table} {Convert.ToHexStringLower(text.Written)}");
@@ -71,7 +72,7 @@ internal sealed class RowDeletionJob(
         }
 
         var (table, missing) = await catalog.TableAsync(scope, name);
-        if ((missing ?? TryPlan(table!.Info, rows, out _, out _) ?? PlacementChanges.TooMany(core)) is { } refused)
+        if ((missing ?? TryPlan(table!.Info, rows, out _, out _) ?? OperationRecords.TooMany(core)) is { } refused)
         {
             return (null, refused);
         }
@@ -82,7 +83,7 @@ internal sealed class RowDeletionJob(
             : $"delete rows of {name.Table} by {(rows.Where.IsEmpty ? "prefix" : "filter")}";
         var names = info.Spec.Columns.Select(static one => one.Name).Concat(info.ColumnHistories.SelectMany(static one => one.FormerNames));
         var state = new RowDeletionState(info.Id, rows, [.. names.Select(one => (one, info.ColumnIds[info.IndexOf(one)]))], null);
-        return (new([PlacementChanges.Begin(new(id, name.Database, name.Table, OperationState.Running, core.Host.Clock, null)
+        return (new([OperationRecords.Begin(new(id, name.Database, name.Table, OperationState.Running, core.Host.Clock, null)
         {
             Job = new(Kind, what, state.Encode()),
         })]), null);
@@ -101,7 +102,7 @@ internal sealed class RowDeletionJob(
     {
         scope.AddTable(table);
         scope.ReliesOnSchema = true;
-        var (throttle, deleted, error) = (new IndexJobThrottle(core), 0L, default(GeoError));
+        var (throttle, deleted, error) = (new JobThrottle(core), 0L, default(GeoError));
         TryPlan(table, state.Rows, out var whole, out var all);
         var rest = all with { Start = state.Next ?? all.Start };
         while (!rest.IsEmpty && error is null && !throttle.IsOver && IsUnchanged(operation))
@@ -127,7 +128,7 @@ internal sealed class RowDeletionJob(
 
     // Returns the key at which to continue.
     private async Task<(int Deleted, Key Next, GeoError? Error)> DeletePageAsync(
-        RequestState scope, OperationRecord operation, TableInfo table, RowSelection rows, KeySpan span, IndexJobThrottle throttle)
+        RequestState scope, OperationRecord operation, TableInfo table, RowSelection rows, KeySpan span, JobThrottle throttle)
     {
         TryPlan(table, rows, out var page, out _);
         page.IsTimeUp = () => throttle.IsOver;

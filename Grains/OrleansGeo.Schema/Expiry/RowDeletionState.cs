@@ -1,6 +1,6 @@
 using OrleansGeo.Wire;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Expiry;
 
 /// <summary>The state of an operation that deletes rows, in <see cref="JobState.Data"/>.</summary>
 /// <param name="TableId">The table, which may be renamed meanwhile.</param>

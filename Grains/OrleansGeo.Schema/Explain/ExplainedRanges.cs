@@ -1,6 +1,7 @@
 using OrleansGeo.Placement;
+using OrleansGeo.Schema.Cluster;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Explain;
 
 /// <summary>The ranges that a request would access, as this node knows them, and the work of accessing them from here.</summary>
 internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries cluster, RegionRtts rtts)

@@ -1,6 +1,6 @@
 using OrleansGeo.Placement;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Explain;
 
 /// <summary>The result of planning a request.</summary>
 /// <param name="Work">The calls that the request makes; null when it is refused whatever the rows are.</param>

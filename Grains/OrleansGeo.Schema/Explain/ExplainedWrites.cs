@@ -1,6 +1,6 @@
 using OrleansGeo.Placement;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Explain;
 
 /// <summary>
 /// Plans writes and transactions. <see cref="RowWrites"/>, <see cref="RegionalWrites"/>, <see cref="RegionalByRowRequests"/> and

@@ -1,6 +1,7 @@
 using OrleansGeo.Placement;
+using OrleansGeo.Schema.Cluster;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Explain;
 
 /// <summary>
 /// Estimates what requests would cost, without executing them. The plan uses only what this node knows. The cost of a real request is

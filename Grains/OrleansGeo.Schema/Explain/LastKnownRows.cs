@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Explain;
 
 /// <summary>
 /// Reads rows as the nearest replicas had them a moment ago. The cost of a request over rows that may be in any region depends on where

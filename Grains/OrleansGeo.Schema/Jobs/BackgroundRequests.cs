@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Jobs;
 
 /// <summary>Requests that a node makes for its own background work.</summary>
 internal static class BackgroundRequests

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Jobs;
 
 /// <summary>
 /// Executes the operations of one kind, step by step. A step may be repeated, and may run on a former leader of the system range at the

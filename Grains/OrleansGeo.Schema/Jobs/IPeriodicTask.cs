@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Jobs;
 
 /// <summary>
 /// Background work that finds its next step by itself, such as a cleanup. <see cref="JobRunner"/> runs at most one step of it at a time on

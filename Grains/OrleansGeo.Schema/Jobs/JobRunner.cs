@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Jobs;
 
 /// <summary>
 /// Runs all background work of a gateway, in the order of the list. The job of an operation is a task too, through <see cref="JobTurns"/>.

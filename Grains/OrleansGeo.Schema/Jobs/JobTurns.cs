@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Jobs;
 
 /// <summary>
 /// The periodic task of an <see cref="IOperationJob"/>: its open operations take turns. The record of an operation determines the next
@@ -74,7 +74,7 @@ internal sealed class JobTurns(GatewayServices core, CatalogCommit commit, IOper
                 : OperationState.Done,
         };
         var isUnchanged = step.Writes.IsEmpty && next.Encode().AsSpan().SequenceEqual(operation.Encode());
-        return !isUnchanged && await WriteAsync([OperationQueries.Write(next), .. step.Writes]);
+        return !isUnchanged && await WriteAsync([OperationRecords.Write(next), .. step.Writes]);
     }
 
     // Executes the write of an operation's record, and any further writes of the catalog with it. Returns true once this node sees them.

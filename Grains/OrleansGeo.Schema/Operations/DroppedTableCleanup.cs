@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
 /// Removes the ranges of dropped tables from the range directory. The leader of the system range runs it. The records determine the next
@@ -37,18 +39,6 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
         return (due.FirstOrDefault(table => table.Info.Id > _last) ?? due.FirstOrDefault()) is { } next ? StepAsync(next) : null;
     }
 
-    /// <summary>Returns the writes that begin the removal of a kept table.</summary>
-    public static ImmutableArray<KeyWrite> Purge(TableRecord table) =>
-    [
-        new(
-            WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(DroppedTables.Purged(table.Info)),
-            Precondition.VersionIs(table.Version)),
-        WriteTrace(table.Info.Id, new(table.Info.Database, table.Version)),
-    ];
-
-    private static KeyWrite WriteTrace(long table, RemovedTable trace) =>
-        new(WriteKind.Put, SystemKeys.Removed(table), trace.Encode(), Precondition.None);
-
     // No feed has the rows of a table that was being restored.
     private bool HasFeed(TableInfo table) => core.View.Databases.ContainsKey(table.Database) && !UnfinishedTables.IsName(table.Spec.Name);
 
@@ -67,7 +57,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
 
         if (DroppedTables.IsKeptName(table.Info.Spec.Name) && core.View.Databases.ContainsKey(table.Info.Database))
         {
-            await commit.WriteOnceAsync(scope, Purge(table));
+            await commit.WriteOnceAsync(scope, DroppedTableRequests.Purge(table));
             return;
         }
 
@@ -108,7 +98,8 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
         writes.Add(new(WriteKind.Delete, SystemKeys.Dropped(table.Info.Id), default, Precondition.VersionIs(table.Version)));
         writes.AddRange(entries.Where(entry => table.Info.HomeOf(RangeDescriptor.Decode(entry.Value).PartitionId) is not null)
             .Select(static entry => new KeyWrite(WriteKind.Delete, entry.Key, default, Precondition.VersionIs(entry.Version))));
-        writes.Add(HasFeed(table.Info) ? WriteTrace(table.Info.Id, trace) : KeyWrite.Nothing(SystemKeys.Removed(table.Info.Id)));
+        writes.Add(HasFeed(table.Info)
+            ? DroppedTableRequests.WriteTrace(table.Info.Id, trace) : KeyWrite.Nothing(SystemKeys.Removed(table.Info.Id)));
         writes.AddRange(core.View.Removed.Where(other => !core.View.Dropped.ContainsKey(other.Key) && IsObsolete(other.Value))
             .Take(TracesRemovedMax).Select(static other => KeyWrite.Nothing(SystemKeys.Removed(other.Key))));
         await commit.WriteOnceAsync(scope, writes.ToImmutable());

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
 /// Ends operations whose data is in place, and removes old ones. The leader of the system range runs it. It depends only on the records, so
@@ -36,7 +38,7 @@ internal sealed class OperationCleanup(GatewayServices core, CatalogCommit commi
             else if (operation is { State: not OperationState.Paused, MovesData: true }
                 && (progress.InPlace(operation) ?? (PlantedBug.Is(BugEndsEarly) ? 0 : null)) is { } ranges)
             {
-                return OperationQueries.Write(operation with
+                return OperationRecords.Write(operation with
                 {
                     State = operation.State == OperationState.Cancelling ? OperationState.Cancelled : OperationState.Done,
                     Ended = core.Host.Clock,

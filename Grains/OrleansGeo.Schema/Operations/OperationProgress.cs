@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
 /// Computes how far the data has followed an operation, from the records and the range directory as this node knows them.

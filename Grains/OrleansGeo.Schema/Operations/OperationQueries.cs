@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Operations;
 
 /// <summary>Lists operations for users, and pauses, resumes and cancels them.</summary>
 internal sealed class OperationQueries(
@@ -52,18 +52,16 @@ internal sealed class OperationQueries(
                 : command == OperationCommand.Cancel && operation.Job is not null ? (PlanCancel(operation), null)
                 : command == OperationCommand.Cancel ? operation.Index is null
                     ? await changes.PlanUndoAsync(scope, operation) : (IndexRequests.PlanUndo(operation, core.Host.Clock), null)
-                : (new([Write(operation with
+                : (new([OperationRecords.Write(operation with
                 {
                     State = command == OperationCommand.Pause ? OperationState.Paused : OperationState.Running,
                 })]), null);
         }));
     }
 
-    internal static KeyWrite Write(OperationRecord operation) => new(
-        WriteKind.Put, SystemKeys.Operation(operation.Id), operation.Encode(), Precondition.VersionIs(operation.Version));
-
     // The job of the operation then removes what it has made, and ends it.
-    private static CatalogPlan PlanCancel(OperationRecord operation) => new([Write(operation with { State = OperationState.Cancelling })]);
+    private static CatalogPlan PlanCancel(OperationRecord operation) =>
+        new([OperationRecords.Write(operation with { State = OperationState.Cancelling })]);
 
     private static GeoError? Refuse(OperationRecord operation, OperationCommand command) =>
         operation.HasEnded ? PlacementRules.Refusal(

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Operations;
+
+namespace OrleansGeo.Schema.QuorumRecovery;
 
 /// <summary>
 /// Reads the writes that returning nodes set aside because their ranges had been recovered without them. The replicas of a range had nearly

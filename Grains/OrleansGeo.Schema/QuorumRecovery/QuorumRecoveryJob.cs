@@ -1,7 +1,8 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Placement;
+using OrleansGeo.Schema.Jobs;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.QuorumRecovery;
 
 /// <summary>
 /// Recovers ranges that lost their quorum permanently, when an operation asks for it. The leader of the system range runs it, for a limited

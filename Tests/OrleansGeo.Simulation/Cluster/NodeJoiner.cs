@@ -1,5 +1,5 @@
 using OrleansGeo.Hosting;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Cluster;
 
 namespace OrleansGeo.Simulation;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using OrleansGeo.Protocol;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Backups;
 
 namespace OrleansGeo.Simulation;
 

@@ -1,4 +1,4 @@
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Backups;
 
 namespace OrleansGeo.Tests.Simulation.Backups;
 

@@ -1,5 +1,5 @@
 using OrleansGeo.Hosting;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Backups;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Backups;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;

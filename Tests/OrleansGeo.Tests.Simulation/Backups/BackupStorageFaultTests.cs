@@ -1,4 +1,4 @@
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Backups;
 using OrleansGeo.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Backups;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Backups.BackupStory;

@@ -1,5 +1,6 @@
 using OrleansGeo.Consensus;
 using OrleansGeo.Schema;
+using OrleansGeo.Schema.Backups;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;

@@ -1,6 +1,7 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
+using OrleansGeo.Schema.Operations;
 
 namespace OrleansGeo.Tests.Unit.Localities;
 

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using OrleansGeo.Protocol;
 using OrleansGeo.Schema;
+using OrleansGeo.Schema.Backups;
 
 namespace OrleansGeo.Tests.Parsers;
 

@@ -2,7 +2,7 @@ using OrleansGeo.Consensus;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.Memory;
 using OrleansGeo.Tests.Unit.Network;

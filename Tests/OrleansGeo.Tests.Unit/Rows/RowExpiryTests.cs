@@ -1,5 +1,5 @@
 using OrleansGeo.Protocol;
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Expiry;
 using OrleansGeo.Tests.Parsers;
 using OrleansGeo.Wire;
 

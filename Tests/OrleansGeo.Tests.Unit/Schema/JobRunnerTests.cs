@@ -1,4 +1,4 @@
-using OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
 
 namespace OrleansGeo.Tests.Unit.Schema;
 

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Checks incremental backups against the backups that they need. Pure.</summary>
 internal sealed class BackupChains(IEnumerable<StoredBackup> found)

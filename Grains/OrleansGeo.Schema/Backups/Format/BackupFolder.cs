@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Reads and writes the files of one backup in one location. The header is written first and deleted last, and the manifest the other way

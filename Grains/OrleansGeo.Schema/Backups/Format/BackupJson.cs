@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Encodes manifests, tasks, and the states of jobs and schedules. The names of properties are part of these formats.</summary>
 [JsonSourceGenerationOptions(

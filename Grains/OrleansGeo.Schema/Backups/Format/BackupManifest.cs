@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The first file of a backup, in each of its locations. It shows that nodes share the location.</summary>
 /// <param name="Format">The version of the format.</param>

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// A file with rows of a backup, as docs/backup.md describes it. Its name is its checksum, and it contains the checksum of the file before

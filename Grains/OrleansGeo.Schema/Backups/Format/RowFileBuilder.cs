@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Encodes a <see cref="RowFile"/> row by row, in a buffer from the shared pool. A new large array for each file, and rows that live until

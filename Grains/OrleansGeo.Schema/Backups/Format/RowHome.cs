@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The home region of rows, and the regions that they must not leave; none if they may be anywhere. Pure.</summary>
 internal sealed record RowHome(string Region, ImmutableArray<string> Within)

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Replaces regions in the definitions of databases and tables. Several regions may become one. Pure.</summary>
 internal sealed class RegionMapping(ImmutableSortedDictionary<string, string> regions)

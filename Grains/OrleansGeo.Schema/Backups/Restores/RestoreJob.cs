@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The state of a restore or copy.</summary>
 /// <param name="At">The moment that the tables will show.</param>

@@ -1,6 +1,6 @@
 using OrleansGeo.Descriptions;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Plans restores and copies of tables: the records of the new tables and their ranges, and the passes in which their rows are written. The

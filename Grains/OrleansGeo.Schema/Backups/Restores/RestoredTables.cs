@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Computes the record of a restored table from that of the original. Pure.</summary>
 internal static class RestoredTables

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Begins the backups of schedules, and deletes their old ones. The leader of the system range runs it. An operation is begun in the same
@@ -63,7 +65,7 @@ internal sealed class BackupScheduler(
 
     private async Task<(ScheduleRecord Next, CatalogPlan? Plan)> BeginAsync(RequestState scope, ScheduleRecord record)
     {
-        var (schedule, id) = (record.Info.Schedule, PlacementChanges.NewId(core, string.Empty, null));
+        var (schedule, id) = (record.Info.Schedule, OperationRecords.NewId(core, string.Empty, null));
         var spec = new BackupSpec(new(schedule.Location, BackupNames.OfSchedule(schedule.Name, record.Info.Next)), schedule.Source);
         var (plan, error) = await begins.PlanAsync(scope, id, async (_, nextId) =>
         {
@@ -89,7 +91,7 @@ internal sealed class BackupScheduler(
     // A failure is not retried: the next backup leads here again.
     private async Task<(ScheduleRecord Next, CatalogPlan? Plan)> PruneAsync(RequestState scope, ScheduleRecord record)
     {
-        var (schedule, id, failure) = (record.Info.Schedule, PlacementChanges.NewId(core, string.Empty, null), (string?)null);
+        var (schedule, id, failure) = (record.Info.Schedule, OperationRecords.NewId(core, string.Empty, null), (string?)null);
         var (plan, error) = await begins.PlanAsync(scope, id, async (_, _) =>
         {
             var (all, unread) = await catalog.FindAsync(scope, schedule.Location, null);

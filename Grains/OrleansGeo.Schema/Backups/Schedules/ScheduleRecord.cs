@@ -1,6 +1,6 @@
 using Cronos;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>A schedule in the system range.</summary>
 /// <param name="Info">The schedule and the state that users see.</param>

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Sets, lists and drops the schedules of backups.</summary>
 internal sealed class ScheduleRequests(GatewayServices core, CatalogReader reader, CatalogCommit commit, BackupRequests backups)

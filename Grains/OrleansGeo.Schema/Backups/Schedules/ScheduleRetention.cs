@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Finds the backups of a schedule in its location, and those of them that it no longer keeps. Pure.</summary>
 internal static class ScheduleRetention

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Finds the backups in a location. One that cannot be read is described as such, and does not hide the others.</summary>
 internal sealed class BackupSearch(IBackupLocation location, TimeProvider time)

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Executes the tasks that jobs give to this node. A task needs nothing that an earlier one has left here. A task that takes long, as on a

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Remembers the delayed tasks of jobs by their fingerprints: where they still run, and since when their location fails. A new leader of

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Slows backups down while their node applies writes, because both need its processor and its disk. A write waits for the page that is

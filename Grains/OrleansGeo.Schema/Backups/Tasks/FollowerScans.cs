@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Some rows of a span, and the part of the span that was not read; null if there is none.</summary>
 internal readonly record struct RowPage(IReadOnlyList<FoundValue> Rows, KeySpan? Rest);

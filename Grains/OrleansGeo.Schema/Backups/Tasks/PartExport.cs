@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Writes the files of a part. The next file is read from the ranges while the previous one is written. The key at which to continue is in

@@ -1,6 +1,6 @@
 using OrleansGeo.Transactions;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Reads the rows of one task into files. It reads the node's own replicas straight from storage, on another thread. The rows of other

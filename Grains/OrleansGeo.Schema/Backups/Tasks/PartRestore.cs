@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Reads a part from files or from another table, and writes its rows or their index entries into a table being restored.

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Writes rows and index entries into a partition that is being restored, many in one log entry and without transactions. Every write names

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Repeats the failed calls of a location, and adds the path to their errors. It also repeats errors that look permanent, because servers

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The state of a task while a node executes it.</summary>
 internal sealed class TaskRun(IGatewayHost host, PartProgress progress)

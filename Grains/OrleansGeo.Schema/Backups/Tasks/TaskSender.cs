@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
 /// Gives tasks to nodes. A task with rows goes to a node in their home region if possible, and never to a node in a region that the rows

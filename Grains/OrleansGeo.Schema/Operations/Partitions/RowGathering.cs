@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Operations;
 
 /// <summary>The result of a step of <see cref="RowGathering"/>. At most one member is set; none if the next step can follow.</summary>
 /// <param name="Next">The next record of the table.</param>

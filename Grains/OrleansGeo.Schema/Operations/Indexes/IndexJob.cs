@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
 /// Adds, drops and verifies indexes, one step after the other. The records of the operation and of its table determine the next step, and
@@ -45,7 +47,7 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
     private static JobStep Step(params ImmutableArray<KeyWrite> writes) => new(Job: null) { Writes = writes };
 
     private JobStep Compared(OperationRecord operation, IndexJobStep compared) =>
-        Step(compared.IsAtEnd ? Ended(operation, compared.Task, true) : OperationQueries.Write(operation with { Index = compared.Task }));
+        Step(compared.IsAtEnd ? Ended(operation, compared.Task, true) : OperationRecords.Write(operation with { Index = compared.Task }));
 
     // An index that cannot be filled is removed again, like one whose operation is cancelled.
     private JobStep Filled(OperationRecord operation, TableRecord table, IndexState state, IndexJobStep filled)
@@ -54,12 +56,12 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
         if (filled.Task.Failure is not null)
         {
             next = IndexJobState.SetWanted(next, isWanted: false);
-            return Step(OperationQueries.Write(next with { State = OperationState.Cancelling }));
+            return Step(OperationRecords.Write(next with { State = OperationState.Cancelling }));
         }
 
         if (!filled.IsAtEnd && !PlantedBug.Is(BugReadsEarly))
         {
-            return Step(OperationQueries.Write(next));
+            return Step(OperationRecords.Write(next));
         }
 
         var ready = state with
@@ -71,14 +73,14 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
     }
 
     private JobStep Cleared(OperationRecord operation, TableRecord table, IndexJobStep cleared) => !cleared.IsAtEnd
-        ? Step(OperationQueries.Write(operation with { Index = cleared.Task }))
+        ? Step(OperationRecords.Write(operation with { Index = cleared.Task }))
         : Step(Ended(operation, cleared.Task, true), IndexRequests.Write(table, IndexSteps.Removed(table.Info, cleared.Task.IndexId)));
 
     private static JobStep Move(OperationRecord operation, TableRecord table, IndexState state) => Step(
-        OperationQueries.Write(operation with { Index = operation.Index! with { Next = null } }),
+        OperationRecords.Write(operation with { Index = operation.Index! with { Next = null } }),
         IndexRequests.Write(table, IndexSteps.Set(table.Info, state)));
 
-    private KeyWrite Ended(OperationRecord operation, IndexJobState job, bool isDone) => OperationQueries.Write(operation with
+    private KeyWrite Ended(OperationRecord operation, IndexJobState job, bool isDone) => OperationRecords.Write(operation with
     {
         State = job.Failure is not null ? OperationState.Failed
             : !isDone || operation.State == OperationState.Cancelling ? OperationState.Cancelled

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
 /// Makes a column not nullable. The record of the table already forbids writing nulls. First the ranges reject older records. Then the job
@@ -10,24 +12,14 @@ internal sealed class NullCheckJob(GatewayServices core, SchemaFences fences, Fi
     /// <summary>Test builds only: the rows are read while nodes with an older record can still write nulls.</summary>
     public const string BugSkipsFence = "columns.checks-without-fence";
 
-    private const string ForbidNull = "forbid-null";
     private const int RowsPerStep = 1_000;
     private const int BytesPerStep = 1024 * 1024;
 
-    public string Kind => ForbidNull;
-
-    /// <summary>Returns the first state of the job for a column.</summary>
-    public static JobState Begin(TableInfo table, int position) => new(
-        ForbidNull,
-        $"make the column {table.Spec.Columns[position].Name} not nullable",
-        new Progress(table.Id, table.ColumnIds[position], HlcTimestamp.Zero, null).Encode())
-    {
-        Waits = "waiting until every range rejects writes of nulls",
-    };
+    public string Kind => NullCheckState.Kind;
 
     public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
     {
-        var (job, progress) = (operation.Job!, Progress.Decode(operation.Job!.Data));
+        var (job, progress) = (operation.Job!, NullCheckState.Decode(operation.Job!.Data));
         var table = core.View.Dropped.ContainsKey(progress.Table) ? null : core.View.TableOf(progress.Table);
         var position = table?.Info.ColumnIds.IndexOf(progress.Column) ?? -1;
         if (position < 0 || table!.Info.HistoryOf(position)?.NullCheck != operation.Id)
@@ -67,10 +59,10 @@ internal sealed class NullCheckJob(GatewayServices core, SchemaFences fences, Fi
             : null;
     }
 
-    private async Task<JobStep?> CheckAsync(RequestState scope, JobState job, Progress progress, TableRecord table, int position)
+    private async Task<JobStep?> CheckAsync(RequestState scope, JobState job, NullCheckState progress, TableRecord table, int position)
     {
         core.Host.TryObserve(progress.At);
-        var (layout, throttle) = (RowLayout.Of(table.Info), new IndexJobThrottle(core));
+        var (layout, throttle) = (RowLayout.Of(table.Info), new JobThrottle(core));
         var pin = new FixedReadTimestamp(progress.At, false, $"at;ts={progress.At}", 0, core.Host.Clock.WallMillis);
         while (IndexSpans.Rows(table.Info, progress.Next).ToArray() is [var todo, ..])
         {
@@ -118,30 +110,4 @@ internal sealed class NullCheckJob(GatewayServices core, SchemaFences fences, Fi
         IsLast = true,
         Writes = [IndexRequests.Write(table, ColumnChanges.EndNullCheck(table.Info, position, isNullable))],
     };
-
-    // All rows below `Next` have a value at the timestamp `At`, which is zero until it is chosen.
-    private sealed record Progress(long Table, int Column, HlcTimestamp At, Key? Next)
-    {
-        private const byte Format = 1;
-
-        public ImmutableArray<byte> Encode()
-        {
-            var writer = new CodecWriter();
-            writer.WriteByte(Format);
-            writer.WriteInt64(Table);
-            writer.WriteInt32(Column);
-            writer.WriteTimestamp(At);
-            writer.WriteOptional(Next?.Array);
-            return [.. writer.Written];
-        }
-
-        public static Progress Decode(ImmutableArray<byte> bytes)
-        {
-            var reader = new CodecReader(bytes.AsSpan());
-            reader.ReadVersion("the state of a check for nulls", Format);
-            return new(
-                reader.ReadInt64(), reader.ReadInt32(), reader.ReadTimestamp(),
-                reader.ReadOptionalBytes() is { } next ? new Key(next) : null);
-        }
-    }
 }

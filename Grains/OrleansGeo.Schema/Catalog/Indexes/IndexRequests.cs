@@ -4,7 +4,7 @@ namespace OrleansGeo.Schema;
 
 /// <summary>
 /// Adds, drops and verifies indexes for users. Each request writes the record of the table and that of an operation, and is answered then.
-/// <see cref="IndexJob"/> does the rest. At most one open operation adds or drops an index: dropping an index that is being built cancels
+/// <c>IndexJob</c> does the rest. At most one open operation adds or drops an index: dropping an index that is being built cancels
 /// the operation that builds it.
 /// </summary>
 internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog, CatalogCommit commit)
@@ -12,7 +12,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
     /// <summary>Begins work on an index. The result is the record of its operation.</summary>
     public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef table, IndexWork work, string? idempotencyKey)
     {
-        var id = PlacementChanges.NewId(core, table.Database, idempotencyKey);
+        var id = OperationRecords.NewId(core, table.Database, idempotencyKey);
         var text = new CodecWriter();
         StoreCodec.Write(text, work);
         var body = RequestIds.Hash($"index of {table.Database} {table.Table} {Convert.ToHexStringLower(text.Written)}");
@@ -21,7 +21,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
     }
 
     /// <summary>Returns the writes that cancel an operation.</summary>
-    public static CatalogPlan PlanUndo(OperationRecord operation, HlcTimestamp now) => new([OperationQueries.Write(
+    public static CatalogPlan PlanUndo(OperationRecord operation, HlcTimestamp now) => new([OperationRecords.Write(
         operation.Index!.Work is IndexWork.Verify
             ? operation with { State = OperationState.Cancelled, Ended = now }
             : IndexJobState.SetWanted(operation, isWanted: operation.Index.Work is not IndexWork.Add))]);
@@ -49,7 +49,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
 
         var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version);
         var index = table.Info.Spec.Indexes.IndexOf(table.Info.Spec.Indexes.FirstOrDefault(one => one.Name == work.Name)!);
-        if ((IndexRules.Check(table.Info, work, index) ?? PlacementChanges.TooMany(core)) is { } refused)
+        if ((IndexRules.Check(table.Info, work, index) ?? OperationRecords.TooMany(core)) is { } refused)
         {
             return (null, refused);
         }
@@ -60,12 +60,12 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
             is { } running)
         {
             return (
-                new([OperationQueries.Write(running.Index!.IsWanted ? IndexJobState.SetWanted(running, isWanted: false) : running)]), null);
+                new([OperationRecords.Write(running.Index!.IsWanted ? IndexJobState.SetWanted(running, isWanted: false) : running)]), null);
         }
 
         var nextId = CatalogChanges.NextId(found.Values[2]);
         var writes = ImmutableArray.CreateBuilder<KeyWrite>();
-        writes.Add(PlacementChanges.Begin(new(id, name.Database, name.Table, OperationState.Running, core.Host.Clock, null)
+        writes.Add(OperationRecords.Begin(new(id, name.Database, name.Table, OperationState.Running, core.Host.Clock, null)
         {
             Index = new(work, state?.Id ?? nextId, IsWanted: work is not IndexWork.Drop),
         }));

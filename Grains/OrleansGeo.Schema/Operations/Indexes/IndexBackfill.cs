@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
 /// Writes the entries of existing rows into a new index, and removes all entries of a dropped one.
@@ -20,7 +22,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
     /// <summary>Fills a part of an index. Returns null when that is not possible now.</summary>
     public async Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job)
     {
-        var throttle = new IndexJobThrottle(core);
+        var throttle = new JobThrottle(core);
         foreach (var span in IndexSpans.Rows(table, job.Next))
         {
             KeySpan? rest = span;
@@ -50,7 +52,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
     /// <summary>Removes some entries of an index that no request maintains any more. Returns null when that is not possible now.</summary>
     public async Task<IndexJobStep?> ClearAsync(RequestState scope, TableInfo table, IndexJobState job)
     {
-        var throttle = new IndexJobThrottle(core);
+        var throttle = new JobThrottle(core);
         foreach (var span in IndexSpans.Entries(table, job.IndexId, job.Next))
         {
             KeySpan? rest = span;

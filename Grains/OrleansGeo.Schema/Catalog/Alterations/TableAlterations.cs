@@ -26,15 +26,15 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         return alteration is TableAlteration.Rename ? await fences.AnswerNamedAsync(scope, answer) : answer;
     }
 
-    /// <summary>Begins to make a column not nullable; <see cref="NullCheckJob"/> does the rest. The result is the operation.</summary>
+    /// <summary>Begins to make a column not nullable; <c>NullCheckJob</c> does the rest. The result is the operation.</summary>
     public Task<CatalogEnd> ForbidNullAsync(RequestState scope, TableRef name, string column, string? idempotencyKey)
     {
-        var id = PlacementChanges.NewId(core, name.Database, idempotencyKey);
+        var id = OperationRecords.NewId(core, name.Database, idempotencyKey);
         var body = RequestIds.Hash($"forbid null {name.Database} {name.Table} {column}");
         return commit.RunAsync(scope, new(name.Database, SystemKeys.Operation(id), idempotencyKey, body), async () =>
         {
             var (table, _, error) = await ReadAsync(scope, name);
-            if ((error ?? ColumnRules.CheckExists(table!.Info, column) ?? PlacementChanges.TooMany(core)) is { } refused)
+            if ((error ?? ColumnRules.CheckExists(table!.Info, column) ?? OperationRecords.TooMany(core)) is { } refused)
             {
                 return (null, refused);
             }
@@ -42,11 +42,11 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
             var (position, now) = (table!.Info.IndexOf(column), core.Host.Clock);
             var operation = new OperationRecord(id, name.Database, name.Table, OperationState.Running, now, null)
             {
-                Job = NullCheckJob.Begin(table.Info, position),
+                Job = NullCheckState.Begin(table.Info, position),
             };
             return (new(table.Info.Spec.Columns[position].Nullable
-                ? [PlacementChanges.Begin(operation), IndexRequests.Write(table, ColumnChanges.BeginNullCheck(table.Info, position, id))]
-                : [PlacementChanges.Begin(operation with { State = OperationState.Done, Ended = now })]), null);
+                ? [OperationRecords.Begin(operation), IndexRequests.Write(table, ColumnChanges.BeginNullCheck(table.Info, position, id))]
+                : [OperationRecords.Begin(operation with { State = OperationState.Done, Ended = now })]), null);
         });
     }
 

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Jobs;
 
 /// <summary>Records why an operation cannot continue, so that every node can report it.</summary>
 internal sealed class OperationObstacles(GatewayServices core, CatalogCommit commit)
@@ -15,7 +15,7 @@ internal sealed class OperationObstacles(GatewayServices core, CatalogCommit com
         }
 
         var scope = core.Host.NewRequest(s_timeout);
-        var end = await commit.WriteOnceAsync(scope, OperationQueries.Write(operation with { Obstacle = obstacle }));
+        var end = await commit.WriteOnceAsync(scope, OperationRecords.Write(operation with { Obstacle = obstacle }));
         if (end.Outcome is RangeOutcome.Written written)
         {
             await core.AwaitViewAsync(scope, written.Index);

@@ -1,6 +1,8 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Cluster;
+using OrleansGeo.Schema.Explain;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Services;
 
 /// <summary>The parts of a gateway that describe and steer nodes and ranges, and the requests that they execute.</summary>
 internal sealed class ClusterServices
@@ -27,7 +29,7 @@ internal sealed class ClusterServices
             cluster.TransferAsync(scope, request.Range, request.Node));
         handlers.Add("change-node", (RequestState scope, ChangeNode request) =>
             nodes.ChangeAsync(scope, request.Node, request.Action, request.IsWanted));
-        handlers.Add("explain", (RequestState scope, Explain request) =>
+        handlers.Add("explain", (RequestState scope, Requests.Explain request) =>
             explanations.ExplainAsync(scope, request.Request, scope.IdempotencyKey is not null));
     }
 

@@ -37,10 +37,22 @@ internal sealed class DroppedTableRequests(
         var body = RequestIds.Hash($"purge table {dropped.Database} {dropped.Table}");
         var end = await commit.RunAsync(scope, new(dropped.Database, SystemKeys.Dropped(id), idempotencyKey, body), async () =>
             await core.RefreshSystemAsync(scope) is { } late ? (null, late)
-            : DroppedTables.Find(core.View, dropped) is { } table ? (new(DroppedTableCleanup.Purge(table)), null)
+            : DroppedTables.Find(core.View, dropped) is { } table ? (new(Purge(table)), null)
             : (null, NotKept(dropped)));
         return end.Error is { } failed ? scope.Fail<TableInfo>(failed) : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
     }
+
+    /// <summary>Returns the writes that begin the removal of a kept table.</summary>
+    public static ImmutableArray<KeyWrite> Purge(TableRecord table) =>
+    [
+        new(
+            WriteKind.Put, SystemKeys.Dropped(table.Info.Id), SystemRecords.Encode(DroppedTables.Purged(table.Info)),
+            Precondition.VersionIs(table.Version)),
+        WriteTrace(table.Info.Id, new(table.Info.Database, table.Version)),
+    ];
+
+    public static KeyWrite WriteTrace(long table, RemovedTable trace) =>
+        new(WriteKind.Put, SystemKeys.Removed(table), trace.Encode(), Precondition.None);
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanUndropAsync(RequestState scope, TableRef dropped, TableRef target)
     {
@@ -93,11 +105,11 @@ internal sealed class DroppedTableRequests(
         {
             foreach (var open in core.View.Operations.Values.Where(one => !one.HasEnded && one.Index?.IndexId == state.Id))
             {
-                yield return OperationQueries.Write(open with { State = OperationState.Cancelled, Ended = core.Host.Clock });
+                yield return OperationRecords.Write(open with { State = OperationState.Cancelled, Ended = core.Host.Clock });
             }
 
-            var id = PlacementChanges.NewId(core, table.Database, null);
-            yield return PlacementChanges.Begin(new(id, table.Database, table.Spec.Name, OperationState.Running, core.Host.Clock, null)
+            var id = OperationRecords.NewId(core, table.Database, null);
+            yield return OperationRecords.Begin(new(id, table.Database, table.Spec.Name, OperationState.Running, core.Host.Clock, null)
             {
                 Index = new(new IndexWork.Drop(index.Name), state.Id, IsWanted: false),
             });

@@ -13,27 +13,26 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     /// <summary>Test builds only: the change of a table does not conflict with a concurrent change of its database.</summary>
     public const string BugMovesAlone = "operations.moves-alone";
 
-    // Differs from all positions that number the decisions of a request.
-    private const int IdPosition = int.MinValue;
     private readonly PlacementPlanner _planner = new(core);
     private readonly GatheringChecks _gathering = new(core);
 
     public Task<CatalogEnd> ChangeDatabaseAsync(RequestState scope, string database, DatabaseChange change, string? idempotencyKey)
     {
-        var id = NewId(core, database, idempotencyKey);
+        var id = OperationRecords.NewId(core, database, idempotencyKey);
         return commit.RunAsync(scope, new(database, SystemKeys.Operation(id), idempotencyKey, Hash(database, change)), () =>
-            PlanAsync(scope, database, change, before => Begin(new(id, database, null, OperationState.Running, core.Host.Clock, null)
-            {
-                Change = change,
-                Undo = DatabaseChanges.Undo(before, change),
-            })));
+            PlanAsync(scope, database, change, before => OperationRecords.Begin(
+                new(id, database, null, OperationState.Running, core.Host.Clock, null)
+                {
+                    Change = change,
+                    Undo = DatabaseChanges.Undo(before, change),
+                })));
     }
 
     public Task<CatalogEnd> MoveTableAsync(RequestState scope, TableRef table, TableMove move, string? idempotencyKey)
     {
-        var id = NewId(core, table.Database, idempotencyKey);
+        var id = OperationRecords.NewId(core, table.Database, idempotencyKey);
         return commit.RunAsync(scope, new(table.Database, SystemKeys.Operation(id), idempotencyKey, Hash(table, move)), () =>
-            PlanAsync(scope, table, move, before => Begin(
+            PlanAsync(scope, table, move, before => OperationRecords.Begin(
                 new(id, table.Database, table.Table, OperationState.Running, core.Host.Clock, null)
                 {
                     Move = move,
@@ -44,11 +43,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     /// <summary>Returns the writes that revert an operation. Refused if the same settings were changed again since.</summary>
     public Task<(CatalogPlan? Plan, GeoError? Error)> PlanUndoAsync(RequestState scope, OperationRecord operation)
     {
-        var cancelled = new KeyWrite(
-            WriteKind.Put,
-            SystemKeys.Operation(operation.Id),
-            (operation with { State = OperationState.Cancelling }).Encode(),
-            Precondition.VersionIs(operation.Version));
+        var cancelled = OperationRecords.Write(operation with { State = OperationState.Cancelling });
         if (operation is { Table: { } table, UndoMove: { } back })
         {
             return PlanAsync(scope, new TableRef(operation.Database, table), back, _ => cancelled, operation.Move);
@@ -73,8 +68,9 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
         var (name, move) = (new TableRef(table.Database, table.Spec.Name), new TableMove(table.Becomes));
         var job = new JobState(TableLocalityChanges.Kind, TableLocalityChanges.Describe(move), []) { Failure = failure };
         KeyWrite[] ends = operations.IsEmpty
-            ? [Begin(Failed(new(NewId(core, name.Database, null), name.Database, name.Table, default, core.Host.Clock, null)))]
-            : [.. operations.Select(operation => OperationQueries.Write(Failed(operation)))];
+            ? [OperationRecords.Begin(Failed(new(
+                OperationRecords.NewId(core, name.Database, null), name.Database, name.Table, default, core.Host.Clock, null)))]
+            : [.. operations.Select(operation => OperationRecords.Write(Failed(operation)))];
 
         // The rule that computed the region does not come back, because the rows that have moved would violate it.
         var before = operations.Select(static operation => operation.UndoMove?.Locality).OfType<TableLocality.RegionalByRow>();
@@ -305,13 +301,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             "region");
     }
 
-    private GeoError? TooMany(bool isUndo) => isUndo ? null : TooMany(core);
-
-    /// <summary>Returns an error when too many operations are running to begin another one.</summary>
-    internal static GeoError? TooMany(GatewayServices core) =>
-        core.View.Operations.Values.Count(static operation => !operation.HasEnded) < GeoLimits.OperationsMax ? null : new(
-            GeoErrorKind.Overloaded, "too-many-operations",
-            $"{GeoLimits.OperationsMax} operations are running, which is the limit; wait until one ends", RetryAfterMs: 5000);
+    private GeoError? TooMany(bool isUndo) => isUndo ? null : OperationRecords.TooMany(core);
 
     private ClusterRegions Regions()
     {
@@ -325,25 +315,6 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
         "changed-since",
         "the same settings were changed again since, and cancelling would revert that too: make a new change instead",
         "operation");
-
-    internal static KeyWrite Begin(OperationRecord operation) =>
-        new(WriteKind.Put, SystemKeys.Operation(operation.Id), operation.Encode(), Precondition.Absent);
-
-    // With a client's key, the id is derived from the key. So a repeated request names the same operation.
-    internal static string NewId(GatewayServices core, string database, string? idempotencyKey)
-    {
-        var random = new byte[6];
-        if (idempotencyKey is null)
-        {
-            core.Host.Prng.Fill(random);
-        }
-        else
-        {
-            RequestIds.FromKey(database, idempotencyKey, IdPosition).AsSpan(0, random.Length).CopyTo(random);
-        }
-
-        return Convert.ToHexStringLower(random);
-    }
 
     private static ImmutableArray<byte> Hash(string database, DatabaseChange change)
     {

@@ -1,6 +1,6 @@
 using OrleansGeo.Placement;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Cluster;
 
 /// <summary>Collects the input of <see cref="SurvivalCheck"/>: every range with its voters, as this node knows them.</summary>
 internal sealed class SurvivalQuery(GatewayServices core, ClusterQueries cluster)

@@ -1,4 +1,6 @@
-namespace OrleansGeo.Schema;
+using OrleansGeo.Schema.Jobs;
+
+namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
 /// Compares every row of a table with its entry in an index, and every entry with its row, all at one timestamp in the past. It reads from
@@ -19,7 +21,7 @@ internal sealed class IndexVerification(GatewayServices core, RowReads rows, Fix
 
         table = PastTables.At(table, job.At);
         index = RowLayout.Of(table).IndexOf(index.Spec.Name)!;
-        var throttle = new IndexJobThrottle(core);
+        var throttle = new JobThrottle(core);
         var pin = new FixedReadTimestamp(job.At, false, $"at;ts={job.At}", 0, core.Host.Clock.WallMillis);
         foreach (var span in IndexSpans.All(table, job.IndexId, job.Next))
         {

@@ -1,7 +1,7 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Jobs;
 
 /// <summary>Limits a long job on a table to about half of the time, so that requests get through however slow the ranges are.</summary>
-internal sealed class IndexJobThrottle(GatewayServices core)
+internal sealed class JobThrottle(GatewayServices core)
 {
     // A new leader of the system range repeats at most this much work.
     private static readonly TimeSpan s_stepTime = TimeSpan.FromSeconds(1);

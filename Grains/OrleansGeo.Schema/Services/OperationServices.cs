@@ -1,6 +1,11 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Schema.Backups;
+using OrleansGeo.Schema.Expiry;
+using OrleansGeo.Schema.Jobs;
+using OrleansGeo.Schema.Operations;
+using OrleansGeo.Schema.QuorumRecovery;
 
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Schema.Services;
 
 /// <summary>The parts of a gateway that begin operations and run their jobs, and the requests that they execute.</summary>
 internal sealed class OperationServices

@@ -2,7 +2,7 @@ namespace OrleansGeo.Schema;
 
 /// <summary>
 /// Finds what prevents a table from leaving regional by row, before its first row is moved. Rows that are written after the check can still
-/// prevent it; then <see cref="PartitionJob"/> fails the operation.
+/// prevent it; then <c>PartitionJob</c> fails the operation.
 /// </summary>
 internal sealed class GatheringChecks(GatewayServices core)
 {
