@@ -1,3 +1,4 @@
+using OrleansGeo.Embedded;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;

@@ -1,4 +1,5 @@
 using System.Text;
+using OrleansGeo.Embedded;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;

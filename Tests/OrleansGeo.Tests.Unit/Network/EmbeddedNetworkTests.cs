@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using OrleansGeo.Embedded;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 

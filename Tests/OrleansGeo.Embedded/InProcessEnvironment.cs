@@ -1,8 +1,9 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.RocksDb;
 
-namespace OrleansGeo.Hosting;
+namespace OrleansGeo.Embedded;
 
 /// <summary>Runs nodes in real time on the thread pool, with storage in memory or in RocksDB.</summary>
 public sealed class InProcessEnvironment : IClusterEnvironment, IDisposable

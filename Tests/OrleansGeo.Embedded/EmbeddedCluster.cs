@@ -1,8 +1,9 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Storage;
 
-namespace OrleansGeo.Hosting;
+namespace OrleansGeo.Embedded;
 
 /// <summary>The settings of an <see cref="EmbeddedCluster"/>.</summary>
 public sealed record EmbeddedClusterOptions

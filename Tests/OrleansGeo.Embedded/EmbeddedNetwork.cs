@@ -1,6 +1,7 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 
-namespace OrleansGeo.Hosting;
+namespace OrleansGeo.Embedded;
 
 /// <summary>
 /// Carries envelopes between the nodes of one process in real time. With timers, a model of a wide-area network decides when they arrive.

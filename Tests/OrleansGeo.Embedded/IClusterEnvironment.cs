@@ -1,7 +1,8 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Storage;
 
-namespace OrleansGeo.Hosting;
+namespace OrleansGeo.Embedded;
 
 /// <summary>
 /// Provides the time, threads, disks and network of an <see cref="EmbeddedCluster"/>: real ones or simulated ones.
