@@ -318,7 +318,8 @@ is_older() {
 }
 
 run_client() {
-  run_current Api/OrleansGeo.Cli/OrleansGeo.Cli.csproj Api/OrleansGeo.Cli Api/OrleansGeo.Files Grains/OrleansGeo.Primitives -- "$@"
+  run_current Api/OrleansGeo.Cli/OrleansGeo.Cli.csproj \
+    Api/OrleansGeo.Cli Api/OrleansGeo.Files GrainInterfaces/OrleansGeo.Abstractions Grains/OrleansGeo.Primitives eng -- "$@"
 }
 
 run_demo_program() {

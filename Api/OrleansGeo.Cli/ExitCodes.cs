@@ -34,8 +34,5 @@ internal sealed class CommandFailedException(int code, string message, string? n
     /// <summary>True if the same request may succeed later.</summary>
     public bool IsTemporary { get; init; } = code == ExitCodes.NoAnswer;
 
-    /// <summary>True if a node answered that the request may have been executed.</summary>
-    public bool IsOutcomeUnknown { get; init; }
-
     public static CommandFailedException Usage(string message, string? next = null) => new(ExitCodes.Usage, message, next);
 }

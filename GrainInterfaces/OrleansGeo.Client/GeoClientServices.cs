@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
-using OrleansGeo.Client.Endpoints;
+using OrleansGeo.Rest;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Client;
@@ -38,7 +38,8 @@ public static class GeoClientServices
                 provider.GetRequiredService<IOptions<GeoClientOptions>>().Value)));
         return services.AddHttpClient(HttpClientName, static http => http.Timeout = Timeout.InfiniteTimeSpan)
             .ConfigurePrimaryHttpMessageHandler(
-                static provider => Connections.Create(provider.GetRequiredService<IOptions<HttpGeoStoreOptions>>().Value))
+                static provider => RestClient.CreateHandler(
+                    provider.GetRequiredService<IOptions<HttpGeoStoreOptions>>().Value.AnswerTimeout))
             .SetHandlerLifetime(Timeout.InfiniteTimeSpan)
 
             // Handlers of ConfigureHttpClientDefaults may repeat requests. The store does that itself, and knows which ones it may repeat.

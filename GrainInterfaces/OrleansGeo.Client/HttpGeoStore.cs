@@ -1,6 +1,7 @@
 using OrleansGeo.Client.Endpoints;
 using OrleansGeo.Primitives;
 using OrleansGeo.Requests;
+using OrleansGeo.Rest;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Client;
@@ -43,7 +44,7 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
 
         _options = options;
         _time = time;
-        _own = http is null ? new(Connections.Create(options)) { Timeout = Timeout.InfiniteTimeSpan } : null;
+        _own = http is null ? new(RestClient.CreateHandler(options.AnswerTimeout)) { Timeout = Timeout.InfiniteTimeSpan } : null;
         _endpoints = [.. options.Endpoints.Select(one => new HttpEndpoint(new(one.Address), options, http ?? (() => _own!), time))];
         _selector = new(_endpoints, options, time);
     }
@@ -56,8 +57,8 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
         StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
     {
         var began = _time.GetTimestamp();
-        var patience = options.Timeout < TimeSpan.Zero ? TimeSpan.Zero : options.Timeout > s_timeoutMax ? s_timeoutMax : options.Timeout;
-        using var deadline = new CancellationTokenSource(patience + s_grace, _time);
+        var timeout = options.Timeout < TimeSpan.Zero ? TimeSpan.Zero : options.Timeout > s_timeoutMax ? s_timeoutMax : options.Timeout;
+        using var deadline = new CancellationTokenSource(timeout + s_grace, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
         var tried = new List<HttpEndpoint>();
         var failures = "";
@@ -71,27 +72,30 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
             }
 
             var bytes = StoreWire.EncodeRequest(request, options with { Timeout = left });
-            switch (await endpoint.SendAsync(request.Operation.Area, bytes, either.Token))
+            var reply = await endpoint.SendAsync(request.Operation.Area, bytes, either.Token);
+            if (reply is { Status: 200, MediaType: StoreWire.MediaType })
             {
-                case Delivery.Answered answered:
-                    return Read(request, endpoint, answered.Answer);
-                case Delivery.Refused refused:
-                    return new(null, refused.Error, ResponseMeta.Local());
-                case Delivery.Failed failed:
-                    tried.Add(endpoint);
-                    failures += $"{(failures.Length == 0 ? "" : "; ")}{endpoint.Address} {failed.Why}";
-                    if (!cancellation.IsCancellationRequested || _time.GetElapsedTime(began) >= options.Timeout)
-                    {
-                        // If the caller cancels a request before its timeout, the endpoint may be healthy.
-                        _selector.Leave(endpoint);
-                    }
+                return Read(request, endpoint, reply.Content);
+            }
 
-                    if (failed.IsSent && !request.IsRepeatable)
-                    {
-                        return request.Unanswered($"No answer from {failures}");
-                    }
+            var error = reply.Error ?? RestProblem.ErrorOf(reply.Status, reply.Problem);
+            if (reply.Status is > 0 and < 500)
+            {
+                // Another endpoint would refuse the request too.
+                return new(null, error with { Detail = $"{endpoint.Address}: {error.Detail}" }, ResponseMeta.Local());
+            }
 
-                    break;
+            tried.Add(endpoint);
+            failures += $"{(failures.Length == 0 ? "" : "; ")}{endpoint.Address} {error.Detail}";
+            if (!cancellation.IsCancellationRequested || _time.GetElapsedTime(began) >= options.Timeout)
+            {
+                // If the caller cancels a request before its timeout, the endpoint may be healthy.
+                _selector.Leave(endpoint);
+            }
+
+            if (reply.IsSent && !request.IsRepeatable)
+            {
+                return request.Unanswered($"No answer from {failures}");
             }
         }
 

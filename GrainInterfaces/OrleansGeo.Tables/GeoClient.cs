@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using OrleansGeo.Requests;
 using OrleansGeo.Tables.Mapping;
 
 namespace OrleansGeo.Tables;
@@ -22,10 +23,10 @@ public sealed record GeoClientOptions
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The pause after the first failed attempt. It doubles after each further one.</summary>
-    public TimeSpan PauseMin { get; set; } = TimeSpan.FromMilliseconds(20);
+    public TimeSpan PauseMin { get; set; } = RetryPolicy.DefaultPauseMin;
 
     /// <summary>The longest pause, unless the cluster asks for a longer one.</summary>
-    public TimeSpan PauseMax { get; set; } = TimeSpan.FromSeconds(1);
+    public TimeSpan PauseMax { get; set; } = RetryPolicy.DefaultPauseMax;
 
     /// <summary>The clock for timeouts and pauses.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
@@ -258,7 +259,7 @@ public sealed class GeoDatabase
             }
             catch (GeoTransactionOverException) when (_client.Options.Time.GetElapsedTime(started) < _client.Options.Timeout)
             {
-                await Task.Delay(_client.Requests.Pause(attempts, null), _client.Options.Time, cancellation);
+                await _client.Requests.Policy.PauseAsync(attempts, cancellation);
             }
         }
     }

@@ -36,7 +36,7 @@ public abstract class GeoException : Exception
         error.Kind == GeoErrorKind.NotFound && string.Equals(error.Code, "row-not-found", StringComparison.Ordinal);
 
     // The result of an increment does not fit its column.
-    internal static bool IsOutOfRange(GeoError error) =>
+    private static bool IsOutOfRange(GeoError error) =>
         error.Kind == GeoErrorKind.Unprocessable && string.Equals(error.Code, "out-of-range", StringComparison.Ordinal);
 }
 

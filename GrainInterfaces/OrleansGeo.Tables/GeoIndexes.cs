@@ -71,7 +71,7 @@ public static class GeoIndexes
                 return;
             }
 
-            await Task.Delay(requests.Pause(attempts, null), database.Client.Options.Time, cancellation);
+            await requests.Policy.PauseAsync(attempts, cancellation);
         }
     }
 

@@ -34,7 +34,7 @@ public static class GeoPlacement
     {
         for (var attempts = 1; operation.Ended is null; attempts++)
         {
-            await Task.Delay(client.Requests.Pause(attempts, null), client.Options.Time, cancellation);
+            await client.Requests.Policy.PauseAsync(attempts, cancellation);
             operation = await AskAsync(
                 client, (store, options, token) => store.GetOperationAsync(operation.Id, options, token), cancellation);
         }

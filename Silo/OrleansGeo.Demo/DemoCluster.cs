@@ -137,7 +137,7 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
         }
         catch (MembershipUnavailableException)
         {
-            _ = InsistAsync(node);
+            _ = StartUntilRunningAsync(node);
         }
     })));
 
@@ -198,10 +198,10 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
         _tell($"{node.Record.Name} was declared dead by the other silos and restarts.");
         node.Silence();
         node.Silo.Crash();
-        await InsistAsync(node);
+        await StartUntilRunningAsync(node);
     }
 
-    private async Task InsistAsync(DemoNode node)
+    private async Task StartUntilRunningAsync(DemoNode node)
     {
         while (!node.IsCrashed && !_stopped)
         {

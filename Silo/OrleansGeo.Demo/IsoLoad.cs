@@ -12,9 +12,6 @@ public static class IsoLoad
     private const int BatchRows = 50;
     private const int BatchesAtOnce = 4;
     private const int ReadsAtOnce = 24;
-    private const int AttemptsMax = 50;
-
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Loads and verifies all rows. Returns true if every row was read as it was written.</summary>
     public static async Task<bool> RunAsync(DemoHost host, DemoOutput output, CancellationToken stop)
@@ -71,8 +68,7 @@ public static class IsoLoad
         var options = new ParallelOptions { MaxDegreeOfParallelism = BatchesAtOnce, CancellationToken = stop };
         return Parallel.ForEachAsync(batches, options, async (batch, cancellation) =>
         {
-            await RowBatches.WriteAsync(
-                client, node.Address, $"{Database}/tables/{batch[0].Table}", [.. batch.Select(ToWrite)], cancellation);
+            await client.WriteRowsAsync(node.Address, $"{Database}/tables/{batch[0].Table}", batch.Select(ToWrite), cancellation);
             done(batch.Length);
         });
     }
@@ -87,14 +83,7 @@ public static class IsoLoad
         return Parallel.ForEachAsync(rows, options, async (row, cancellation) =>
         {
             var path = $"{Database}/tables/{row.Table}/rows/{row.Path}";
-            var reply = await client.SendAsync(HttpMethod.Get, node.Address, path, null, s_timeout, cancellation);
-            for (var attempt = 1; reply.Kind != ReplyKind.Acknowledged && reply.Status != 404 && attempt < AttemptsMax; attempt++)
-            {
-                await Task.Delay(LoadLoop.RetryAfter * attempt, cancellation);
-                reply = await client.SendAsync(HttpMethod.Get, node.Address, path, null, s_timeout, cancellation);
-            }
-
-            if (reply.Kind != ReplyKind.Acknowledged || !row.Matches(reply.Json))
+            if (await client.FindAsync(node.Address, path, cancellation) is not { } reply || !row.Matches(reply.Json))
             {
                 mismatch(row);
             }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
 
@@ -88,7 +89,7 @@ public sealed class LoadLoop(DemoClient client, Uri node, string table, LoadKind
         return reply.Kind == ReplyKind.Acknowledged;
     }
 
-    private void Count(DemoReply reply, long number, long seen)
+    private void Count(RestReply reply, long number, long seen)
     {
         switch (reply.Kind)
         {

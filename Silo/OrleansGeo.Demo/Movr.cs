@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
 
@@ -93,7 +94,7 @@ public static class Movr
         return true;
 
         Task WriteAsync(string table, IEnumerable<JsonNode> writes) =>
-            RowBatches.WriteAsync(client, host.Url, $"{Database}/tables/{table}", [.. writes], stop);
+            client.WriteRowsAsync(host.Url, $"{Database}/tables/{table}", writes, stop);
     }
 
     // Writes through a node of the region, so that the rows are created in their home region.
@@ -109,7 +110,7 @@ public static class Movr
             [city, i], ("vehicle", $"{city[..3].ToUpperInvariant()}-{100 + (i % VehiclesPerRegion)}"), ("minutes", 5 + i))));
         foreach (var (table, writes) in new[] { ("users", users), ("vehicles", vehicles), ("rides", rides) })
         {
-            await RowBatches.WriteAsync(client, node, $"{Database}/tables/{table}", [.. writes], stop);
+            await client.WriteRowsAsync(node, $"{Database}/tables/{table}", writes, stop);
         }
     }
 

@@ -96,7 +96,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
             if (range.GetProperty("leaseholder").GetString() != leader.Name)
             {
                 var path = $"/v1/ranges/{range.GetProperty("id").GetInt64()}/transfer-leader";
-                await client.InsistAsync(HttpMethod.Post, stage.Url, path, $$"""{"node":"{{leader.Name}}"}""", stop);
+                await client.RepeatAsync(HttpMethod.Post, stage.Url, path, $$"""{"node":"{{leader.Name}}"}""", stop);
             }
         }
 
@@ -106,7 +106,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
 
     private async Task<IEnumerable<JsonElement>> RangesAsync(CancellationToken stop)
     {
-        var reply = await client.InsistAsync(HttpMethod.Get, stage.Url, "/v1/ranges", null, stop);
+        var reply = await client.RepeatAsync(HttpMethod.Get, stage.Url, "/v1/ranges", null, stop);
         return reply.Json.GetProperty("ranges").EnumerateArray()
             .Where(range => range.GetProperty("table").GetString()!.StartsWith("outage.", StringComparison.Ordinal));
     }
@@ -130,7 +130,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
             foreach (var goal in s_goals)
             {
                 var (table, log) = ($"{Database}/tables/{goal}_goal", new LoadLog(_run, region, goal));
-                await client.InsistAsync(HttpMethod.Put, node.Address, $"{table}/rows/{log.RowPath}/0", """{"value":0}""", stop);
+                await client.RepeatAsync(HttpMethod.Put, node.Address, $"{table}/rows/{log.RowPath}/0", """{"value":0}""", stop);
                 clients.Add(new(
                     node, goal, table, log, new(goal == "region", region == scene.Home),
                     [.. Enum.GetValues<LoadKind>().Select(kind => new LoadLoop(client, node.Address, table, kind, log))]));
@@ -166,7 +166,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
         do
         {
             var query = $"?prefix={_run},{writer.Log.Region}&limit=1000" + (page is null ? "" : $"&page={Uri.EscapeDataString(page)}");
-            var reply = await client.InsistAsync(HttpMethod.Get, reader.Node.Address, $"{writer.Table}/rows{query}", null, stop);
+            var reply = await client.RepeatAsync(HttpMethod.Get, reader.Node.Address, $"{writer.Table}/rows{query}", null, stop);
             foreach (var row in reply.Json.GetProperty("rows").EnumerateArray().Select(row => row.GetProperty("row")))
             {
                 found[row.GetProperty("number").GetInt64()] = row.GetProperty("value").GetInt64();

@@ -79,14 +79,14 @@ public sealed class DemoStage(DemoHost host, DemoClient client, DemoOutput outpu
         foreach (var body in Bodies(fault))
         {
             Show(HttpMethod.Post, body);
-            await client.InsistAsync(HttpMethod.Post, Url, FaultInjector.Path, body, stop);
+            await client.RepeatAsync(HttpMethod.Post, Url, FaultInjector.Path, body, stop);
         }
     }
 
     public async Task MendAsync(CancellationToken stop)
     {
         Show(HttpMethod.Delete, null);
-        await client.InsistAsync(HttpMethod.Delete, Url, FaultInjector.Path, null, stop);
+        await client.RepeatAsync(HttpMethod.Delete, Url, FaultInjector.Path, null, stop);
     }
 
     private IEnumerable<string> Bodies(OutageFault fault) => fault.Kind switch

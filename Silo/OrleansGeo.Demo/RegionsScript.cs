@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using OrleansGeo.Requests;
+using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
 
@@ -77,18 +79,18 @@ public sealed class RegionsScript(IOutageStage stage, DemoClient client, DemoOut
         var (time, line) = (Stopwatch.GetTimestamp(), Curl.Line(method, stage.Url, path, body));
         output.Line(line);
         _phase = phase;
-        await FollowAsync(await client.InsistAsync(method, stage.Url, path, body, stop), stop);
+        await FollowAsync(await client.RepeatAsync(method, stage.Url, path, body, stop), stop);
         var took = Stopwatch.GetElapsedTime(time);
         output.Line($"  done after {took.TotalSeconds:F1} s");
         await Task.Delay(took < calm ? calm - took : TimeSpan.Zero, stop);
     }
 
-    private async Task FollowAsync(DemoReply begun, CancellationToken stop)
+    private async Task FollowAsync(RestReply begun, CancellationToken stop)
     {
         var path = $"/v1/operations/{begun.Json.GetProperty("id").GetString()}";
         while (true)
         {
-            var reply = await client.InsistAsync(HttpMethod.Get, stage.Url, path, null, stop);
+            var reply = await client.RepeatAsync(HttpMethod.Get, stage.Url, path, null, stop);
             if (reply.Json.GetProperty("state").GetString() == "done")
             {
                 return;
@@ -102,7 +104,7 @@ public sealed class RegionsScript(IOutageStage stage, DemoClient client, DemoOut
     {
         var time = Stopwatch.GetTimestamp();
         var body = $$$"""{"locality":{"type":"regional","region":"{{{region}}}"}}""";
-        await FollowAsync(await client.InsistAsync(HttpMethod.Patch, stage.Url, $"{Database}/tables/empty", body, stop), stop);
+        await FollowAsync(await client.RepeatAsync(HttpMethod.Patch, stage.Url, $"{Database}/tables/empty", body, stop), stop);
         output.Line($"An empty table moved to {region} in {Stopwatch.GetElapsedTime(time).TotalSeconds:F2} s.");
     }
 
@@ -170,7 +172,7 @@ public sealed class PacedLoop(DemoClient client, OutageNode node, string path, s
         {
             for (var row = 0; row < Rows && !writes; row++)
             {
-                await client.InsistAsync(HttpMethod.Put, node.Address, PathOf(row), """{"n":0}""", stop);
+                await client.RepeatAsync(HttpMethod.Put, node.Address, PathOf(row), """{"n":0}""", stop);
             }
 
             for (var number = 1L; ; number++)
@@ -217,7 +219,7 @@ public sealed class PacedLoop(DemoClient client, OutageNode node, string path, s
                 return;
             }
 
-            if (reply.Status is >= 400 and < 500 and not 409 and not 429)
+            if (!RetryPolicy.IsRepeated(reply.Error!))
             {
                 Refused++;
                 return;

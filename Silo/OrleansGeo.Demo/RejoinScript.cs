@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
 
@@ -57,14 +58,14 @@ public sealed class RejoinScript(DemoHost host, DemoClient client, DemoOutput ou
     {
         var body = $$"""{"value":{{value}}}""";
         output.Line("  " + Curl.Line(HttpMethod.Put, node.Address, Row, body));
-        var reply = await client.InsistAsync(HttpMethod.Put, node.Address, Row, body, stop);
+        var reply = await client.RepeatAsync(HttpMethod.Put, node.Address, Row, body, stop);
         output.Line($"  {reply.Status} {reply.Body}");
     }
 
     private async Task FaultAsync(string body, CancellationToken stop)
     {
         output.Line("  " + Curl.Line(HttpMethod.Post, host.Url, FaultInjector.Path, body));
-        await client.InsistAsync(HttpMethod.Post, host.Url, FaultInjector.Path, body, stop);
+        await client.RepeatAsync(HttpMethod.Post, host.Url, FaultInjector.Path, body, stop);
     }
 
     // A strong read must return the value immediately. A replica that has just restarted may need a moment before it serves reads itself.
@@ -73,17 +74,17 @@ public sealed class RejoinScript(DemoHost host, DemoClient client, DemoOutput ou
         (string Name, string Value)[] headers = bound is { } header ? [header] : [];
         var options = string.Concat(headers.Select(header => $" -H '{header.Name}: {header.Value}'"));
         output.Line("  " + Curl.Line(HttpMethod.Get, node.Address, Row, null, options));
-        var reply = await client.InsistAsync(HttpMethod.Get, node.Address, Row, null, stop, headers);
+        var reply = await client.RepeatAsync(HttpMethod.Get, node.Address, Row, null, stop, headers);
         for (var attempt = 0; bound is not null && !IsExpected(reply) && attempt < 500; attempt++)
         {
             await Task.Delay(LoadLoop.RetryAfter, stop);
-            reply = await client.InsistAsync(HttpMethod.Get, node.Address, Row, null, stop, headers);
+            reply = await client.RepeatAsync(HttpMethod.Get, node.Address, Row, null, stop, headers);
         }
 
         output.Line($"  {reply.Status} {reply.Body}  (served by {reply.ServedBy})");
         _good &= IsExpected(reply);
 
-        bool IsExpected(DemoReply reply) => ValueOf(reply) == value
+        bool IsExpected(RestReply reply) => ValueOf(reply) == value
             && (bound is null || reply.ServedBy?.StartsWith(node.Record.Name + ";", StringComparison.Ordinal) == true);
     }
 
@@ -93,5 +94,5 @@ public sealed class RejoinScript(DemoHost host, DemoClient client, DemoOutput ou
         output.Line(text);
     }
 
-    private static long ValueOf(DemoReply reply) => reply.Json.GetProperty("value").GetInt64();
+    private static long ValueOf(RestReply reply) => reply.Json.GetProperty("value").GetInt64();
 }

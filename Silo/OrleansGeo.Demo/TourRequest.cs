@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
 
@@ -21,7 +22,7 @@ public sealed record TourRequest(string Table, JsonArray? Key, string? Column = 
     private string Rows => $"{Movr.Database}/tables/{Table}/rows";
 
     /// <summary>Sends the request.</summary>
-    public Task<DemoReply> SendAsync(DemoClient client, Uri node, TimeSpan timeout, CancellationToken stop) => this switch
+    internal Task<RestReply> SendAsync(DemoClient client, Uri node, TimeSpan timeout, CancellationToken stop) => this switch
     {
         { Column: null, Consistency: { } bound } => client.SendAsync(
             HttpMethod.Get, node, Row!, null, timeout, stop, ("Geo-Consistency", bound)),
@@ -31,7 +32,7 @@ public sealed record TourRequest(string Table, JsonArray? Key, string? Column = 
     };
 
     /// <summary>Asks for the predicted cost of the request.</summary>
-    public Task<DemoReply> ExplainAsync(DemoClient client, Uri node, TimeSpan timeout, CancellationToken stop)
+    internal Task<RestReply> ExplainAsync(DemoClient client, Uri node, TimeSpan timeout, CancellationToken stop)
     {
         var body = new JsonObject { ["database"] = "movr", ["table"] = Table };
         if (Column is null)
@@ -49,7 +50,7 @@ public sealed record TourRequest(string Table, JsonArray? Key, string? Column = 
     }
 
     /// <summary>Returns the path of the row that was written. A generated key is taken from the reply.</summary>
-    public string RowOf(DemoReply reply) => Row ?? $"{Rows}/{reply.Json.GetProperty("id").GetString()}";
+    internal string RowOf(RestReply reply) => Row ?? $"{Rows}/{reply.Json.GetProperty("id").GetString()}";
 
     /// <summary>Returns whether a row that was read has the value of this request, or of a later one by the same client.</summary>
     public bool IsIn(JsonElement row) => row.GetProperty(Column!).GetInt64() >= Number;

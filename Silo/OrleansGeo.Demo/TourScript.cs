@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
 
@@ -91,15 +92,15 @@ public sealed class TourScript(IOutageStage stage, DemoClient client, DemoOutput
 
     private async Task<TourRow> MeasureAsync(TourStep step, OutageNode node, CancellationToken stop)
     {
-        Task<DemoReply> SendAsync(TourRequest request) => request.SendAsync(client, node.Address, s_timeout, stop);
-        var plan = await InsistAsync(step, node, request => request.ExplainAsync(client, node.Address, s_timeout, stop), stop);
+        Task<RestReply> SendAsync(TourRequest request) => request.SendAsync(client, node.Address, s_timeout, stop);
+        var plan = await MeasureOneAsync(step, node, request => request.ExplainAsync(client, node.Address, s_timeout, stop), stop);
 
         // The first request finds the leader.
-        await InsistAsync(step, node, SendAsync, stop);
-        var taken = new List<(DemoReply Reply, double Ms)>();
+        await MeasureOneAsync(step, node, SendAsync, stop);
+        var taken = new List<(RestReply Reply, double Ms)>();
         for (var i = 0; i < samples; i++)
         {
-            taken.Add(await InsistAsync(step, node, SendAsync, stop));
+            taken.Add(await MeasureOneAsync(step, node, SendAsync, stop));
         }
 
         var (reply, ms) = taken.OrderBy(static sample => sample.Ms).ElementAt(samples / 2);
@@ -110,8 +111,8 @@ public sealed class TourScript(IOutageStage stage, DemoClient client, DemoOutput
     }
 
     // Each attempt is a new request. Only the latency of the successful one counts.
-    private async Task<(DemoReply Reply, double Ms)> InsistAsync(
-        TourStep step, OutageNode node, Func<TourRequest, Task<DemoReply>> send, CancellationToken stop)
+    private async Task<(RestReply Reply, double Ms)> MeasureOneAsync(
+        TourStep step, OutageNode node, Func<TourRequest, Task<RestReply>> send, CancellationToken stop)
     {
         for (var first = TourLoop.Now; ; await Task.Delay(LoadLoop.RetryAfter, stop))
         {

@@ -33,7 +33,7 @@ internal sealed class FaultSequence(DemoClient client, Uri url, Prng prng, Actio
                     await Task.Delay((int)prng.Between(WholeMsMax / 4, WholeMsMax), stop);
                     tell(fault);
                     Faults++;
-                    await client.InsistAsync(HttpMethod.Post, url, FaultInjector.Path, fault, stop);
+                    await client.RepeatAsync(HttpMethod.Post, url, FaultInjector.Path, fault, stop);
                     await Task.Delay((int)prng.Between(BrokenMsMin, BrokenMsMax), stop);
                     await MendAsync(stop);
                 }
@@ -46,7 +46,7 @@ internal sealed class FaultSequence(DemoClient client, Uri url, Prng prng, Actio
     }
 
     /// <summary>Heals all faults.</summary>
-    public Task MendAsync(CancellationToken stop) => client.InsistAsync(HttpMethod.Delete, url, FaultInjector.Path, null, stop);
+    public Task MendAsync(CancellationToken stop) => client.RepeatAsync(HttpMethod.Delete, url, FaultInjector.Path, null, stop);
 
     private IEnumerable<string> Draw()
     {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Demo;
+using OrleansGeo.Rest;
 using OrleansGeo.Simulation.Workloads;
 
 namespace OrleansGeo.Trial;
@@ -91,7 +92,7 @@ internal sealed class RestNode(DemoClient client, Uri address, string database) 
             : new(null, ErrorOf(reply), meta);
     }
 
-    private static GeoError ErrorOf(DemoReply reply)
+    private static GeoError ErrorOf(RestReply reply)
     {
         if (reply.Status == 0)
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using OrleansGeo.Demo;
+using OrleansGeo.Rest;
 using OrleansGeo.Simulation.Checkers.Transactions;
 using OrleansGeo.Simulation.Workloads;
 
@@ -133,7 +134,7 @@ public sealed class TrialRun
     // still correct.
     private async Task SplitAsync(string table, string key)
     {
-        var listed = await _client.InsistAsync(HttpMethod.Get, _url, $"/v1/ranges?table={table}", null, CancellationToken.None);
+        var listed = await _client.RepeatAsync(HttpMethod.Get, _url, $"/v1/ranges?table={table}", null, CancellationToken.None);
         foreach (var range in listed.Json.GetProperty("ranges").EnumerateArray().Reverse())
         {
             var split = await _client.SendAsync(

@@ -24,7 +24,7 @@ internal sealed class WorkloadTrial(TransactionWorkload workload, TrialSite site
         var client = ClientOf(Clients);
         foreach (var transaction in workload.Setup)
         {
-            await InsistAsync(client, transaction);
+            await RepeatAsync(client, transaction);
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class WorkloadTrial(TransactionWorkload workload, TrialSite site
         var client = ClientOf(Clients + 1);
         foreach (var transaction in workload.Final)
         {
-            if (!await InsistAsync(client, transaction))
+            if (!await RepeatAsync(client, transaction))
             {
                 return $"{Name}: the final state cannot be read although all faults are healed";
             }
@@ -57,7 +57,7 @@ internal sealed class WorkloadTrial(TransactionWorkload workload, TrialSite site
         return !verdict.IsGood ? verdict.ToString() : site.WrongAnswers.Count > 0 ? string.Join('\n', site.WrongAnswers) : null;
     }
 
-    private async Task<bool> InsistAsync(WorkloadClient client, AbstractTransaction transaction)
+    private async Task<bool> RepeatAsync(WorkloadClient client, AbstractTransaction transaction)
     {
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {

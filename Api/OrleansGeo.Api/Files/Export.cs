@@ -93,7 +93,7 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
             Formats[0]);
         var isText = format is FileFormat.Csv or FileFormat.Tsv;
         var columns = scan.Columns.IsEmpty ? [.. table.Spec.Columns.Select(static column => column.Name)] : scan.Columns;
-        var (buffer, retries) = (new ArrayBufferWriter<byte>(), new Retries(http));
+        var buffer = new ArrayBufferWriter<byte>();
         buffer.Write(isText && _request.Query["bom"] == "true" ? "\uFEFF"u8 : []);
         using var writer = new RowFileWriter(buffer, format, columns) { WritesInt64AsString = Int64Header.WantsStrings(http) };
         while (true)
@@ -122,8 +122,8 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
             }
 
             var rest = scan with { PageToken = page.Next };
-            var next = await retries.RunAsync(
-                (options, cancellation) => store.ScanAsync(name, rest, _request.Bound, options, cancellation));
+            var next = await FileSteps.RunAsync(
+                http, (options, cancellation) => store.ScanAsync(name, rest, _request.Bound, options, cancellation));
             if (!next.IsOk)
             {
                 return next.Error;

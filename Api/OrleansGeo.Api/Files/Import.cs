@@ -170,7 +170,8 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
             ],
             [.. table.Key.Select(at => table.Columns[at].Name)], new TableLocality.Regional());
         var key = $"import-{Guid.NewGuid():N}";
-        return new Retries(http).RunAsync(
+        return FileSteps.RunAsync(
+            http,
             (options, cancellation) => store.CreateTableAsync(name.Database, spec, options with { IdempotencyKey = key }, cancellation));
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
 using OrleansGeo.Files;
@@ -20,7 +21,6 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
 {
     private const int SentMax = 4;
 
-    private readonly Retries _retries = new(http);
     private readonly Queue<(ImportChunk Chunk, Task<GeoResult<WriteResult>?[]> Results)> _sent = [];
     private GeoError? _stop;
 
@@ -75,9 +75,9 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
             var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{name} {chunk.Number} {number}"));
             var key = $"import-{Convert.ToHexStringLower(hash.AsSpan(0, 16))}";
             ImmutableArray<RowWrite> writes = [.. round.Select(static one => one.Write)];
-            var batch = await _retries.RunAsync(
-                (options, cancellation) => store.WriteRowsAsync(table, writes, options with { IdempotencyKey = key }, cancellation),
-                static listing => listing.Items.Any(static result => Retries.IsTemporary(result.Error)));
+            var batch = await FileSteps.RunAsync(
+                http, (options, cancellation) => store.WriteRowsAsync(table, writes, options with { IdempotencyKey = key }, cancellation),
+                static listing => listing.Items.Select(static result => result.Error));
             for (var i = 0; i < round.Count; i++)
             {
                 results[round[i].At] = batch.IsOk ? batch.Value.Items[i] with { Meta = batch.Meta } : new(null, batch.Error, batch.Meta);
@@ -94,7 +94,7 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
 
     // Such a row may be written, or all further rows would fail too.
     private static bool EndsImport(GeoError? error) =>
-        Retries.IsTemporary(error) || error is { Kind: GeoErrorKind.NotFound, Code: not "row-not-found" };
+        error is not null && (ProblemKinds.Of(error.Kind).Retryable || error is { Kind: GeoErrorKind.NotFound, Code: not "row-not-found" });
 
     private async Task ReportOldestAsync(bool stopsAtFailure)
     {

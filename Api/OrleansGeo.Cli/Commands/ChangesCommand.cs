@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net;
 using System.Text.Json;
 using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
@@ -43,15 +42,7 @@ internal static class ChangesCommand
     // Returns true if the node has ended the stream without a problem. After a problem, the next request gets its status.
     private static async Task<bool> FollowAsync(CliSession session, RestRequest request, Position position)
     {
-        using var response = await Patience.RunAsync(
-            session, () => session.OpenAsync(request),
-            static response => response.StatusCode is >= HttpStatusCode.InternalServerError or HttpStatusCode.TooManyRequests);
-        if (!response.IsSuccessStatusCode)
-        {
-            throw Problem.Of(response, await response.Content.ReadAsByteArrayAsync(session.Cancellation), request).ToException();
-        }
-
-        using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(session.Cancellation));
+        using var lines = new StreamReader((await session.RepeatAsync(request with { IsForStream = true })).Stream!);
         try
         {
             while (await ReadLineAsync(session, lines) is { } line)

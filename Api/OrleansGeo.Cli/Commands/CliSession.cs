@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
+using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
+using OrleansGeo.Requests;
 
 namespace OrleansGeo.Cli.Commands;
 
@@ -8,7 +10,8 @@ namespace OrleansGeo.Cli.Commands;
 internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliHost host, CancellationToken cancellation) : IDisposable
 {
     private readonly Lazy<Target> _target = new(() => options.TargetOf(parsed));
-    private RestClient? _client;
+    private readonly RetryPolicy _policy = new(TimeSpan.FromMinutes(1), host.Time);
+    private NodeFailover? _nodes;
 
     public CliHost Host => host;
 
@@ -45,10 +48,32 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     }
 
     /// <summary>Sends a request, also with <c>--curl</c>. For what a command must know before it can make its own request.</summary>
-    public Task<RestReply> SendAsync(RestRequest request) => (_client ??= new(_target.Value)).SendAsync(request, cancellation);
+    public async Task<RestReply> SendAsync(RestRequest request) => Failures.Check(await AttemptAsync(request));
 
-    /// <summary>Sends a request and returns its response, whose body may still arrive.</summary>
-    public Task<HttpResponseMessage> OpenAsync(RestRequest request) => (_client ??= new(_target.Value)).OpenAsync(request, cancellation);
+    /// <summary>Sends a request of long work, and repeats it for up to a minute, such as during the loss of a region.</summary>
+    public async Task<RestReply> RepeatAsync(RestRequest request) =>
+        Failures.Check(await request.RepeatAsync(_policy, AttemptAsync, static reply => reply.RetryError, cancellation));
+
+    /// <summary>
+    /// Sends a request with a new idempotency key, so that it takes effect once. If a node answers that the outcome is unknown, the request
+    /// is repeated as by <see cref="RepeatAsync"/>. The user could not do that: another command has another key.
+    /// </summary>
+    public async Task<RestReply> SendOnceAsync(RestRequest request)
+    {
+        var isRepeated = false;
+        return Failures.Check(await request.RepeatAsync(_policy, AttemptAsync, ErrorOf, cancellation));
+
+        GeoError? ErrorOf(RestReply reply)
+        {
+            if (!isRepeated && reply is { Status: 504, Problem: { } problem })
+            {
+                isRepeated = true;
+                Say($"{Failures.Of(problem, request).Message}; repeating the request for up to a minute.");
+            }
+
+            return isRepeated ? reply.Error : null;
+        }
+    }
 
     /// <summary>
     /// Executes the request of a command: prints it with <c>--curl</c>; otherwise sends it and shows the response. Returns the response, or
@@ -75,7 +100,7 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     {
         if (!PrintsCurl(request))
         {
-            Show(await Patience.SendOnceAsync(this, request), show);
+            Show(await SendOnceAsync(request), show);
         }
     }
 
@@ -96,18 +121,20 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     {
         if (!IsJson)
         {
-            show(reply.Root);
+            show(reply.Json);
         }
-        else if (reply.Text.Length > 0)
+        else if (reply.Body.Length > 0)
         {
-            Output.WriteLine(reply.Text);
+            Output.WriteLine(reply.Body);
         }
 
         if (options.IsVerbose(parsed))
         {
-            Say(reply.DescribeCost());
+            Say(CostText.Of(reply));
         }
     }
 
-    public void Dispose() => _client?.Dispose();
+    public void Dispose() => _nodes?.Dispose();
+
+    private Task<RestReply> AttemptAsync(RestRequest request) => (_nodes ??= new(_target.Value)).SendAsync(request, cancellation);
 }

@@ -45,7 +45,7 @@ internal static class CountCommand
         RestReply? reply = null;
         do
         {
-            var request = RestRequest.Get(RestPath.WithQuery(path, [.. filters, ("page", reply?.Root.Text("next"))]))
+            var request = RestRequest.Get(RestPath.WithQuery(path, [.. filters, ("page", reply?.Json.Text("next"))]))
                 .With("Geo-Consistency", consistency);
             if (session.PrintsCurl(request))
             {
@@ -54,7 +54,7 @@ internal static class CountCommand
 
             reply = await session.SendAsync(request);
         }
-        while (reply.Root.Has("next"));
+        while (reply.Json.Has("next"));
         return reply;
     }
 }

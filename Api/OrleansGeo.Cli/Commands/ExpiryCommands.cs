@@ -134,7 +134,7 @@ internal static class ExpiryCommands
 
     private static async Task ConfirmDeletionAsync(CliSession session, TableName table, (string, string?)[] filters)
     {
-        var count = (await CountCommand.CountAsync(session, table, filters, null))!.Root.GetProperty("count").GetInt64();
+        var count = (await CountCommand.CountAsync(session, table, filters, null))!.Json.GetProperty("count").GetInt64();
         var question = count == 1 ? $"1 row of {table} matches. Delete it?" : $"{count:N0} rows of {table} match. Delete them?";
         if (!await session.ConfirmAsync(question))
         {

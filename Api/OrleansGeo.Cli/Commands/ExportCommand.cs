@@ -49,15 +49,15 @@ internal static class ExportCommand
                     return;
                 }
 
-                var reply = await Patience.SendAsync(session, request);
-                foreach (var item in reply.Root.Items("rows"))
+                var reply = await session.RepeatAsync(request);
+                foreach (var item in reply.Json.Items("rows"))
                 {
                     writer.Write(ValuesOf(item.GetProperty("row"), schema));
                     count++;
                 }
 
                 progress.Show($"{count:N0} rows");
-                page = reply.Root.Has("next") ? reply.Root.Text("next") : null;
+                page = reply.Json.Has("next") ? reply.Json.Text("next") : null;
                 if (page is null)
                 {
                     writer.Complete();

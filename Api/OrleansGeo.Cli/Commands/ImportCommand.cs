@@ -81,7 +81,7 @@ internal static class ImportCommand
     private static async Task<TableSchema?> FindAsync(CliSession session, TableName name)
     {
         var tables = await session.SendAsync(RestRequest.Get(RestPath.Of("databases", name.Database, "tables")));
-        return tables.Root.Items("tables")
+        return tables.Json.Items("tables")
             .Where(table => table.Text("name") == name.Table || table.Items("formerNames").Any(former => former.ValueEquals(name.Table)))
             .Select(table => new TableSchema(name, table)).FirstOrDefault();
     }
@@ -108,9 +108,9 @@ internal static class ImportCommand
             return null;
         }
 
-        var created = await Patience.SendOnceAsync(session, request);
+        var created = await session.SendOnceAsync(request);
         session.Say($"{name} was created with the key {table.DescribeKey()}.");
-        return new(name, created.Root);
+        return new(name, created.Json);
     }
 
     // The file is read several times. Standard input and pipes cannot, so they are copied to a file that the system deletes.
@@ -250,8 +250,7 @@ internal static class ImportCommand
             await CountAsync(progress, () => _sent.Count == SentMax || _sent.Any(sent => sent.Batch.Rows.Overlaps(batch.Rows)));
             if (!IsStopped)
             {
-                _sent.Enqueue(new(batch, request, Patience.SendAsync(
-                    session, request, static reply => reply.Root.Items("results").Any(IsTemporary))));
+                _sent.Enqueue(new(batch, session.RepeatAsync(request with { IsBatch = true })));
             }
         }
 
@@ -279,13 +278,13 @@ internal static class ImportCommand
 
         private void Count(SentBatch sent, RestReply reply, ProgressLine progress)
         {
-            if (reply.Root.Items("results").FirstOrDefault(IsTemporary) is { ValueKind: not JsonValueKind.Undefined } open)
+            if (reply.FailedWrites.FirstOrDefault(static write => write.Problem.IsRetryable).Problem is { } open)
             {
                 // The row may be written. Only the same request, with its idempotency key, can repeat it without harm.
-                throw Problem.Of(open.GetProperty("problem"), sent.Request).ToException();
+                throw Failures.Of(open, reply.Request);
             }
 
-            foreach (var (result, line) in reply.Root.Items("results").Zip(sent.Batch.Lines))
+            foreach (var (result, line) in reply.Json.Items("results").Zip(sent.Batch.Lines))
             {
                 if (result.Has("problem"))
                 {
@@ -304,13 +303,11 @@ internal static class ImportCommand
             }
         }
 
-        private static bool IsTemporary(JsonElement result) => result.Has("problem") && result.GetProperty("problem").IsTrue("retryable");
-
         // With the session of the read, every version that this import writes is above the timestamp of the read.
         private bool IsEarlier(JsonElement result) =>
             HlcTimestamp.TryParse(begun.Header("Geo-Read-Timestamp"), out var began)
             && HlcTimestamp.TryParse(result.Text("version"), out var version) && version < began;
     }
 
-    private sealed record SentBatch(ImportBatch Batch, RestRequest Request, Task<RestReply> Reply);
+    private sealed record SentBatch(ImportBatch Batch, Task<RestReply> Reply);
 }

@@ -45,9 +45,9 @@ internal static class OperationCommands
         if (!session.Get(wait))
         {
             var begun = await session.AnswerAsync(change, root => Print(session.Output, root));
-            if (begun is not null && !session.IsJson && begun.Root.Text("state") == "running")
+            if (begun is not null && !session.IsJson && begun.Json.Text("state") == "running")
             {
-                session.Say($"{hint}: geo ops wait {begun.Root.Text("id")}");
+                session.Say($"{hint}: geo ops wait {begun.Json.Text("id")}");
             }
         }
         else if (await session.AnswerAsync(change, static _ => { }, isQuiet: true) is { } reply)
@@ -67,14 +67,14 @@ internal static class OperationCommands
 
     // The operation continues during an outage, and so does the wait.
     private static Task<RestReply> PollAsync(CliSession session, RestReply operation) =>
-        Patience.SendAsync(session, RestRequest.Get(PathOf(operation.Root.Text("id"))));
+        session.RepeatAsync(RestRequest.Get(PathOf(operation.Json.Text("id"))));
 
     private static async Task FollowAsync(CliSession session, RestReply reply)
     {
         using var progress = new ProgressLine(session.Host);
         while (true)
         {
-            var operation = reply.Root;
+            var operation = reply.Json;
             if (operation.Text("state") is "done" or "cancelled" or "failed")
             {
                 progress.Clear();
@@ -113,7 +113,7 @@ internal static class OperationCommands
 
                 table.WriteTo(session.Output, hasHeader: isFirst);
             });
-            page = reply is not null && reply.Root.Has("next") ? reply.Root.Text("next") : null;
+            page = reply is not null && reply.Json.Has("next") ? reply.Json.Text("next") : null;
         }
         while (page is not null);
     }

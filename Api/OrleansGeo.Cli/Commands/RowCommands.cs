@@ -108,13 +108,13 @@ internal sealed class RowCommands(CommandFactory cli, bool explains)
         }
 
         // An increment is a batch of one write, which has an outcome of its own.
-        var result = reply.Root.Items("results").FirstOrDefault();
+        var result = reply.Json.Items("results").FirstOrDefault();
         if (result.Has("problem"))
         {
-            throw Problem.Of(result.GetProperty("problem"), request).ToException();
+            throw Failures.Of(RestProblem.Of(result.GetProperty("problem")), request);
         }
 
-        if (row is { Transaction: not null, Operation: "read" } && !reply.Root.Items("reads").First().Has("row"))
+        if (row is { Transaction: not null, Operation: "read" } && !reply.Json.Items("reads").First().Has("row"))
         {
             throw new CommandFailedException(ExitCodes.Failed, $"{row.Table} has no such row in this transaction");
         }

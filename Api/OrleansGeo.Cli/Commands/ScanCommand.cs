@@ -43,7 +43,7 @@ internal static class ScanCommand
                 var request = RestRequest.Get(RestPath.WithQuery(path, [.. parameters, ("page", page)]))
                     .With("Geo-Consistency", read.Of(session, transaction));
                 var reply = await session.AnswerAsync(request, root => Print(session.Output, root, isFirst));
-                page = reply is not null && reply.Root.Has("next") ? reply.Root.Text("next") : null;
+                page = reply is not null && reply.Json.Has("next") ? reply.Json.Text("next") : null;
             }
             while (isAll && page is not null);
 

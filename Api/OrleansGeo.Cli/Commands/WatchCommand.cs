@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
 using OrleansGeo.Cli.Printing;
@@ -12,7 +11,8 @@ internal static class WatchCommand
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_silenceMax = TimeSpan.FromSeconds(45); // A node sends a sign of life every 15 s.
-    private static readonly RestRequest s_events = RestRequest.Get(RestPath.Of("events")).WithTimeout(s_silenceMax);
+    private static readonly RestRequest s_events =
+        new(HttpMethod.Get, RestPath.Of("events")) { Timeout = s_silenceMax, IsForStream = true };
 
     /// <summary>Creates <c>geo watch</c>.</summary>
     public static Command Make(CommandFactory cli) => cli.New(
@@ -21,23 +21,15 @@ internal static class WatchCommand
             while (!session.PrintsCurl(s_events))
             {
                 // A stream ends with its node. The next node that answers continues.
-                using var response = await Patience.RunAsync(
-                    session, () => session.OpenAsync(s_events),
-                    static response => response.StatusCode >= HttpStatusCode.InternalServerError);
-                if (!response.IsSuccessStatusCode)
-                {
-                    throw Problem.Of(response, await response.Content.ReadAsByteArrayAsync(session.Cancellation), s_events).ToException();
-                }
-
-                await PrintAsync(session, response);
+                await PrintAsync(session, await session.RepeatAsync(s_events));
                 await Task.Delay(s_pause, session.Host.Time, session.Cancellation);
             }
         });
 
-    private static async Task PrintAsync(CliSession session, HttpResponseMessage response)
+    private static async Task PrintAsync(CliSession session, RestReply reply)
     {
         var hasBegun = false;
-        await foreach (var item in ReadAsync(session, response))
+        await foreach (var item in ReadAsync(session, reply))
         {
             // The first sign of life tells which node answers.
             if (item.EventType == "alive" && hasBegun)
@@ -53,11 +45,11 @@ internal static class WatchCommand
         }
     }
 
-    private static async IAsyncEnumerable<SseItem<string>> ReadAsync(CliSession session, HttpResponseMessage response)
+    private static async IAsyncEnumerable<SseItem<string>> ReadAsync(CliSession session, RestReply reply)
     {
         using var silence = new CancellationTokenSource(s_silenceMax, session.Host.Time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(session.Cancellation, silence.Token);
-        await using var stream = await response.Content.ReadAsStreamAsync(session.Cancellation);
+        await using var stream = reply.Stream!;
         await using var items = SseParser.Create(stream).EnumerateAsync(stop.Token).GetAsyncEnumerator(stop.Token);
         while (await HasNextAsync(session, items))
         {

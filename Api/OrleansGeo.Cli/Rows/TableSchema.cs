@@ -55,7 +55,7 @@ internal sealed class TableSchema
 
     /// <summary>Asks the cluster for the columns of a table.</summary>
     public static async Task<TableSchema> ReadAsync(CliSession session, TableName name) =>
-        new(name, (await session.SendAsync(RestRequest.Get(name.Path()))).Root);
+        new(name, (await session.SendAsync(RestRequest.Get(name.Path()))).Json);
 
     /// <summary>Returns a column by its name or a former one; null if the table has none.</summary>
     public Column? Find(string name) => _byName.GetValueOrDefault(name)

@@ -1,35 +1,16 @@
-using System.Net;
-using System.Net.Http.Headers;
-using System.Text.Json;
+using OrleansGeo.Requests;
+using OrleansGeo.Rest;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Client.Endpoints;
 
-/// <summary>The outcome of sending a request to an endpoint. Closed.</summary>
-internal abstract record Delivery
-{
-    private Delivery()
-    {
-    }
-
-    /// <summary>The node executed the request.</summary>
-    public sealed record Answered(byte[] Answer) : Delivery;
-
-    /// <summary>The endpoint refused the request, and another endpoint would do the same.</summary>
-    public sealed record Refused(GeoError Error) : Delivery;
-
-    /// <summary>There is no answer. If the request was not sent, it was certainly not executed.</summary>
-    public sealed record Failed(string Why, bool IsSent) : Delivery;
-}
-
 /// <summary>Sends requests to one endpoint.</summary>
 internal sealed class HttpEndpoint(Uri address, HttpGeoStoreOptions options, Func<HttpClient> http, TimeProvider time)
 {
-    private const int LongBodyBytes = 1024 * 1024;
+    private readonly RestClient _client = new(http, options.AnswerTimeout, options.ApiKey);
 
-    private static readonly MediaTypeHeaderValue s_mediaType = new(StoreWire.MediaType);
-
-    private readonly AuthenticationHeaderValue? _key = options.ApiKey is { } key ? new("Bearer", key) : null;
+    // The checks of health need no key.
+    private readonly RestClient _checks = new(http, options.AnswerTimeout, null);
     private readonly Lock _lock = new();
     private Task<bool> _alive = Task.FromResult(true);
 
@@ -40,10 +21,11 @@ internal sealed class HttpEndpoint(Uri address, HttpGeoStoreOptions options, Fun
     public static Uri AddressOf(Uri given) => given.AbsolutePath.EndsWith('/') ? given : new(given.AbsoluteUri + "/");
 
     /// <summary>Sends a request. Never throws.</summary>
-    public async Task<Delivery> SendAsync(StoreArea area, byte[] request, CancellationToken cancellation)
+    public async Task<RestReply> SendAsync(StoreArea area, byte[] body, CancellationToken cancellation)
     {
+        var request = RestRequest.Post($"/{StoreWire.HttpPath}{StoreWire.NameOf(area)}") with { Binary = (StoreWire.MediaType, body) };
         using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var sending = PostAsync(area, request, abandoned.Token);
+        var sending = SendAsync(_client, request, abandoned.Token);
         while (true)
         {
             try
@@ -59,8 +41,8 @@ internal sealed class HttpEndpoint(Uri address, HttpGeoStoreOptions options, Fun
                     // The answer, or the reason why there is none, may have arrived meanwhile.
                     await abandoned.CancelAsync();
                     var last = await sending;
-                    return last is Delivery.Failed { IsSent: true }
-                        ? new Delivery.Failed($"did not answer within {options.AnswerTimeout.TotalSeconds * 2} s", IsSent: true)
+                    return last is { Status: 0, IsSent: true }
+                        ? new(Address, request, $"did not answer within {options.AnswerTimeout.TotalSeconds * 2} s", isSent: true)
                         : last;
                 }
             }
@@ -71,7 +53,7 @@ internal sealed class HttpEndpoint(Uri address, HttpGeoStoreOptions options, Fun
     public async Task<TimeSpan?> ProbeAsync(CancellationToken cancellation)
     {
         var began = time.GetTimestamp();
-        return await AskAsync("readyz", cancellation) is HttpStatusCode.OK ? time.GetElapsedTime(began) : null;
+        return await SendAsync(_checks, RestRequest.Get("/readyz"), cancellation) is { Status: 200 } ? time.GetElapsedTime(began) : null;
     }
 
     // Many requests can wait at the same time. They share one check.
@@ -86,109 +68,19 @@ internal sealed class HttpEndpoint(Uri address, HttpGeoStoreOptions options, Fun
     private async Task<bool> AskWhetherAliveAsync()
     {
         using var timeout = new CancellationTokenSource(options.AnswerTimeout, time);
-        return await AskAsync("livez", timeout.Token) is not null;
+        return await SendAsync(_checks, RestRequest.Get("/livez"), timeout.Token) is { Status: not 0 };
     }
 
-    private async Task<HttpStatusCode?> AskAsync(string path, CancellationToken cancellation)
+    // The callers measure their timeouts on the clock of the store.
+    private async Task<RestReply> SendAsync(RestClient client, RestRequest request, CancellationToken cancellation)
     {
         try
         {
-            using var answer = await http().GetAsync(new Uri(Address, path), cancellation);
-            return answer.StatusCode;
+            return await client.SendAsync(Address, request with { Timeout = Timeout.InfiniteTimeSpan }, cancellation);
         }
-        catch (Exception)
+        catch (OperationCanceledException)
         {
-            // The cause does not matter: whatever it is, requests would fail too.
-            return null;
-        }
-    }
-
-    private async Task<Delivery> PostAsync(StoreArea area, byte[] request, CancellationToken cancellation)
-    {
-        using var content = new RequestContent(request) { Headers = { ContentType = s_mediaType } };
-        try
-        {
-            using var message = new HttpRequestMessage(HttpMethod.Post, new Uri(Address, StoreWire.HttpPath + StoreWire.NameOf(area)));
-            message.Content = content;
-            message.Headers.Authorization = _key;
-
-            // A node that refuses a request closes the connection while a long body is still being sent, and its answer could be lost.
-            message.Headers.ExpectContinue = request.Length > LongBodyBytes;
-            using var response = await http().SendAsync(message, cancellation);
-            var body = await response.Content.ReadAsByteArrayAsync(cancellation);
-            return response.StatusCode == HttpStatusCode.OK && s_mediaType.Equals(response.Content.Headers.ContentType)
-                ? new Delivery.Answered(body)
-                : RefusalOf(response, body);
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            return new Delivery.Failed("did not answer before the request was cancelled", IsSent: true);
-        }
-        catch (Exception failure)
-        {
-            // The program can add handlers to the HTTP client, and these can throw any exception.
-            return new Delivery.Failed((failure.InnerException ?? failure).Message, content.IsSent);
-        }
-    }
-
-    private Delivery RefusalOf(HttpResponseMessage response, byte[] body)
-    {
-        var status = (int)response.StatusCode;
-        var problem = ProblemIn(response, body);
-        var detail = problem?.Detail ?? $"the answer has status {status} and is not from OrleansGeo";
-        return status >= 500
-            ? new Delivery.Failed(detail, IsSent: true)
-            : new Delivery.Refused(new(
-                response.StatusCode switch
-                {
-                    HttpStatusCode.TooManyRequests => GeoErrorKind.Overloaded,
-                    HttpStatusCode.RequestTimeout => GeoErrorKind.DeadlineExceeded,
-                    HttpStatusCode.RequestEntityTooLarge => GeoErrorKind.TooLarge,
-                    _ => GeoErrorKind.Invalid,
-                },
-                problem?.Code ?? "unexpected-answer",
-                $"{Address}: {detail}",
-                problem?.Field,
-                problem?.RetryAfterMs));
-    }
-
-    private static Problem? ProblemIn(HttpResponseMessage response, byte[] body)
-    {
-        if (response.Content.Headers.ContentType?.MediaType != "application/problem+json")
-        {
-            return null;
-        }
-
-        try
-        {
-            return JsonSerializer.Deserialize(body, ProblemJson.Default.Problem);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>The body of a request. It records whether any of it may have been sent.</summary>
-    private sealed class RequestContent(byte[] bytes) : HttpContent
-    {
-        private volatile bool _isSent;
-
-        public bool IsSent => _isSent;
-
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
-            SerializeToStreamAsync(stream, context, CancellationToken.None);
-
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
-        {
-            _isSent = true;
-            return stream.WriteAsync(bytes, cancellationToken).AsTask();
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = bytes.Length;
-            return true;
+            return new(Address, request, "did not answer before the request was cancelled", isSent: true);
         }
     }
 }

@@ -73,6 +73,51 @@ public sealed class PreparedAnswerTests
         Assert.Equal([true, true, false], keys.Select(key => key == keys.First()));
     }
 
+    [Theory]
+    [InlineData(503, "quorum-unavailable")]
+    [InlineData(422, "goal-cannot-be-met")]
+    public async Task Later_refusal_does_not_hide_an_unknown_outcome(int status, string code)
+    {
+        var requests = 0;
+        await using var node = await PreparedNode.StartAsync(http => Interlocked.Increment(ref requests) == 1
+            ? RefuseAsync(http, 504, "commit-outcome-unknown")
+            : RefuseAsync(http, status, code));
+        using var geo = new Geo(node.Url) { Time = new FastTime() };
+        var errors = await geo.FailAsync(ExitCodes.Failed, "db", "create", "shop", "us-east1");
+        Assert.Contains("geo: commit-outcome-unknown\n", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Refusal_by_the_next_node_does_not_hide_a_lost_answer()
+    {
+        await using var lost = await PreparedNode.StartAsync(static http =>
+        {
+            http.Abort();
+            return Task.CompletedTask;
+        });
+        await using var next = await PreparedNode.StartAsync(static http => RefuseAsync(http, 503, "quorum-unavailable"));
+        using var geo = new Geo(url: null);
+        var errors = await geo.FailAsync(
+            ExitCodes.NoAnswer, "row", "delete", "shop.t", "a", "--idempotency-key", "k", "--url", lost.Url, "--url", next.Url);
+        Assert.Contains($"may have taken effect, but no answer came from {lost.Url}", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Write_without_a_key_is_sent_once_when_its_answer_is_lost()
+    {
+        var requests = 0;
+        await using var node = await PreparedNode.StartAsync(http =>
+        {
+            Interlocked.Increment(ref requests);
+            http.Abort();
+            return Task.CompletedTask;
+        });
+        using var geo = new Geo(url: null);
+        var errors = await geo.FailAsync(ExitCodes.NoAnswer, "row", "delete", "shop.t", "a", "--url", node.Url, "--url", $"{node.Url}/b");
+        Assert.Contains("may have taken effect", errors, StringComparison.Ordinal);
+        Assert.Equal(1, requests);
+    }
+
     [Fact]
     public async Task Advice_for_a_missing_table_never_lacks_the_database()
     {
@@ -205,6 +250,12 @@ public sealed class PreparedAnswerTests
         await using var node = await PreparedNode.StartAsync(static _ => Databases);
         using var geo = new Geo(node.Url) { Time = new HandTime() }; // A completion that takes longer than a second is empty.
         Assert.Equal("shop\n", await geo.OkAsync("complete", "geo db show "));
+    }
+
+    private static Task RefuseAsync(HttpContext http, int status, string code)
+    {
+        (http.Response.StatusCode, http.Response.ContentType) = (status, "application/problem+json");
+        return http.Response.WriteAsync($$"""{"code":"{{code}}","detail":"{{code}}"}""", http.RequestAborted);
     }
 
     private static string Event(string kind, string text) =>

@@ -186,6 +186,20 @@ public sealed class ImportEndpointTests
         }
     }
 
+    [Theory]
+    [InlineData(GeoErrorKind.OutcomeUnknown, 504, 2)]
+    [InlineData(GeoErrorKind.QuorumUnavailable, 507, 2)]
+    [InlineData(GeoErrorKind.StorageFull, 507, 1)]
+    public async Task Full_disk_stops_an_import_without_hiding_an_unknown_outcome(GeoErrorKind first, int status, int attempts)
+    {
+        var calls = 0;
+        await using var api = await FileApi.StartAsync(nameof(IGeoStore.WriteRowsAsync), (_, _) => Task.FromResult(
+            new GeoResult<Listing<GeoResult<WriteResult>>>(
+                null, new(++calls == 1 ? first : GeoErrorKind.StorageFull, "code", "detail"), ResponseMeta.Local())));
+        var reply = await api.ImportAsync("city", "name,pop\nRome,1\n");
+        Assert.Equal((status, attempts), (reply.Status, calls));
+    }
+
     [Fact]
     public async Task Import_with_an_unknown_outcome_stops_and_its_repetition_counts_once()
     {

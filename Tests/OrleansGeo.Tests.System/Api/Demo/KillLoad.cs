@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using OrleansGeo.Demo;
+using OrleansGeo.Rest;
 
 namespace OrleansGeo.Tests.Api.Demo;
 
@@ -84,7 +85,7 @@ internal sealed class KillLoad(DemoClient client)
     {
         for (string? page = ""; page is not null;)
         {
-            var reply = await client.InsistAsync(HttpMethod.Get, node, $"{table}/rows?limit=1000{page}", null, Cancellation);
+            var reply = await client.RepeatAsync(HttpMethod.Get, node, $"{table}/rows?limit=1000{page}", null, Cancellation);
             foreach (var row in reply.Json.GetProperty("rows").EnumerateArray())
             {
                 found.Add((table, row.GetProperty("key")[0].GetString()!), row.GetProperty("row").GetProperty("n").GetInt64());

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using OrleansGeo.Demo;
+using OrleansGeo.Rest;
 using OrleansGeo.Simulation.Checkers;
 
 namespace OrleansGeo.Tests.Orleans.Nine;

@@ -184,7 +184,7 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
         $"{table} has a leader",
         async () =>
         {
-            var reply = await client.InsistAsync(HttpMethod.Get, Url, "/v1/ranges", null, stop);
+            var reply = await client.RepeatAsync(HttpMethod.Get, Url, "/v1/ranges", null, stop);
             var range = reply.Json.GetProperty("ranges").EnumerateArray().Single(range => range.GetProperty("table").GetString() == table);
             return Silos.FirstOrDefault(slot => slot.Settings.Name == range.GetProperty("leaseholder").GetString());
         },

@@ -7,6 +7,7 @@ using Orleans.Hosting;
 using OrleansGeo.Clustering;
 using OrleansGeo.Demo;
 using OrleansGeo.Grains;
+using OrleansGeo.Rest;
 using OrleansGeo.Sdk;
 using OrleansGeo.Silo;
 using OrleansGeo.Tables;

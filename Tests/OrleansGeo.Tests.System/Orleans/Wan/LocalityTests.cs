@@ -1,4 +1,5 @@
 using OrleansGeo.Demo;
+using OrleansGeo.Rest;
 using OrleansGeo.Tests.Api.Demo;
 
 namespace OrleansGeo.Tests.Orleans.Wan;
@@ -20,7 +21,7 @@ public sealed class LocalityTests
         var shop = new Shop(client, silos.Url);
         await shop.OpenAsync(silos.Nodes[0].Region, [.. silos.Nodes.Select(static node => node.Region).Distinct()]);
 
-        await shop.InsistAsync(HttpMethod.Put, silos.Url, $"{Tables}/rates/rows/eur", """{"v":1}""");
+        await shop.RepeatAsync(HttpMethod.Put, silos.Url, $"{Tables}/rates/rows/eur", """{"v":1}""");
         foreach (var node in silos.Nodes)
         {
             await shop.IsServedInAsync(node.Region, node, "rates/rows/eur");
@@ -29,13 +30,13 @@ public sealed class LocalityTests
         foreach (var node in silos.Nodes.DistinctBy(static node => node.Region))
         {
             var row = $"users/rows/{node.Name}";
-            await shop.InsistAsync(HttpMethod.Put, node.Address, $"{Tables}/{row}", """{"v":1}""");
+            await shop.RepeatAsync(HttpMethod.Put, node.Address, $"{Tables}/{row}", """{"v":1}""");
             var read = await shop.IsServedInAsync(node.Region, node, row);
             Assert.Equal(node.Region, read.Json.GetProperty("region").GetString());
         }
 
         var (home, other) = (silos.Nodes[0], silos.Nodes[^1]);
-        await shop.InsistAsync(HttpMethod.Put, home.Address, $"{Tables}/orders/rows/a", """{"v":1}""");
+        await shop.RepeatAsync(HttpMethod.Put, home.Address, $"{Tables}/orders/rows/a", """{"v":1}""");
         await shop.IsServedInAsync(home.Region, other, "orders/rows/a");
         await shop.MoveAsync("orders", $$$"""{"locality":{"type":"regional","region":"{{{other.Region}}}"}}""");
         var moved = await shop.IsServedInAsync(other.Region, home, "orders/rows/a");
@@ -67,26 +68,26 @@ public sealed class LocalityTests
             }
         }
 
-        public Task<DemoReply> InsistAsync(HttpMethod method, Uri node, string path, string? json) =>
-            client.InsistAsync(method, node, path, json, Cancellation);
+        public Task<RestReply> RepeatAsync(HttpMethod method, Uri node, string path, string? json) =>
+            client.RepeatAsync(method, node, path, json, Cancellation);
 
         /// <summary>
         /// Reads a row through a node until a node of the region answers, because replicas and leases need some time to move.
         /// </summary>
-        public Task<DemoReply> IsServedInAsync(string region, OutageNode node, string row) => Eventually.GetAsync(
+        public Task<RestReply> IsServedInAsync(string region, OutageNode node, string row) => Eventually.GetAsync(
             $"{region} serves {row} to {node.Name}",
-            () => InsistAsync(HttpMethod.Get, node.Address, $"{Tables}/{row}", null),
+            () => RepeatAsync(HttpMethod.Get, node.Address, $"{Tables}/{row}", null),
             read => read.ServedBy!.EndsWith($";region={region}", StringComparison.Ordinal));
 
         /// <summary>Changes the locality of a table and waits until its data has moved.</summary>
         public async Task MoveAsync(string table, string change)
         {
-            var begun = await InsistAsync(HttpMethod.Patch, url, $"{Tables}/{table}", change);
+            var begun = await RepeatAsync(HttpMethod.Patch, url, $"{Tables}/{table}", change);
             Assert.Equal(202, begun.Status);
             var operation = $"/v1/operations/{begun.Json.GetProperty("id").GetString()}";
             await Eventually.GetAsync(
                 $"{table} has moved",
-                () => InsistAsync(HttpMethod.Get, url, operation, null),
+                () => RepeatAsync(HttpMethod.Get, url, operation, null),
                 static reply => reply.Json.GetProperty("state").GetString() == "done");
         }
     }

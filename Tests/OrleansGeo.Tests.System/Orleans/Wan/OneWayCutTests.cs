@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using OrleansGeo.Demo;
+using OrleansGeo.Rest;
 using OrleansGeo.Tests.Api.Demo;
 using OrleansGeo.Tests.Orleans.Nine;
 
@@ -118,21 +119,21 @@ public sealed class OneWayCutTests
         public string Name => node.Name;
 
         /// <summary>The last response.</summary>
-        public DemoReply? Last { get; private set; }
+        public RestReply? Last { get; private set; }
 
         private string Row => $"{Rows}/own-{node.Name}";
 
-        public Task<DemoReply> GetAsync() => AskAsync(HttpMethod.Get, Row, null);
+        public Task<RestReply> GetAsync() => AskAsync(HttpMethod.Get, Row, null);
 
-        public Task<DemoReply> PutAsync(string value) => AskAsync(HttpMethod.Put, Row, $$"""{"v":"{{value}}"}""");
+        public Task<RestReply> PutAsync(string value) => AskAsync(HttpMethod.Put, Row, $$"""{"v":"{{value}}"}""");
 
         /// <summary>Reads local data of any age.</summary>
-        public Task<DemoReply> StaleAsync(Caller row) =>
+        public Task<RestReply> StaleAsync(Caller row) =>
             AskAsync(HttpMethod.Get, row.Row, null, ("Geo-Consistency", "bounded;max-ms=3600000;local-only"));
 
-        public bool IsServedAtHome(DemoReply reply) => reply.ServedBy!.EndsWith($";region={home}", StringComparison.Ordinal);
+        public bool IsServedAtHome(RestReply reply) => reply.ServedBy!.EndsWith($";region={home}", StringComparison.Ordinal);
 
-        private async Task<DemoReply> AskAsync(
+        private async Task<RestReply> AskAsync(
             HttpMethod method, string path, string? json, params (string Name, string Value)[] headers) =>
             Last = await client.SendAsync(method, node.Address, path, json, s_timeout, Cancellation, headers);
     }
