@@ -19,7 +19,7 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
 
     private readonly DemoOptions _options;
     private readonly DemoBackups _backups;
-    private readonly Action<string> _tell;
+    private readonly Action<string> _log;
     private readonly DemoSilos _silos;
     private readonly DemoData? _data;
     private readonly SemaphoreSlim _changeLock = new(1);
@@ -27,10 +27,10 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
 
     /// <summary>Prepares a demo; nothing runs yet. The callback shows the user a message about a node.</summary>
     /// <exception cref="DemoRefusedException">The data directory cannot be used.</exception>
-    public DemoCluster(DemoOptions options, Action<string> tell)
+    public DemoCluster(DemoOptions options, Action<string> log)
     {
         _options = options;
-        _tell = tell;
+        _log = log;
         ImmutableArray<NodeRecord> records = [.. WanTopology.Demo.Nodes.Select(RecordOf)];
         var folder = options.Data is null ? null : Path.GetFullPath(options.Data);
         _data = folder is null ? null : new(folder);
@@ -41,7 +41,7 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
             static node => node.Id, static node => new NodeMetrics(node.Name, node.Region, node.Zone, scope: new()));
         _silos = new(
             new(identity.ClusterId, identity.TokenSecret, records), folder, node => OptionsOf(node, options), node => metrics[node.Id],
-            this, new SiloLog(tell), Unhandled);
+            this, new SiloLog(log), Unhandled);
         Nodes =
         [
             .. records.Select(node => new DemoNode(_silos[node.Id], metrics[node.Id], options.Bind, options.HttpPort + node.Id.Value)),
@@ -179,7 +179,7 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
     // The node's own scheduler makes this call, and a crash waits for that scheduler. So crash the node on another thread.
     void ISiloEvents.Failed(DemoSilo silo, Exception reason)
     {
-        _tell($"{silo.Record.Name} stopped itself: {reason.Message}");
+        _log($"{silo.Record.Name} stopped itself: {reason.Message}");
         ThreadPool.QueueUserWorkItem(_ => _ = CrashAsync([NodeOf(silo)]));
     }
 
@@ -195,7 +195,7 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
             return;
         }
 
-        _tell($"{node.Record.Name} was declared dead by the other silos and restarts.");
+        _log($"{node.Record.Name} was declared dead by the other silos and restarts.");
         node.Silence();
         node.Silo.Crash();
         await StartUntilRunningAsync(node);
@@ -246,5 +246,5 @@ public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
         new(node.Id, node.Id.ToString(), node.Region, node.Zone,
             $"http://{new System.Net.IPEndPoint(_options.Bind, _options.HttpPort + node.Id.Value)}");
 
-    private void Unhandled(Exception bug) => _tell($"unhandled exception, which is a bug: {bug}");
+    private void Unhandled(Exception bug) => _log($"unhandled exception, which is a bug: {bug}");
 }

@@ -31,14 +31,14 @@ public sealed class DemoHost : IAsyncDisposable
 
     /// <summary>Starts the demo. When this returns, the ports are open and the nodes are getting ready.</summary>
     /// <exception cref="DemoRefusedException">A port is taken or the data cannot be used; nothing is left running.</exception>
-    public static async Task<DemoHost> StartAsync(DemoOptions options, Action<string> tell)
+    public static async Task<DemoHost> StartAsync(DemoOptions options, Action<string> log)
     {
         var listener = HttpPort.Bind(options.Bind, options.HttpPort);
         DemoHost? host = null;
         try
         {
             var address = new IPEndPoint(options.Bind.Equals(IPAddress.Any) ? IPAddress.Loopback : options.Bind, options.HttpPort);
-            host = new(new(options, tell), new($"http://{address}"), OtlpExport.Start(options.OtlpEndpoint, $"demo-{options.HttpPort}"));
+            host = new(new(options, log), new($"http://{address}"), OtlpExport.Start(options.OtlpEndpoint, $"demo-{options.HttpPort}"));
             await host.Cluster.StartAsync();
             host._loadBalancer = await DemoLoadBalancer.StartAsync(host.Cluster, options, listener);
             return host;

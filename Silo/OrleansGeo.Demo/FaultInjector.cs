@@ -115,7 +115,7 @@ public sealed class FaultInjector(DemoCluster cluster)
         Fault.Crash crash => $"{Names(crash.Nodes)} crashed",
         Fault.Restart restart => $"{Names(restart.Nodes)} started again",
         Fault.Pause pause => $"{pause.Node.Record.Name} was paused",
-        Fault.Partition partition => $"{Say.List(partition.Regions)} lost the connection to the other regions",
+        Fault.Partition partition => $"{Display.List(partition.Regions)} lost the connection to the other regions",
         Fault.Clock clock => $"The clock of {clock.Node.Record.Name} was changed",
         _ => "A fault was injected",
     };
@@ -125,7 +125,7 @@ public sealed class FaultInjector(DemoCluster cluster)
     {
         var regions = nodes.Select(static node => node.Record.Region).Distinct(StringComparer.Ordinal).ToArray();
         var isWhole = cluster.Nodes.Count(node => regions.Contains(node.Record.Region, StringComparer.Ordinal)) == nodes.Count;
-        return Say.List(isWhole ? regions : nodes.Select(static node => node.Record.Name));
+        return Display.List(isWhole ? regions : nodes.Select(static node => node.Record.Name));
     }
 
     private void Wake(IReadOnlyList<DemoNode> nodes)

@@ -28,7 +28,7 @@ public static class IsoLoad
         await output.ProgressAsync(
             "writing from three regions", rows.Length,
             done => Task.WhenAll(nodes.Select((node, i) => WriteAsync(client, node, shares[i], done, stop))));
-        Tell(output, "written", rows.Length, began);
+        PrintRate(output, "written", rows.Length, began);
 
         began = Stopwatch.GetTimestamp();
         var mismatches = 0;
@@ -41,7 +41,7 @@ public static class IsoLoad
                     output.Line($"  differs from what was written: {row.Table} {row.Path}");
                 },
                 stop))));
-        Tell(output, "read back", rows.Length, began);
+        PrintRate(output, "read back", rows.Length, began);
         output.Line($"{mismatches} mismatches.");
         return mismatches == 0;
     }
@@ -92,7 +92,7 @@ public static class IsoLoad
         });
     }
 
-    private static void Tell(DemoOutput output, string what, int rows, long began)
+    private static void PrintRate(DemoOutput output, string what, int rows, long began)
     {
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
         output.Line($"{rows} rows {what} in {seconds:F1} s, {rows / seconds:F0} rows/s.");

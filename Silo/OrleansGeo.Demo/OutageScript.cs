@@ -45,7 +45,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
         await Task.Delay(s_faultTime, stop);
 
         // On a busy machine the recovery can take longer. The report shows how long.
-        for (var from = _clock.Now; clients.Any(IsAnyStuck) && _clock.Now - from < stage.Patience;)
+        for (var from = _clock.Now; clients.Any(IsAnyStuck) && _clock.Now - from < stage.RecoveryTimeout;)
         {
             await Task.Delay(20, stop);
         }
@@ -57,7 +57,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
 
         var lost = await Task.WhenAll(clients.Select(each => LostAsync(each, clients, stop)));
         Report(clients, outages, lost, healed);
-        return Judge(clients, outages, lost);
+        return CheckResults(clients, outages, lost);
     }
 
     private async Task<OutageScene> PrepareAsync(CancellationToken stop)
@@ -144,7 +144,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
     {
         output.Line("Now everything is repaired.");
         var from = _clock.Now;
-        await stage.MendAsync(stop);
+        await stage.RepairAsync(stop);
         await UntilAsync(
             () => clients.All(each => each.Loops.All(loop => loop.Meter.HasAcknowledgedSince(from))),
             "Some clients were not served again",
@@ -198,7 +198,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
         output.Line($"After the repair, all clients were served again within {healed.TotalSeconds:F2} s.");
     }
 
-    private bool Judge(ImmutableArray<OutageClient> clients, (TimeSpan Longest, bool IsOpen)[][] outages, int[] lost)
+    private bool CheckResults(ImmutableArray<OutageClient> clients, (TimeSpan Longest, bool IsOpen)[][] outages, int[] lost)
     {
         var complaints = new List<string>();
         for (var i = 0; i < clients.Length; i++)
@@ -236,9 +236,9 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
     {
         for (var from = _clock.Now; !condition(); await Task.Delay(20, stop))
         {
-            if (_clock.Now - from > stage.Patience)
+            if (_clock.Now - from > stage.RecoveryTimeout)
             {
-                throw new DemoFailedException($"{failure} within {stage.Patience.TotalSeconds:F0} s.");
+                throw new DemoFailedException($"{failure} within {stage.RecoveryTimeout.TotalSeconds:F0} s.");
             }
         }
     }

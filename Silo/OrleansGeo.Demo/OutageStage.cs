@@ -50,13 +50,13 @@ public interface IOutageStage
     Uri Url { get; }
 
     /// <summary>The maximum time until all clients are served again after a repair.</summary>
-    TimeSpan Patience { get; }
+    TimeSpan RecoveryTimeout { get; }
 
     /// <summary>Injects a fault. Returns when it has taken effect.</summary>
     Task BreakAsync(OutageFault fault, CancellationToken stop);
 
     /// <summary>Repairs all faults.</summary>
-    Task MendAsync(CancellationToken stop);
+    Task RepairAsync(CancellationToken stop);
 }
 
 /// <summary>The demo as a cluster in which faults are injected. Each request is shown as a curl command.</summary>
@@ -72,7 +72,7 @@ public sealed class DemoStage(DemoHost host, DemoClient client, DemoOutput outpu
 
     public Uri Url => host.Url;
 
-    public TimeSpan Patience { get; } = TimeSpan.FromSeconds(30);
+    public TimeSpan RecoveryTimeout { get; } = TimeSpan.FromSeconds(30);
 
     public async Task BreakAsync(OutageFault fault, CancellationToken stop)
     {
@@ -83,7 +83,7 @@ public sealed class DemoStage(DemoHost host, DemoClient client, DemoOutput outpu
         }
     }
 
-    public async Task MendAsync(CancellationToken stop)
+    public async Task RepairAsync(CancellationToken stop)
     {
         Show(HttpMethod.Delete, null);
         await client.RepeatAsync(HttpMethod.Delete, Url, FaultInjector.Path, null, stop);

@@ -72,8 +72,8 @@ public sealed class TourScript(IOutageStage stage, DemoClient client, DemoOutput
         }
 
         output.Line("Now everything is repaired.");
-        await stage.MendAsync(stop);
-        return Judge(loops.Where(loop => !loop.Meter.HasAcknowledgedSince(died)), lost);
+        await stage.RepairAsync(stop);
+        return CheckResults(loops.Where(loop => !loop.Meter.HasAcknowledgedSince(died)), lost);
     }
 
     private long Next(long many) => Interlocked.Add(ref _made, many) - many;
@@ -151,7 +151,7 @@ public sealed class TourScript(IOutageStage stage, DemoClient client, DemoOutput
         output.Line();
     }
 
-    private bool Judge(IEnumerable<TourLoop> stuck, int lost)
+    private bool CheckResults(IEnumerable<TourLoop> stuck, int lost)
     {
         var complaints = stuck.Select(static loop => $"{loop.Step.What}, {loop.Step.Table}, in {loop.Region} did not recover").ToList();
         complaints.AddRange(lost == 0 ? [] : [$"{lost} acknowledged writes are LOST"]);

@@ -35,7 +35,7 @@ internal sealed class FaultSequence(DemoClient client, Uri url, Prng prng, Actio
                     Faults++;
                     await client.RepeatAsync(HttpMethod.Post, url, FaultInjector.Path, fault, stop);
                     await Task.Delay((int)prng.Between(BrokenMsMin, BrokenMsMax), stop);
-                    await MendAsync(stop);
+                    await RepairAsync(stop);
                 }
             }
         }
@@ -46,7 +46,7 @@ internal sealed class FaultSequence(DemoClient client, Uri url, Prng prng, Actio
     }
 
     /// <summary>Heals all faults.</summary>
-    public Task MendAsync(CancellationToken stop) => client.RepeatAsync(HttpMethod.Delete, url, FaultInjector.Path, null, stop);
+    public Task RepairAsync(CancellationToken stop) => client.RepeatAsync(HttpMethod.Delete, url, FaultInjector.Path, null, stop);
 
     private IEnumerable<string> Draw()
     {

@@ -83,13 +83,13 @@ public sealed class TrialRun
             site.IsOver = true;
         }
 
-        await faults.MendAsync(CancellationToken.None);
+        await faults.RepairAsync(CancellationToken.None);
         await clients;
         _tell($"{NowMicros() / 1e6,6:F1} s  all {faults.Faults} faults are healed");
         var isGood = true;
         foreach (var (trial, _) in _trials)
         {
-            var wrong = await trial.JudgeAsync();
+            var wrong = await trial.CheckAsync();
             isGood &= wrong is null;
             int Count(TransactionOutcome outcome) => trial.Transactions.Count(transaction => transaction.Outcome == outcome);
             _tell($"{trial.Name,-15} {Count(TransactionOutcome.Committed),6} committed {Count(TransactionOutcome.Aborted),5} not made "

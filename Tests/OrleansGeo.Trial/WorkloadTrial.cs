@@ -40,7 +40,7 @@ internal sealed class WorkloadTrial(TransactionWorkload workload, TrialSite site
     }));
 
     /// <summary>Reads the final state after all faults are healed, and checks the history. Returns the errors, or null.</summary>
-    public async Task<string?> JudgeAsync()
+    public async Task<string?> CheckAsync()
     {
         site.IsOver = false;
         var client = ClientOf(Clients + 1);

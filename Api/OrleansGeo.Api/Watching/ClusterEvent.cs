@@ -29,7 +29,7 @@ public static class ClusterChanges
             .GroupBy(static node => node.Standing, static node => node.Name, StringComparer.Ordinal);
         foreach (var group in changed)
         {
-            var names = Say.List(group);
+            var names = Display.List(group);
             var one = group.Count() == 1;
             yield return new(after.At, "nodes", group.Key switch
             {
@@ -75,12 +75,13 @@ public static class ClusterChanges
             .Where(operation => !old.TryGetValue(operation.Id, out var was) || was != operation.State)
             .Select(operation => new ClusterEvent(
                 after.At, "operation",
-                $"{operation.State.ToString().ToLowerInvariant()}: {Say.Operation(operation)} ({operation.Table ?? operation.Database})"));
+                $"{operation.State.ToString().ToLowerInvariant()}: {Display.Operation(operation)} "
+                    + $"({operation.Table ?? operation.Database})"));
     }
 
     private static string Tables(IEnumerable<RangeInfo> ranges)
     {
-        var names = ranges.Select(static range => Say.Table(range.Table)).Distinct(StringComparer.Ordinal).ToArray();
-        return names.Length <= TablesNamedMax ? Say.List(names) : $"{names[0]}, {names[1]} and {names.Length - 2} more tables";
+        var names = ranges.Select(static range => Display.Table(range.Table)).Distinct(StringComparer.Ordinal).ToArray();
+        return names.Length <= TablesNamedMax ? Display.List(names) : $"{names[0]}, {names[1]} and {names.Length - 2} more tables";
     }
 }

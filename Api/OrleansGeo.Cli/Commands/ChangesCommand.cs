@@ -66,7 +66,7 @@ internal static class ChangesCommand
         catch (Exception ended) when (ended is HttpIOException or HttpRequestException or OperationCanceledException or JsonException)
         {
             session.Cancellation.ThrowIfCancellationRequested();
-            session.Say("The node does not answer any more; continuing after the last event.");
+            session.WriteMessage("The node does not answer any more; continuing after the last event.");
             return false;
         }
     }

@@ -34,7 +34,7 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     public T? Get<T>(Option<T> option) => parsed.GetValue(option);
 
     /// <summary>Prints a message for users to standard error, separate from the data.</summary>
-    public void Say(string message) => host.Error.WriteLine(message);
+    public void WriteMessage(string message) => host.Error.WriteLine(message);
 
     /// <summary>Asks a question on the terminal, and returns whether the answer is yes.</summary>
     public async Task<bool> ConfirmAsync(string question)
@@ -68,7 +68,7 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
             if (!isRepeated && reply is { Status: 504, Problem: { } problem })
             {
                 isRepeated = true;
-                Say($"{Failures.Of(problem, request).Message}; repeating the request for up to a minute.");
+                WriteMessage($"{Failures.Of(problem, request).Message}; repeating the request for up to a minute.");
             }
 
             return isRepeated ? reply.Error : null;
@@ -130,7 +130,7 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
 
         if (options.IsVerbose(parsed))
         {
-            Say(CostText.Of(reply));
+            WriteMessage(CostText.Of(reply));
         }
     }
 

@@ -25,7 +25,7 @@ internal static class DatabaseCommands
             {
                 if (await session.AnswerAsync(RestRequest.Delete(PathOf(session.Get(dropped))), static _ => { }) is not null)
                 {
-                    session.Say($"{session.Get(dropped)} was dropped.");
+                    session.WriteMessage($"{session.Get(dropped)} was dropped.");
                 }
             }, dropped),
             AddRegion(cli),

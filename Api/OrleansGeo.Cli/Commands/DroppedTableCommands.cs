@@ -25,7 +25,7 @@ internal static class DroppedTableCommands
             {
                 if (await session.AnswerAsync(RestRequest.Post(session.Get(purged).Path("purge")), static _ => { }) is not null)
                 {
-                    session.Say($"{session.Get(purged)} was removed permanently.");
+                    session.WriteMessage($"{session.Get(purged)} was removed permanently.");
                 }
             }, purged),
         ];

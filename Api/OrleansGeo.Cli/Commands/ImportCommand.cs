@@ -52,7 +52,7 @@ internal static class ImportCommand
         var rows = file.Read().Where(row => chosen.Contains(checked((int)row.Line)));
         foreach (var note in file.Notes)
         {
-            session.Say(PrintableText.Of(note));
+            session.WriteMessage(PrintableText.Of(note));
         }
 
         if (options.IsDryRun)
@@ -68,7 +68,7 @@ internal static class ImportCommand
 
         if (options.IsDryRun)
         {
-            session.Say($"{count:N0} rows can be read. None were written.");
+            session.WriteMessage($"{count:N0} rows can be read. None were written.");
         }
         else if (schema is not null)
         {
@@ -109,7 +109,7 @@ internal static class ImportCommand
         }
 
         var created = await session.SendOnceAsync(request);
-        session.Say($"{name} was created with the key {table.DescribeKey()}.");
+        session.WriteMessage($"{name} was created with the key {table.DescribeKey()}.");
         return new(name, created.Json);
     }
 
@@ -192,17 +192,17 @@ internal static class ImportCommand
             catch (Exception stopped) when (stopped is OperationCanceledException or CommandFailedException { IsTemporary: true })
             {
                 progress.Clear();
-                session.Say($"{Summary()} The import was interrupted after line {_line}. "
+                session.WriteMessage($"{Summary()} The import was interrupted after line {_line}. "
                     + "Run the same command again within 24 hours: no row is written twice.");
                 throw;
             }
 
             progress.Clear();
             ThrowIfStopped();
-            session.Say(Summary());
+            session.WriteMessage(Summary());
             if (_earlier > 0)
             {
-                session.Say($"{RowsWere(_earlier)} written by an earlier import of this file. To write them again, add --run 2.");
+                session.WriteMessage($"{RowsWere(_earlier)} written by an earlier import of this file. To write them again, add --run 2.");
             }
 
             if (_refused.Count > 0)
@@ -289,7 +289,7 @@ internal static class ImportCommand
                 if (result.Has("problem"))
                 {
                     progress.Clear();
-                    session.Say($"line {line}: {PrintableText.Of(result.GetProperty("problem").Text("detail"))}");
+                    session.WriteMessage($"line {line}: {PrintableText.Of(result.GetProperty("problem").Text("detail"))}");
                     _refused.Add(line);
                 }
                 else if (IsEarlier(result))

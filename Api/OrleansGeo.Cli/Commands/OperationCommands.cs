@@ -47,7 +47,7 @@ internal static class OperationCommands
             var begun = await session.AnswerAsync(change, root => Print(session.Output, root));
             if (begun is not null && !session.IsJson && begun.Json.Text("state") == "running")
             {
-                session.Say($"{hint}: geo ops wait {begun.Json.Text("id")}");
+                session.WriteMessage($"{hint}: geo ops wait {begun.Json.Text("id")}");
             }
         }
         else if (await session.AnswerAsync(change, static _ => { }, isQuiet: true) is { } reply)

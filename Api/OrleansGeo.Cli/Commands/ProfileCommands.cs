@@ -53,7 +53,7 @@ internal static class ProfileCommands
             }
 
             ProfileFile.Read(host).Put(new(session.Get(name), urls, path));
-            session.Say($"The profile was added. To use it: geo profile use {session.Get(name)}");
+            session.WriteMessage($"The profile was added. To use it: geo profile use {session.Get(name)}");
             return Task.CompletedTask;
         }, name, keyFile);
     }

@@ -122,9 +122,9 @@ internal sealed class RowCommands(CommandFactory cli, bool explains)
         session.Show(reply, row switch
         {
             { Transaction: not null, Operation: "read" } => root => Print(session, root.Items("reads").First().GetProperty("row")),
-            { Transaction: not null } => _ => session.Say("The change takes effect when the transaction is committed."),
-            { Operation: "increment" } => _ => session.Say("The row was changed."),
-            { Operation: "delete" } => _ => session.Say("The row was deleted."),
+            { Transaction: not null } => _ => session.WriteMessage("The change takes effect when the transaction is committed."),
+            { Operation: "increment" } => _ => session.WriteMessage("The row was changed."),
+            { Operation: "delete" } => _ => session.WriteMessage("The row was deleted."),
             _ => root => Print(session, root),
         });
     }

@@ -49,7 +49,7 @@ internal static class ScanCommand
 
             if (page is not null && !session.IsJson)
             {
-                session.Say("There are more rows: --all lists them, --limit N lists more.");
+                session.WriteMessage("There are more rows: --all lists them, --limit N lists more.");
             }
         }, [table, .. filters, descending, limit, all, .. read.All, .. explains ? [] : new[] { transaction }]);
     }

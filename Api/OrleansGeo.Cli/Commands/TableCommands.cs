@@ -26,7 +26,7 @@ internal static class TableCommands
             {
                 if (await session.AnswerAsync(RestRequest.Delete(session.Get(dropped).Path()), static _ => { }) is not null)
                 {
-                    session.Say($"{session.Get(dropped)} was dropped.");
+                    session.WriteMessage($"{session.Get(dropped)} was dropped.");
                 }
             }, dropped),
             .. DroppedTableCommands.Make(cli),

@@ -67,7 +67,7 @@ internal static class WatchCommand
         catch (Exception ended) when (ended is IOException or HttpRequestException or OperationCanceledException)
         {
             session.Cancellation.ThrowIfCancellationRequested();
-            session.Say("The node does not answer any more.");
+            session.WriteMessage("The node does not answer any more.");
             return false;
         }
     }

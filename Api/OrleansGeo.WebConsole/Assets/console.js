@@ -20,7 +20,7 @@ async function ask(method, path, body, headers = {}) {
   return { response, content: isJson ? await response.json() : await response.text() };
 }
 
-function say(text) {
+function showMessage(text) {
   $('.toast')?.remove();
   const toast = make('div', { className: 'toast' }, text);
   toast.setAttribute('role', 'status');
@@ -220,11 +220,11 @@ async function send(element, body) {
       const changed = response.status === 412 && 'Somebody else has changed this row. Read it again to see how.';
       return refuse(element, changed || (content.detail ?? `The request failed with ${response.status}.`), content.field);
     }
-    if (element.dataset.done) say(element.dataset.done + cost(response));
+    if (element.dataset.done) showMessage(element.dataset.done + cost(response));
     if (element.dataset.then) location.hash = element.dataset.then.replace('{name}', body?.name);
     load();
   } catch {
-    say('No node answered. The request may have been executed: look before you repeat it.');
+    showMessage('No node answered. The request may have been executed: look before you repeat it.');
   }
 }
 
@@ -235,7 +235,7 @@ function clearRefusal(form) {
 
 // The text stands beside the field with the name, such as "columns[1].name", or beside one of its parents.
 function refuse(form, text, name) {
-  if (form.tagName !== 'FORM') return say(text);
+  if (form.tagName !== 'FORM') return showMessage(text);
   const notice = make('p', { className: 'note refused', role: 'alert' }, text);
   let field = null;
   while (name && !(field = form.elements.namedItem(name))) name = name.slice(0, Math.max(0, name.search(/[.[][^.[]*$/)));
@@ -340,7 +340,7 @@ document.addEventListener('submit', event => {
   } else if (form.dataset.send) {
     const body = 'create' in form.dataset ? creation(form) : changes(form);
     if (!body) return;
-    if (Object.keys(body).length) send(form, body); else say('Nothing was changed.');
+    if (Object.keys(body).length) send(form, body); else showMessage('Nothing was changed.');
   }
 });
 

@@ -18,49 +18,49 @@ public sealed record Headline(string Title, string Text)
         if (unnoticed.Length > 0)
         {
             return new(
-                $"{Say.List(Places(state, faults.Crashed))} just stopped.",
+                $"{Display.List(Places(state, faults.Crashed))} just stopped.",
                 "The other nodes have not noticed yet. They wait for its heartbeats.");
         }
 
         if (Stopped(survives) is { } stopped)
         {
-            var cause = silent.Length > 0 ? $"{Say.List(places)} {Verb(places.Length, "is", "are")} down. " : "";
+            var cause = silent.Length > 0 ? $"{Display.List(places)} {Verb(places.Length, "is", "are")} down. " : "";
             return stopped with { Title = cause + stopped.Title };
         }
 
         if (leaderless > 0)
         {
             return new(
-                silent.Length > 0 ? $"{Say.List(places)} {Verb(places.Length, "does", "do")} not answer."
-                    : $"{Say.Many(leaderless, "range")} without a leader.",
-                $"{Say.Many(leaderless, "range")} {(leaderless == 1 ? "has" : "have")} no leader yet. The other replicas elect one.");
+                silent.Length > 0 ? $"{Display.List(places)} {Verb(places.Length, "does", "do")} not answer."
+                    : $"{Display.Many(leaderless, "range")} without a leader.",
+                $"{Display.Many(leaderless, "range")} {(leaderless == 1 ? "has" : "have")} no leader yet. The other replicas elect one.");
         }
 
         if (faults.CutOff is [_, ..] cut)
         {
             return new(
-                $"{Say.List(cut)} {Verb(cut.Length, "is", "are")} cut off. The others continue.",
+                $"{Display.List(cut)} {Verb(cut.Length, "is", "are")} cut off. The others continue.",
                 "Its users can still read data that is a little old. Their writes wait until the network is back.");
         }
 
         if (faults.Paused is [_, ..] paused)
         {
             return new(
-                $"{Say.List(paused)} {Verb(paused.Length, "is", "are")} paused. The others took over.",
+                $"{Display.List(paused)} {Verb(paused.Length, "is", "are")} paused. The others took over.",
                 "Requests to the paused node wait until it continues. Requests to other nodes do not.");
         }
 
         if (silent.Length > 0)
         {
             return new(
-                $"{Say.List(places)} {Verb(places.Length, "is", "are")} down. The others took over.",
+                $"{Display.List(places)} {Verb(places.Length, "is", "are")} down. The others took over.",
                 $"{TakenOver(page)}{Next(survives, isBack: false)}");
         }
 
         if (faults.Clocks is [_, ..] clocks)
         {
             return new(
-                $"The clock of {Say.List(clocks)} is wrong. Nothing else changed.",
+                $"The clock of {Display.List(clocks)} is wrong. Nothing else changed.",
                 "Consistency does not depend on clocks that agree: writes and reads continue as before.");
         }
 
@@ -75,8 +75,8 @@ public sealed record Headline(string Title, string Text)
     public static Headline? Stopped(SurvivalReport cluster) =>
         cluster.Shortfalls.FirstOrDefault(static one => SurvivalLoss.Parse(one.Loss)?.Kind == LossKind.Nothing) is not { } stopped ? null
         : new(
-            $"{Say.Many(stopped.Ranges, "range")} {Verb(stopped.Ranges, "has", "have")} stopped.",
-            $"Range {stopped.Range} of {Say.Table(stopped.Table)}: {stopped.Reason}.");
+            $"{Display.Many(stopped.Ranges, "range")} {Verb(stopped.Ranges, "has", "have")} stopped.",
+            $"Range {stopped.Range} of {Display.Table(stopped.Table)}: {stopped.Reason}.");
 
     /// <summary>Says what can be lost next.</summary>
     public static string CanLose(SurvivalReport cluster) =>
@@ -89,8 +89,8 @@ public sealed record Headline(string Title, string Text)
     {
         var events = page.Events.Where(change => change.TakenOver is not null && change.At >= page.Faults.Since).ToArray();
         return events.Length == 0 ? ""
-            : $"{Say.Many(events.Sum(static change => change.TakenOver!.Value), "range")} found new leaders within "
-                + $"{Say.Seconds((events[^1].At - page.Faults.Since!.Value).TotalSeconds)}. ";
+            : $"{Display.Many(events.Sum(static change => change.TakenOver!.Value), "range")} found new leaders within "
+                + $"{Display.Seconds((events[^1].At - page.Faults.Since!.Value).TotalSeconds)}. ";
     }
 
     private static string Next(SurvivalReport cluster, bool isBack) => (isBack, cluster) switch

@@ -30,7 +30,8 @@ public sealed record MapRegion(string Name, Point Place, double Width, double He
 public sealed record MapLink(string One, string Other, Point From, Point Bend, Point To, double? RttMs)
 {
     /// <summary>The path of the curve.</summary>
-    public string Path => $"M{Say.At(From.X)} {Say.At(From.Y)}Q{Say.At(Bend.X)} {Say.At(Bend.Y)} {Say.At(To.X)} {Say.At(To.Y)}";
+    public string Path =>
+        $"M{Display.At(From.X)} {Display.At(From.Y)}Q{Display.At(Bend.X)} {Display.At(Bend.Y)} {Display.At(To.X)} {Display.At(To.Y)}";
 
     /// <summary>The middle of the curve.</summary>
     public Point Middle => new((From.X + (2 * Bend.X) + To.X) / 4, (From.Y + (2 * Bend.Y) + To.Y) / 4);

@@ -3,16 +3,16 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Demo.Silos;
 
 /// <summary>Shows the user the errors that the product logs. Orleans' own logs are left out.</summary>
-public sealed class SiloLog(Action<string> tell) : ILoggerProvider
+public sealed class SiloLog(Action<string> log) : ILoggerProvider
 {
-    public ILogger CreateLogger(string categoryName) => new Logger(tell, categoryName.StartsWith("OrleansGeo.", StringComparison.Ordinal));
+    public ILogger CreateLogger(string categoryName) => new Logger(log, categoryName.StartsWith("OrleansGeo.", StringComparison.Ordinal));
 
     public void Dispose()
     {
         // Nothing is held.
     }
 
-    private sealed class Logger(Action<string> tell, bool isOwn) : ILogger
+    private sealed class Logger(Action<string> log, bool isOwn) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
@@ -25,7 +25,7 @@ public sealed class SiloLog(Action<string> tell) : ILoggerProvider
             if (IsEnabled(logLevel))
             {
                 var message = formatter(state, exception);
-                tell(PrintableText.Of(exception is null ? message : $"{message} {exception.Message}"));
+                log(PrintableText.Of(exception is null ? message : $"{message} {exception.Message}"));
             }
         }
     }

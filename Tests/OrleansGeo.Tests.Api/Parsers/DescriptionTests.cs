@@ -28,7 +28,7 @@ public sealed class DescriptionTests
     [InlineData("dropped table t@7 of d", "t@7 (dropped)")]
     [InlineData("dropped table _restoring-61d9-1 of d", "unfinished table 1 (dropped)")]
     [InlineData("dropped table 7", "a dropped table")]
-    public void The_console_shows_a_short_name_for_each_owner(string text, string shown) => Assert.Equal(shown, Say.Table(text));
+    public void The_console_shows_a_short_name_for_each_owner(string text, string shown) => Assert.Equal(shown, Display.Table(text));
 
     [Fact]
     public void Backups_and_copies_keep_their_texts()
@@ -44,7 +44,7 @@ public sealed class DescriptionTests
     [InlineData($"copy t as of {Version} to u", "copy t as of 2027-01-01 00:00:00 UTC to u")]
     [InlineData($"delete rows where note = 'paid as of {Version} in full'", null)]
     public void Only_the_moment_of_a_backup_or_copy_becomes_a_time(string what, string? shown) => Assert.Equal(
-        shown ?? what, Say.Operation(new("61d9", "any", "d", "t", what, OperationState.Running, s_at, null, 1, 0, null)));
+        shown ?? what, Display.Operation(new("61d9", "any", "d", "t", what, OperationState.Running, s_at, null, 1, 0, null)));
 
     [Fact]
     public void Losses_keep_their_texts()

@@ -67,7 +67,7 @@ internal sealed class HistoryLoad(DemoClient client, IOutageStage stage, string 
     }
 
     /// <summary>Fails the test if the history is not linearizable.</summary>
-    public void Judge() => Assert.IsType<Verdict.Good>(LinearizabilityChecker.Check(_history));
+    public void CheckLinearizability() => Assert.IsType<Verdict.Good>(LinearizabilityChecker.Check(_history));
 
     private async Task RunAsync(Uri node, int id, CancellationToken stop)
     {

@@ -62,14 +62,14 @@ public sealed class NineSiloTests(NineSilosFixture fixture)
             await other.Process!.UntilAsync(
                 "the others are served",
                 async () => await history.WriteOnceAsync(other.Settings.Name!, Cancellation) && history.Served > served + Volley);
-            await silos.MendAsync(Cancellation);
+            await silos.RepairAsync(Cancellation);
             await asked;
             await silos.ReadyAsync();
         }
 
         await ending.CancelAsync();
         await load;
-        history.Judge();
+        history.CheckLinearizability();
         TestContext.Current.SendDiagnosticMessage(
             $"{Naps} naps: {history.Served} requests in a linearizable history; silos that ended by themselves: {silos.Revived}");
     });
@@ -85,7 +85,7 @@ public sealed class NineSiloTests(NineSilosFixture fixture)
                 (await silos.MembersAsync()).Count(row => row.Status == (int)SiloStatus.Active) == 6);
             Assert.Equal(0, silos.Revived);
             var healed = Stopwatch.GetTimestamp();
-            await silos.MendAsync(Cancellation);
+            await silos.RepairAsync(Cancellation);
             await silos.Silos[^1].Process!.UntilAsync("evicted silos have restarted", () => Task.FromResult(silos.Revived == 3));
             await silos.ReadyAsync();
             TestContext.Current.SendDiagnosticMessage(
@@ -107,7 +107,7 @@ public sealed class NineSiloTests(NineSilosFixture fixture)
         await history.ContinuesAsync();
         await ending.CancelAsync();
         await load;
-        history.Judge();
+        history.CheckLinearizability();
         TestContext.Current.SendDiagnosticMessage(
             $"{name}\n{said}\n{history.Served} requests in a linearizable history; silos that ended by themselves: {silos.Revived}");
         Assert.True(isGood, said.ToString());

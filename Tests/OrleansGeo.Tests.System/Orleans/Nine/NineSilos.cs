@@ -57,7 +57,7 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
     public Uri Url => Nodes[^1].Address;
 
     /// <summary>Nine processes restart on a busy machine.</summary>
-    public TimeSpan Patience { get; } = TimeSpan.FromMinutes(2);
+    public TimeSpan RecoveryTimeout { get; } = TimeSpan.FromMinutes(2);
 
     /// <summary>The number of times that a silo ended by itself and was restarted.</summary>
     public int Revived => Silos.Sum(static slot => slot.Ends.Count);
@@ -149,7 +149,7 @@ internal sealed class NineSilos : IOutageStage, IAsyncDisposable
         }
     }
 
-    public Task MendAsync(CancellationToken stop)
+    public Task RepairAsync(CancellationToken stop)
     {
         Undo();
         foreach (var slot in Silos.Where(slot => !slot.IsWanted))

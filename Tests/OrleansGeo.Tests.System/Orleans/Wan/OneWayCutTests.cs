@@ -51,12 +51,12 @@ public sealed class OneWayCutTests
             await ReportsTheCutAsync(caller);
         }
 
-        await silos.MendAsync(Cancellation);
+        await silos.RepairAsync(Cancellation);
         await ServeAsync(callers, "after");
         await history.ContinuesAsync();
         await ending.CancelAsync();
         await load;
-        history.Judge();
+        history.CheckLinearizability();
         TestContext.Current.SendDiagnosticMessage($"{kind}: {history.Served} requests in a linearizable history");
     }
 
