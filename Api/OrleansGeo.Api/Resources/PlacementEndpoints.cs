@@ -32,12 +32,14 @@ public static class PlacementEndpoints
                 "dropRegion", "Drops a region that is not the home of any data, or by force one that failed permanently",
                 RequestShape.Write.With("force"))
             .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
-        group.MapPost("/start-anew", StartAnew)
+        group.MapPost("/recover", Recover)
             .Describe(
-                "startAnew",
+                "recoverRanges",
                 "Replaces ranges that lost their quorum permanently by new ones, built from surviving replicas. The operation reports "
                 + "which writes may be missing",
                 RequestShape.Write.With("empty"))
+            .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
+        group.MapPost("/start-anew", Recover).Describe("startAnew", "Another name of recover", RequestShape.Write.With("empty"))
             .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
         group.MapPut("/superRegions/{superRegion}", SetSuperRegion)
             .Describe(
@@ -81,7 +83,7 @@ public static class PlacementEndpoints
     private static Task<IResult> DropRegion(string db, string region, HttpContext http, IGeoStore store) =>
         ChangeAsync(db, "force", value => new DatabaseChange.DropRegion(region, value), http, store);
 
-    private static Task<IResult> StartAnew(string db, HttpContext http, IGeoStore store) =>
+    private static Task<IResult> Recover(string db, HttpContext http, IGeoStore store) =>
         ChangeAsync(db, "empty", static value => new DatabaseChange.StartAnew(value), http, store);
 
     private static async Task<IResult> ChangeAsync(
