@@ -5,6 +5,9 @@ namespace OrleansGeo.TestRunner;
 /// <summary>Runs the program of a test project.</summary>
 internal static class TestProcess
 {
+    // Linux may divide the processor among sessions before it looks at the priority of a process. So the session gets that priority too.
+    private const string StartInSession = """nice 2>/dev/null >/proc/self/autogroup; exec env --default-signal=INT "$@" """;
+
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromMinutes(1);
 
@@ -13,7 +16,7 @@ internal static class TestProcess
     {
         // In a session of its own, the process gets Ctrl-C once, from here. After a second one, xunit would leave the servers running.
         string[] tests = ["dotnet", "exec", assembly, "-noLogo", "-noColor", "-reporter", "json", .. filter];
-        using var process = Process.Start(new ProcessStartInfo("setsid", ["env", "--default-signal=INT", .. tests])
+        using var process = Process.Start(new ProcessStartInfo("setsid", ["bash", "-c", StartInSession, "bash", .. tests])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
