@@ -16,15 +16,14 @@ public static class TableHistory
     /// Returns the record after a change. If outcomes may be recorded in other places from now on, the record keeps the earlier version,
     /// and the ranges of the table must reject requests that use it.
     /// </summary>
-    public static TableInfo Keep(TableInfo before, TableInfo after) => !MayMoveOutcomes(before, after) ? after : after with
-    {
-        // Of several equivalent versions, the last one is enough. So there are at most as many as the table had different layouts.
-        Earlier =
-        [
-            .. after.Earlier.Where(one => MayMoveOutcomes(one.Table, before)), new(before with { Earlier = [] }, HlcTimestamp.Zero),
-        ],
-        MinSchemaVersion = after.SchemaVersion,
-    };
+    public static TableInfo Keep(TableInfo before, TableInfo after) => !MayMoveOutcomes(before, after) ? after : KeepColumns(
+        before,
+        after with
+        {
+            // Of several versions that accept the same requests and record them in the same places, the last one is enough.
+            Earlier = [.. after.Earlier.Where(one => MayMoveOutcomes(one.Table, before) || !HaveSameColumns(one.Table, before))],
+            MinSchemaVersion = after.SchemaVersion,
+        });
 
     /// <summary>
     /// Returns the record after a change of a column that makes some requests invalid. It keeps the earlier version, so that such a request
@@ -34,7 +33,7 @@ public static class TableHistory
     {
         var alike = after.Earlier.Where(one => !MayMoveOutcomes(one.Table, before)).ToList();
         var kept = alike.Count < ColumnVersionsMax ? after.Earlier : after.Earlier.Remove(alike[1]);
-        return after with { Earlier = kept.Add(new(before with { Earlier = [] }, HlcTimestamp.Zero)) };
+        return after with { Earlier = kept.Add(new(Reopened(before) with { Earlier = [] }, HlcTimestamp.Zero)) };
     }
 
     /// <summary>
@@ -57,6 +56,21 @@ public static class TableHistory
         ];
         return kept.SequenceEqual(table.Earlier) ? null : table with { Earlier = kept, SchemaVersion = table.SchemaVersion + 1 };
     }
+
+    // A version also stands for those before it in which its partitions still accepted rows, so it must accept their requests. With the
+    // region in the key, those are versions of their own.
+    private static TableInfo Reopened(TableInfo table) =>
+        table.Spec.Locality is not TableLocality.RegionalByRow byRow || table.IsKey(byRow.Column)
+        || table.Partitions.All(static one => one.TakesRows)
+            ? table
+            : table with
+            {
+                Partitions = [.. table.Partitions.Select(
+                    one => table.PartitionIn(one.Region) == one ? one with { TakesRows = true } : one)],
+            };
+
+    private static bool HaveSameColumns(TableInfo a, TableInfo b) =>
+        a.Spec.Columns.SequenceEqual(b.Spec.Columns) && a.ColumnHistories.SequenceEqual(b.ColumnHistories);
 
     private static bool MayMoveOutcomes(TableInfo a, TableInfo b)
     {

@@ -51,6 +51,33 @@ public sealed class EarlierRequestTests
         IsMadeAsBefore(made);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_repeated_write_to_a_region_that_was_closed_is_executed_once(bool isTransaction)
+    {
+        Create(["k"], null, Home, Added);
+        var write = new RowWrite(WriteKind.Put, ScenarioHost.Key("k"), [new("region", Datum.FromString(Added))], Precondition.None);
+        var first = Send(4);
+        Move(new TableLocality.Regional());
+        Assert.Equal(first, Send(1));
+
+        HlcTimestamp Send(int node) => !isTransaction ? Ok(Write(node, write, s_once)).Version : Ok(_host.Ask(
+            node, store => store.TransactAsync("solo", new(TransactionIsolation.Serializable, [], [], [new("t", write)]), s_once, default)))
+            .CommitTimestamp;
+    }
+
+    [Fact]
+    public void A_repeated_write_of_a_column_that_came_back_is_executed_once()
+    {
+        Create(["k"], null, Home, Added);
+        var first = Ok(Write(4, Of(WriteKind.Put, "k"), s_once));
+        Alter(new TableAlteration.DropColumn("n"));
+        Move(new TableLocality.Regional());
+        Ok(_host.Ask(1, store => store.ChangeTableAsync(s_table, new([new("n", DatumType.Int64)]), s_patient, default)));
+        Assert.Equal(first.Version, Ok(Write(1, Of(WriteKind.Put, "k"), s_once)).Version);
+    }
+
     [Fact]
     public void An_insert_is_executed_once_when_the_region_is_a_key_column()
     {
@@ -173,6 +200,8 @@ public sealed class EarlierRequestTests
 
     private void Move(TableLocality locality) =>
         Await(Ok(_host.Ask(1, store => store.MoveTableAsync(s_table, new(locality), s_patient, default))));
+
+    private void Alter(TableAlteration change) => Ok(_host.Ask(1, store => store.AlterTableAsync(s_table, change, s_patient, default)));
 
     private void Await(OperationInfo change)
     {
