@@ -55,6 +55,9 @@ public sealed class Gateway : INodeGateway, IForwardingStore
     async Task<bool> INodeGateway.RefreshSystemAsync() =>
         await _core.RefreshSystemAsync(new(_host, RequestOptions.Default, HlcTimestamp.Zero, CancellationToken.None)) is null;
 
+    Task<RangeOutcome> INodeGateway.ExecuteAsync(RangeId home, RangeOperation.Forward forward, Activity? span) =>
+        new ForwardedRequest(_core, _handlers, _rows.Removal, forward, span).RunAsync(home);
+
     Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _operations.Backups.Worker.AnswerAsync(task);
 
     BackupStatistics INodeGateway.MeasureBackups() => _operations.Backups.Measure();

@@ -36,9 +36,12 @@ internal sealed class RowServices
         var feeds = new ChangeFeeds(core, Catalog, new(core, FixedReads));
         handlers.Add("read-row", (RequestState scope, Requests.ReadRow request) =>
             Reads.ReadAsync(scope, request.Table, request.Key, request.Bound));
-        handlers.Add("read-rows", (RequestState scope, ReadRows request) =>
-            Reads.ReadManyAsync(scope, request.Table, request.Keys, request.Bound));
-        handlers.Add("scan", (RequestState scope, Scan request) => Scans.ScanAsync(scope, request.Table, request.Query, request.Bound));
+        handlers.Add("read-rows", (RequestState scope, ReadRows request) => core.Forwarder.ReadAsync(
+            scope, request, table => core.Homes.OfRead(table, request.Keys, request.Bound),
+            () => Reads.ReadManyAsync(scope, request.Table, request.Keys, request.Bound)));
+        handlers.Add("scan", (RequestState scope, Scan request) => core.Forwarder.ReadAsync(
+            scope, request, table => core.Homes.OfScan(table, request.Query, request.Bound),
+            () => Scans.ScanAsync(scope, request.Table, request.Query, request.Bound)));
         handlers.Add("count", (RequestState scope, CountRows request) =>
             counts.CountAsync(scope, request.Table, request.Query, request.Bound));
         handlers.Add("estimate", (RequestState scope, EstimateRows request) =>

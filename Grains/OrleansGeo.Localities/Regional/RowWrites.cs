@@ -32,9 +32,14 @@ internal sealed class RowWrites(
             return scope.Fail<WriteResult>(error!);
         }
 
+        if (scope.ForwardedAs is { } forwarded)
+        {
+            return await WriteAsync(scope, table.Info, write, forwarded, mayRepeat: true, isRepeated: false);
+        }
+
         if (idempotencyKey is null)
         {
-            return await WriteAsync(scope, table.Info, write, Unnamed(core), mayRepeat: false, isRepeated: false);
+            return await WriteFirstAsync(scope, name, table.Info, write, Unnamed(core), isNamed: false);
         }
 
         var request = RequestIds.FromKey(name.Database, idempotencyKey, position);
@@ -48,8 +53,10 @@ internal sealed class RowWrites(
         var (isRepeated, mayHaveBeenExecuted) = (idempotency.Remembers(key), true);
         try
         {
-            var result = await WriteAsync(
-                scope, table.Info, write, new(request, body, (long)IdempotencyTable.Kept.TotalMilliseconds), mayRepeat: true, isRepeated);
+            var named = new RequestName(request, body, (long)IdempotencyTable.Kept.TotalMilliseconds);
+            var result = await (isRepeated
+                ? WriteAsync(scope, table.Info, write, named, mayRepeat: true, isRepeated)
+                : WriteFirstAsync(scope, name, table.Info, write, named, isNamed: true));
             mayHaveBeenExecuted = result.IsOk || result.Error.Kind == GeoErrorKind.OutcomeUnknown;
             return result;
         }
@@ -64,6 +71,20 @@ internal sealed class RowWrites(
         RequestState scope, TableRef name, ImmutableArray<RowWrite> writes, string? idempotencyKey) =>
         new RowBatch(core, scope, name, writes, (part, position) => WriteAsync(part, name, writes[position], idempotencyKey, position))
             .RunAsync();
+
+    // A request that is repeated through this node is not forwarded, because one read finds its outcome.
+    private Task<GeoResult<WriteResult>> WriteFirstAsync(
+        RequestState scope, TableRef tableName, TableInfo table, RowWrite write, RequestName name, bool isNamed) =>
+        core.Homes.OfWrite(table, write) is { } home
+            ? ForwardAsync(scope, home, new(tableName, write), table, isNamed ? name : RequestForwarder.NameOf(name.Id), isNamed)
+            : WriteAsync(scope, table, write, name, mayRepeat: isNamed, isRepeated: false);
+
+    // A method of its own, so that other writes do not allocate the closure.
+    private Task<GeoResult<WriteResult>> ForwardAsync(
+        RequestState scope, RequestHome home, Requests.WriteRow request, TableInfo table, RequestName name, bool isNamed) =>
+        core.Forwarder.RunAsync(
+            scope, home, request, name, [new(request.Table, table)],
+            isOpen => WriteAsync(scope, table, request.Write, name, mayRepeat: isNamed || isOpen, isRepeated: false));
 
     private async Task<GeoResult<WriteResult>> WriteAsync(
         RequestState scope, TableInfo table, RowWrite write, RequestName name, bool mayRepeat, bool isRepeated)

@@ -12,6 +12,7 @@ internal sealed class GatewayServices
         Availability = new(host);
         ReadReplicas = new(this);
         Distances = new(this);
+        (Homes, Forwarder) = (new(this), new(this));
     }
 
     public IGatewayHost Host { get; }
@@ -30,7 +31,15 @@ internal sealed class GatewayServices
 
     public MeasuredDistances Distances { get; }
 
+    public RequestHomes Homes { get; }
+
+    public RequestForwarder Forwarder { get; }
+
     public SystemView View => Host.System;
+
+    /// <summary>The leaseholder of a range as this node's replica knows it, or else as the last answer showed, or none.</summary>
+    public NodeId LeaseholderHint(RangeId range) =>
+        Host.LeaderHint(range) is { IsSome: true } hint ? hint : Router.TryGetLeaseholder(range, out var known) ? known : NodeId.None;
 
     /// <summary>
     /// Asks the leaseholder of the range that holds a key. A read of a global range asks the replica that serves this region first.

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using OrleansGeo.Requests;
+using OrleansGeo.Transactions;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Localities;
@@ -44,6 +45,9 @@ internal sealed class RequestState
 
     /// <summary>The client's options. All parts share them.</summary>
     public RequestOptions Options { get; }
+
+    /// <summary>The name that the called node gave the request when it forwarded it to this one; null on the called node.</summary>
+    public RequestName? ForwardedAs { get; init; }
 
     public string? Region => Options.Region;
 
@@ -141,12 +145,15 @@ internal sealed class RequestState
     /// </summary>
     public void AddTable(TableInfo table)
     {
-        _whole._firstTable ??= table;
+        SetSubject(table);
         if (Tables is not null || RequestSchemaVersions.Matters(table))
         {
             (Tables ??= new()).Add(table);
         }
     }
+
+    /// <summary>Names a table for the log of slow requests, which shows the first.</summary>
+    public void SetSubject(TableInfo table) => _whole._firstTable ??= table;
 
     /// <summary>Records the time at which this part ended, for <see cref="Join"/>.</summary>
     public void Finish() => _finished = _host.Time.GetTimestamp();
@@ -203,6 +210,14 @@ internal sealed class RequestState
     /// <summary>Calls a replica of a range, with the schema version of the table if that version matters.</summary>
     public Task<CallResult> CallAsync(NodeId to, RangeDescriptor range, RangeOperation operation, TimeSpan timeout, bool isStale) =>
         _host.CallAsync(to, range.Id, Tables?.WithVersion(range, operation, ReliesOnSchema, isStale) ?? operation, timeout, Cancellation);
+
+    /// <summary>Sends the whole request to another node. The span is ambient only in this method.</summary>
+    public async Task<CallResult> ForwardAsync(NodeId to, RangeId range, RangeOperation.Forward forward)
+    {
+        using var timer = TimeCall(forward, range, to);
+        Activity.Current = Span;
+        return await _host.CallAsync(to, range, forward, Remaining, Cancellation);
+    }
 
     /// <summary>Measures a call to a replica until the result is disposed.</summary>
     public CallTimer TimeCall(RangeOperation operation, RangeId range, NodeId node) => new(_whole, operation, range, node);

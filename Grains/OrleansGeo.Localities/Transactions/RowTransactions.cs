@@ -7,6 +7,9 @@ internal sealed class RowTransactions(
     GatewayServices core, CatalogReader catalog, IdempotencyTable idempotency, TransactionReads transactionReads, IntentResolver resolver,
     RegionalByRowRequests regionalByRow, IdempotencyLookup lookup)
 {
+    // Executes a valid transaction on this node. The name is null unless another node may execute the transaction too.
+    private delegate Task<GeoResult<TransactionResult>> Attempt(RequestName? name);
+
     public async Task<GeoResult<TransactionResult>> RunAsync(
         RequestState scope, string database, TransactionRequest request, string? idempotencyKey)
     {
@@ -21,38 +24,51 @@ internal sealed class RowTransactions(
             return scope.Fail<TransactionResult>(error!);
         }
 
-        var id = idempotencyKey is null ? RandomId() : RequestIds.FromKey(database, idempotencyKey, 0);
+        var id = scope.ForwardedAs?.Id ?? (idempotencyKey is null ? RandomId() : RequestIds.FromKey(database, idempotencyKey, 0));
+        var (attempt, invalid) = Map(scope, request, tables, id, isNamed: idempotencyKey is not null);
+        if (attempt is null)
+        {
+            return await RefuseAsync(scope, request, tables, idempotencyKey is null ? null : id, invalid!);
+        }
+
+        var isWrite = !request.Writes.IsEmpty;
+        return await (scope.ForwardedAs is { } forwarded ? ExecuteHereAsync(forwarded)
+            : idempotencyKey is not null && isWrite ? ExecuteOnceAsync(scope, request, id, name => ExecuteAsync(name, isNamed: true))
+            : ExecuteAsync(isWrite ? RequestForwarder.NameOf(id) : RequestName.None, isNamed: false));
+
+        Task<GeoResult<TransactionResult>> ExecuteAsync(RequestName name, bool isNamed) =>
+            core.Homes.OfTransaction(request, tables) is not { } home ? ExecuteHereAsync(isNamed ? name : RequestName.None)
+            : core.Forwarder.RunAsync(
+                scope, home, new Requests.Transact(database, request), name,
+                [.. TransactionMapper.TableNames(request)
+                    .Select(table => KeyValuePair.Create(new TableRef(database, table), tables[table]))],
+                isOpen => ExecuteHereAsync(isNamed || isOpen ? name : RequestName.None));
+
+        async Task<GeoResult<TransactionResult>> ExecuteHereAsync(RequestName name) => !name.IsSome ? await attempt(null)
+            : await lookup.FindOutcomeAsync(scope, EarlierRequest.Of(request, tables, id, scope.Region), name) is { } known
+                ? Answer(scope, known)
+            : await attempt(name);
+    }
+
+    private (Attempt? Attempt, GeoError? Invalid) Map(
+        RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> id, bool isNamed)
+    {
         if (RegionalByRowRequest.IsFor(request, tables))
         {
-            return await RunRegionalByRowAsync(scope, request, tables, id, idempotencyKey is not null);
+            var region = scope.Region ?? (isNamed ? null : core.Host.Self.Region);
+            return RegionalByRowRequest.TryMap(request, tables, id.AsSpan(), region, out var rows) is { } refused
+                ? (null, refused)
+                : (async name => Answer(scope, await regionalByRow.RunAsync(scope, rows, name)), null);
         }
 
         if (TransactionMapper.TryMap(request, tables, id.AsSpan(), out var mapped) is { } invalid)
         {
-            return await RefuseAsync(scope, request, tables, idempotencyKey is null ? null : id, invalid);
+            return (null, invalid);
         }
 
         var body = new OneShotBody(transactionReads, request, mapped, tables);
-        return mapped.Writes.IsEmpty ? await ReadAsync(scope, body)
-            : idempotencyKey is null ? await ExecuteAsync(scope, body, new(id, RowWrites.NoBody, RequestName.UnnamedRetainMs), false)
-            : await ExecuteOnceAsync(scope, request, tables, id, name => ExecuteAsync(scope, body, name, true));
-    }
-
-    private async Task<GeoResult<TransactionResult>> RunRegionalByRowAsync(
-        RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> id, bool isNamed)
-    {
-        var region = scope.Region ?? (isNamed ? null : core.Host.Self.Region);
-        if (RegionalByRowRequest.TryMap(request, tables, id.AsSpan(), region, out var rows) is { } invalid)
-        {
-            return await RefuseAsync(scope, request, tables, isNamed ? id : null, invalid);
-        }
-
-        return isNamed && !rows.IsRead ? await ExecuteOnceAsync(scope, request, tables, id, RunAsync) : await RunAsync(null);
-
-        async Task<GeoResult<TransactionResult>> RunAsync(RequestName? name)
-        {
-            return Answer(scope, await regionalByRow.RunAsync(scope, rows, name));
-        }
+        return (name => mapped.Writes.IsEmpty ? ReadAsync(scope, body)
+            : CoordinateAsync(scope, body, name ?? new(id, RowWrites.NoBody, RequestName.UnnamedRetainMs), name is not null), null);
     }
 
     // A transaction with an idempotency key may have been valid, and executed, before a column was changed.
@@ -81,7 +97,7 @@ internal sealed class RowTransactions(
         if (found is null)
         {
             return error is null
-                ? await ExecuteAsync(scope, body, new(RandomId(), RowWrites.NoBody, RequestName.UnnamedRetainMs), false)
+                ? await CoordinateAsync(scope, body, new(RandomId(), RowWrites.NoBody, RequestName.UnnamedRetainMs), false)
                 : scope.Fail<TransactionResult>(error);
         }
 
@@ -91,11 +107,11 @@ internal sealed class RowTransactions(
             : scope.Ok(body.Result(at, found, []), "strong", at);
     }
 
-    private Task<GeoResult<TransactionResult>> ExecuteAsync(RequestState scope, OneShotBody body, RequestName name, bool isNamed) =>
+    private Task<GeoResult<TransactionResult>> CoordinateAsync(RequestState scope, OneShotBody body, RequestName name, bool isNamed) =>
         new TransactionCoordinator(core, resolver, transactionReads, scope, body, name, isNamed).RunAsync();
 
     private async Task<GeoResult<TransactionResult>> ExecuteOnceAsync(
-        RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> id,
+        RequestState scope, TransactionRequest request, ImmutableArray<byte> id,
         Func<RequestName, Task<GeoResult<TransactionResult>>> execute)
     {
         var name = new RequestName(id, RequestIds.BodyHash(request), (long)IdempotencyTable.Kept.TotalMilliseconds);
@@ -108,8 +124,7 @@ internal sealed class RowTransactions(
         var mayHaveBeenExecuted = true;
         try
         {
-            var known = await lookup.FindOutcomeAsync(scope, EarlierRequest.Of(request, tables, id, scope.Region), name);
-            var result = known is { } made ? Answer(scope, made) : await execute(name);
+            var result = await execute(name);
             mayHaveBeenExecuted = result.IsOk || result.Error.Kind == GeoErrorKind.OutcomeUnknown;
             return result;
         }

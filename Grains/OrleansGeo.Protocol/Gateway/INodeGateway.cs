@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>The gateway of a node as the node itself uses it.</summary>
@@ -13,6 +15,9 @@ public interface INodeGateway : IGeoStore
     /// Updates the node's view of the system range to all that was acknowledged before now. False if that takes too long.
     /// </summary>
     Task<bool> RefreshSystemAsync();
+
+    /// <summary>Executes a client's request that another node has forwarded. Its calls become children of the span.</summary>
+    Task<RangeOutcome> ExecuteAsync(RangeId home, RangeOperation.Forward forward, Activity? span);
 
     /// <summary>Executes a task of a backup or restore, and returns the encoded result.</summary>
     Task<byte[]> WorkOnBackupAsync(ImmutableArray<byte> task);

@@ -92,6 +92,7 @@ public static class NodeTraces
         RangeOperation.Finish => "finish",
         RangeOperation.RefuseRequest => "refuse-request",
         RangeOperation.BackupWork => "backup-work",
+        RangeOperation.Forward => "forward",
         RangeOperation.Fence => "fence",
         RangeOperation.Freeze => "freeze",
         RangeOperation.FindSurvivors => "find-survivors",
@@ -104,7 +105,7 @@ public static class NodeTraces
     {
         null => ("no_answer", true),
         RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.Written or RangeOutcome.Fresh or RangeOutcome.Described
-            or RangeOutcome.RowsEstimated
+            or RangeOutcome.RowsEstimated or RangeOutcome.Executed
             or RangeOutcome.Rtts or RangeOutcome.TransactionalRows or RangeOutcome.GatewayAnswered or RangeOutcome.IntentsWritten
             or RangeOutcome.CurrentRecord or RangeOutcome.Frozen
             or RangeOutcome.ConditionChecked or RangeOutcome.Finished or RangeOutcome.Survivors => ("ok", false),

@@ -34,7 +34,7 @@ public sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVote
         SystemRange = new(this, parts.Scheduler);
         Calls = new(this, parts.Scheduler);
         _incoming = new(this);
-        IncomingRequests = new(this);
+        IncomingRequests = new(this, parts.Scheduler);
         Supervisor = new(this);
         Creation = new(this);
         Removal = new(this);

@@ -57,8 +57,8 @@ public static class TableHistory
         return kept.SequenceEqual(table.Earlier) ? null : table with { Earlier = kept, SchemaVersion = table.SchemaVersion + 1 };
     }
 
-    // A version also stands for those before it in which its partitions still accepted rows, so it must accept their requests. With the
-    // region in the key, those are versions of their own.
+    // Marks closed partitions as open, so that requests from before they were closed are valid for this version. If the region is in the
+    // key, the version from before is kept too.
     private static TableInfo Reopened(TableInfo table) =>
         table.Spec.Locality is not TableLocality.RegionalByRow byRow || table.IsKey(byRow.Column)
         || table.Partitions.All(static one => one.TakesRows)

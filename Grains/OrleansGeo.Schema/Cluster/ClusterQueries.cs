@@ -358,11 +358,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
         core.Host.LocalReplica(range.Id) is { } local && local.Descriptor.Generation > range.Generation ? local.Descriptor : range;
 
     /// <summary>Returns the leader of a range as far as this node knows; none when it knows no leader.</summary>
-    internal NodeId LeaderOf(RangeDescriptor range)
-    {
-        var hint = core.Host.LeaderHint(range.Id);
-        return hint.IsSome ? hint : core.Router.TryGetLeaseholder(range.Id, out var known) ? known : NodeId.None;
-    }
+    internal NodeId LeaderOf(RangeDescriptor range) => core.LeaseholderHint(range.Id);
 
     private bool IsProven(RangeDescriptor range) =>
         core.Host.LocalReplica(range.Id) is { HasLease: true }

@@ -6,24 +6,41 @@ namespace OrleansGeo.Schema.Explain;
 /// <summary>The ranges that a request would access, as this node knows them, and the work of accessing them from here.</summary>
 internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries cluster, RegionRtts rtts)
 {
-    private readonly SortedDictionary<RangeId, (RangeDescriptor Range, CostedRange Costed)> _ranges = [];
+    private SortedDictionary<RangeId, (RangeDescriptor Range, CostedRange Costed)> Ranges { get; init; } = [];
+
+    private string Caller { get; init; } = core.Host.Self.Region;
 
     /// <summary>Measured round trips between regions.</summary>
     public RegionRtts Rtts => rtts;
 
     /// <summary>All ranges that were looked up.</summary>
-    public IEnumerable<ExplainedRange> All => _ranges.Values.Select(asked => Describe(asked.Range, asked.Costed));
+    public IEnumerable<ExplainedRange> All => Ranges.Values.Select(asked => Describe(asked.Range, asked.Costed));
 
     /// <summary>Why one of the ranges accepts no writes and no strong reads now; null when no problem is known.</summary>
-    public string? Loss => _ranges.Values.Select(asked => core.Availability.KnownLoss(asked.Range)?.Detail)
+    public string? Loss => Ranges.Values.Select(asked => core.Availability.KnownLoss(asked.Range)?.Detail)
         .FirstOrDefault(static loss => loss is not null);
+
+    /// <summary>Plans a request on the node that would execute it: at its home if it has one, or else here.</summary>
+    public async Task<Planned> PlanAsync(RequestHome? home, Func<ExplainedRanges, Task<Planned>> plan)
+    {
+        if (home is not { } there)
+        {
+            return await plan(this);
+        }
+
+        var planned = await plan(new(core, cluster, rtts) { Ranges = Ranges, Caller = there.Region });
+        var trip = new RequestWork.Trip(
+            there.Range.Value, $"send the whole request to {cluster.NameOf(there.Node)}",
+            $"the leaseholders of its rows are in {there.Region}, so a node there executes it", Caller, there.Region);
+        return planned.Work is { } work ? planned with { Work = RequestWork.Then(trip, work) } : planned;
+    }
 
     /// <summary>The work of strong reads of keys, sent to all their ranges at once.</summary>
     public RequestWork Read(IEnumerable<Key> keys) => Read(Holding(keys));
 
     /// <summary>The work of strong reads of ranges, sent to all at once.</summary>
     public RequestWork Read(IEnumerable<RangeDescriptor> ranges) =>
-        RequestWork.Together(ranges.Select(range => Of(range).Read(core.Host.Self.Region)));
+        RequestWork.Together(ranges.Select(range => Of(range).Read(Caller)));
 
     /// <summary>
     /// The work of reading ranges at a fixed timestamp, each at a replica that can serve it. Null when only replicas in this region may
@@ -34,13 +51,13 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
         var parts = ranges.Select(range => (Range: Of(range), Server: pins.LikelyServer(range, pin))).ToArray();
         return pin.LocalOnly && Array.Exists(parts, static part => !part.Server.IsSome) ? null
             : RequestWork.Together(parts.Select(part => core.View.Nodes.TryGetValue(part.Server, out var node)
-                ? part.Range.ReadStale(core.Host.Self.Region, node.Name, node.Region)
-                : part.Range.Read(core.Host.Self.Region)));
+                ? part.Range.ReadStale(Caller, node.Name, node.Region)
+                : part.Range.Read(Caller)));
     }
 
     /// <summary>The work of writing keys, sent to all their ranges at once.</summary>
     public RequestWork Write(IEnumerable<Key> keys) =>
-        RequestWork.Together(Holding(keys).Select(range => Of(range).Write(core.Host.Self.Region, rtts)));
+        RequestWork.Together(Holding(keys).Select(range => Of(range).Write(Caller, rtts)));
 
     /// <summary>Returns the ranges that hold the keys, each once. Ranges that this node does not know yet are left out.</summary>
     public ImmutableArray<RangeDescriptor> Holding(IEnumerable<Key> keys) =>
@@ -48,9 +65,9 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
 
     private CostedRange Of(RangeDescriptor range)
     {
-        if (!_ranges.TryGetValue(range.Id, out var known))
+        if (!Ranges.TryGetValue(range.Id, out var known))
         {
-            _ranges.Add(range.Id, known = (range, Cost(range)));
+            Ranges.Add(range.Id, known = (range, Cost(range)));
         }
 
         return known.Costed;

@@ -23,14 +23,14 @@ internal sealed class Explanations(
         }
 
         var ranges = new ExplainedRanges(core, cluster, await core.Distances.AllAsync(scope));
-        var planned = request switch
+        var planned = await (request switch
         {
-            ExplainRequest.Read read => await reads.ReadAsync(scope, ranges, tables[read.Table.Table], read.Keys, read.Bound),
-            ExplainRequest.Scan scan => await reads.ScanAsync(scope, ranges, tables[scan.Table.Table], scan.Query, scan.Bound),
-            ExplainRequest.Write write => await WriteAsync(scope, ranges, tables[write.Table.Table], write.Writes, isNamed),
-            ExplainRequest.Transact transact => await writes.TransactAsync(scope, ranges, transact.Transaction, tables, isNamed),
+            ExplainRequest.Read read => ReadAsync(scope, ranges, tables[read.Table.Table], read),
+            ExplainRequest.Scan scan => ScanAsync(scope, ranges, tables[scan.Table.Table], scan),
+            ExplainRequest.Write write => WriteAsync(scope, ranges, tables[write.Table.Table], write.Writes, isNamed),
+            ExplainRequest.Transact transact => TransactAsync(scope, ranges, tables, transact.Transaction, isNamed),
             _ => throw new InvariantViolationException($"a request of type {request.GetType().Name}"),
-        };
+        });
         if (planned.Work is not { } work)
         {
             return scope.Fail<Explanation>(planned.Error!);
@@ -43,11 +43,33 @@ internal sealed class Explanations(
             Describe(request), (self.Name, self.Region), ranges.Rtts, ranges.All, planned.Obstacle ?? (isStale ? null : ranges.Loss)));
     }
 
+    private Task<Planned> ReadAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, ExplainRequest.Read read) =>
+        ranges.PlanAsync(
+            core.Homes.OfRead(table, read.Keys, read.Bound), from => reads.ReadAsync(scope, from, table, read.Keys, read.Bound));
+
+    private Task<Planned> ScanAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, ExplainRequest.Scan scan) =>
+        ranges.PlanAsync(
+            core.Homes.OfScan(table, scan.Query, scan.Bound), from => reads.ScanAsync(scope, from, table, scan.Query, scan.Bound));
+
+    // A forwarded write always has a name.
+    private Task<Planned> TransactAsync(
+        RequestState scope, ExplainedRanges ranges, Dictionary<string, TableInfo> tables, TransactionRequest request, bool isNamed)
+    {
+        var home = core.Homes.OfTransaction(request, tables);
+        return ranges.PlanAsync(home, from => writes.TransactAsync(scope, from, request, tables, isNamed || home is not null));
+    }
+
+    private Task<Planned> WriteAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed)
+    {
+        var home = core.Homes.OfWrite(table, write);
+        return ranges.PlanAsync(home, from => writes.WriteAsync(scope, from, table, write, isNamed || home is not null));
+    }
+
     // Each write is a request of its own, and all run at once.
     private async Task<Planned> WriteAsync(
         RequestState scope, ExplainedRanges ranges, TableInfo table, ImmutableArray<RowWrite> all, bool isNamed)
     {
-        var planned = await Task.WhenAll(all.Select(write => writes.WriteAsync(scope, ranges, table, write, isNamed)));
+        var planned = await Task.WhenAll(all.Select(write => WriteAsync(scope, ranges, table, write, isNamed)));
         return Array.Find(planned, static one => one.Work is null) is { Error: { } error }
             ? Planned.Refused(error)
             : new(

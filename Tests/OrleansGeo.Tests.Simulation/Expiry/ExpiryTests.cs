@@ -1,6 +1,7 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
+using OrleansGeo.Tests.Simulation.Scenarios;
 using static OrleansGeo.Tests.Simulation.Expiry.ExpiryStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -55,6 +56,7 @@ public sealed class ExpiryTests
     {
         var story = new ExpiryStory("regional", isIndexed: false, AtUntil);
         story.WriteAll(Enumerable.Range(0, 501).Select(i => Row($"r{i:D3}", "x", i < 500 ? story.NowMs : null)));
+        OlderBuild.StopForwarding(story.Host);
         var page = story.Host.Ask(7, store => store.ScanAsync(Table, All with { Limit = 1 }, ReadBound.Strong, Patient, default));
         Assert.Equal(["r500"], KeysOf(Ok(page)));
         Assert.InRange(page.Meta.RoundTrips, 2, 12);

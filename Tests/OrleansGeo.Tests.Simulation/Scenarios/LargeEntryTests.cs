@@ -31,7 +31,9 @@ public sealed class LargeEntryTests
         CreateDocuments(indexes: 9);
         var before = _host.Cluster.Net.SentBytes;
         AssertIsRefused([ScenarioHost.Put("k0", s_text), ScenarioHost.Put("k1", s_text)]);
-        Assert.InRange(_host.Cluster.Net.SentBytes - before, 0, 1_000_000);
+
+        // The request itself travels once, to the region of its rows.
+        Assert.InRange(_host.Cluster.Net.SentBytes - before, 2 * s_text.Length, 3 * s_text.Length);
         Assert.Equal("row-not-found", _host.Read(1, s_documents, "k0").Error?.Code);
     }
 

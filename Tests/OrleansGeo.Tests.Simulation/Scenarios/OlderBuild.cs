@@ -5,6 +5,16 @@ namespace OrleansGeo.Tests.Simulation.Scenarios;
 /// <summary>Makes a node behave like one of an older build.</summary>
 internal static class OlderBuild
 {
+    /// <summary>Keeps the cluster at the version in which the called node sends each step of a request to its range.</summary>
+    public static void StopForwarding(ScenarioHost host)
+    {
+        var loses = host.Cluster.Net.Loses;
+        host.Cluster.Net.Loses = (envelope, message) => message is VersionReport || loses?.Invoke(envelope, message) == true;
+        SetVersion(host, ClusterVersion.Initial);
+        host.RunUntil(
+            () => host.Nodes.All(node => host.NodeOf(node).System.Version == ClusterVersion.Initial), 5_000, "the version has stayed");
+    }
+
     /// <summary>Sets the wall clock of a node ahead, and makes the node trust it without asking a majority.</summary>
     public static void JumpClock(ScenarioHost host, NodeId node, long ms)
     {

@@ -99,6 +99,13 @@ public sealed class PredictedCostTests(ITestOutputHelper output)
         One("delete", _ => new(WriteKind.Delete, ScenarioHost.Key($"gone-{home}-{_deleted++}"), [], Precondition.None));
         Check($"batch, {naming}", caller, Options(naming, caller), i => new ExplainRequest.Write(
             table, [Of(WriteKind.Put, old, i), Of(WriteKind.Insert, $"new-{i}", -i)]));
+        Transact("transaction that reads", [new(table.Table, ScenarioHost.Key(old))], [], _ => []);
+        Transact(
+            "transaction of two inserts", [], [],
+            i => [Of(WriteKind.Insert, $"new-{i}", i), Of(WriteKind.Insert, $"too-{i}", 9_000_000 + i)]);
+        Transact(
+            "transaction with a condition", [], [new TransactionCondition.Existence(table.Table, ScenarioHost.Key(old), true)],
+            i => [Of(WriteKind.Insert, $"new-{i}", i)]);
         if (isByRow)
         {
             One("insert into a region", i => With(Of(WriteKind.Insert, $"new-{i}", i)));
@@ -107,6 +114,13 @@ public sealed class PredictedCostTests(ITestOutputHelper output)
         }
 
         RowWrite With(RowWrite write) => write with { Values = write.Values.Add(region) };
+
+        void Transact(
+            string what, ImmutableArray<TransactionRead> reads, ImmutableArray<TransactionCondition> conditions,
+            Func<int, RowWrite[]> writes) =>
+            Check($"{what}, {naming}", caller, Options(naming, caller), i => new ExplainRequest.Transact(table.Database, new(
+                TransactionIsolation.Serializable, reads, conditions,
+                [.. writes(i).Select(write => new TransactionWrite(table.Table, write))])));
 
         void One(string what, Func<int, RowWrite> write) => Check(
             $"{what}, {naming}", caller, Options(naming, caller), i => new ExplainRequest.Write(table, [write(i)]));
@@ -173,7 +187,7 @@ public sealed class PredictedCostTests(ITestOutputHelper output)
             _checked++;
 
             // The next request must not find anything that this one has yet to clean up.
-            _host.RunFor(request is ExplainRequest.Write ? 400 : 0);
+            _host.RunFor(request is ExplainRequest.Write or ExplainRequest.Transact ? 400 : 0);
             if (said.RoundTrips == paid.RoundTrips && Math.Abs(said.Ms!.Value - ms) < 8 + (0.15 * ms))
             {
                 return;
@@ -199,6 +213,7 @@ public sealed class PredictedCostTests(ITestOutputHelper output)
         ExplainRequest.Scan scan => Meta(await store.ScanAsync(scan.Table, scan.Query, scan.Bound, options, default)),
         ExplainRequest.Write { Writes: [var write] } one => Meta(await store.WriteRowAsync(one.Table, write, options, default)),
         ExplainRequest.Write write => Meta(await store.WriteRowsAsync(write.Table, write.Writes, options, default)),
+        ExplainRequest.Transact all => Meta(await store.TransactAsync(all.Database, all.Transaction, options, default)),
         _ => throw new InvalidOperationException(),
     };
 

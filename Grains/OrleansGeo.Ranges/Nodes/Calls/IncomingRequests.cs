@@ -1,10 +1,11 @@
 using System.Diagnostics;
+using System.Runtime.ExceptionServices;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Ranges;
 
 /// <summary>Passes the requests that this node receives to its replicas or its gateway, and sends their answers.</summary>
-internal sealed class IncomingRequests(Node node)
+internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
 {
     public RequestAges Ages { get; } = new();
 
@@ -73,6 +74,10 @@ internal sealed class IncomingRequests(Node node)
         {
             _ = AnswerAsync(caller, gateway => StoreWire.AnswerAsync(gateway, StoreArea.Write, [.. ask.Request], CancellationToken.None));
         }
+        else if (operation is RangeOperation.Forward forward)
+        {
+            _ = ExecuteAsync(range, caller, forward);
+        }
         else if (operation is RangeOperation.BackupWork work)
         {
             _ = AnswerAsync(caller, gateway => gateway.WorkOnBackupAsync(work.Request));
@@ -115,6 +120,20 @@ internal sealed class IncomingRequests(Node node)
                 Outcome = outcome,
                 Path = caller.Path,
             });
+        }
+    }
+
+    // After an exception the request may have been executed, so it gets no answer. The scheduler reports the exception.
+    private async Task ExecuteAsync(RangeId range, Caller caller, RangeOperation.Forward forward)
+    {
+        try
+        {
+            var gateway = node.Gateway;
+            Reply(caller, gateway is null ? new RangeOutcome.NoReplica() : await gateway.ExecuteAsync(range, forward, caller.Span));
+        }
+        catch (Exception bug)
+        {
+            scheduler.Post(static bug => ExceptionDispatchInfo.Throw((Exception)bug!), bug);
         }
     }
 

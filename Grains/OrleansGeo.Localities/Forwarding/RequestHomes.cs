@@ -1,0 +1,71 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>The node in another region that should execute a whole request, and the range by which it was chosen.</summary>
+internal readonly record struct RequestHome(NodeId Node, string Region, RangeId Range);
+
+/// <summary>
+/// Decides which requests are forwarded, and where. Forwarding is faster if a request may call ranges several times in a row, and their
+/// leases are in one other region. One range of each table stands for the others, whose leases prefer the same region. Requests for tables
+/// that are regional by row are never forwarded, because they depend on the region of the called node.
+/// </summary>
+internal sealed class RequestHomes(GatewayServices core)
+{
+    public RequestHome? OfWrite(TableInfo table, RowWrite write) =>
+        RowLayout.Of(table).IsReadBefore(write) ? Of(table, write.Key) : null;
+
+    public RequestHome? OfRead(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, ReadBound bound) =>
+        bound is ReadBound.StrongRead && keys.Length is > 1 and <= GeoLimits.PageRowsMax && Of(table, keys[0]) is { } home
+        && keys.Any(key => RangeOf(table, key)?.Id != home.Range) ? home : null;
+
+    // Later pages are read at the timestamp of the first, which a replica in this region can serve.
+    public RequestHome? OfScan(TableInfo table, ScanRequest scan, ReadBound bound) =>
+        bound is ReadBound.StrongRead && scan.PageToken is null ? Of(table, scan.Prefix) : null;
+
+    /// <summary>Global tables are read in every region, so reading them does not keep a transaction here.</summary>
+    public RequestHome? OfTransaction(TransactionRequest request, IReadOnlyDictionary<string, TableInfo> tables)
+    {
+        if (request.Reads.IsEmpty && request.Conditions.IsEmpty && !RegionalByRowRequest.IsFor(request, tables))
+        {
+            return null;
+        }
+
+        var read = request.Conditions.Select(static one => (one.Table, one.Key))
+            .Concat(request.Reads.Select(static one => (one.Table, one.Key)))
+            .Where(row => tables[row.Table].Spec.Locality is not TableLocality.Global);
+        RequestHome? first = null;
+        foreach (var (table, key) in request.Writes.Select(static one => (one.Table, one.Write.Key)).Concat(read)
+            .DistinctBy(static row => row.Table))
+        {
+            if (Of(tables[table], key) is not { } home || (first ??= home).Region != home.Region)
+            {
+                return null;
+            }
+        }
+
+        return first;
+    }
+
+    private RequestHome? Of(TableInfo table, ImmutableArray<Datum> key)
+    {
+        if (table.Spec.Locality is not TableLocality.Regional || core.View.Version < ClusterVersion.TaggedFields
+            || RangeOf(table, key) is not { } range)
+        {
+            return null;
+        }
+
+        var node = LeaseholderOf(range);
+        return RegionOf(node) is { } region && region != core.Host.Self.Region && core.Host.IsLive(node)
+            && !core.Host.IsDraining(node) && core.Availability.KnownLoss(range) is null ? new(node, region, range.Id) : null;
+    }
+
+    // Without a whole key, as for a scan or a key that is yet to be generated, the first range stands for the table.
+    private RangeDescriptor? RangeOf(TableInfo table, ImmutableArray<Datum> key) => core.Router.Find(
+        core.View, RowMapper.TryKey(table, key, out var stored) is null ? stored : TableKeys.Span(table.Partitions[0].Id).Start);
+
+    private NodeId LeaseholderOf(RangeDescriptor range) =>
+        core.LeaseholderHint(range.Id) is { IsSome: true } known ? known
+        : range.Configuration.Voters.FirstOrDefault(
+            voter => core.Host.IsLive(voter) && RegionOf(voter) == range.LeasePreferences.FirstOrDefault(), NodeId.None);
+
+    private string? RegionOf(NodeId node) => core.View.Nodes.GetValueOrDefault(node)?.Region;
+}
