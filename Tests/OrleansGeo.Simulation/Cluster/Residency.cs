@@ -96,7 +96,7 @@ public sealed class Residency(SimCluster cluster)
     }
 
     // Null if the catalog does not have the partition. This repeats the rule of the manual, and calls no code of placement.
-    private static bool? Allows(SystemView catalog, long partition, string region)
+    private bool? Allows(SystemView catalog, long partition, string region)
     {
         if (catalog.TableOf(partition)?.Info is not { } table
             || catalog.Databases.GetValueOrDefault(table.Database)?.Spec is not { } database)
@@ -110,11 +110,17 @@ public sealed class Residency(SimCluster cluster)
             TableLocality.Regional { Region: { } named } => named,
             _ => database.PrimaryRegion,
         };
-        return table.Spec.Locality is TableLocality.Global
-            || (database.Placement == PlacementPolicy.Restricted
-                ? region == home
-                : database.SuperRegions.All(group => !group.Regions.Contains(home) || group.Regions.Contains(region)));
+        return table.Spec.Locality is TableLocality.Global || Allows(database, home, region)
+            || (table.HomeOf(partition) is "" && FormerHomeOf(partition) is { } former && Allows(database, former, region));
     }
+
+    private static bool Allows(DatabaseSpec database, string home, string region) => database.Placement == PlacementPolicy.Restricted
+        ? region == home
+        : database.SuperRegions.All(group => !group.Regions.Contains(home) || group.Regions.Contains(region));
+
+    // A partition that its table has left keeps old versions, which may stay with their former home.
+    private string? FormerHomeOf(long partition) =>
+        _catalogs.Select(catalog => catalog.TableOf(partition)?.Info.HomeOf(partition)).LastOrDefault(static home => home is [_, ..]);
 
     private void Fail(EmbeddedNode node, string owner, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         cluster.World.Fail($"{node.Record.Id} in {node.Record.Region} stores data of {owner}: {Show(key)} = {Show(value)}");
