@@ -25,7 +25,7 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
     private TimeSpan Now => core.Host.Time.GetElapsedTime(0);
 
     /// <summary>Starts the passes that are due.</summary>
-    public Task? StartStep()
+    public Task StartStep()
     {
         if (!ReferenceEquals(_knownTables, core.View.Tables))
         {
@@ -34,7 +34,9 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
                 static table => table.Info.Id, table => _due.TryGetValue(table.Info.Id, out var due) ? due : Now + s_restMin));
         }
 
-        return _due.Count > 0 ? RunAsync([.. _due.Where(table => table.Value <= Now).Select(static table => table.Key)]) : null;
+        return _due.Count == 0
+            ? Task.CompletedTask
+            : RunAsync([.. _due.Where(table => table.Value <= Now).Select(static table => table.Key)]);
     }
 
     // A table with a name that users cannot give is still being restored. Its index entries are written later, from rows that must stay.

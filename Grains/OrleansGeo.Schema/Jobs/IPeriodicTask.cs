@@ -9,6 +9,6 @@ internal interface IPeriodicTask
     /// <summary>True if every node runs the task. Otherwise only the leader of the system range does.</summary>
     bool RunsOnEveryNode => false;
 
-    /// <summary>Starts the next step, or returns null if there is nothing to do. It is called often, so that case must be cheap.</summary>
-    Task? StartStep();
+    /// <summary>Starts the next step if there is one. It is called often, so it must be cheap when there is nothing to do.</summary>
+    Task StartStep();
 }

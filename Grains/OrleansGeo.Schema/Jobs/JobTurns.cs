@@ -16,7 +16,7 @@ internal sealed class JobTurns(GatewayServices core, CatalogCommit commit, IOper
     private readonly OperationObstacles _obstacles = new(core, commit);
     private string _last = string.Empty;
 
-    public Task? StartStep() => core.View.Operations.Count > 0 && Next() is { } operation ? RunAsync(operation.Id) : null;
+    public Task StartStep() => core.View.Operations.Count > 0 && Next() is { } operation ? RunAsync(operation.Id) : Task.CompletedTask;
 
     private static bool IsOpen(OperationRecord operation) => operation is { HasEnded: false, State: not OperationState.Paused };
 

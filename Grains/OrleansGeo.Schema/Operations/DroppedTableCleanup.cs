@@ -27,16 +27,17 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(5);
     private long _last;
 
-    public Task? StartStep()
+    public Task StartStep()
     {
         if (core.View.Dropped.IsEmpty)
         {
-            return null;
+            return Task.CompletedTask;
         }
 
         // Take turns, so that a table whose cleanup is blocked does not delay the others.
         var due = core.View.Dropped.Values.Where(table => !IsKept(table) || !fences.AreRaised(table.Info));
-        return (due.FirstOrDefault(table => table.Info.Id > _last) ?? due.FirstOrDefault()) is { } next ? StepAsync(next) : null;
+        var next = due.FirstOrDefault(table => table.Info.Id > _last) ?? due.FirstOrDefault();
+        return next is null ? Task.CompletedTask : StepAsync(next);
     }
 
     // No feed has the rows of a table that was being restored.

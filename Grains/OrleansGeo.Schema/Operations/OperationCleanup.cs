@@ -14,8 +14,9 @@ internal sealed class OperationCleanup(GatewayServices core, CatalogCommit commi
     private static readonly TimeSpan s_stepTimeout = TimeSpan.FromSeconds(10);
 
     // The write fails if the record has changed in the meantime. The next step then reads it again.
-    public Task? StartStep() =>
-        core.View.Operations.Count > 0 && Next() is { } write ? commit.WriteOnceAsync(core.Host.NewRequest(s_stepTimeout), write) : null;
+    public Task StartStep() => core.View.Operations.Count > 0 && Next() is { } write
+        ? commit.WriteOnceAsync(core.Host.NewRequest(s_stepTimeout), write)
+        : Task.CompletedTask;
 
     /// <summary>Returns the next change of an operation's record; null when there is none.</summary>
     private KeyWrite? Next()

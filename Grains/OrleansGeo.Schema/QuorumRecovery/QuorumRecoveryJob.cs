@@ -21,7 +21,7 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(10);
     private readonly Dictionary<RangeId, long> _askedAt = [];
 
-    public Task? StartStep()
+    public Task StartStep()
     {
         foreach (var operation in core.View.Operations.Values)
         {
@@ -33,7 +33,7 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
             }
         }
 
-        return null;
+        return Task.CompletedTask;
     }
 
     private ImmutableArray<RangeDescriptor> RangesToRecover(OperationRecord operation)

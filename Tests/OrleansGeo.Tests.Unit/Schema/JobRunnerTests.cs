@@ -10,7 +10,7 @@ public sealed class JobRunnerTests
     public void The_next_step_starts_only_after_the_previous_one_has_ended(bool fails)
     {
         var step = new TaskCompletionSource();
-        var (slow, idle) = (new CountedTask(() => step.Task), new CountedTask(() => null));
+        var (slow, idle) = (new CountedTask(() => step.Task), new CountedTask(() => Task.CompletedTask));
         var runner = new JobRunner([slow, idle]);
         runner.RunOnLeader();
         runner.RunOnLeader();
@@ -41,7 +41,8 @@ public sealed class JobRunnerTests
     [Fact]
     public void A_task_runs_either_on_the_leader_or_on_every_node()
     {
-        var (leader, local) = (new CountedTask(() => null), new CountedTask(() => null) { RunsOnEveryNode = true });
+        var leader = new CountedTask(() => Task.CompletedTask);
+        var local = new CountedTask(() => Task.CompletedTask) { RunsOnEveryNode = true };
         var runner = new JobRunner([leader, local]);
         runner.RunOnEveryNode();
         Assert.Equal((0, 1), (leader.Starts, local.Starts));
@@ -49,13 +50,13 @@ public sealed class JobRunnerTests
         Assert.Equal((1, 1), (leader.Starts, local.Starts));
     }
 
-    private sealed class CountedTask(Func<Task?> start) : IPeriodicTask
+    private sealed class CountedTask(Func<Task> start) : IPeriodicTask
     {
         public int Starts { get; private set; }
 
         public bool RunsOnEveryNode { get; init; }
 
-        public Task? StartStep()
+        public Task StartStep()
         {
             Starts++;
             return start();

@@ -15,7 +15,7 @@ internal sealed class BackupScheduler(
     private static readonly TimeSpan s_baseTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    public Task? StartStep() => core.View.BackupSchedules.IsEmpty ? null : RunAsync();
+    public Task StartStep() => core.View.BackupSchedules.IsEmpty ? Task.CompletedTask : RunAsync();
 
     private async Task RunAsync()
     {

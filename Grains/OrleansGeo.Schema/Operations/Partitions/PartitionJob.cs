@@ -21,7 +21,7 @@ internal sealed class PartitionJob(
     private readonly OperationObstacles _obstacles = new(core, commit);
     private string _last = string.Empty;
 
-    public Task? StartStep() => Next() is { } table ? StepAsync(table) : null;
+    public Task StartStep() => Next() is { } table ? StepAsync(table) : Task.CompletedTask;
 
     /// <summary>Opens the new partitions of a database's tables right after a change that every live node has applied.</summary>
     public async Task OpenAsync(RequestState scope, string database)
