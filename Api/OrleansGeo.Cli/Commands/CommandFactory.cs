@@ -122,8 +122,8 @@ internal sealed class CommandFactory(CliHost host)
         {
             using var timeout = new CancellationTokenSource(s_completionTimeout, host.Time);
             using var client = new NodeFailover(Options.TargetOf(context.ParseResult));
-            var listed = Failures.Check(client.SendAsync(RestRequest.Get(RestPath.Of("databases")), timeout.Token).GetAwaiter().GetResult());
-            return [.. listed.Json.Items("databases").SelectMany(names).Select(static name => new CompletionItem(name))];
+            var listed = client.SendAsync(RestRequest.Get(RestPath.Of("databases")), timeout.Token).GetAwaiter().GetResult();
+            return [.. Failures.Check(listed).Json.Items("databases").SelectMany(names).Select(static name => new CompletionItem(name))];
         }
         catch (Exception failed) when (failed is CommandFailedException or OperationCanceledException)
         {

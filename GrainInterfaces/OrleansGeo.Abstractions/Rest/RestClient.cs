@@ -78,8 +78,9 @@ internal sealed class RestClient(Func<HttpClient> http, TimeSpan connectTimeout,
     private static bool IsNotConnected(Exception failure) =>
         IsConnectTimeout(failure) || failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
 
-    private string ReasonOf(Exception failure) =>
-        IsConnectTimeout(failure) ? $"no connection within {connectTimeout.TotalSeconds:0.#} s" : (failure.InnerException ?? failure).Message;
+    private string ReasonOf(Exception failure) => IsConnectTimeout(failure)
+        ? $"no connection within {connectTimeout.TotalSeconds:0.#} s"
+        : (failure.InnerException ?? failure).Message;
 
     /// <summary>The body of a request. It records whether any of it may have been sent.</summary>
     private sealed class RequestContent : HttpContent

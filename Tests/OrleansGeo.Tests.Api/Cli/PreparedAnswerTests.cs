@@ -73,18 +73,20 @@ public sealed class PreparedAnswerTests
         Assert.Equal([true, true, false], keys.Select(key => key == keys.First()));
     }
 
-    [Theory]
-    [InlineData(503, "quorum-unavailable")]
-    [InlineData(422, "goal-cannot-be-met")]
-    public async Task Later_refusal_does_not_hide_an_unknown_outcome(int status, string code)
+    [Fact]
+    public async Task Later_refusal_does_not_hide_an_unknown_outcome()
     {
         var requests = 0;
-        await using var node = await PreparedNode.StartAsync(http => Interlocked.Increment(ref requests) == 1
-            ? RefuseAsync(http, 504, "commit-outcome-unknown")
-            : RefuseAsync(http, status, code));
-        using var geo = new Geo(node.Url) { Time = new FastTime() };
+        await using var node = await PreparedNode.StartAsync(http => Interlocked.Increment(ref requests) switch
+        {
+            1 => RefuseAsync(http, 504, "commit-outcome-unknown"),
+            2 => RefuseAsync(http, 503, "quorum-unavailable"),
+            _ => RefuseAsync(http, 422, "goal-cannot-be-met"),
+        });
+        using var geo = new Geo(node.Url);
         var errors = await geo.FailAsync(ExitCodes.Failed, "db", "create", "shop", "us-east1");
         Assert.Contains("geo: commit-outcome-unknown\n", errors, StringComparison.Ordinal);
+        Assert.Equal(3, requests);
     }
 
     [Fact]
