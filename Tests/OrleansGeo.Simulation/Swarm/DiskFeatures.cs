@@ -1,4 +1,5 @@
 using OrleansGeo.Ranges;
+using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Simulation.Swarm;
 
@@ -111,9 +112,13 @@ internal sealed class DiskFullOfRows : BulkFeature
         await DelayAsync(1, 6_000);
         _full = PickNode();
         var disk = Cluster.DiskOf(_full);
-        if (disk.UsedBytes < s_keys.Length * RowBytes)
+        var rows = MvccKey.SpanBounds(TableKeys.All);
+        var applied = Cluster.Cluster.Nodes[_full].Node?.Storage.EstimateBytes(rows.Start, rows.End);
+        if (Math.Min(disk.UsedBytes, applied ?? long.MaxValue) < s_keys.Length * RowBytes)
         {
-            return; // The node does not have the rows, so their deletion would free nothing.
+            // Without the rows, their deletion would free nothing. And a row that is still to be applied needs more than the space that is
+            // left, before the node can measure it.
+            return;
         }
 
         disk.CapacityBytes = disk.UsedBytes + (FreeBytesMin / 8);
