@@ -21,7 +21,7 @@ public enum FileFormat
 /// <param name="Type">The type.</param>
 /// <param name="IsNullable">Whether the column can be null.</param>
 /// <param name="HasDefault">Whether the store fills in a value that a row lacks. In a proposed table, it is a random UUID.</param>
-public sealed record FileColumn(string Name, DatumType Type, bool IsNullable = true, bool HasDefault = false)
+internal sealed record FileColumn(string Name, DatumType Type, bool IsNullable = true, bool HasDefault = false)
 {
     /// <summary>The names that the column had before it was renamed. Files can still use them.</summary>
     public ImmutableArray<string> FormerNames { get; init; } = [];
@@ -31,18 +31,18 @@ public sealed record FileColumn(string Name, DatumType Type, bool IsNullable = t
 /// <param name="Name">The name, for messages.</param>
 /// <param name="Columns">The columns.</param>
 /// <param name="Key">The positions of the key columns.</param>
-public sealed record FileTable(string Name, ImmutableArray<FileColumn> Columns, ImmutableArray<int> Key)
+internal sealed record FileTable(string Name, ImmutableArray<FileColumn> Columns, ImmutableArray<int> Key)
 {
     /// <summary>Returns the names of the key columns, for messages.</summary>
     public string DescribeKey() => string.Join(", ", Key.Select(at => Columns[at].Name));
 }
 
 /// <summary>The value for the column at a position of the table.</summary>
-public readonly record struct FileValue(int Position, Datum Value);
+internal readonly record struct FileValue(int Position, Datum Value);
 
 /// <summary>A row of a file, or the reason why a line is not one.</summary>
 /// <param name="Line">The number of the line at which the row begins.</param>
 /// <param name="Values">The columns that the row has.</param>
 /// <param name="Error">Why the row cannot be read; null if it can.</param>
 /// <param name="Column">The column that caused the error, if a single one did.</param>
-public readonly record struct FileRow(long Line, ImmutableArray<FileValue> Values, string? Error = null, string? Column = null);
+internal readonly record struct FileRow(long Line, ImmutableArray<FileValue> Values, string? Error = null, string? Column = null);

@@ -9,14 +9,14 @@ namespace OrleansGeo.Files;
 /// <param name="Name">The name as a query parameter.</param>
 /// <param name="Description">The meaning, for users.</param>
 /// <param name="Words">The allowed values; empty if there is no fixed list.</param>
-public sealed record ImportOption(string Name, string Description, params ImmutableArray<string> Words)
+internal sealed record ImportOption(string Name, string Description, params ImmutableArray<string> Words)
 {
     /// <summary>True if the option is only on or off.</summary>
     public bool IsSwitch => Words is ["false", "true"];
 }
 
 /// <summary>The options that say how to read a file. The REST interface and the command line have the same ones.</summary>
-public sealed class ImportOptions
+internal sealed class ImportOptions
 {
     private readonly Func<string, string?> _given;
     private readonly Func<string, string, string> _spell;

@@ -8,7 +8,7 @@ namespace OrleansGeo.Files;
 /// A file with rows, as people and programs save it. Opening it reads it to its end, so that nothing which is decided from its beginning
 /// can be contradicted after rows were written. Memory does not grow with the length of the file.
 /// </summary>
-public sealed class RowFile
+internal sealed class RowFile
 {
     private const int Unknown = -1;
     private const int LeftOut = -2;

@@ -6,7 +6,7 @@ using System.Text.Json;
 namespace OrleansGeo.Files;
 
 /// <summary>Writes rows as UTF-8 in a form that <see cref="RowFile"/> reads again without loss.</summary>
-public sealed class RowFileWriter : IDisposable
+internal sealed class RowFileWriter : IDisposable
 {
     private static readonly SearchValues<char> s_specialInCsv = SearchValues.Create(",\"\r\n");
     private static readonly SearchValues<char> s_specialInTsv = SearchValues.Create("\t\"\r\n");

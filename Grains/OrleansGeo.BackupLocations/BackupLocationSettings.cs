@@ -3,7 +3,7 @@ using System.Web;
 namespace OrleansGeo.BackupLocations;
 
 /// <summary>Reads the backup locations in the settings of a node. Errors never repeat a setting, in case a user put a key there.</summary>
-public static class BackupLocationSettings
+internal static class BackupLocationSettings
 {
     private const string S3Form = "s3://BUCKET/PREFIX?endpoint=URL&keys=FILE, optionally with &region=REGION";
 

@@ -7,7 +7,7 @@ namespace OrleansGeo.BackupLocations;
 /// Stores backups in a folder. The folder itself is never created: if a network file system is not mounted, backups must not fill the disk
 /// below it.
 /// </summary>
-public sealed class FolderLocation(string root) : IBackupLocation
+internal sealed class FolderLocation(string root) : IBackupLocation
 {
     private const int PieceBytes = 1 << 20;
     private const int SmallPieceBytes = 64 << 10;

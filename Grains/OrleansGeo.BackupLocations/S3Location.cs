@@ -13,13 +13,13 @@ namespace OrleansGeo.BackupLocations;
 /// <param name="Bucket">The bucket, which must exist.</param>
 /// <param name="Prefix">The beginning of all keys: empty, or ending in '/'.</param>
 /// <param name="KeysFile">A file with the access key id, the secret key, and optionally a session token, one per line.</param>
-public sealed record S3Address(Uri Endpoint, string Region, string Bucket, string Prefix, string KeysFile);
+internal sealed record S3Address(Uri Endpoint, string Region, string Bucket, string Prefix, string KeysFile);
 
 /// <summary>
 /// Stores backups in S3-compatible storage. It calls only the endpoint of its address, with the keys of its file. The file is read for each
 /// request, so keys can be replaced while the node runs.
 /// </summary>
-public sealed class S3Location(S3Address address, TimeProvider time) : IBackupLocation
+internal sealed class S3Location(S3Address address, TimeProvider time) : IBackupLocation
 {
     private const int PieceBytes = 64 << 10;
     private readonly Connections _connections = new(address.Endpoint);

@@ -4,7 +4,7 @@ namespace OrleansGeo.Consensus;
 /// Notices that a leader commits nothing although entries wait. Its heartbeats may still pass, for example when the network loses only
 /// large messages, so its lease alone would keep it in place for ever.
 /// </summary>
-public sealed class CommitWatch(long waitMicros)
+internal sealed class CommitWatch(long waitMicros)
 {
     /// <summary>Test builds only: a leader that commits nothing keeps leading.</summary>
     public const string BugKeepsLeading = "consensus.stalled-leader-stays";

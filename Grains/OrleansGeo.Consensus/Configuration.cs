@@ -6,7 +6,7 @@ namespace OrleansGeo.Consensus;
 /// both voter lists (Ongaro's thesis §4.3). An outgoing voter that is also in <see cref="NonVoters"/> stays a non-voter after the joint
 /// configuration ends. <see cref="Witnesses"/> lists the members that store only the end of the log; one that does not vote yet will soon.
 /// </summary>
-public sealed record Configuration(
+internal sealed record Configuration(
     ImmutableArray<NodeId> Voters,
     ImmutableArray<NodeId> OutgoingVoters,
     ImmutableArray<NodeId> NonVoters,

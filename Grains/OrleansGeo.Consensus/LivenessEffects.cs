@@ -1,7 +1,7 @@
 namespace OrleansGeo.Consensus;
 
 /// <summary>Durations of store liveness.</summary>
-public sealed record LivenessSettings
+internal sealed record LivenessSettings
 {
     /// <summary>D: how long support lasts after the receipt of a heartbeat.</summary>
     public long SupportMicros { get; init; } = 1_500_000;
@@ -22,7 +22,7 @@ public sealed record LivenessSettings
 /// <see cref="Token"/> and then sends <see cref="SendAfterPersist"/>. It tells every replica about <see cref="Changed"/>. An HLC limit is
 /// stored as a maximum.
 /// </summary>
-public sealed class LivenessEffects
+internal sealed class LivenessEffects
 {
     /// <summary>Messages that do not depend on a pending write.</summary>
     public List<LivenessMessage> SendNow { get; } = [];

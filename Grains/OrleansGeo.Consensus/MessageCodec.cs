@@ -4,7 +4,7 @@ namespace OrleansGeo.Consensus;
 /// Encodes messages, for the network and the simulator alike. A message begins with its format version. An unknown version, kind or field
 /// causes a <see cref="CodecException"/>. Fields with default values are omitted.
 /// </summary>
-public static class MessageCodec
+internal static class MessageCodec
 {
     private const byte Version = 1;
 

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Consensus;
 
 /// <summary>The purpose of a log entry.</summary>
-public enum EntryKind : byte
+internal enum EntryKind : byte
 {
     /// <summary>
     /// A leader's first entry: commits the entries of earlier terms (Raft §5.4.2). The leader serves only after applying it.
@@ -16,14 +16,14 @@ public enum EntryKind : byte
 }
 
 /// <summary>One entry of a range's log.</summary>
-public readonly record struct LogEntry(Term Term, LogIndex Index, EntryKind Kind, ReadOnlyMemory<byte> Payload);
+internal readonly record struct LogEntry(Term Term, LogIndex Index, EntryKind Kind, ReadOnlyMemory<byte> Payload);
 
 /// <summary>
 /// The state that a replica must remember across a restart besides its log. Fortification is a promise given in term
 /// <see cref="FortifiedTerm"/>: the replica votes only for <see cref="FortifiedLeader"/> while its node supports that node at
 /// <see cref="FortifiedEpoch"/>.
 /// </summary>
-public sealed record HardState(Term Term, NodeId Vote, NodeId FortifiedLeader, SupportEpoch FortifiedEpoch, Term FortifiedTerm)
+internal sealed record HardState(Term Term, NodeId Vote, NodeId FortifiedLeader, SupportEpoch FortifiedEpoch, Term FortifiedTerm)
 {
     /// <summary>The state of a replica that has never voted or followed.</summary>
     public static HardState Initial { get; } = new(default, NodeId.None, NodeId.None, default, default);
@@ -37,7 +37,7 @@ public sealed record HardState(Term Term, NodeId Vote, NodeId FortifiedLeader, S
 /// snapshot.</param>
 /// <param name="Entries">The log entries after <paramref name="Truncated"/>, without gaps.</param>
 /// <param name="Applied">The last applied index; at least <paramref name="Truncated"/>.</param>
-public sealed record RestoredReplica(
+internal sealed record RestoredReplica(
     HardState HardState,
     LogIndex Truncated,
     Term TruncatedTerm,
@@ -50,10 +50,10 @@ public sealed record RestoredReplica(
 }
 
 /// <summary>The point in the log that a snapshot replaces.</summary>
-public sealed record SnapshotPoint(LogIndex Index, Term Term, Configuration Configuration);
+internal sealed record SnapshotPoint(LogIndex Index, Term Term, Configuration Configuration);
 
 /// <summary>Kinds of <see cref="Message"/>.</summary>
-public enum MessageKind : byte
+internal enum MessageKind : byte
 {
     /// <summary>
     /// Leader to follower: the commit index, and the entries after (<see cref="Message.Index"/>, <see cref="Message.LogTerm"/>), if any.
@@ -98,7 +98,7 @@ public enum MessageKind : byte
 /// A consensus message. One class serves all kinds, as on the wire. A field that a kind does not use keeps its default and is not encoded.
 /// After a message is passed to the transport it does not change, except that the transport extends <see cref="Path"/>.
 /// </summary>
-public sealed class Message
+internal sealed class Message
 {
     /// <summary>The kind of message.</summary>
     public required MessageKind Kind { get; init; }
@@ -168,7 +168,7 @@ public sealed class Message
 /// The support between a node and its peers, as the node knows it (see <see cref="StoreLiveness"/>, which implements this). Replicas only
 /// read it. A node always supports itself, at epoch 0.
 /// </summary>
-public interface ISupportView
+internal interface ISupportView
 {
     /// <summary>The epoch at which this node supports another now, or null. It becomes null only when the withdrawal is durable.</summary>
     SupportEpoch? Given(NodeId to);
@@ -198,7 +198,7 @@ public interface ISupportView
 /// <see cref="Committed"/>; and, when this batch and all earlier ones are durable, send <see cref="SendAfterPersist"/>. So state is durable
 /// before any message that depends on it leaves (Raft §5.2). The replica reuses this object; the engine drains it before the next input.
 /// </summary>
-public sealed class ReplicaEffects
+internal sealed class ReplicaEffects
 {
     /// <summary>Messages that do not depend on a pending write.</summary>
     public List<Message> SendNow { get; } = [];
@@ -254,10 +254,10 @@ public sealed class ReplicaEffects
 }
 
 /// <summary>The durable record of support given to one node.</summary>
-public sealed record SupportRecord(NodeId To, Incarnation Incarnation, SupportEpoch Epoch);
+internal sealed record SupportRecord(NodeId To, Incarnation Incarnation, SupportEpoch Epoch);
 
 /// <summary>A heartbeat between two nodes, or its reply. These messages have their own lane.</summary>
-public sealed record LivenessMessage
+internal sealed record LivenessMessage
 {
     /// <summary>The sender.</summary>
     public required NodeId From { get; init; }

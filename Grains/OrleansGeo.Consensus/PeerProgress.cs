@@ -1,7 +1,7 @@
 namespace OrleansGeo.Consensus;
 
 /// <summary>How a leader replicates to one peer.</summary>
-public enum ProgressState
+internal enum ProgressState
 {
     /// <summary>The peer's log is unknown: send one append at a time until the peer answers.</summary>
     Probe,
@@ -17,7 +17,7 @@ public enum ProgressState
 /// The state of one peer as its leader knows it. <see cref="Match"/> is durable at the peer and only grows within a term. The
 /// retransmission timer runs only while something is unanswered, so a peer that is up to date needs no timer.
 /// </summary>
-public sealed class PeerProgress(NodeId peer, LogIndex next)
+internal sealed class PeerProgress(NodeId peer, LogIndex next)
 {
     private const int BackoffMax = 5;
     private readonly Queue<LogIndex> _inflight = new();

@@ -1,14 +1,14 @@
 namespace OrleansGeo.Consensus;
 
 /// <summary>Assigns a number to every node. Implemented by structs, so that counting allocates nothing.</summary>
-public interface INodeValue
+internal interface INodeValue
 {
     /// <summary>The node's number.</summary>
     long Of(NodeId node);
 }
 
 /// <summary>The result of an election so far.</summary>
-public enum Tally
+internal enum Tally
 {
     /// <summary>Not decided yet.</summary>
     Open,
@@ -25,7 +25,7 @@ public enum Tally
 /// counted here, so joint configurations are handled in one place: what holds in both halves intersects every quorum of the configuration
 /// before the change and of the one after it.
 /// </summary>
-public static class Quorum
+internal static class Quorum
 {
     /// <summary>The largest number that a majority of every half reaches. Without any half, every number is reached.</summary>
     public static long Reached<T>(Configuration configuration, in T values)

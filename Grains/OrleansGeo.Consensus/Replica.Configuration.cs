@@ -3,7 +3,7 @@ namespace OrleansGeo.Consensus;
 // Changes of the configuration (thesis §4.3). A change of voters enters a joint configuration and leaves it automatically; a change of only
 // non-voters is one entry. Only one change may run at a time, and none before this leader has committed an entry of its own term. Otherwise
 // the quorums of two changes might not intersect.
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private const long LeaveJointRetryMicros = 50_000;
     private MonoTime _leaveJointAt = MonoTime.Forever;

@@ -3,7 +3,7 @@ namespace OrleansGeo.Consensus;
 // Elections. A replica campaigns only if it has promised nothing, hears a majority of voters, and wins a pre-vote round. When support for
 // the leader expires, each voter waits according to its rank (CampaignDelayMicros), so that the preferred one campaigns first. A refusal
 // says how long the voter will still support a leader; the candidate tries again when enough of that support has expired.
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private const long RetryMicrosMin = 10_000;
     private readonly List<VoteRecord> _votes = [];

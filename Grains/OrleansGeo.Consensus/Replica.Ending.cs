@@ -1,7 +1,7 @@
 namespace OrleansGeo.Consensus;
 
 // The end of a range that lost its quorum permanently.
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>
     /// Treats the log up to an entry as committed without asking other replicas: entries may have been committed and acknowledged without

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Consensus;
 
 // How a follower handles its leader's log: Raft §5.3, and snapshots for entries that the leader has already removed.
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>
     /// True if a snapshot at this point advances this replica. Check it immediately before installing. A log that already contains the

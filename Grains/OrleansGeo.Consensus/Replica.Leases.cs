@@ -1,7 +1,7 @@
 namespace OrleansGeo.Consensus;
 
 // Fortification, lease, bound, check-quorum. Replica.cs explains at its top why the lease is safe; Bound explains why the bound is safe.
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>Test builds only: a replica that does not lead withdraws promises for its own term, which it may still win.</summary>
     public const string BugDefortifiesOwnTerm = "consensus.defortifies-own-term";

@@ -4,7 +4,7 @@ namespace OrleansGeo.Consensus;
 /// <param name="Term">The leader's term.</param>
 /// <param name="Index">The leader's last entry. The grant is void until the member has appended it.</param>
 /// <param name="Until">When the grant ends, on the leader's clock.</param>
-public readonly record struct ReadGrant(Term Term, LogIndex Index, MonoTime Until);
+internal readonly record struct ReadGrant(Term Term, LogIndex Index, MonoTime Until);
 
 /// <summary>
 /// Read grants let other members serve strong reads, in addition to the leader (docs/adr/0011-global-tables.md; Quorum Leases, SoCC 2014;
@@ -22,7 +22,7 @@ public readonly record struct ReadGrant(Term Term, LogIndex Index, MonoTime Unti
 /// configuration stays until the new half has promised for as long (<see cref="TryLeaveJoint"/>).
 /// </para>
 /// </summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>Test builds only: an entry commits although a holder of a grant has not appended it.</summary>
     public const string BugCommitsWithoutHolder = "grants.commits-without-holder";

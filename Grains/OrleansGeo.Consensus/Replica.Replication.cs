@@ -2,7 +2,7 @@ namespace OrleansGeo.Consensus;
 
 // How a leader replicates its log: batching, pipelining, counting acknowledgements, committing, and repairing. Flush sends the appends, so
 // commands proposed in one batch of inputs share a message. They leave before this node's own write is durable (thesis §10.2.1).
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>Test builds only: the log is truncated while a peer receives a snapshot.</summary>
     public const string BugForgetsSnapshots = "consensus.forgets-snapshots";

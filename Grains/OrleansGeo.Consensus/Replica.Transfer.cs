@@ -2,7 +2,7 @@ namespace OrleansGeo.Consensus;
 
 // Leadership transfer (thesis §3.10). First the target catches up. Once this leader has asked the target to campaign, it serves nothing
 // more in this term, whatever the result, because followers then vote for the target despite their promise.
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private TransferState? _transfer;
 

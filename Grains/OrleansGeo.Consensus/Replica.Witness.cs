@@ -24,7 +24,7 @@ namespace OrleansGeo.Consensus;
 /// have none removes its state once its log reaches back far enough.
 /// </para>
 /// </summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>Test builds only: a witness truncates all committed entries.</summary>
     public const string BugLetsGoEarly = "witness.lets-go-early";

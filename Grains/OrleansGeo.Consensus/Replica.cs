@@ -23,7 +23,7 @@ namespace OrleansGeo.Consensus;
 /// for itself through <see cref="ReplicaEffects.SendAfterPersist"/>, so that its term is durable before any other node learns of it.
 /// </para>
 /// </summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private readonly ReplicaSettings _settings;
     private readonly ISupportView _support;

@@ -4,7 +4,7 @@ namespace OrleansGeo.Consensus;
 /// The stored part of a range's log, and the configurations in it. A configuration is in effect from when its entry is appended until that
 /// entry is truncated (Raft §6), so this class keeps both.
 /// </summary>
-public sealed class ReplicaLog
+internal sealed class ReplicaLog
 {
     /// <summary>The overhead of an entry beyond its payload, as counted in <see cref="Bytes"/>.</summary>
     public const int EntryOverheadBytes = 48;

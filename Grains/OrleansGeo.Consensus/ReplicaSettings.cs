@@ -1,7 +1,7 @@
 namespace OrleansGeo.Consensus;
 
 /// <summary>Limits and durations of one replica. Durations are measured on the node's own monotonic clock.</summary>
-public sealed record ReplicaSettings(RangeId Range, NodeId Self)
+internal sealed record ReplicaSettings(RangeId Range, NodeId Self)
 {
     /// <summary>D: how long support lasts after the receipt of a heartbeat.</summary>
     public long SupportMicros { get; init; } = 1_500_000;
@@ -38,7 +38,7 @@ public sealed record ReplicaSettings(RangeId Range, NodeId Self)
 }
 
 /// <summary>The role of a replica in its current term.</summary>
-public enum ReplicaRole
+internal enum ReplicaRole
 {
     /// <summary>Follows the leader, if there is one.</summary>
     Follower,
@@ -54,7 +54,7 @@ public enum ReplicaRole
 }
 
 /// <summary>The result of a proposal at this replica.</summary>
-public enum ProposeOutcome
+internal enum ProposeOutcome
 {
     /// <summary>The entry is in the leader's log; it is not yet known whether it commits.</summary>
     Accepted,
@@ -81,4 +81,4 @@ public enum ProposeOutcome
 /// <param name="Active">The peer's node answered a heartbeat within the support duration.</param>
 /// <param name="Snapshotting">The peer waits for a snapshot or receives one.</param>
 /// <param name="Fortified">The peer's promise for this term holds now.</param>
-public readonly record struct PeerStatus(NodeId Peer, LogIndex Match, bool Active, bool Snapshotting, bool Fortified);
+internal readonly record struct PeerStatus(NodeId Peer, LogIndex Match, bool Active, bool Snapshotting, bool Fortified);

@@ -7,11 +7,11 @@ namespace OrleansGeo.Consensus;
 /// <param name="Next">The position after the part.</param>
 /// <param name="IsLast">True for the last part.</param>
 /// <param name="IsIntact">True if the checksum is correct.</param>
-public sealed record SnapshotPartInfo(
+internal sealed record SnapshotPartInfo(
     long Snapshot, SnapshotPoint Point, ReadOnlyMemory<byte> Position, ReadOnlyMemory<byte> Next, bool IsLast, bool IsIntact);
 
 /// <summary>An action that a <see cref="SnapshotReceiver"/> requests. Actions are performed in order.</summary>
-public abstract record SnapshotReceiverEffect
+internal abstract record SnapshotReceiverEffect
 {
     private SnapshotReceiverEffect()
     {
@@ -44,7 +44,7 @@ public abstract record SnapshotReceiverEffect
 /// newer one of the same source; otherwise a snapshot that takes longer than the time between two offers would never arrive. It does
 /// abandon it for another source, because a new leader makes offers when the old one is gone.
 /// </remarks>
-public sealed class SnapshotReceiver
+internal sealed class SnapshotReceiver
 {
     private const int AttemptsMax = 12;
     private const long WaitMicros = 500_000;

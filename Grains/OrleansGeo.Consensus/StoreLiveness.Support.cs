@@ -1,7 +1,7 @@
 namespace OrleansGeo.Consensus;
 
 // Both sides of support: how a supporter handles a heartbeat, how the requester handles the reply, and the view that replicas read.
-public sealed partial class StoreLiveness
+internal sealed partial class StoreLiveness
 {
     public SupportEpoch? Given(NodeId to) =>
         to == _self ? default(SupportEpoch)

@@ -30,7 +30,7 @@ namespace OrleansGeo.Consensus;
 /// carry that limit to the next leader, which would start above it.
 /// </para>
 /// </summary>
-public sealed partial class StoreLiveness : ISupportView
+internal sealed partial class StoreLiveness : ISupportView
 {
     private const long DefaultRttMicros = 1_000;
     private const long RetryMicros = 10_000;

@@ -15,7 +15,7 @@ namespace OrleansGeo.Consensus;
 /// </summary>
 /// <param name="reachedMillis">A time that the cluster had reached when this node last ran.</param>
 /// <param name="start">The monotonic clock at the start of the node.</param>
-public sealed class TrustedWallClock(long reachedMillis, MonoTime start)
+internal sealed class TrustedWallClock(long reachedMillis, MonoTime start)
 {
     /// <summary>Test builds only: a node trusts its wall clock, whatever the others show.</summary>
     public const string BugTrustsOwnClock = "clock.trusts-own-wall-clock";

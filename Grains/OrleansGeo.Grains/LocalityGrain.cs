@@ -7,7 +7,7 @@ namespace OrleansGeo.Grains;
 /// <summary>Handles requests for a table or database on the silo that was called. It has no state.</summary>
 [StatelessWorker]
 [Reentrant]
-public sealed class LocalityGrain(LocalNode node) : Grain, ILocalityGrain
+internal sealed class LocalityGrain(LocalNode node) : Grain, ILocalityGrain
 {
     public Task<Immutable<byte[]>> ReadAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
         node.AnswerAsync(StoreArea.Read, request, cancellation);
@@ -22,7 +22,7 @@ public sealed class LocalityGrain(LocalNode node) : Grain, ILocalityGrain
 /// <summary>Handles requests about the cluster on the silo that was called. It has no state.</summary>
 [StatelessWorker]
 [Reentrant]
-public sealed class ClusterGrain(LocalNode node) : Grain, IClusterGrain
+internal sealed class ClusterGrain(LocalNode node) : Grain, IClusterGrain
 {
     public Task<Immutable<byte[]>> AskAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
         node.AnswerAsync(StoreArea.Cluster, request, cancellation);

@@ -7,7 +7,7 @@ using OrleansGeo.GrainInterfaces;
 namespace OrleansGeo.Grains;
 
 /// <summary>Receives messages of other nodes that need no response. The node's host decodes them, not the scheduler of Orleans.</summary>
-public sealed class PeerService(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, LocalNode node, GeoNodeOptions options)
+internal sealed class PeerService(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, LocalNode node, GeoNodeOptions options)
     : GrainService(id, silo, loggers), IPeerService
 {
     public Task HeartbeatAsync(Immutable<byte[]> envelope, CancellationToken cancellation) => ReceiveAsync(Lane.Liveness, envelope.Value);
@@ -24,21 +24,21 @@ public sealed class PeerService(GrainId id, Orleans.Runtime.Silo silo, ILoggerFa
 }
 
 /// <summary>Receives snapshots from other nodes in chunks.</summary>
-public sealed class BulkPeerService(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, LocalNode node)
+internal sealed class BulkPeerService(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, LocalNode node)
     : GrainService(id, silo, loggers), IBulkPeerService
 {
     public Task ChunkAsync(Immutable<byte[]> envelope, CancellationToken cancellation) => node.Host.TakeAsync(Lane.Bulk, envelope.Value);
 }
 
 /// <summary>Finds the peer service of a silo.</summary>
-public sealed class PeerServiceClient(IServiceProvider services) : GrainServiceClient<IPeerService>(services)
+internal sealed class PeerServiceClient(IServiceProvider services) : GrainServiceClient<IPeerService>(services)
 {
     /// <summary>Returns the service on a silo.</summary>
     public IPeerService At(SiloAddress silo) => GetGrainService(silo);
 }
 
 /// <summary>Finds the bulk service of a silo.</summary>
-public sealed class BulkPeerServiceClient(IServiceProvider services) : GrainServiceClient<IBulkPeerService>(services)
+internal sealed class BulkPeerServiceClient(IServiceProvider services) : GrainServiceClient<IBulkPeerService>(services)
 {
     /// <summary>Returns the service on a silo.</summary>
     public IBulkPeerService At(SiloAddress silo) => GetGrainService(silo);

@@ -13,7 +13,7 @@ namespace OrleansGeo.Grains;
 [Reentrant]
 [KeepAlive]
 [GrainDirectory(NoDirectory.Name)]
-public sealed class RangeGrain(ILocalSiloDetails silo, LocalNode node) : Grain, IRangeGrain
+internal sealed class RangeGrain(ILocalSiloDetails silo, LocalNode node) : Grain, IRangeGrain
 {
     /// <summary>
     /// Rejects a key with the name of another node: a caller with an outdated address must not get a response from the wrong node.

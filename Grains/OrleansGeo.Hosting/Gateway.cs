@@ -13,7 +13,7 @@ namespace OrleansGeo.Hosting;
 /// <see cref="RowReads"/>, <see cref="FixedTimestampReads"/>, <see cref="TableScans"/>, <see cref="CatalogCommit"/> and
 /// <see cref="RangeAvailability"/>.
 /// </summary>
-public sealed class Gateway : INodeGateway, IForwardingStore
+internal sealed class Gateway : INodeGateway, IForwardingStore
 {
     private static readonly TimeSpan s_timeoutMax = TimeSpan.FromSeconds(60);
 

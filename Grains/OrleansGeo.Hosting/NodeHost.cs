@@ -9,7 +9,7 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Hosting;
 
 /// <summary>The settings and services of a <see cref="NodeHost"/>.</summary>
-public sealed record NodeHostSettings
+internal sealed record NodeHostSettings
 {
     /// <summary>The options of the node. Its peers find it by its name.</summary>
     public required NodeOptions Node { get; init; }
@@ -47,7 +47,7 @@ public sealed record NodeHostSettings
 /// Runs one node in a process of its own: its scheduler, engine, gateway and storage, from start to stop. Peers call
 /// <see cref="TakeAsync"/> and <see cref="AnswerAsync"/>, clients call <see cref="Store"/>. All can be called from any thread.
 /// </summary>
-public sealed class NodeHost : IDisposable
+internal sealed class NodeHost : IDisposable
 {
     private static readonly TimeSpan s_joinTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_drainPoll = TimeSpan.FromMilliseconds(20);

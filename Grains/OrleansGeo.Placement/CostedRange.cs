@@ -9,7 +9,7 @@ namespace OrleansGeo.Placement;
 /// <param name="Outgoing">The outgoing voters while the range changes its voters; otherwise empty.</param>
 /// <param name="Responders">For a global table, the regions besides the home that also serve strong reads. Each must have a write before it
 /// is acknowledged.</param>
-public sealed record CostedRange(
+internal sealed record CostedRange(
     long Id, string Table, string Leaseholder, string Home, IReadOnlyList<VoterPlace> Voters, IReadOnlyList<VoterPlace> Outgoing,
     ImmutableArray<string> Responders)
 {

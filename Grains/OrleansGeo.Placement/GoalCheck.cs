@@ -1,13 +1,13 @@
 namespace OrleansGeo.Placement;
 
 /// <summary>A voter and its location.</summary>
-public readonly record struct VoterPlace(NodeId Node, string Region, string Zone, bool Live);
+internal readonly record struct VoterPlace(NodeId Node, string Region, string Zone, bool Live);
 
 /// <summary>
 /// Checks whether a range currently meets its survival goal. It does if, after the loss of any one zone (or region), the live voters
 /// elsewhere are still a majority of all voters. Voters on nodes that are down count as missing.
 /// </summary>
-public static class GoalCheck
+internal static class GoalCheck
 {
     /// <summary>Returns null if the goal is met, else a sentence that says which loss would stop the range.</summary>
     /// <param name="voters">The voters of one configuration. For a joint configuration, check each half separately.</param>

@@ -5,7 +5,7 @@ namespace OrleansGeo.Placement;
 /// <param name="Weight">The cost of leading the range: 1, and more for more writes and requests.</param>
 /// <param name="Leader">The leader of the range.</param>
 /// <param name="Heirs">The nodes that could lead it equally well: the other voters in the leader's region.</param>
-public readonly record struct WeighedRange(RangeId Range, double Weight, NodeId Leader, ImmutableArray<NodeId> Heirs);
+internal readonly record struct WeighedRange(RangeId Range, double Weight, NodeId Leader, ImmutableArray<NodeId> Heirs);
 
 /// <summary>
 /// Decides which leases a node transfers to nodes of its region that lead clearly less. The node compares itself with each of them,
@@ -14,7 +14,7 @@ public readonly record struct WeighedRange(RangeId Range, double Weight, NodeId 
 /// more than that, it transfers one that weighs about half of the difference. A node that leads less than the average keeps its leases.
 /// Otherwise it could pass on a lease that it has just received.
 /// </summary>
-public static class LeaseBalance
+internal static class LeaseBalance
 {
     private const double DifferenceMin = 4;
     private const int MovesMax = 32;

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Placement;
 
 /// <summary>The status of a node that holds replicas or may receive some.</summary>
-public enum NodeStatus : byte
+internal enum NodeStatus : byte
 {
     /// <summary>The node responds. It keeps its replicas and accepts new ones.</summary>
     Live = 1,
@@ -25,7 +25,7 @@ public enum NodeStatus : byte
 /// <param name="Zone">Its zone label, which is unique only within its region.</param>
 /// <param name="Status">The status of the node.</param>
 /// <param name="Replicas">The number of replicas that it holds, for balancing.</param>
-public sealed record PlacementNode(NodeId Id, string Region, string Zone, NodeStatus Status, int Replicas)
+internal sealed record PlacementNode(NodeId Id, string Region, string Zone, NodeStatus Status, int Replicas)
 {
     /// <summary>True if the node accepts new replicas.</summary>
     public bool TakesNew => Status == NodeStatus.Live;

@@ -1,13 +1,13 @@
 namespace OrleansGeo.Placement;
 
 /// <summary>A replica to move from one node to another, for balance.</summary>
-public sealed record ReplicaMove(NodeId From, NodeId To);
+internal sealed record ReplicaMove(NodeId From, NodeId To);
 
 /// <summary>A range to place, and the nodes available for it.</summary>
 /// <param name="Nodes">All nodes of the cluster, in any order.</param>
 /// <param name="Rtts">Measured round-trip times between regions.</param>
 /// <param name="Needs">The requirements of the range.</param>
-public sealed record PlacementRequest(ImmutableArray<PlacementNode> Nodes, RegionRtts Rtts, RangeNeeds Needs)
+internal sealed record PlacementRequest(ImmutableArray<PlacementNode> Nodes, RegionRtts Rtts, RangeNeeds Needs)
 {
     /// <summary>The current replicas. Null for a new range, which is refused if its goal cannot be met.</summary>
     public ReplicaSet? Today { get; init; }
@@ -20,7 +20,7 @@ public sealed record PlacementRequest(ImmutableArray<PlacementNode> Nodes, Regio
 }
 
 /// <summary>The placement of a range, or the reason why there is none. Closed.</summary>
-public abstract record PlacementResult
+internal abstract record PlacementResult
 {
     private PlacementResult()
     {

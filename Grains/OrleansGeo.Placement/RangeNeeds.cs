@@ -11,7 +11,7 @@ namespace OrleansGeo.Placement;
 /// <param name="SecondaryRegion">The region that takes the leases if the home region is lost. It has two voters. Null if none is
 /// named.</param>
 /// <param name="WitnessRegion">A region outside <paramref name="Regions"/> that only votes; null if none is named.</param>
-public sealed record RangeNeeds(
+internal sealed record RangeNeeds(
     string HomeRegion,
     ImmutableArray<string> Regions,
     SurvivalGoal Goal,

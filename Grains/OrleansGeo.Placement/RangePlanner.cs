@@ -9,7 +9,7 @@ namespace OrleansGeo.Placement;
 /// configuration needs a majority of both sets, so it survives every failure that both survive.
 /// </para>
 /// </summary>
-public static class RangePlanner
+internal static class RangePlanner
 {
     /// <summary>Test builds only: voters change before the new ones have caught up, here and in the leader's check.</summary>
     public const string BugHurries = "consensus.promotes-early";

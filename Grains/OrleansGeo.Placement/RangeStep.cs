@@ -1,7 +1,7 @@
 namespace OrleansGeo.Placement;
 
 /// <summary>The next change of a range's placement. Closed. Each step is one entry in the range's log, or waits for one.</summary>
-public abstract record RangeStep
+internal abstract record RangeStep
 {
     private RangeStep()
     {
@@ -28,7 +28,7 @@ public abstract record RangeStep
 /// <param name="Goal">The declared survival goal.</param>
 /// <param name="LeasePreferences">The declared regions for the leaseholder, best first.</param>
 /// <param name="Leader">The current leader.</param>
-public sealed record RangeSituation(
+internal sealed record RangeSituation(
     ReplicaSet Replicas, bool IsJoint, SurvivalGoal Goal, ImmutableArray<string> LeasePreferences, NodeId Leader)
 {
     /// <summary>True if every region is declared to serve strong reads.</summary>

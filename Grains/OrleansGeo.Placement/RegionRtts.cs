@@ -4,7 +4,7 @@ namespace OrleansGeo.Placement;
 /// Measured round-trip times between regions, in microseconds. Immutable. A pair without a measurement counts as farther than every
 /// measured pair, so that a guess never wins over a measurement. Equal distances are ordered by region name.
 /// </summary>
-public sealed class RegionRtts
+internal sealed class RegionRtts
 {
     private readonly ImmutableSortedDictionary<(string, string), long> _micros;
 

@@ -5,7 +5,7 @@ namespace OrleansGeo.Placement;
 /// and many leaders see the same counts. So each range makes a pseudo-random draw from its id and these counts, and only as many ranges
 /// move as are needed to even out the counts.
 /// </summary>
-public static class ReplicaBalance
+internal static class ReplicaBalance
 {
     /// <summary>Smaller differences in the number of replicas are ignored: a move would cost more than it gains.</summary>
     public const int DifferenceMin = 4;

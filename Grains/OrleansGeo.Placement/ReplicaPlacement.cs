@@ -10,7 +10,7 @@ namespace OrleansGeo.Placement;
 /// replicas when nodes join.
 /// </para>
 /// </summary>
-public static class ReplicaPlacement
+internal static class ReplicaPlacement
 {
     // The number of zones that the zone goal needs.
     private const int FewestZones = 3;

@@ -4,7 +4,7 @@ namespace OrleansGeo.Placement;
 /// <param name="Voters">The voters, witnesses included.</param>
 /// <param name="NonVoters">The replicas that follow the log but do not vote.</param>
 /// <param name="Witnesses">Members that store only the end of the log: voters, or nodes that will be.</param>
-public sealed record ReplicaSet(ImmutableArray<NodeId> Voters, ImmutableArray<NodeId> NonVoters, ImmutableArray<NodeId> Witnesses)
+internal sealed record ReplicaSet(ImmutableArray<NodeId> Voters, ImmutableArray<NodeId> NonVoters, ImmutableArray<NodeId> Witnesses)
 {
     /// <summary>No replicas.</summary>
     public static ReplicaSet Empty { get; } = new([], [], []);

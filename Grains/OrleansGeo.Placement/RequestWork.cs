@@ -9,7 +9,7 @@ namespace OrleansGeo.Placement;
 /// costs a round trip to the farthest region instead.
 /// </para>
 /// </summary>
-public abstract record RequestWork
+internal abstract record RequestWork
 {
     private RequestWork()
     {

@@ -8,7 +8,7 @@ namespace OrleansGeo.Placement;
 /// <param name="Goal">The survival goal of the range.</param>
 /// <param name="Voters">Its voters.</param>
 /// <param name="Outgoing">The outgoing voters while the range changes its voters; otherwise empty.</param>
-public sealed record SurvivalRange(
+internal sealed record SurvivalRange(
     RangeId Id, string Table, SurvivalGoal Goal, IReadOnlyList<VoterPlace> Voters, IReadOnlyList<VoterPlace> Outgoing)
 {
     /// <summary>The number of ranges that this record stands for, itself included.</summary>
@@ -22,7 +22,7 @@ public sealed record SurvivalRange(
 /// Finds which failures some ranges survive. A range keeps its data and continues to serve while a majority of its voters is left. Voters
 /// that could not acknowledge a write now count as missing. Pure.
 /// </summary>
-public static class SurvivalCheck
+internal static class SurvivalCheck
 {
     /// <summary>Checks the loss of every node, zone and region that has voters of a range, one at a time.</summary>
     /// <param name="name">The name of the group of ranges, for the report.</param>

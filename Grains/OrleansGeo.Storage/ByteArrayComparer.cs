@@ -1,7 +1,7 @@
 namespace OrleansGeo.Storage;
 
 /// <summary>Compares keys by their bytes, as arrays or spans.</summary>
-public sealed class ByteArrayComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
+internal sealed class ByteArrayComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     /// <summary>The only instance, which has no state.</summary>
     public static ByteArrayComparer Instance { get; } = new();

@@ -4,7 +4,7 @@ namespace OrleansGeo.Transactions;
 /// Encodes a user key inside a storage key: 0x00 becomes 0x00 0xFF, and 0x00 0x01 ends the key. Escaped keys sort like the keys themselves,
 /// and none is a prefix of another. So the bytes that follow a key (a timestamp, a request id) never mix with the next key.
 /// </summary>
-public static class EscapedKey
+internal static class EscapedKey
 {
     private const byte Escape = 0x00;
     private const byte EscapedZero = 0xFF;
@@ -111,4 +111,4 @@ public static class EscapedKey
 }
 
 /// <summary>Storage keys from <see cref="Start"/> up to, not including, <see cref="End"/>.</summary>
-public readonly record struct StorageBounds(byte[] Start, byte[] End);
+internal readonly record struct StorageBounds(byte[] Start, byte[] End);

@@ -3,7 +3,7 @@ namespace OrleansGeo.Transactions;
 /// <summary>A position in the queues for locked keys.</summary>
 /// <param name="Since">When the request began. Retries keep it: the request that began earlier goes first.</param>
 /// <param name="Arrival">The order of arrival at this node, as a unique number.</param>
-public readonly record struct LockQueuePosition(HlcTimestamp Since, long Arrival) : IComparable<LockQueuePosition>
+internal readonly record struct LockQueuePosition(HlcTimestamp Since, long Arrival) : IComparable<LockQueuePosition>
 {
     /// <summary>
     /// The node that executes the transaction; none for other requests. With it, transactions that began at the same time have the same
@@ -18,14 +18,14 @@ public readonly record struct LockQueuePosition(HlcTimestamp Since, long Arrival
 /// <summary>A key that a request needs.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="IsShared">True if the request only reads the key, which other requests may do at the same time.</param>
-public readonly record struct LockNeed(Key Key, bool IsShared);
+internal readonly record struct LockNeed(Key Key, bool IsShared);
 
 /// <summary>
 /// Requests that wait for locked keys, in the order in which they began. A request stays in the queues of all its keys until it is done. So
 /// no later request takes one of its keys while it waits for another one, and a request for many busy keys makes progress.
 /// </summary>
 /// <typeparam name="T">The type of the requests.</typeparam>
-public sealed class LockQueues<T>(int waitingMax)
+internal sealed class LockQueues<T>(int waitingMax)
     where T : class
 {
     private readonly Dictionary<Key, KeyQueue> _byKey = [];

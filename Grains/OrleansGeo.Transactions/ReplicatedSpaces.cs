@@ -5,7 +5,7 @@ namespace OrleansGeo.Transactions;
 /// threshold below which versions may be missing. Each of these spaces has its own first byte and is ordered by user key, so a span of keys
 /// is one contiguous part of each space.
 /// </summary>
-public static class ReplicatedSpaces
+internal static class ReplicatedSpaces
 {
     /// <summary>The storage bounds of a span of keys, one for each space.</summary>
     public static StorageBounds[] Of(KeySpan span) =>

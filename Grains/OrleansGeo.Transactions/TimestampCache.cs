@@ -10,7 +10,7 @@ namespace OrleansGeo.Transactions;
 /// to the highest timestamp in it. So a dropped entry can only give some writes a higher timestamp; it never makes a read wrong.
 /// </para>
 /// </summary>
-public sealed class TimestampCache
+internal sealed class TimestampCache
 {
     /// <summary>Test builds only: dropped entries do not raise the low-water mark.</summary>
     public const string BugForgetsReads = "timestamp-cache-forgets-reads";

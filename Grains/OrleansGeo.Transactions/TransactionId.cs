@@ -6,7 +6,7 @@ namespace OrleansGeo.Transactions;
 /// Identifies one attempt at a transaction. The coordinator chooses it at random. No two attempts share an id, even for the same request.
 /// So an intent and a record with the same id belong to the same attempt, and the decision about an id is final.
 /// </summary>
-public readonly record struct TransactionId(ulong High, ulong Low) : IComparable<TransactionId>
+internal readonly record struct TransactionId(ulong High, ulong Low) : IComparable<TransactionId>
 {
     /// <summary>The length of the stored form in bytes.</summary>
     public const int Length = 16;
@@ -39,7 +39,7 @@ public readonly record struct TransactionId(ulong High, ulong Low) : IComparable
 /// splits.</param>
 /// <param name="Priority">When the request first tried. Retries keep it, so that the request that has waited longest goes first.</param>
 /// <param name="Coordinator">The node that executes the transaction.</param>
-public sealed record TransactionTag(TransactionId Id, Key Anchor, HlcTimestamp Priority, NodeId Coordinator)
+internal sealed record TransactionTag(TransactionId Id, Key Anchor, HlcTimestamp Priority, NodeId Coordinator)
 {
     /// <summary>
     /// True if this transaction has precedence over another in a conflict: it began earlier, or at the same time on a node with a lower id.

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Transactions;
 
 /// <summary>Chooses the timestamps of writes.</summary>
-public static class WriteTimestamps
+internal static class WriteTimestamps
 {
     /// <summary>Test builds only: writes ignore earlier reads.</summary>
     public const string BugWriteIgnoresReads = "write-ignores-reads";

@@ -4,7 +4,7 @@ using OrleansGeo.Hosting;
 namespace OrleansGeo.Demo;
 
 /// <summary>A node as the load balancer sees it.</summary>
-public sealed class Backend(DemoNode node, double rttMs) : IDisposable
+internal sealed class Backend(DemoNode node, double rttMs) : IDisposable
 {
     private CancellationTokenSource _lost = new();
     private volatile bool _ready;
@@ -51,7 +51,7 @@ public sealed class Backend(DemoNode node, double rttMs) : IDisposable
 }
 
 /// <summary>Checks the readiness of every node periodically and ranks the nodes: ready nodes first, then by distance.</summary>
-public sealed class BackendHealth : IAsyncDisposable
+internal sealed class BackendHealth : IAsyncDisposable
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);

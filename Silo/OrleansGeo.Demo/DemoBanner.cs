@@ -1,7 +1,7 @@
 namespace OrleansGeo.Demo;
 
 /// <summary>Prints the addresses of the demo and example commands when the demo is ready.</summary>
-public static class DemoBanner
+internal static class DemoBanner
 {
     private const string Json = "-H 'content-type: application/json'";
     private const string Tables = "/v1/databases/movr/tables";

@@ -13,7 +13,7 @@ namespace OrleansGeo.Demo;
 /// <summary>
 /// Runs nine silos in three regions with a simulated wide-area network between them, a REST port for each, and fault injection.
 /// </summary>
-public sealed class DemoCluster : ISiloEvents, IAsyncDisposable
+internal sealed class DemoCluster : ISiloEvents, IAsyncDisposable
 {
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(500);
 

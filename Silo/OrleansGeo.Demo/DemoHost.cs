@@ -5,7 +5,7 @@ using OrleansGeo.Api.Observability;
 namespace OrleansGeo.Demo;
 
 /// <summary>The whole demo: the cluster, its ports and the load balancer.</summary>
-public sealed class DemoHost : IAsyncDisposable
+internal sealed class DemoHost : IAsyncDisposable
 {
     private readonly OtlpExport? _export;
     private DemoLoadBalancer? _loadBalancer;

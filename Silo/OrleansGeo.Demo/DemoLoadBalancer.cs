@@ -12,7 +12,7 @@ namespace OrleansGeo.Demo;
 /// One address for all nodes. Forwards each request to the nearest ready node and streams both ways. Tries another node only if the request
 /// was certainly not sent, or is idempotent.
 /// </summary>
-public sealed class DemoLoadBalancer : IAsyncDisposable
+internal sealed class DemoLoadBalancer : IAsyncDisposable
 {
     /// <summary>The response header that names the node that handled the request.</summary>
     public const string ForwardedHeader = "Geo-Forwarded-To";

@@ -14,7 +14,7 @@ namespace OrleansGeo.Demo;
 
 /// <summary>A node of the demo with its REST port.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A SemaphoreSlim whose wait handle is not used holds no resources.")]
-public sealed class DemoNode(DemoSilo silo, NodeMetrics metrics, IPAddress bind, int port)
+internal sealed class DemoNode(DemoSilo silo, NodeMetrics metrics, IPAddress bind, int port)
 {
     private readonly SemaphoreSlim _starting = new(1);
     private Socket? _listener;

@@ -6,7 +6,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Demo;
 
 /// <summary>A fault that the demo can inject.</summary>
-public abstract record Fault
+internal abstract record Fault
 {
     private const long PauseMsMax = 600_000;
     private const long JumpMsMax = 365L * 24 * 3600 * 1000;

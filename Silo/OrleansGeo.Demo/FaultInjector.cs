@@ -10,7 +10,7 @@ using OrleansGeo.WebConsole;
 namespace OrleansGeo.Demo;
 
 /// <summary>Injects faults, keeps a list of them, and repairs them. Every call returns after the change has taken effect.</summary>
-public sealed class FaultInjector(DemoCluster cluster)
+internal sealed class FaultInjector(DemoCluster cluster)
 {
     /// <summary>The path of the endpoints, on every running node and the load balancer.</summary>
     public const string Path = "/v1/demo/faults";

@@ -6,7 +6,7 @@ namespace OrleansGeo.Demo;
 /// <summary>
 /// Loads ISO 3166 through REST from three regions concurrently. Then reads every row back in another region than the one that wrote it.
 /// </summary>
-public static class IsoLoad
+internal static class IsoLoad
 {
     private const string Database = "/v1/databases/world";
     private const int BatchRows = 50;

@@ -7,7 +7,7 @@ namespace OrleansGeo.Demo;
 /// The example database of the demo: people who share vehicles in nine cities of three regions. It has a table of each kind, and survives
 /// the loss of any region.
 /// </summary>
-public static class Movr
+internal static class Movr
 {
     /// <summary>The path of the database.</summary>
     public const string Database = "/v1/databases/movr";

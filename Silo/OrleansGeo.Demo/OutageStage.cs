@@ -60,7 +60,7 @@ public interface IOutageStage
 }
 
 /// <summary>The demo as a cluster in which faults are injected. Each request is shown as a curl command.</summary>
-public sealed class DemoStage(DemoHost host, DemoClient client, DemoOutput output) : IOutageStage
+internal sealed class DemoStage(DemoHost host, DemoClient client, DemoOutput output) : IOutageStage
 {
     // Longer than any script; the repair ends the pause.
     private const int PauseMs = 600_000;

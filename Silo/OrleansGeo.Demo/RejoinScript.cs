@@ -7,7 +7,7 @@ namespace OrleansGeo.Demo;
 /// The classic example of a node that fails and returns. A stores a value with B and C, then A fails. B returns the value, and C stores
 /// another one. A returns and has the new value. Each step is shown as a curl command.
 /// </summary>
-public sealed class RejoinScript(DemoHost host, DemoClient client, DemoOutput output)
+internal sealed class RejoinScript(DemoHost host, DemoClient client, DemoOutput output)
 {
     private const string Row = "/v1/databases/classic/tables/kv/rows/abc";
 

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Demo;
 
 /// <summary>The scripts of the demo.</summary>
-public static class Scripts
+internal static class Scripts
 {
     private static readonly TimeSpan s_phaseTime = TimeSpan.FromSeconds(20);
 

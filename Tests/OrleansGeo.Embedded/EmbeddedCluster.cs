@@ -6,7 +6,7 @@ using OrleansGeo.Storage;
 namespace OrleansGeo.Embedded;
 
 /// <summary>The settings of an <see cref="EmbeddedCluster"/>.</summary>
-public sealed record EmbeddedClusterOptions
+internal sealed record EmbeddedClusterOptions
 {
     /// <summary>The nodes. Their ids are unique and start at 1.</summary>
     public required ImmutableArray<NodeRecord> Nodes { get; init; }
@@ -34,7 +34,7 @@ public sealed record EmbeddedClusterOptions
 /// Runs several nodes in one process, for tests, benchmarks and simulations. The engine is the same as on silos, but messages stay in the
 /// process. Call one method at a time.
 /// </summary>
-public sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEnvironment environment) : INodeEvents
+internal sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEnvironment environment) : INodeEvents
 {
     // Immutable, so that callers can enumerate it while a node joins.
     private ImmutableSortedDictionary<NodeId, EmbeddedNode> _nodes =
@@ -213,7 +213,7 @@ public sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEnvi
 }
 
 /// <summary>A node of an <see cref="EmbeddedCluster"/>.</summary>
-public sealed class EmbeddedNode(NodeRecord record)
+internal sealed class EmbeddedNode(NodeRecord record)
 {
     private IStorageEngine? _storage;
 

@@ -7,7 +7,7 @@ namespace OrleansGeo.Embedded;
 /// Carries envelopes between the nodes of one process in real time. With timers, a model of a wide-area network decides when they arrive.
 /// Without timers they go directly into the receiver's queue: without allocation, and without a lock unless there is a cut. Thread-safe.
 /// </summary>
-public sealed class EmbeddedNetwork
+internal sealed class EmbeddedNetwork
 {
     private readonly Lock _gate = new();
     private readonly WanNetwork _wan;

@@ -7,7 +7,7 @@ namespace OrleansGeo.Embedded;
 /// <summary>
 /// Provides the time, threads, disks and network of an <see cref="EmbeddedCluster"/>: real ones or simulated ones.
 /// </summary>
-public interface IClusterEnvironment
+internal interface IClusterEnvironment
 {
     /// <summary>Creates the machine, disk and network location of a joining node.</summary>
     void AddNode(NodeRecord node);

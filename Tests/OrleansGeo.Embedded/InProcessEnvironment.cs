@@ -6,7 +6,7 @@ using OrleansGeo.Storage.RocksDb;
 namespace OrleansGeo.Embedded;
 
 /// <summary>Runs nodes in real time on the thread pool, with storage in memory or in RocksDB.</summary>
-public sealed class InProcessEnvironment : IClusterEnvironment, IDisposable
+internal sealed class InProcessEnvironment : IClusterEnvironment, IDisposable
 {
     private readonly EmbeddedMachines _machines;
     private readonly Action<Exception> _unhandled;

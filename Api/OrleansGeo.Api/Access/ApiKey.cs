@@ -9,7 +9,7 @@ namespace OrleansGeo.Api.Access;
 /// <c>geo.NAME.SECRET</c> with 256 random bits. So one round of SHA-256 is enough: a slow hash, as used for passwords, only helps against
 /// secrets that can be guessed.
 /// </summary>
-public sealed class ApiKey
+internal sealed class ApiKey
 {
     private const string Prefix = "geo.";
     private const string HashKind = "sha256:";

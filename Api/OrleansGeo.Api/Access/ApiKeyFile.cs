@@ -3,7 +3,7 @@ using OrleansGeo.Security;
 namespace OrleansGeo.Api.Access;
 
 /// <summary>Reads and writes the file of API keys.</summary>
-public static class ApiKeyFile
+internal static class ApiKeyFile
 {
     private const int BytesMax = 4 * 1024 * 1024;
 

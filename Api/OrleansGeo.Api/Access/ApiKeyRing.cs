@@ -4,7 +4,7 @@ using OrleansGeo.Security;
 namespace OrleansGeo.Api.Access;
 
 /// <summary>The API keys of a file, as read at one time.</summary>
-public sealed class ApiKeyRing : IFileContent
+internal sealed class ApiKeyRing : IFileContent
 {
     /// <summary>The maximum number of keys in a file.</summary>
     public const int KeysMax = 10_000;

@@ -16,7 +16,7 @@ public sealed record HostNames(bool AreAny = false);
 /// visits, and the node could not distinguish them from the user's own. A node with keys does not need this check: a page has no key, and
 /// browsers do not add one by themselves.
 /// </summary>
-public static class ForeignPages
+internal static class ForeignPages
 {
     // The name under which a reverse proxy was called. A page of another origin cannot send this header: the browser first asks the node,
     // which does not allow it.

@@ -5,7 +5,7 @@ namespace OrleansGeo.Api.Access;
 /// <summary>A right of an API key, for one database or for all. As text: <c>read:shop</c>, <c>admin:*</c> or <c>observe</c>.</summary>
 /// <param name="Right">The right.</param>
 /// <param name="Database">The database; null for all databases and for everything outside databases.</param>
-public readonly record struct Grant(Right Right, string? Database)
+internal readonly record struct Grant(Right Right, string? Database)
 {
     /// <summary>The text forms of grants.</summary>
     public const string Forms = "observe, read:DATABASE, write:DATABASE or admin:DATABASE, with * for all databases";

@@ -4,7 +4,7 @@ using OrleansGeo.Security;
 namespace OrleansGeo.Api.Access;
 
 /// <summary>The command that creates an API key, for all programs with a REST interface.</summary>
-public static class KeyCommand
+internal static class KeyCommand
 {
     private const int Refused = 2;
 

@@ -6,7 +6,7 @@ namespace OrleansGeo.Api.Access;
 /// The limits of an API key on each node, in addition to those for every caller. As text: <c>requests-per-second=100</c>,
 /// <c>bytes-per-second=8MiB</c> or <c>open-transactions=20</c>. Null means that the key has no such limit.
 /// </summary>
-public sealed record KeyLimits
+internal sealed record KeyLimits
 {
     /// <summary>The text forms of limits.</summary>
     public const string Forms =

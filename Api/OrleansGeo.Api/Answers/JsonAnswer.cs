@@ -5,7 +5,7 @@ using OrleansGeo.Api.Problems;
 namespace OrleansGeo.Api.Answers;
 
 /// <summary>A JSON response with a value whose type is listed in <see cref="Views.GeoJsonContext"/>.</summary>
-public sealed class JsonAnswer<T>(int status, T value, JsonTypeInfo<T> type, ResponseMeta meta, string? location = null) : IResult
+internal sealed class JsonAnswer<T>(int status, T value, JsonTypeInfo<T> type, ResponseMeta meta, string? location = null) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
     {
@@ -23,7 +23,7 @@ public sealed class JsonAnswer<T>(int status, T value, JsonTypeInfo<T> type, Res
 }
 
 /// <summary>Converts results of the store to HTTP responses.</summary>
-public static class Answer
+internal static class Answer
 {
     /// <summary>Returns the value, converted to a view, or the problem.</summary>
     public static IResult Of<T, TView>(
@@ -46,7 +46,7 @@ public static class Answer
 }
 
 /// <summary>A response with status 204.</summary>
-public sealed class DoneAnswer(ResponseMeta meta) : IResult
+internal sealed class DoneAnswer(ResponseMeta meta) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
     {

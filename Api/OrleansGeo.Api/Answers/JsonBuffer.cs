@@ -9,7 +9,7 @@ namespace OrleansGeo.Api.Answers;
 /// Writes JSON responses without reflection. A response is rendered into a buffer of the thread, so that its length is known and one write
 /// sends it.
 /// </summary>
-public static class JsonBuffer
+internal static class JsonBuffer
 {
     // A page may have 4 MiB. Larger buffers than this are not kept for the lifetime of the thread.
     private const int KeptBytesMax = 64 * 1024;

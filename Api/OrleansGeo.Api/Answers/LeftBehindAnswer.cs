@@ -5,7 +5,7 @@ namespace OrleansGeo.Api.Answers;
 /// <summary>
 /// A page of unrecovered writes: writes that only a returned node has, because its ranges lost their quorum and were replaced without it.
 /// </summary>
-public sealed class LeftBehindAnswer(LeftBehindPage page, ResponseMeta meta) : IResult
+internal sealed class LeftBehindAnswer(LeftBehindPage page, ResponseMeta meta) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
     {

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace OrleansGeo.Api.Answers;
 
 /// <summary>Writes the cost of a request and the node that served it as response headers, also for errors.</summary>
-public static class MetaHeaders
+internal static class MetaHeaders
 {
     /// <summary>Sets the headers.</summary>
     public static void Write(HttpResponse response, ResponseMeta? meta)

@@ -5,7 +5,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Answers;
 
 /// <summary>A response with one row, whose entity tag is the row's version; or without a row, because it is unchanged or deleted.</summary>
-public sealed class RowAnswer(
+internal sealed class RowAnswer(
     int status, TableInfo table, HlcTimestamp version, Row? row, ResponseMeta meta, string? location = null) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
@@ -34,7 +34,7 @@ public sealed class RowAnswer(
 }
 
 /// <summary>A page of rows, with the requested columns or all columns.</summary>
-public sealed class PageAnswer(TableInfo table, ImmutableArray<string> columns, ScanPage page, ResponseMeta meta) : IResult
+internal sealed class PageAnswer(TableInfo table, ImmutableArray<string> columns, ScanPage page, ResponseMeta meta) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
     {

@@ -5,7 +5,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Answers;
 
 /// <summary>Reads and writes rows as JSON, according to the columns of a table.</summary>
-public static class RowJson
+internal static class RowJson
 {
     /// <summary>
     /// Returns the version of a row. It is null for no row, for a row that an open transaction has written but not committed, and for a row

@@ -5,7 +5,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Answers;
 
 /// <summary>The response to a one-shot transaction: the rows that it read and wrote.</summary>
-public sealed class TransactionMadeAnswer(
+internal sealed class TransactionMadeAnswer(
     TransactionRequest transaction, IReadOnlyDictionary<string, TableInfo> tables, TransactionResult result, ResponseMeta meta) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
@@ -27,7 +27,7 @@ public sealed class TransactionMadeAnswer(
 }
 
 /// <summary>The response with the rows that an open transaction reads.</summary>
-public sealed class TransactionReadsAnswer(
+internal sealed class TransactionReadsAnswer(
     ImmutableArray<TransactionRead> reads, IReadOnlyDictionary<string, TableInfo> tables, ImmutableArray<VersionedRow?> rows,
     ResponseMeta meta) : IResult
 {
@@ -45,7 +45,7 @@ public sealed class TransactionReadsAnswer(
 }
 
 /// <summary>The response with the keys of the rows that a step writes.</summary>
-public sealed class TransactionKeysAnswer(ImmutableArray<ImmutableArray<Datum>> keys, ResponseMeta meta) : IResult
+internal sealed class TransactionKeysAnswer(ImmutableArray<ImmutableArray<Datum>> keys, ResponseMeta meta) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
     {
@@ -70,7 +70,7 @@ public sealed class TransactionKeysAnswer(ImmutableArray<ImmutableArray<Datum>> 
 }
 
 /// <summary>The response to the commit of an open transaction.</summary>
-public sealed class TransactionCommittedAnswer(TransactionResult result, ResponseMeta meta) : IResult
+internal sealed class TransactionCommittedAnswer(TransactionResult result, ResponseMeta meta) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
     {

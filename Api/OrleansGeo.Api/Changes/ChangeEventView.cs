@@ -8,6 +8,6 @@ namespace OrleansGeo.Api.Changes;
 /// last changes of a dropped <c>table</c>. After resolved, no change with this version or an earlier one follows. A problem ends the
 /// stream. <c>cursor</c> is the position after the event.
 /// </summary>
-public sealed record ChangeEventView(
+internal sealed record ChangeEventView(
     string Event, string Cursor, string? Table = null, string? Operation = null, JsonElement[]? Key = null, string? Version = null,
     DateTime? Timestamp = null, JsonElement? Row = null, JsonElement? Before = null, JsonElement? Problem = null);

@@ -14,7 +14,7 @@ namespace OrleansGeo.Api.Observability;
 /// becomes large: to the same name with <c>.1</c>, and earlier files to the next number.
 /// </para>
 /// </summary>
-public sealed class AuditFile : ILoggerProvider
+internal sealed class AuditFile : ILoggerProvider
 {
     /// <summary>The size in bytes above which a new file begins.</summary>
     public const long FileBytesMax = 64L << 20;

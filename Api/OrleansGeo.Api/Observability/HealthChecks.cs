@@ -4,7 +4,7 @@ namespace OrleansGeo.Api.Observability;
 /// Two different health checks. Load balancers ask whether one node can handle requests. Operators ask whether the cluster can lose another
 /// node now. A range without a quorum fails the second check, but must not take healthy nodes out of service.
 /// </summary>
-public static class HealthChecks
+internal static class HealthChecks
 {
     // Enough to find the problem; GET /v1/ranges lists all ranges.
     private const int ReasonsMax = 50;

@@ -9,7 +9,7 @@ namespace OrleansGeo.Api.Observability;
 /// Exports the metrics and spans of this process to a collector over OTLP, for hosts without a host builder. OpenTelemetry's exporter also
 /// reads its own environment variables, which set the address, the protocol and the interval.
 /// </summary>
-public sealed class OtlpExport : IDisposable
+internal sealed class OtlpExport : IDisposable
 {
     private const int FlushTimeoutMs = 3_000;
 

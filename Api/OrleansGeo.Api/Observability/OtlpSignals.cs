@@ -8,7 +8,7 @@ using OpenTelemetry.Trace;
 namespace OrleansGeo.Api.Observability;
 
 /// <summary>The signals that are exported to a collector over OTLP.</summary>
-public readonly record struct OtlpSignals(bool Traces, bool Metrics, bool Logs)
+internal readonly record struct OtlpSignals(bool Traces, bool Metrics, bool Logs)
 {
     /// <summary>The environment variable with one collector for all signals.</summary>
     public const string EndpointVariable = "OTEL_EXPORTER_OTLP_ENDPOINT";
@@ -35,7 +35,7 @@ public readonly record struct OtlpSignals(bool Traces, bool Metrics, bool Logs)
 }
 
 /// <summary>Limits OpenTelemetry's exporter to some signals.</summary>
-public static class OtlpSignalsExtensions
+internal static class OtlpSignalsExtensions
 {
     /// <summary>
     /// Disables the export of the other signals. Call it after <c>UseOtlpExporter</c>. That method is the only one that reads the variables

@@ -9,7 +9,7 @@ namespace OrleansGeo.Api.Observability;
 /// Writes the Prometheus text format, version 0.0.4. Names follow OpenTelemetry's rules for Prometheus, so that a query finds the same
 /// series whether they were scraped here or exported over OTLP.
 /// </summary>
-public static class PrometheusText
+internal static class PrometheusText
 {
     /// <summary>The content type of the metrics page.</summary>
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";

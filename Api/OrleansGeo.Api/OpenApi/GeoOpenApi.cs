@@ -8,7 +8,7 @@ using OrleansGeo.Api.Requests;
 namespace OrleansGeo.Api.OpenApi;
 
 /// <summary>Creates the OpenAPI 3.1 description of the REST interface.</summary>
-public static class GeoOpenApi
+internal static class GeoOpenApi
 {
     /// <summary>The name of the document, which is part of its path.</summary>
     public const string DocumentName = "v1";

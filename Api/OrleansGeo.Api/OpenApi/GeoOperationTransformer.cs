@@ -13,7 +13,7 @@ namespace OrleansGeo.Api.OpenApi;
 /// Adds to each operation its right, the headers and parameters that its <see cref="RequestShape"/> accepts, the headers of its responses,
 /// and its problems.
 /// </summary>
-public sealed class GeoOperationTransformer : IOpenApiOperationTransformer
+internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
 {
     private static readonly Dictionary<string, string> s_query = new(StringComparer.Ordinal)
     {

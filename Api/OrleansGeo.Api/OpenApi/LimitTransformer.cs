@@ -5,7 +5,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.OpenApi;
 
 /// <summary>Adds the limits of the members of requests: the length of names, and the number of items of lists.</summary>
-public sealed class LimitTransformer : IOpenApiSchemaTransformer
+internal sealed class LimitTransformer : IOpenApiSchemaTransformer
 {
     private static readonly HashSet<(Type Body, string Member)> s_names =
     [

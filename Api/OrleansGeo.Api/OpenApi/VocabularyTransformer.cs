@@ -9,7 +9,7 @@ namespace OrleansGeo.Api.OpenApi;
 /// Lists the allowed words of members of requests. Members of responses have no such list: a response may get a new word, and generated
 /// clients reject words that they do not know.
 /// </summary>
-public sealed class VocabularyTransformer : IOpenApiSchemaTransformer
+internal sealed class VocabularyTransformer : IOpenApiSchemaTransformer
 {
     private static readonly string[] s_goals = Words(SchemaWords.Goals);
     private static readonly string[] s_placements = Words(SchemaWords.Placements);

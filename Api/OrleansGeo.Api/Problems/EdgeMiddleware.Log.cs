@@ -1,6 +1,6 @@
 namespace OrleansGeo.Api.Problems;
 
-public sealed partial class EdgeMiddleware
+internal sealed partial class EdgeMiddleware
 {
     [LoggerMessage(1, LogLevel.Error, "{Method} {Path} failed with an unexpected error")]
     private static partial void HandlerThrew(ILogger logger, Exception exception, string method, string path);

@@ -10,7 +10,7 @@ namespace OrleansGeo.Api.Problems;
 /// The outermost middleware of a host. It returns every error as problem+json, including errors of routing and of the server. It also
 /// handles dot segments in paths before routing could remove them. Errors of the host's own endpoints are not changed.
 /// </summary>
-public sealed partial class EdgeMiddleware(RequestDelegate next, ILogger<EdgeMiddleware> log)
+internal sealed partial class EdgeMiddleware(RequestDelegate next, ILogger<EdgeMiddleware> log)
 {
     /// <summary>Runs the rest of the pipeline.</summary>
     public async Task InvokeAsync(HttpContext http)
@@ -73,7 +73,7 @@ public sealed partial class EdgeMiddleware(RequestDelegate next, ILogger<EdgeMid
 }
 
 /// <summary>Adds the <see cref="EdgeMiddleware"/> before all middleware of the host, so that no host can forget it.</summary>
-public sealed class EdgeStartupFilter : IStartupFilter
+internal sealed class EdgeStartupFilter : IStartupFilter
 {
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {

@@ -7,7 +7,7 @@ using OrleansGeo.Api.Answers;
 namespace OrleansGeo.Api.Problems;
 
 /// <summary>A problem response (RFC 9457).</summary>
-public sealed class GeoProblem(ProblemKind kind, GeoError error, ResponseMeta? meta = null) : IResult
+internal sealed class GeoProblem(ProblemKind kind, GeoError error, ResponseMeta? meta = null) : IResult
 {
     /// <summary>The media type of all errors.</summary>
     public const string ContentType = "application/problem+json";

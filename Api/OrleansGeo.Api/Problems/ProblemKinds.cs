@@ -7,7 +7,7 @@ namespace OrleansGeo.Api.Problems;
 /// <param name="Slug">The last part of the problem's <c>type</c>.</param>
 /// <param name="Title">The title, which is the same for all problems of the type (RFC 9457 §3.1.3).</param>
 /// <param name="Retryable">Whether the same request may succeed later.</param>
-public readonly record struct ProblemKind(int Status, string Slug, string Title, bool Retryable)
+internal readonly record struct ProblemKind(int Status, string Slug, string Title, bool Retryable)
 {
     /// <summary>The start of every <c>type</c>.</summary>
     public const string TypeBase = "https://orleansgeo.dev/problems/";
@@ -17,7 +17,7 @@ public readonly record struct ProblemKind(int Status, string Slug, string Title,
 }
 
 /// <summary>Converts errors of the store to HTTP statuses. This is the only place that does.</summary>
-public static class ProblemKinds
+internal static class ProblemKinds
 {
     /// <summary>
     /// Returns the problem type of a kind of error. Each kind has its own type, so that a client can distinguish kinds with the same

@@ -4,7 +4,7 @@ using Microsoft.Net.Http.Headers;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>Reads <c>Accept</c> (RFC 9110 §12.5.1).</summary>
-public static class AcceptHeader
+internal static class AcceptHeader
 {
     /// <summary>Returns whether JSON is acceptable. A missing or invalid Accept header accepts everything.</summary>
     public static bool AllowsJson(StringValues accept)

@@ -16,7 +16,7 @@ namespace OrleansGeo.Api.Requests;
 /// literals without quotes end only at a comma. So <c>title=war or peace</c> is one comparison, as clients have always relied on.
 /// A literal without quotes must be ordinary text: see <see cref="ForeignSyntax"/>.
 /// </summary>
-public ref struct ConditionParser
+internal ref struct ConditionParser
 {
     private readonly TableInfo _table;
     private readonly string _field;

@@ -8,7 +8,7 @@ namespace OrleansGeo.Api.Requests;
 /// is the text of a version or an RFC 3339 time. An unknown level is an error, because a read with a silently weaker level would return
 /// wrong data.
 /// </summary>
-public static class ConsistencyHeader
+internal static class ConsistencyHeader
 {
     /// <summary>The name of the header.</summary>
     public const string Name = "Geo-Consistency";

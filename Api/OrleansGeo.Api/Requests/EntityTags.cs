@@ -4,7 +4,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>Parses <c>If-Match</c> and <c>If-None-Match</c> (RFC 9110 §13.1). The entity tag of a row is its version in quotes.</summary>
-public static class EntityTags
+internal static class EntityTags
 {
     /// <summary>Returns the entity tag of a version.</summary>
     public static string Of(HlcTimestamp version) => $"\"{version}\"";

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>Reads the expiry of a table from JSON. The store checks the column.</summary>
-public static class ExpiryReader
+internal static class ExpiryReader
 {
     private const string After = "afterSeconds";
 

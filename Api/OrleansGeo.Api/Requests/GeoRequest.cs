@@ -13,7 +13,7 @@ using OrleansGeo.Requests;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>The headers and query parameters of a request. An instance exists only if all of them are valid.</summary>
-public sealed class GeoRequest
+internal sealed class GeoRequest
 {
     /// <summary>The maximum timeout of a request.</summary>
     public const int TimeoutMsMax = 60_000;

@@ -6,7 +6,7 @@ namespace OrleansGeo.Api.Requests;
 /// Reads <c>Geo-Int64: string | number</c>, which selects how responses represent the int64 values of rows and keys. JavaScript reads every
 /// JSON number as a double, which rounds whole numbers above 2^53. Requests may use both forms, whatever the header says.
 /// </summary>
-public static class Int64Header
+internal static class Int64Header
 {
     /// <summary>The name of the header.</summary>
     public const string Name = "Geo-Int64";

@@ -10,7 +10,7 @@ using ZstdSharp;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>The JSON body of a request, decompressed if necessary. Dispose it after its values have been read.</summary>
-public sealed class JsonBody : IDisposable
+internal sealed class JsonBody : IDisposable
 {
     /// <summary>The limit for a row: 1 MiB, where each byte may be written as an escape of six bytes.</summary>
     public const long RowBytesMax = (6 * GeoLimits.RowBytesMax) + 65_536;

@@ -7,7 +7,7 @@ namespace OrleansGeo.Api.Requests;
 /// Reads the members of a JSON object strictly. Unknown, repeated or missing members and wrong types are errors that name the path. Only
 /// the first error is kept. Values that are read after it are meaningless, so callers check <see cref="Finish"/> once at the end.
 /// </summary>
-public sealed class JsonMembers
+internal sealed class JsonMembers
 {
     /// <summary>
     /// The maximum number of members of an object; no valid object has as many. Reading stops there, because each name is compared with all

@@ -7,7 +7,7 @@ namespace OrleansGeo.Api.Requests;
 /// and <c>%</c> are percent-encoded once more. In a literal in single quotes, only <c>''</c> has a special meaning: a quote. Spaces next to
 /// the quotes are ignored. A literal in other quotes is malformed, because they would become part of the value.
 /// </summary>
-public ref struct LiteralScanner(ReadOnlySpan<char> text)
+internal ref struct LiteralScanner(ReadOnlySpan<char> text)
 {
     private ReadOnlySpan<char> _rest = text;
 

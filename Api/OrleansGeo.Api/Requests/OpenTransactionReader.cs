@@ -4,7 +4,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>Reads the options of a new open transaction from JSON.</summary>
-public static class OpenTransactionReader
+internal static class OpenTransactionReader
 {
     private static readonly (string Word, TransactionIsolation Value)[] s_isolations =
         [("serializable", TransactionIsolation.Serializable), ("strict", TransactionIsolation.Strict)];

@@ -8,7 +8,7 @@ namespace OrleansGeo.Api.Requests;
 /// Decodes percent-encoded text strictly: an invalid escape, or bytes that are not UTF-8, are errors. The framework's own decoders leave
 /// such escapes unchanged, so that one key could be written in two ways.
 /// </summary>
-public static class PercentText
+internal static class PercentText
 {
     /// <summary>Decodes a text. Returns false if it is malformed.</summary>
     public static bool TryDecode(ReadOnlySpan<char> text, bool plusIsSpace, out string decoded)

@@ -7,7 +7,7 @@ namespace OrleansGeo.Api.Requests;
 /// Reads changes of the placement of data from JSON. Missing members stay unchanged. null removes a region's role or a table's own survival
 /// goal.
 /// </summary>
-public static class PlacementReader
+internal static class PlacementReader
 {
     private static readonly string[] s_tableMembers = ["locality", "survive", "failover"];
 

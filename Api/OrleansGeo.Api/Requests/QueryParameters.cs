@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>The query parameters of a request. Parameters that are unknown, repeated or without a value are errors.</summary>
-public sealed class QueryParameters
+internal sealed class QueryParameters
 {
     /// <summary>The parameter that every request accepts, without a value: its response is indented.</summary>
     public const string Pretty = "pretty";

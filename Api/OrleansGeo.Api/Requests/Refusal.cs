@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>Creates the errors that the REST interface finds itself, before it calls the store.</summary>
-public static class Refusal
+internal static class Refusal
 {
     /// <summary>400: the request is malformed.</summary>
     public static GeoError Malformed(string? field, string code, string detail) => new(GeoErrorKind.Invalid, code, detail, field);

@@ -2,7 +2,7 @@ namespace OrleansGeo.Api.Requests;
 
 /// <summary>The optional request headers that an endpoint accepts.</summary>
 [Flags]
-public enum TakenHeaders
+internal enum TakenHeaders
 {
     /// <summary>Only the headers that every endpoint accepts.</summary>
     None = 0,
@@ -21,7 +21,7 @@ public enum TakenHeaders
 /// The headers and query parameters that an endpoint accepts. All others are errors. This is metadata of the endpoint, so that the check
 /// and the OpenAPI description use the same values.
 /// </summary>
-public sealed record RequestShape(TakenHeaders Headers, ImmutableArray<string> Query)
+internal sealed record RequestShape(TakenHeaders Headers, ImmutableArray<string> Query)
 {
     /// <summary>Only the options of every endpoint.</summary>
     public static RequestShape Plain { get; } = new(TakenHeaders.None, []);

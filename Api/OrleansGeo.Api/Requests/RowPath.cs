@@ -7,7 +7,7 @@ namespace OrleansGeo.Api.Requests;
 /// Reads and writes keys in paths. Keys are read from the original request target. The server's own decoding leaves <c>%2F</c> and invalid
 /// escapes unchanged, decodes the rest, and then removes dot segments. So <c>rows/%2E%2E</c> would mean the table.
 /// </summary>
-public static class RowPath
+internal static class RowPath
 {
     // v1, databases, {db}, tables, {table}, rows
     private const int SegmentsBeforeKey = 6;

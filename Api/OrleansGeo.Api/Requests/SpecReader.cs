@@ -8,7 +8,7 @@ namespace OrleansGeo.Api.Requests;
 /// Reads databases, tables and changes of them from JSON. It checks structure and names. The store checks regions and survival goals,
 /// because it knows the nodes.
 /// </summary>
-public static class SpecReader
+internal static class SpecReader
 {
     private const string UuidFunction = "gen_random_uuid()";
 

@@ -6,7 +6,7 @@ namespace OrleansGeo.Api.Requests;
 
 /// <summary>The parts that a body of a transaction may have.</summary>
 [Flags]
-public enum TransactionParts
+internal enum TransactionParts
 {
     /// <summary>Rows to read.</summary>
     Reads = 1,
@@ -25,7 +25,7 @@ public enum TransactionParts
 /// Reads a one-shot transaction, or steps of an open one, from JSON. This has two phases: first the names of the tables, then each step
 /// according to the columns of its table.
 /// </summary>
-public sealed class TransactionReader
+internal sealed class TransactionReader
 {
     private static readonly (string Word, ScanOperator Value)[] s_operators =
     [

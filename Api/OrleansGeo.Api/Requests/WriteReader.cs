@@ -4,7 +4,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>Reads one write of a batch or transaction, according to the columns of its table. Errors are recorded on the members.</summary>
-public static class WriteReader
+internal static class WriteReader
 {
     private static readonly (string Word, WriteKind Value)[] s_operations =
     [

@@ -8,7 +8,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints that change columns and names of tables, which stay in use.</summary>
-public static class AlterationEndpoints
+internal static class AlterationEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)

@@ -8,7 +8,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints for backups, restores, copies of tables, and schedules. Callers name locations, never paths or addresses.</summary>
-public static class BackupEndpoints
+internal static class BackupEndpoints
 {
     private const string Json = "application/json";
     private const int Accepted = StatusCodes.Status202Accepted;

@@ -10,7 +10,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoint for many writes in one request, each with its own outcome.</summary>
-public static class BatchEndpoints
+internal static class BatchEndpoints
 {
     /// <summary>Maps the endpoint.</summary>
     public static void Map(IEndpointRouteBuilder routes) =>
@@ -89,7 +89,7 @@ public static class BatchEndpoints
 }
 
 /// <summary>The response with the outcomes of a batch.</summary>
-public sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, ResponseMeta meta) : IResult
+internal sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, ResponseMeta meta) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
     {

@@ -9,7 +9,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints that stream the changes of rows.</summary>
-public static class ChangeEndpoints
+internal static class ChangeEndpoints
 {
     private const string LastEventId = "Last-Event-ID";
 

@@ -9,7 +9,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints for the cluster, its nodes and their state.</summary>
-public static class ClusterEndpoints
+internal static class ClusterEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)

@@ -8,7 +8,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints that count rows, or estimate their number.</summary>
-public static class CountEndpoints
+internal static class CountEndpoints
 {
     private static readonly RequestShape s_count = RequestShape.Read.With("prefix", "from", "to", "index", "where", "page", "region");
     private static readonly RequestShape s_estimate = RequestShape.Plain.With("prefix", "from", "to", "index", "region");

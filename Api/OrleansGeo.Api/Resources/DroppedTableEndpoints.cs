@@ -8,7 +8,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints for dropped tables. Their rows are read by the endpoints of all tables.</summary>
-public static class DroppedTableEndpoints
+internal static class DroppedTableEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)

@@ -10,7 +10,7 @@ using OrleansGeo.Api.Watching;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints that show what happens: changes of the cluster, and requests.</summary>
-public static class EventEndpoints
+internal static class EventEndpoints
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_aliveInterval = TimeSpan.FromSeconds(15);

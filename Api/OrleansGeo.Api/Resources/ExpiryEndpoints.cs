@@ -8,7 +8,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints for the expiry of rows, and for deleting many rows.</summary>
-public static class ExpiryEndpoints
+internal static class ExpiryEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)

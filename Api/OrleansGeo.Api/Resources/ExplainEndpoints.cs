@@ -9,7 +9,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoint that predicts the steps and cost of a request without executing it.</summary>
-public static class ExplainEndpoints
+internal static class ExplainEndpoints
 {
     /// <summary>Maps the endpoint.</summary>
     public static void Map(IEndpointRouteBuilder routes) =>

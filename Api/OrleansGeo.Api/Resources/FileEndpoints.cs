@@ -8,7 +8,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints that import and export files with rows.</summary>
-public static class FileEndpoints
+internal static class FileEndpoints
 {
     /// <summary>The media type of JSON with one value on each line.</summary>
     internal const string Ndjson = "application/x-ndjson";

@@ -8,7 +8,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints for health probes and metrics.</summary>
-public static class HealthEndpoints
+internal static class HealthEndpoints
 {
     // Probes need a fast response. A node that needs longer than this to respond from its own memory cannot serve.
     private static readonly RequestOptions s_probe = new(TimeSpan.FromSeconds(1));

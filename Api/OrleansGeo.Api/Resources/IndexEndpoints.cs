@@ -8,7 +8,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints for secondary indexes of existing tables. Each response contains an operation that reports the progress.</summary>
-public static class IndexEndpoints
+internal static class IndexEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)

@@ -11,7 +11,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints for open transactions, which are executed in several requests.</summary>
-public static class OpenTransactionEndpoints
+internal static class OpenTransactionEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)

@@ -9,7 +9,7 @@ using OrleansGeo.Rights;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints for long-running operations, and for the failures that the cluster can survive now.</summary>
-public static class OperationEndpoints
+internal static class OperationEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)

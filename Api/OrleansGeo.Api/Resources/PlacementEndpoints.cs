@@ -11,7 +11,7 @@ namespace OrleansGeo.Api.Resources;
 /// Endpoints that change the placement and survival goals of a database. Each response contains an operation that reports how the data is
 /// moved.
 /// </summary>
-public static class PlacementEndpoints
+internal static class PlacementEndpoints
 {
     private const string Online = ". The database stays in use, and data is moved in the background";
 

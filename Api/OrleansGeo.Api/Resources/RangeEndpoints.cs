@@ -10,7 +10,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints that list ranges, split them and move their leadership.</summary>
-public static class RangeEndpoints
+internal static class RangeEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)

@@ -10,7 +10,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoints for single rows.</summary>
-public static class RowEndpoints
+internal static class RowEndpoints
 {
     /// <summary>The end of the path of a row.</summary>
     internal const string KeyPattern = "/{**key}";

@@ -10,7 +10,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoint that returns rows in pages.</summary>
-public static class ScanEndpoints
+internal static class ScanEndpoints
 {
     /// <summary>The maximum number of conditions of a scan. Each one is evaluated for each row.</summary>
     public const int ConditionsMax = ScanCondition.ComparisonsMax;

@@ -9,7 +9,7 @@ using OrleansGeo.Api.Views;
 namespace OrleansGeo.Api.Resources;
 
 /// <summary>Endpoint for one-shot transactions, whose steps are all in one request.</summary>
-public static class TransactionEndpoints
+internal static class TransactionEndpoints
 {
     /// <summary>The tag of all operations on transactions.</summary>
     internal const string Tag = "Transactions";

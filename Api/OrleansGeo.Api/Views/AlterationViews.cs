@@ -5,16 +5,16 @@ namespace OrleansGeo.Api.Views;
 /// <summary>
 /// The change of a column: exactly one of a new name, a wider type, whether it is nullable, and its default. A default of null removes it.
 /// </summary>
-public sealed record ColumnChangeBody(string? Name = null, string? Type = null, bool? Nullable = null, JsonElement? Default = null);
+internal sealed record ColumnChangeBody(string? Name = null, string? Type = null, bool? Nullable = null, JsonElement? Default = null);
 
 /// <summary>The new name of a table.</summary>
-public sealed record RenameBody(string Name);
+internal sealed record RenameBody(string Name);
 
 /// <summary>The name under which a dropped table comes back; by default the name that it had.</summary>
-public sealed record UndropBody(string? Name = null);
+internal sealed record UndropBody(string? Name = null);
 
 /// <summary>A dropped table that is kept. <c>Name</c> is the name that it had, and <c>ReadAs</c> the name by which it is read.</summary>
-public sealed record DroppedTableView(string Name, string ReadAs, DateTime DroppedAt, DateTime KeptUntil)
+internal sealed record DroppedTableView(string Name, string ReadAs, DateTime DroppedAt, DateTime KeptUntil)
 {
     /// <summary>Creates the view.</summary>
     public static DroppedTableView Of(DroppedTable dropped) =>
@@ -22,7 +22,7 @@ public sealed record DroppedTableView(string Name, string ReadAs, DateTime Dropp
 }
 
 /// <summary>The dropped tables of a database that are kept, the latest drop first.</summary>
-public sealed record DroppedTablesView(ImmutableArray<DroppedTableView> Tables)
+internal sealed record DroppedTablesView(ImmutableArray<DroppedTableView> Tables)
 {
     /// <summary>Creates the view.</summary>
     public static DroppedTablesView Of(Listing<DroppedTable> listing) => new([.. listing.Items.Select(DroppedTableView.Of)]);

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Api.Views;
 
 /// <summary>The cluster as the called node sees it.</summary>
-public sealed record ClusterView(
+internal sealed record ClusterView(
     string ClusterId, string Node, string Region, string Zone, int LiveNodes, int Nodes, ImmutableArray<string> Regions, string Version)
 {
     /// <summary>Creates the view.</summary>
@@ -15,7 +15,7 @@ public sealed record ClusterView(
 /// <param name="Majority">
 /// Whether it reaches more than half of all nodes. If not, it may be cut off, and the nodes that it reports as silent may be running.
 /// </param>
-public sealed record NodesView(ImmutableArray<NodeInfo> Nodes, string SeenBy, bool Majority)
+internal sealed record NodesView(ImmutableArray<NodeInfo> Nodes, string SeenBy, bool Majority)
 {
     /// <summary>Creates the view.</summary>
     public static NodesView Of(Listing<NodeInfo> listing, ClusterInfo cluster) =>
@@ -23,14 +23,14 @@ public sealed record NodesView(ImmutableArray<NodeInfo> Nodes, string SeenBy, bo
 }
 
 /// <summary>The measured round-trip times from the called node.</summary>
-public sealed record LatenciesView(ImmutableArray<LatencyInfo> Latencies)
+internal sealed record LatenciesView(ImmutableArray<LatencyInfo> Latencies)
 {
     /// <summary>Creates the view.</summary>
     public static LatenciesView Of(Listing<LatencyInfo> listing) => new(listing.Items);
 }
 
 /// <summary>A range as the called node knows it.</summary>
-public sealed record RangeView(
+internal sealed record RangeView(
     long Id, string Table, string Start, string End, long Generation, string? Leaseholder, long? Term, ImmutableArray<ReplicaInfo> Replicas,
     string Goal, bool GoalMet, string? Shortfall, long? SizeBytes, string? ClosedTimestamp, double? ClosedLagMs, string? Misplaced,
     string? HomeRegion)
@@ -45,11 +45,11 @@ public sealed record RangeView(
 }
 
 /// <summary>The ranges in key order.</summary>
-public sealed record RangesView(ImmutableArray<RangeView> Ranges)
+internal sealed record RangesView(ImmutableArray<RangeView> Ranges)
 {
     /// <summary>Creates the view.</summary>
     public static RangesView Of(Listing<RangeInfo> listing) => new([.. listing.Items.Select(RangeView.Of)]);
 }
 
 /// <summary>Whether a node or the cluster is ready, and why not.</summary>
-public sealed record ReadinessView(bool Ready, ImmutableArray<string> Reasons);
+internal sealed record ReadinessView(bool Ready, ImmutableArray<string> Reasons);

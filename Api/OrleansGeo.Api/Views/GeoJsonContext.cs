@@ -67,4 +67,4 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(ProblemView))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(JsonElement))]
-public sealed partial class GeoJsonContext : JsonSerializerContext;
+internal sealed partial class GeoJsonContext : JsonSerializerContext;

@@ -13,7 +13,7 @@ namespace OrleansGeo.Api.Views;
 /// <param name="File">How the file was read.</param>
 /// <param name="Table">The table, and where its columns are in the file.</param>
 /// <param name="Preview">In a dry run, the first rows as they would be written.</param>
-public sealed record ImportView(
+internal sealed record ImportView(
     long Rows, long Written, long Created, long Failed, ImmutableArray<ImportFailureView> Failures, ImmutableArray<string> Notes,
     ImportFileView File, ImportTableView Table,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImmutableArray<JsonElement>? Preview = null)
@@ -23,22 +23,22 @@ public sealed record ImportView(
 }
 
 /// <summary>A row that failed. The column is null if no single one is the cause.</summary>
-public sealed record ImportFailureView(long Line, string? Column, string Code, string Detail);
+internal sealed record ImportFailureView(long Line, string? Column, string Code, string Detail);
 
 /// <summary>The format of a file. JSON has no delimiter and no header.</summary>
-public sealed record ImportFileView(string Format, string Encoding, string? Delimiter, long? Header);
+internal sealed record ImportFileView(string Format, string Encoding, string? Delimiter, long? Header);
 
 /// <summary>The table of an import. Its state is existing, created, or proposed.</summary>
-public sealed record ImportTableView(string State, ImmutableArray<ImportColumnView> Columns, ImmutableArray<string> PrimaryKey);
+internal sealed record ImportTableView(string State, ImmutableArray<ImportColumnView> Columns, ImmutableArray<string> PrimaryKey);
 
 /// <summary>A column of the table. The source is its name in the file; null if the file lacks it.</summary>
-public sealed record ImportColumnView(string Name, string Type, string? Source);
+internal sealed record ImportColumnView(string Name, string Type, string? Source);
 
 /// <summary>The progress of an import: all rows up to the line are written or have failed.</summary>
-public sealed record ImportProgressView(long Line, long Written, long Failed);
+internal sealed record ImportProgressView(long Line, long Written, long Failed);
 
 /// <summary>A line of the NDJSON response to an import. It has one member. The last line has the report or a problem.</summary>
-public sealed record ImportLineView(
+internal sealed record ImportLineView(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImportFailureView? Failure = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImportProgressView? Progress = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ImportView? Report = null,

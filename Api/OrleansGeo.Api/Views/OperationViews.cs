@@ -10,7 +10,7 @@ namespace OrleansGeo.Api.Views;
 /// A difference between an index and its table: a row whose entry is <c>missing</c>, an <c>extra</c> entry without a row, or a
 /// <c>duplicate</c>, where <c>other</c> is the key of another row with the same values.
 /// </summary>
-public sealed record IndexFindingView(string Fault, ImmutableArray<JsonElement> Key, ImmutableArray<JsonElement> Other)
+internal sealed record IndexFindingView(string Fault, ImmutableArray<JsonElement> Key, ImmutableArray<JsonElement> Other)
 {
     /// <summary>Creates the view.</summary>
     public static IndexFindingView Of(IndexFinding finding) => new(
@@ -20,7 +20,7 @@ public sealed record IndexFindingView(string Fault, ImmutableArray<JsonElement> 
 /// <summary>
 /// The progress of an operation on an index: the number of rows and entries that were checked, and the faults that were found.
 /// </summary>
-public sealed record IndexProgressView(
+internal sealed record IndexProgressView(
     string Name, long Examined, long Faults, ImmutableArray<IndexFindingView> Findings, string? Failure)
 {
     /// <summary>Creates the view; null if the operation does not concern an index.</summary>
@@ -34,7 +34,7 @@ public sealed record IndexProgressView(
 /// data cannot be moved. <c>startedAnew</c> is the loss report: it lists ranges that lost their quorum permanently and were replaced by new
 /// ones, built from surviving replicas.
 /// </summary>
-public sealed record OperationView(
+internal sealed record OperationView(
     string Id, string Kind, string Database, string? Table, string What, string State, DateTime Begun, DateTime? Ended, int Ranges,
     int RangesDone, string? Waits, ImmutableArray<LostRange> Lost, ImmutableArray<RenewedRangeView> StartedAnew)
 {
@@ -84,7 +84,7 @@ public sealed record OperationView(
 /// acknowledged after that time and before <c>at</c> may be missing. <c>leftBehind</c> lists the nodes that returned later with further
 /// writes, which they still keep.
 /// </summary>
-public sealed record RenewedRangeView(
+internal sealed record RenewedRangeView(
     string Table, long Range, long Was, string? From, DateTime At, DateTime? CompleteUpTo, ImmutableArray<LeftBehindView> LeftBehind)
 {
     /// <summary>Creates the view.</summary>
@@ -94,7 +94,7 @@ public sealed record RenewedRangeView(
 }
 
 /// <summary>The number of writes that only a returned node has. If it is not <c>exact</c>, the table may have some of them.</summary>
-public sealed record LeftBehindView(string Node, long Writes, DateTime? First, DateTime? Last, bool Exact)
+internal sealed record LeftBehindView(string Node, long Writes, DateTime? First, DateTime? Last, bool Exact)
 {
     /// <summary>Creates the view.</summary>
     public static LeftBehindView Of(LeftBehindWrites left) =>
@@ -107,18 +107,18 @@ public sealed record LeftBehindView(string Node, long Writes, DateTime? First, D
 /// A write that only the node <c>node</c> has. <c>row</c> is the row after that write; null if it was deleted. The table may have another
 /// version of the row.
 /// </summary>
-public sealed record LeftBehindRowView(string Table, string Node, ImmutableArray<JsonElement> Key, string Version, JsonObject? Row);
+internal sealed record LeftBehindRowView(string Table, string Node, ImmutableArray<JsonElement> Key, string Version, JsonObject? Row);
 
 /// <summary>A page of writes that only returned nodes have. <c>next</c> is null on the last page.</summary>
-public sealed record LeftBehindPageView(ImmutableArray<LeftBehindRowView> Rows, string? Next);
+internal sealed record LeftBehindPageView(ImmutableArray<LeftBehindRowView> Rows, string? Next);
 
 /// <summary>Operations, newest first.</summary>
-public sealed record OperationsView(ImmutableArray<OperationView> Operations);
+internal sealed record OperationsView(ImmutableArray<OperationView> Operations);
 
 /// <summary>A change of a database. Missing members stay unchanged. A null removes the role of the secondary or witness region.</summary>
-public sealed record DatabaseChangeBody(
+internal sealed record DatabaseChangeBody(
     string? PrimaryRegion = null, string? SecondaryRegion = null, string? WitnessRegion = null, string? Survive = null,
     string? Placement = null);
 
 /// <summary>The regions of a super region.</summary>
-public sealed record SuperRegionBody(ImmutableArray<string> Regions);
+internal sealed record SuperRegionBody(ImmutableArray<string> Regions);

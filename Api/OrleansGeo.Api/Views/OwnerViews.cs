@@ -8,7 +8,7 @@ namespace OrleansGeo.Api.Views;
 /// null for system data, and for a dropped table whose name is no longer known. A dropped table that is kept has the name by which it is
 /// read.
 /// </summary>
-public sealed record RangeOwnerView(string Kind, string? Database, string? Table)
+internal sealed record RangeOwnerView(string Kind, string? Database, string? Table)
 {
     internal const string SystemKind = "system";
     internal const string TableKind = "table";
@@ -34,7 +34,7 @@ public sealed record RangeOwnerView(string Kind, string? Database, string? Table
 /// A table that a restore or copy is still filling. <c>operation</c> is the id of that operation, and <c>number</c> is the position among
 /// its tables, from 1.
 /// </summary>
-public sealed record UnfinishedTableView(string Operation, int Number)
+internal sealed record UnfinishedTableView(string Operation, int Number)
 {
     /// <summary>Creates the view from the name of a table; null if the table is not unfinished.</summary>
     public static UnfinishedTableView? Of(string table) =>

@@ -10,7 +10,7 @@ namespace OrleansGeo.Api.Views;
 /// A database to create. <c>regions</c> includes the primary region. <c>survive</c> is zone or region, and <c>placement</c> is default or
 /// restricted.
 /// </summary>
-public sealed record DatabaseBody(
+internal sealed record DatabaseBody(
     string Name, string PrimaryRegion, ImmutableArray<string> Regions, string? SecondaryRegion = null, string? WitnessRegion = null,
     string? Survive = "zone", string? Placement = "default");
 
@@ -18,13 +18,13 @@ public sealed record DatabaseBody(
 /// A column to create. <c>default</c> is a value of the column's type, or <c>gen_random_uuid()</c> for a uuid. If the column is added to a
 /// table with rows, these rows get the default value too, but null for <c>gen_random_uuid()</c>.
 /// </summary>
-public sealed record ColumnBody(string Name, string Type, bool? Nullable = null, JsonElement? Default = null);
+internal sealed record ColumnBody(string Name, string Type, bool? Nullable = null, JsonElement? Default = null);
 
 /// <summary>
 /// A region, and the conditions for a row to be in it: each column in <c>when</c> has the value, or one of the values in a list. The last
 /// case has no conditions.
 /// </summary>
-public sealed record RegionCaseBody(string Region, JsonObject? When = null);
+internal sealed record RegionCaseBody(string Region, JsonObject? When = null);
 
 /// <summary>
 /// The placement of a table's rows. <c>type</c> is regional, global or regional-by-row. For regional, <c>region</c> is primary or the name
@@ -33,7 +33,7 @@ public sealed record RegionCaseBody(string Region, JsonObject? When = null);
 /// the region of the called node. <c>rehome</c> is never, on-write or on-access. Writes of a global table do not wait for the regions in
 /// <c>except</c>, whose strong reads go to the leaseholder.
 /// </summary>
-public sealed record LocalityBody(
+internal sealed record LocalityBody(
     string Type, string? Region = "primary", string? Column = null, ImmutableArray<RegionCaseBody>? As = null, string? Rehome = null,
     ImmutableArray<string>? Except = null);
 
@@ -41,10 +41,10 @@ public sealed record LocalityBody(
 /// A secondary index to create. In a unique index no two rows of the table have the same values, whatever their regions; nulls are not
 /// equal to each other. <c>storing</c> names further columns that the index contains.
 /// </summary>
-public sealed record IndexBody(string Name, ImmutableArray<string> Columns, bool? Unique = false, ImmutableArray<string>? Storing = null);
+internal sealed record IndexBody(string Name, ImmutableArray<string> Columns, bool? Unique = false, ImmutableArray<string>? Storing = null);
 
 /// <summary>A table to create.</summary>
-public sealed record TableBody(
+internal sealed record TableBody(
     string Name, ImmutableArray<ColumnBody> Columns, ImmutableArray<string> PrimaryKey, ImmutableArray<IndexBody>? Indexes = null,
     LocalityBody? Locality = null, string? Survive = null, ImmutableArray<string>? Failover = null, ExpiryBody? Expiry = null);
 
@@ -52,49 +52,49 @@ public sealed record TableBody(
 /// A change of a table: either columns to add, or its placement and survival goal. Missing members stay unchanged. If <c>survive</c> is
 /// null, the database's goal applies.
 /// </summary>
-public sealed record TableChangeBody(
+internal sealed record TableChangeBody(
     ImmutableArray<ColumnBody>? AddColumns = null, LocalityBody? Locality = null, string? Survive = null,
     ImmutableArray<string>? Failover = null);
 
 /// <summary>
 /// The key at which to split a range: values of all key columns, or of the first ones. By default the range is split near its middle.
 /// </summary>
-public sealed record SplitBody(ImmutableArray<JsonElement>? At = null);
+internal sealed record SplitBody(ImmutableArray<JsonElement>? At = null);
 
 /// <summary>The node that becomes the leader.</summary>
-public sealed record TransferLeaderBody(string Node);
+internal sealed record TransferLeaderBody(string Node);
 
 /// <summary>
 /// One write of a batch. <c>op</c> is put, insert, merge, delete or increment. The key may be in <c>key</c> or in the row. An increment
 /// adds <c>by</c> to the column <c>field</c>, and has no row.
 /// </summary>
-public sealed record BatchWriteBody(
+internal sealed record BatchWriteBody(
     string Op, ImmutableArray<JsonElement>? Key = null, JsonObject? Row = null, string? Field = null, JsonElement? By = null,
     JsonElement? IfMatch = null, JsonElement? IfNoneMatch = null);
 
 /// <summary>A batch of independent writes.</summary>
-public sealed record BatchBody(ImmutableArray<BatchWriteBody> Writes);
+internal sealed record BatchBody(ImmutableArray<BatchWriteBody> Writes);
 
 /// <summary>The outcome of one write, the same as if it had been sent alone.</summary>
-public sealed record BatchResultView(
+internal sealed record BatchResultView(
     int Status, ImmutableArray<JsonElement>? Key = null, string? Version = null, ProblemView? Problem = null);
 
 /// <summary>The outcomes, in the order of the writes.</summary>
-public sealed record BatchView(ImmutableArray<BatchResultView> Results);
+internal sealed record BatchView(ImmutableArray<BatchResultView> Results);
 
 /// <summary>A row to read in a transaction.</summary>
-public sealed record TransactionReadBody(string Table, ImmutableArray<JsonElement> Key);
+internal sealed record TransactionReadBody(string Table, ImmutableArray<JsonElement> Key);
 
 /// <summary>
 /// A condition on a row: that it <c>exists</c> or not, that it has the <c>version</c>, that it satisfies <c>where</c> as in a scan, or
 /// that its column <c>field</c> compares with <c>value</c> by <c>op</c>. A null column satisfies only 'is null', which has no value.
 /// </summary>
-public sealed record TransactionConditionBody(
+internal sealed record TransactionConditionBody(
     string Table, ImmutableArray<JsonElement> Key, bool? Exists = null, string? Version = null, string? Field = null, string? Op = null,
     JsonElement? Value = null, string? Where = null);
 
 /// <summary>A write of a transaction. It is written as in a batch, and also names its table.</summary>
-public sealed record TransactionWriteBody(
+internal sealed record TransactionWriteBody(
     string Table, string Op, ImmutableArray<JsonElement>? Key = null, JsonObject? Row = null, string? Field = null, JsonElement? By = null,
     JsonElement? IfMatch = null, JsonElement? IfNoneMatch = null);
 
@@ -102,7 +102,7 @@ public sealed record TransactionWriteBody(
 /// A one-shot transaction: its reads, conditions and writes. <c>isolation</c> is serializable or strict. Reads return the rows as they were
 /// before the writes. Each row can be written only once.
 /// </summary>
-public sealed record TransactionBody(
+internal sealed record TransactionBody(
     string? Isolation = "serializable", ImmutableArray<TransactionReadBody>? Reads = null,
     ImmutableArray<TransactionConditionBody>? Conditions = null, ImmutableArray<TransactionWriteBody>? Writes = null);
 
@@ -111,7 +111,7 @@ public sealed record TransactionBody(
 /// <c>query</c>, the query string of its path without the question mark. A write has the members of one write of a batch, or <c>writes</c>
 /// with a whole batch. A transaction has the members of its body. <c>consistency</c> has the format of the header Geo-Consistency.
 /// </summary>
-public sealed record ExplainBody(
+internal sealed record ExplainBody(
     string Operation, string Database, string? Table = null, ImmutableArray<JsonElement>? Key = null,
     ImmutableArray<ImmutableArray<JsonElement>>? Keys = null, string? Consistency = null, string? Query = null, string? Op = null,
     JsonObject? Row = null, string? Field = null, JsonElement? By = null, JsonElement? IfMatch = null, JsonElement? IfNoneMatch = null,
@@ -119,59 +119,59 @@ public sealed record ExplainBody(
     ImmutableArray<TransactionConditionBody>? Conditions = null, ImmutableArray<TransactionWriteBody>? Writes = null);
 
 /// <summary>A row that was read. <c>row</c> and <c>version</c> are null if it does not exist.</summary>
-public sealed record TransactionReadView(string Table, ImmutableArray<JsonElement> Key, JsonObject? Row, string? Version);
+internal sealed record TransactionReadView(string Table, ImmutableArray<JsonElement> Key, JsonObject? Row, string? Version);
 
 /// <summary>A row that was written. After a delete, the version is that of the deletion.</summary>
-public sealed record TransactionWrittenView(ImmutableArray<JsonElement> Key, string Version, bool Created);
+internal sealed record TransactionWrittenView(ImmutableArray<JsonElement> Key, string Version, bool Created);
 
 /// <summary>The reads and writes of a transaction at its commit timestamp, in the order of its steps.</summary>
-public sealed record TransactionView(
+internal sealed record TransactionView(
     string CommitTimestamp, ImmutableArray<TransactionReadView> Reads, ImmutableArray<TransactionWrittenView> Writes);
 
 /// <summary>
 /// The options of an open transaction. With <c>asOf</c> it can only read, and reads the rows as of that timestamp. It ends after it has
 /// been idle for <c>idleTimeoutMs</c>, by default 30,000.
 /// </summary>
-public sealed record TransactionBeginBody(
+internal sealed record TransactionBeginBody(
     string? Isolation = "serializable", bool? ReadOnly = false, string? AsOf = null, long? IdleTimeoutMs = null);
 
 /// <summary>An open transaction, and the node that executes it.</summary>
-public sealed record TransactionBegunView(string Id, string Node, long IdleTimeoutMs);
+internal sealed record TransactionBegunView(string Id, string Node, long IdleTimeoutMs);
 
 /// <summary>Rows to read.</summary>
-public sealed record TransactionReadsBody(ImmutableArray<TransactionReadBody> Reads);
+internal sealed record TransactionReadsBody(ImmutableArray<TransactionReadBody> Reads);
 
 /// <summary>The rows, in the order of the request. The version of a row that the transaction has written itself is null.</summary>
-public sealed record TransactionReadsView(ImmutableArray<TransactionReadView> Reads);
+internal sealed record TransactionReadsView(ImmutableArray<TransactionReadView> Reads);
 
 /// <summary>Rows to write.</summary>
-public sealed record TransactionWritesBody(ImmutableArray<TransactionWriteBody> Writes);
+internal sealed record TransactionWritesBody(ImmutableArray<TransactionWriteBody> Writes);
 
 /// <summary>The key of a row that is written, with default values filled in.</summary>
-public sealed record TransactionKeyView(ImmutableArray<JsonElement> Key);
+internal sealed record TransactionKeyView(ImmutableArray<JsonElement> Key);
 
 /// <summary>The keys of the rows that are written, in the order of the request.</summary>
-public sealed record TransactionWritesView(ImmutableArray<TransactionKeyView> Writes);
+internal sealed record TransactionWritesView(ImmutableArray<TransactionKeyView> Writes);
 
 /// <summary>The name of a new savepoint.</summary>
-public sealed record SavepointBody(string Name);
+internal sealed record SavepointBody(string Name);
 
 /// <summary>The savepoint to which to roll back. Without one, the transaction ends.</summary>
-public sealed record RollbackBody(string? To = null);
+internal sealed record RollbackBody(string? To = null);
 
 /// <summary>The writes of a committed transaction, in the order in which the rows were first written.</summary>
-public sealed record TransactionCommittedView(string CommitTimestamp, ImmutableArray<TransactionWrittenView> Writes);
+internal sealed record TransactionCommittedView(string CommitTimestamp, ImmutableArray<TransactionWrittenView> Writes);
 
 /// <summary>
 /// A row of a page. Its version is null if the same open transaction has written it, or if it was read only from an index.
 /// </summary>
-public sealed record ScannedRowView(ImmutableArray<JsonElement> Key, string? Version, JsonObject Row);
+internal sealed record ScannedRowView(ImmutableArray<JsonElement> Key, string? Version, JsonObject Row);
 
 /// <summary>A page of rows. <c>next</c> is null on the last page.</summary>
-public sealed record PageView(ImmutableArray<ScannedRowView> Rows, string? Next);
+internal sealed record PageView(ImmutableArray<ScannedRowView> Rows, string? Next);
 
 /// <summary>An RFC 9457 problem.</summary>
-public sealed record ProblemView(
+internal sealed record ProblemView(
     string Type, string Title, int Status, string Detail, string Code, string? Field = null, bool? Retryable = null,
     long? RetryAfterMs = null,
     ImmutableSortedDictionary<string, string>? Facts = null, string? TraceId = null);

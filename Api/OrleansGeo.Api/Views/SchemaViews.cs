@@ -6,7 +6,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Views;
 
 /// <summary>A database.</summary>
-public sealed record DatabaseView(
+internal sealed record DatabaseView(
     string Name, long Id, string PrimaryRegion, string? SecondaryRegion, string? WitnessRegion, ImmutableArray<string> Regions,
     string Survive,
     string Placement, ImmutableArray<SuperRegion> SuperRegions, ImmutableArray<string> Tables)
@@ -26,14 +26,14 @@ public sealed record DatabaseView(
 }
 
 /// <summary>All databases.</summary>
-public sealed record DatabasesView(ImmutableArray<DatabaseView> Databases)
+internal sealed record DatabasesView(ImmutableArray<DatabaseView> Databases)
 {
     /// <summary>Creates the view.</summary>
     public static DatabasesView Of(Listing<DatabaseInfo> listing) => new([.. listing.Items.Select(DatabaseView.Of)]);
 }
 
 /// <summary>A column. <c>Default</c> is a value of the column's type, or <c>gen_random_uuid()</c>.</summary>
-public sealed record ColumnView(string Name, string Type, bool Nullable, JsonElement? Default)
+internal sealed record ColumnView(string Name, string Type, bool Nullable, JsonElement? Default)
 {
     /// <summary>Earlier names, under which requests may still use the column and rows also have its value.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -73,7 +73,7 @@ public sealed record ColumnView(string Name, string Type, bool Nullable, JsonEle
 }
 
 /// <summary>A region, and the conditions for a row to be in it: the columns that must have a value, or one of several values.</summary>
-public sealed record RegionCaseView(
+internal sealed record RegionCaseView(
     string Region, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JsonObject? When)
 {
     /// <summary>Creates the view.</summary>
@@ -94,7 +94,7 @@ public sealed record RegionCaseView(
 /// <c>regional-by-row</c>, <c>Column</c> contains the region of each row, <c>As</c> is the rule that computes it, and <c>Rehome</c> says
 /// when a row moves to the region of its users. For <c>global</c>, <c>Except</c> names regions whose strong reads go to the leaseholder.
 /// </summary>
-public sealed record LocalityView(
+internal sealed record LocalityView(
     string Type, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Region = null)
 {
     /// <summary>The region column.</summary>
@@ -131,7 +131,7 @@ public sealed record LocalityView(
 /// <summary>
 /// A secondary index. <c>State</c> is <c>ready</c>, <c>filling</c> while it is built, or <c>leaving</c> while it is dropped.
 /// </summary>
-public sealed record IndexView(string Name, ImmutableArray<string> Columns, bool Unique, ImmutableArray<string> Storing, string State)
+internal sealed record IndexView(string Name, ImmutableArray<string> Columns, bool Unique, ImmutableArray<string> Storing, string State)
 {
     /// <summary>Creates the view.</summary>
     public static IndexView Of(IndexSpec index, IndexState state) =>
@@ -142,7 +142,7 @@ public sealed record IndexView(string Name, ImmutableArray<string> Columns, bool
 /// A table. <c>Survive</c> is the table's own survival goal; null if that of the database applies. <c>EffectiveSurvive</c> is the goal that
 /// applies.
 /// </summary>
-public sealed record TableView(
+internal sealed record TableView(
     string Name, string Database, long Id, ImmutableArray<ColumnView> Columns, ImmutableArray<string> PrimaryKey,
     ImmutableArray<IndexView> Indexes, LocalityView Locality, string? Survive, string EffectiveSurvive, string HomeRegion,
     ImmutableArray<string> Failover, int SchemaVersion)
@@ -173,14 +173,14 @@ public sealed record TableView(
 }
 
 /// <summary>All tables of a database.</summary>
-public sealed record TablesView(ImmutableArray<TableView> Tables)
+internal sealed record TablesView(ImmutableArray<TableView> Tables)
 {
     /// <summary>Creates the view.</summary>
     public static TablesView Of(Listing<TableInfo> listing) => new([.. listing.Items.Select(TableView.Of)]);
 }
 
 /// <summary>The words that the API uses for the values of enumerations.</summary>
-public static class SchemaWords
+internal static class SchemaWords
 {
     /// <summary>Column types.</summary>
     public static (string Word, DatumType Value)[] Types { get; } = [.. ColumnType.All.Select(static type => (type.Name, type.Type))];

@@ -12,7 +12,7 @@ namespace OrleansGeo.Api.Watching;
 public sealed record ClusterEvent(DateTimeOffset At, string Kind, string Text, string? Region = null, int? TakenOver = null);
 
 /// <summary>Finds what changed between two states of the cluster.</summary>
-public static class ClusterChanges
+internal static class ClusterChanges
 {
     private const int TablesNamedMax = 3;
 

@@ -4,7 +4,7 @@ namespace OrleansGeo.Api.Watching;
 /// Reads the state of the cluster on request, and keeps the latest changes. All viewers share one reading, so ten viewers cost as much as
 /// one.
 /// </summary>
-public sealed class ClusterWatch(ClusterSource source, TimeProvider time) : IDisposable
+internal sealed class ClusterWatch(ClusterSource source, TimeProvider time) : IDisposable
 {
     private const int EventsMax = 100;
 

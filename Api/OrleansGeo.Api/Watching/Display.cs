@@ -6,7 +6,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Api.Watching;
 
 /// <summary>Formats numbers and names for people.</summary>
-public abstract class Display
+internal static class Display
 {
     /// <summary>Formats milliseconds, from a second on as seconds.</summary>
     public static string Ms(double? ms) => ms switch
@@ -62,7 +62,3 @@ public abstract class Display
     /// <summary>Formats a coordinate of a drawing.</summary>
     public static string At(double value) => value.ToString("0.#", CultureInfo.InvariantCulture);
 }
-
-/// <summary>The name of <see cref="Display"/> in version 0.1.0.</summary>
-[Obsolete("Use Display.")]
-public abstract class Say : Display;

@@ -17,7 +17,7 @@ public sealed record ChartLine(string Name, string? Region, string Color, bool I
 /// <summary>The places of the parts of a chart over time.</summary>
 /// <param name="Max">The value at the upper edge.</param>
 /// <param name="Lines">The path of each line, and the height of its name.</param>
-public sealed record ChartLayout(double Max, ImmutableArray<(ChartLine Line, string Path, double NameY)> Lines)
+internal sealed record ChartLayout(double Max, ImmutableArray<(ChartLine Line, string Path, double NameY)> Lines)
 {
     private const double NameHeight = 15;
 

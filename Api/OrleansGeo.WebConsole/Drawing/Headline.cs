@@ -4,7 +4,7 @@ using OrleansGeo.Descriptions;
 namespace OrleansGeo.WebConsole;
 
 /// <summary>The title of the map: the answer to "is everything all right?", computed from the state.</summary>
-public sealed record Headline(string Title, string Text)
+internal sealed record Headline(string Title, string Text)
 {
     /// <summary>Returns the title for the state of a page.</summary>
     public static Headline Of(PageContext page)

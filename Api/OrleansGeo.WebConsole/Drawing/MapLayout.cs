@@ -3,7 +3,7 @@ using OrleansGeo.Api.Watching;
 namespace OrleansGeo.WebConsole;
 
 /// <summary>A node on the map, and the place of the marks of the ranges that it leads.</summary>
-public sealed record MapNode(NodeInfo Node, Point Place)
+internal sealed record MapNode(NodeInfo Node, Point Place)
 {
     /// <summary>Marks of ranges in one line.</summary>
     public const int MarksPerLine = 4;
@@ -14,10 +14,10 @@ public sealed record MapNode(NodeInfo Node, Point Place)
 }
 
 /// <summary>A zone on the map.</summary>
-public sealed record MapZone(string Name, double X, ImmutableArray<MapNode> Nodes);
+internal sealed record MapZone(string Name, double X, ImmutableArray<MapNode> Nodes);
 
 /// <summary>A region on the map, as a box with its zones.</summary>
-public sealed record MapRegion(string Name, Point Place, double Width, double Height, ImmutableArray<MapZone> Zones)
+internal sealed record MapRegion(string Name, Point Place, double Width, double Height, ImmutableArray<MapZone> Zones)
 {
     /// <summary>The left edge.</summary>
     public double Left => Place.X - (Width / 2);
@@ -27,7 +27,7 @@ public sealed record MapRegion(string Name, Point Place, double Width, double He
 }
 
 /// <summary>The connection of two regions: a curve, which bends around a region that is between them.</summary>
-public sealed record MapLink(string One, string Other, Point From, Point Bend, Point To, double? RttMs)
+internal sealed record MapLink(string One, string Other, Point From, Point Bend, Point To, double? RttMs)
 {
     /// <summary>The path of the curve.</summary>
     public string Path =>
@@ -38,7 +38,7 @@ public sealed record MapLink(string One, string Other, Point From, Point Bend, P
 }
 
 /// <summary>The map of a cluster. Distance on it is round-trip time.</summary>
-public sealed record MapLayout(
+internal sealed record MapLayout(
     double Width, double Height, double PixelsPerMs, ImmutableArray<MapRegion> Regions, ImmutableArray<MapLink> Links)
 {
     private const double ZoneWidth = 50;

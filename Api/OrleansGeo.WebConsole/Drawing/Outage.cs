@@ -4,7 +4,7 @@ namespace OrleansGeo.WebConsole;
 /// <param name="Longest">The longest time without an acknowledgement, counted from the last one before the fault.</param>
 /// <param name="IsOpen">Whether that time has not ended yet.</param>
 /// <param name="Only">The only region whose users noticed it; null if there are several or none.</param>
-public sealed record Outage(TimeSpan Longest, bool IsOpen, string? Only)
+internal sealed record Outage(TimeSpan Longest, bool IsOpen, string? Only)
 {
     /// <summary>The pulse itself pauses for a third of a second, and a slow answer is no outage.</summary>
     public static readonly TimeSpan Noticeable = TimeSpan.FromSeconds(1.1);

@@ -4,7 +4,7 @@ using System.Text;
 namespace OrleansGeo.WebConsole;
 
 /// <summary>A time without an answer, in seconds before now.</summary>
-public sealed record PulseGap(double From, double To)
+internal sealed record PulseGap(double From, double To)
 {
     /// <summary>Its length in seconds.</summary>
     public double Length => From - To;
@@ -15,7 +15,7 @@ public sealed record PulseGap(double From, double To)
 /// <param name="Gaps">The gaps, oldest first. Gaps for different rows that overlap are one gap.</param>
 /// <param name="TypicalMs">The usual duration of the slowest requests in the last seconds; null if none succeeded.</param>
 /// <param name="HasRequests">False before the first request, when nothing is known yet.</param>
-public sealed record PulseLane(string Ticks, ImmutableArray<PulseGap> Gaps, double? TypicalMs, bool HasRequests)
+internal sealed record PulseLane(string Ticks, ImmutableArray<PulseGap> Gaps, double? TypicalMs, bool HasRequests)
 {
     /// <summary>Whether requests have recently failed.</summary>
     public bool IsSilent => HasRequests && TypicalMs is null;

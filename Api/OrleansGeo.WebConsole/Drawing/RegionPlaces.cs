@@ -11,7 +11,7 @@ public readonly record struct Point(double X, double Y)
 /// Places regions so that their distance is the round-trip time between them, as well as a plane allows. The method is stress majorization
 /// (Gansner, Koren and North, 2004). West is on the left if the names of the regions tell where that is.
 /// </summary>
-public static class RegionPlaces
+internal static class RegionPlaces
 {
     private const int Rounds = 300;
     private const double UnknownRttMs = 80;

@@ -3,7 +3,7 @@ using OrleansGeo.Api.Watching;
 namespace OrleansGeo.WebConsole;
 
 /// <summary>The requests for rows over the last minutes, as the Metrics page draws them.</summary>
-public sealed class TrafficView(ImmutableArray<TrafficPoint> history, DateTimeOffset now)
+internal sealed class TrafficView(ImmutableArray<TrafficPoint> history, DateTimeOffset now)
 {
     // As many points as 10 seconds have.
     private static readonly int s_recentPoints = (int)(TimeSpan.FromSeconds(10) / TrafficMeter.HistoryStep);

@@ -5,7 +5,7 @@ using Orleans.Runtime;
 namespace OrleansGeo.Grains;
 
 /// <summary>Finds a member of the cluster for a node that wants to join. This can be any silo with a running node.</summary>
-public sealed partial class ClusterJoinClient(SiloDirectory silos, PeerServiceClient peers, ILogger<ClusterJoinClient> log)
+internal sealed partial class ClusterJoinClient(SiloDirectory silos, PeerServiceClient peers, ILogger<ClusterJoinClient> log)
 {
     private string? _lastReason;
 
@@ -95,4 +95,4 @@ public sealed partial class ClusterJoinClient(SiloDirectory silos, PeerServiceCl
 /// <param name="Other">A silo whose node belongs to another cluster, and the id of that cluster; null if there is none.</param>
 /// <param name="Silent">A silo that was active but does not answer; null if there is none.</param>
 /// <param name="Own">A silo whose node belongs to the caller's cluster. If there is one, the other fields are null.</param>
-public readonly record struct FoundClusters((SiloAddress Silo, string ClusterId)? Other, SiloAddress? Silent, SiloAddress? Own);
+internal readonly record struct FoundClusters((SiloAddress Silo, string ClusterId)? Other, SiloAddress? Silent, SiloAddress? Own);

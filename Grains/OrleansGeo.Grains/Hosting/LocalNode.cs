@@ -6,7 +6,7 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Grains;
 
 /// <summary>The node of this silo while it runs.</summary>
-public sealed class LocalNode : IDisposable
+internal sealed class LocalNode : IDisposable
 {
     private readonly CancellationTokenSource _draining = new();
     private volatile NodeHost? _host;

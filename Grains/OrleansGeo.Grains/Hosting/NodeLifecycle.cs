@@ -12,7 +12,7 @@ namespace OrleansGeo.Grains;
 /// over its leases while all nodes can still be reached and requests are still answered. The node stops before any part of the silo does.
 /// If the node fails, the silo stops.
 /// </summary>
-public sealed partial class NodeLifecycle(
+internal sealed partial class NodeLifecycle(
     GeoNodeOptions options, LocalNode node, NodeMetrics metrics, PeerStreams carrier, ClusterJoinClient members, ILocalSiloDetails silo,
     INodeFailure failure, ILogger<NodeLifecycle> log)
     : ILifecycleParticipant<ISiloLifecycle>, IHostedLifecycleService, INodeEvents
@@ -237,7 +237,7 @@ public sealed partial class NodeLifecycle(
 }
 
 /// <summary>Handles the failure of a node, for example by stopping the process.</summary>
-public interface INodeFailure
+internal interface INodeFailure
 {
     /// <summary>Called when the node has stopped itself, on the node's scheduler.</summary>
     void NodeFailed(Exception reason);

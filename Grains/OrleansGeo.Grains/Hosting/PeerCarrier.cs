@@ -11,7 +11,7 @@ namespace OrleansGeo.Grains;
 /// Sends the engine's messages over Orleans: envelopes to the peer service on the silo of the node, and requests to the range grain of the
 /// node. Called only on the node's scheduler.
 /// </summary>
-public sealed class PeerCarrier(
+internal sealed class PeerCarrier(
     IGrainFactory grains, SiloDirectory silos, PeerServiceClient peers, BulkPeerServiceClient bulk) : IPeerCarrier
 {
     // A confirmation can be lost with its connection.

@@ -8,17 +8,17 @@ namespace OrleansGeo.Grains;
 
 /// <summary>Places a grain on the silo that its key names, without a grain directory.</summary>
 [Serializable]
-public sealed class NodePlacement : PlacementStrategy
+internal sealed class NodePlacement : PlacementStrategy
 {
     public override bool IsUsingGrainDirectory => false;
 }
 
 /// <summary>Selects <see cref="NodePlacement"/> for a grain class.</summary>
 [AttributeUsage(AttributeTargets.Class)]
-public sealed class OnNodeAttribute() : PlacementAttribute(new NodePlacement());
+internal sealed class OnNodeAttribute() : PlacementAttribute(new NodePlacement());
 
 /// <summary>Finds the silo that a key names. If that silo is not available, the placement fails; another silo is never used.</summary>
-public sealed class NodeDirector(SiloDirectory silos) : IPlacementDirector
+internal sealed class NodeDirector(SiloDirectory silos) : IPlacementDirector
 {
     public Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)
     {
@@ -33,7 +33,7 @@ public sealed class NodeDirector(SiloDirectory silos) : IPlacementDirector
 /// An empty grain directory. Without it, Orleans would look up keys that are in no silo's cache in the default directory, and might call a
 /// silo that has failed.
 /// </summary>
-public sealed class NoDirectory : IGrainDirectory
+internal sealed class NoDirectory : IGrainDirectory
 {
     /// <summary>The name of the directory.</summary>
     public const string Name = "geo-none";

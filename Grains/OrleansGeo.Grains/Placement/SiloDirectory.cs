@@ -6,7 +6,7 @@ namespace OrleansGeo.Grains;
 /// Finds the current address of a silo by its name. The name of a node is the name of its silo and never changes. The address changes with
 /// every start. The membership may be outdated: a silo that is called by mistake rejects the call.
 /// </summary>
-public sealed class SiloDirectory(IClusterMembershipService membership)
+internal sealed class SiloDirectory(IClusterMembershipService membership)
 {
     private SilosByName _cached = new(null, []);
 

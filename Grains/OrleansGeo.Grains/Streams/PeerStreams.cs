@@ -15,7 +15,7 @@ namespace OrleansGeo.Grains;
 /// Sends the engine's messages and requests over streams: one stream for each node and <see cref="StreamChannel"/>, on the silo's own port.
 /// Until a stream is open, and for silos without streams, Orleans carries them. Called only on the node's scheduler.
 /// </summary>
-public sealed class PeerStreams : IPeerCarrier, IDisposable
+internal sealed class PeerStreams : IPeerCarrier, IDisposable
 {
     /// <summary>The silo label that says that a silo accepts streams.</summary>
     public const string Label = "orleansgeo.streams";

@@ -4,7 +4,7 @@ namespace OrleansGeo.Grains;
 /// The streams between two nodes. They do not wait for each other, so large responses and snapshots do not delay heartbeats or consensus.
 /// The numbers are part of the protocol.
 /// </summary>
-public enum StreamChannel : byte
+internal enum StreamChannel : byte
 {
     /// <summary>The envelopes of <see cref="Lane.Liveness"/>.</summary>
     Liveness = 1,

@@ -5,7 +5,7 @@ using OrleansGeo.Storage.RocksDb;
 namespace OrleansGeo.Hosting;
 
 /// <summary>Reads the identity of nodes from their data folders, for hosts that check it before they start.</summary>
-public static class EmbeddedData
+internal static class EmbeddedData
 {
     private static readonly byte[] s_end = [0xff, 0xff, 0xff, 0xff];
 

@@ -11,7 +11,7 @@ namespace OrleansGeo.Hosting;
 /// </summary>
 /// <param name="folder">The folder of the stores; null for memory.</param>
 /// <param name="rocksDb">Settings of RocksDB; null for the defaults.</param>
-public sealed class EmbeddedMachines(string? folder, RocksDbOptions? rocksDb = null)
+internal sealed class EmbeddedMachines(string? folder, RocksDbOptions? rocksDb = null)
 {
     private readonly Dictionary<NodeId, MovableClock> _clocks = [];
     private readonly Dictionary<NodeId, MemoryDisk> _disks = [];

@@ -10,7 +10,7 @@ namespace OrleansGeo.Hosting;
 /// The store of a node for callers on any thread. It posts each request to the node's scheduler and returns the answer. If the node stops
 /// before it answers, the caller gets an unknown outcome.
 /// </summary>
-public sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler scheduler) : IForwardingStore, ILocalCatalog
+internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler scheduler) : IForwardingStore, ILocalCatalog
 {
     private static readonly GeoError s_stopped = new(
         GeoErrorKind.OutcomeUnknown, "node-stopped", "The node stopped while it handled the request; the request may have been executed.");

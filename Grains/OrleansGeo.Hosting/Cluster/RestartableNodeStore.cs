@@ -3,7 +3,7 @@ using OrleansGeo.Requests;
 namespace OrleansGeo.Hosting;
 
 /// <summary>The store of a node that may restart. While the node is down, every request fails and nothing is executed.</summary>
-public sealed class RestartableNodeStore(string node, Func<IGeoStore?> current) : IForwardingStore, ILocalCatalog
+internal sealed class RestartableNodeStore(string node, Func<IGeoStore?> current) : IForwardingStore, ILocalCatalog
 {
     TableInfo? ILocalCatalog.FindTable(TableRef table) => (current() as ILocalCatalog)?.FindTable(table);
 

@@ -6,7 +6,7 @@ using OrleansGeo.Storage;
 namespace OrleansGeo.Hosting;
 
 /// <summary>How a node that is not a seed node joins its cluster.</summary>
-public sealed record JoinSettings
+internal sealed record JoinSettings
 {
     public required string ClusterId { get; init; }
 

@@ -7,7 +7,7 @@ namespace OrleansGeo.Hosting;
 /// Carries bytes from a <see cref="NodeHost"/> to other processes, without reading them. Called on the node's scheduler; tasks may complete
 /// on any thread.
 /// </summary>
-public interface IPeerCarrier
+internal interface IPeerCarrier
 {
     /// <summary>
     /// Sends an envelope to a node's <see cref="NodeHost.TakeAsync"/>. False if the node cannot be reached now. On the bulk lane the task

@@ -8,7 +8,7 @@ namespace OrleansGeo.Hosting;
 /// envelope, and its answer a <see cref="RangeReply"/> in one. An answer without a message says that the request was certainly not
 /// executed. A failure leaves that open. Used on the node's scheduler.
 /// </summary>
-public sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits limits) : IRequestTransport
+internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits limits) : IRequestTransport
 {
     /// <summary>Test builds only: a request without an answer counts as not executed.</summary>
     public const string BugNoAnswerIsNotSent = "requests.no-answer-is-not-sent";

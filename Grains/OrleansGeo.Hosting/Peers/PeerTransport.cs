@@ -4,7 +4,7 @@ namespace OrleansGeo.Hosting;
 /// Encodes envelopes for peers in other processes and sends them through a carrier. Each lane to a peer has its own limit of bytes in
 /// flight. So a peer that receives nothing costs a limited amount of memory, and snapshots leave room for heartbeats.
 /// </summary>
-public sealed class PeerTransport(
+internal sealed class PeerTransport(
     string region, Func<NodeId, NodeRecord?> find, IPeerCarrier carrier, PeerLimits limits, NodeMetrics? metrics = null) : ITransport
 {
     private readonly Dictionary<(NodeId, Lane), InFlightLimit> _limits = [];

@@ -6,7 +6,7 @@ namespace OrleansGeo.Hosting;
 /// System time whose timestamps continue while the machine is suspended, so that leases expire during a laptop's sleep. On 64-bit Linux
 /// they are nanoseconds of CLOCK_BOOTTIME (clock_gettime(2)), elsewhere those of the platform's monotonic clock.
 /// </summary>
-public sealed partial class BootTimeProvider : TimeProvider
+internal sealed partial class BootTimeProvider : TimeProvider
 {
     private const int ClockBootTime = 7;
     private static readonly bool s_available = OperatingSystem.IsLinux() && Environment.Is64BitProcess && TryRead(out _);

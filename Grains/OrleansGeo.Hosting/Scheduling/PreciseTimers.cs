@@ -9,7 +9,7 @@ namespace OrleansGeo.Hosting;
 /// must return quickly. Thread-safe.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The sleeper is disposed by the thread that sleeps in it, when it ends.")]
-public sealed class PreciseTimers : IDisposable
+internal sealed class PreciseTimers : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly PriorityQueue<NodeWork, (long Due, long Order)> _pending = new();

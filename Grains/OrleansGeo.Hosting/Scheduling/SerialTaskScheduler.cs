@@ -6,7 +6,7 @@ namespace OrleansGeo.Hosting;
 /// <summary>
 /// Runs the work of a node on the thread pool, on one thread at a time. An idle node uses no thread.
 /// </summary>
-public sealed class SerialTaskScheduler(Action<Exception> unhandled) : NodeScheduler(unhandled), IThreadPoolWorkItem
+internal sealed class SerialTaskScheduler(Action<Exception> unhandled) : NodeScheduler(unhandled), IThreadPoolWorkItem
 {
     /// <summary>After this many work items, a busy node queues behind other work of the pool, so that all nodes get their share.</summary>
     public const int DrainMax = 256;

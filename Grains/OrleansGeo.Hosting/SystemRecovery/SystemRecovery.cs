@@ -12,7 +12,7 @@ public sealed class RecoveryRefusedException(string message) : Exception(message
 /// Recovers the system range after the permanent loss of its majority, in the storage of stopped nodes. Each survivor first makes a report,
 /// and then gets the reports of all. The survivor with the most complete log becomes the only voter. See docs/adr/0018.
 /// </summary>
-public static class SystemRecovery
+internal static class SystemRecovery
 {
     /// <summary>Returns the report of a node, as one line. Changes nothing.</summary>
     /// <exception cref="RecoveryRefusedException">The node has no system data.</exception>

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Localities;
 
 /// <summary>Errors of requests that name or violate an index.</summary>
-public static class IndexErrors
+internal static class IndexErrors
 {
     /// <summary>The table has no index with this name.</summary>
     public static GeoError NoIndex(TableInfo table, string name) => new(

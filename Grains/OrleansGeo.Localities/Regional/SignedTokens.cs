@@ -9,7 +9,7 @@ namespace OrleansGeo.Localities;
 /// secret as the key. So every node accepts the tokens of all nodes, and no client can make one. Otherwise a client could send a timestamp
 /// that pushes the clocks of the cluster ahead.
 /// </summary>
-public static class SignedTokens
+internal static class SignedTokens
 {
     private const int MacBytes = 16;
 
@@ -57,7 +57,7 @@ public static class SignedTokens
 }
 
 /// <summary>The highest timestamp that a client has seen. The client sends it from one request to the next.</summary>
-public static class SessionToken
+internal static class SessionToken
 {
     private const byte Version = 1;
     private const byte Kind = (byte)'s';
@@ -93,7 +93,7 @@ public static class SessionToken
 /// <param name="QueryHash">The hash of the query without its limit.</param>
 /// <param name="At">The timestamp at which all pages are read.</param>
 /// <param name="Rest">The keys that were not read yet.</param>
-public sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray<byte> QueryHash, HlcTimestamp At, KeySpan Rest)
+internal sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray<byte> QueryHash, HlcTimestamp At, KeySpan Rest)
 {
     private const byte Version = 1;
     private const byte WithColumns = 2;
@@ -198,7 +198,7 @@ public sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray<b
 }
 
 /// <summary>The ids and body hashes of requests, which are the same for all attempts at one write.</summary>
-public static class RequestIds
+internal static class RequestIds
 {
     /// <summary>Derives a request id from an idempotency key, its database and, in a batch, the position of the write.</summary>
     public static ImmutableArray<byte> FromKey(string database, string idempotencyKey, int position)

@@ -8,7 +8,7 @@ namespace OrleansGeo.Localities;
 /// are newer, so a split is followed before the directory shows it. Everything here is a hint: a wrong one costs a hop, and the answer of
 /// the range corrects it.
 /// </summary>
-public sealed class RangeRouter
+internal sealed class RangeRouter
 {
     private readonly Dictionary<RangeId, NodeId> _leaseholders = [];
     private readonly List<RangeDescriptor> _learnt = [];

@@ -7,7 +7,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Conditions">The conditions, in the given order.</param>
 /// <param name="Writes">The writes, in the given order; no key twice.</param>
 /// <param name="WriteKeys">The key of each write as the user sees it, with defaults filled in.</param>
-public sealed record MappedTransaction(
+internal sealed record MappedTransaction(
     ImmutableArray<Key> Reads,
     ImmutableArray<MappedCondition> Conditions,
     ImmutableArray<KeyWrite> Writes,
@@ -16,13 +16,13 @@ public sealed record MappedTransaction(
 /// <summary>A condition of a transaction on one stored key.</summary>
 /// <param name="Check">The check of the stored row.</param>
 /// <param name="Condition">The condition as the user sent it.</param>
-public sealed record MappedCondition(KeyCheck Check, TransactionCondition Condition);
+internal sealed record MappedCondition(KeyCheck Check, TransactionCondition Condition);
 
 /// <summary>
 /// Maps transactions as users send them to keys and values as ranges store them. It checks limits, tables, columns, types, and that no row
 /// is written twice. Nothing here depends on the node: two gateways map one request to the same bytes, generated values included.
 /// </summary>
-public static class TransactionMapper
+internal static class TransactionMapper
 {
     /// <summary>The tables a transaction names, each once, in the order in which it first names them.</summary>
     public static ImmutableArray<string> TableNames(TransactionRequest transaction)
@@ -240,7 +240,7 @@ public static class TransactionMapper
 }
 
 /// <summary>Errors of transactions that the stored rows do not allow.</summary>
-public static class TransactionRefusals
+internal static class TransactionRefusals
 {
     /// <summary>A condition does not hold.</summary>
     /// <param name="position">Its position, from 0.</param>

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Protocol;
 
 /// <summary>Describes the network hops behind an answer for clients: round trips, and the outbound legs by region.</summary>
-public static class CausalPath
+internal static class CausalPath
 {
     /// <summary>Returns the number of round trips. Two hops are one round trip; a single remaining hop counts as another.</summary>
     public static int RoundTrips(WanPath? path) => ((path?.Count ?? 0) + 1) / 2;

@@ -3,7 +3,7 @@ using OrleansGeo.Placement;
 namespace OrleansGeo.Protocol;
 
 /// <summary>The node, as its gateway uses it. All members are called on the node's scheduler, and all tasks continue there.</summary>
-public interface IGatewayHost
+internal interface IGatewayHost
 {
     /// <summary>This node.</summary>
     NodeRecord Self { get; }
@@ -102,7 +102,7 @@ public interface IGatewayHost
 }
 
 /// <summary>Why a call has no answer.</summary>
-public enum CallFailure : byte
+internal enum CallFailure : byte
 {
     /// <summary>There is an answer.</summary>
     None = 0,
@@ -115,10 +115,10 @@ public enum CallFailure : byte
 }
 
 /// <summary>The outcome of a call, and its hops between regions.</summary>
-public readonly record struct CallResult(RangeOutcome? Outcome, NodeId ServedBy, WanPath? Path, CallFailure Failure);
+internal readonly record struct CallResult(RangeOutcome? Outcome, NodeId ServedBy, WanPath? Path, CallFailure Failure);
 
 /// <summary>The state of a replica on this node.</summary>
-public sealed record LocalReplicaStatus(
+internal sealed record LocalReplicaStatus(
     RangeDescriptor Descriptor, NodeId Leader, Term Term, bool HasLease, LogIndex Applied, HlcTimestamp Resolved,
     long PromiseAgeMicros, long SizeBytes)
 {

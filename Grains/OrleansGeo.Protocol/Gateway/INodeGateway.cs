@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace OrleansGeo.Protocol;
 
 /// <summary>The gateway of a node as the node itself uses it.</summary>
-public interface INodeGateway : IGeoStore
+internal interface INodeGateway : IGeoStore
 {
     /// <summary>Runs the background jobs of operations. The leader of the system range calls this regularly.</summary>
     void RunJobs();

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace OrleansGeo.Protocol;
 
 /// <summary>Sends the requests of a node to ranges on other nodes. Called on the node's scheduler.</summary>
-public interface IRequestTransport
+internal interface IRequestTransport
 {
     /// <summary>Sends a request. False when it was certainly not sent.</summary>
     /// <param name="to">The node with the replica.</param>

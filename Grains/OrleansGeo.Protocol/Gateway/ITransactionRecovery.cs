@@ -3,7 +3,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Protocol;
 
 /// <summary>Ends transactions whose intents or records a range still holds.</summary>
-public interface ITransactionRecovery
+internal interface ITransactionRecovery
 {
     /// <summary>
     /// Returns the record of a transaction; null if it cannot be reached or does not exist. With <paramref name="mustEnd"/> it first

@@ -5,7 +5,7 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 /// <param name="Generation">The generation that the last merge created, here or in a range from which this one was split; or zero.</param>
 [Encoded]
-public sealed record MergeState(long Generation)
+internal sealed record MergeState(long Generation)
 {
     /// <summary>The offer of this range to be merged into its left neighbour; null if there is none.</summary>
     public MergeOffer? Offer { get; init; }
@@ -19,8 +19,8 @@ public sealed record MergeState(long Generation)
 
 /// <summary>An offer to be merged. It is valid only for one generation of the left neighbour: any change there cancels it.</summary>
 [Encoded]
-public sealed record MergeOffer(RangeId Left, long Generation);
+internal sealed record MergeOffer(RangeId Left, long Generation);
 
 /// <summary>A range that was merged into its left neighbour, and the key at which it began.</summary>
 [Encoded]
-public sealed record AbsorbedRange(RangeId Id, Key Start);
+internal sealed record AbsorbedRange(RangeId Id, Key Start);

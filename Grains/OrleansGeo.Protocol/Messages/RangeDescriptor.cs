@@ -16,7 +16,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="PartitionId">The partition of a table that it belongs to; 0 for system data.</param>
 /// <param name="Goal">Its survival goal.</param>
 /// <param name="LeasePreferences">Regions in which the leaseholder should be, best first.</param>
-public sealed record RangeDescriptor(
+internal sealed record RangeDescriptor(
     RangeId Id,
     KeySpan Span,
     long Generation,

@@ -1,14 +1,14 @@
 namespace OrleansGeo.Protocol;
 
 // The operation and the outcome of estimates.
-public abstract partial record RangeOperation
+internal abstract partial record RangeOperation
 {
     /// <summary>Asks the leaseholder for the approximate number of keys with a value in a span of its range.</summary>
     [Encoded(76)]
     public sealed record EstimateRows(KeySpan Span) : RangeOperation;
 }
 
-public abstract partial record RangeOutcome
+internal abstract partial record RangeOutcome
 {
     /// <summary>The answer to <see cref="RangeOperation.EstimateRows"/>.</summary>
     [Encoded(76)]

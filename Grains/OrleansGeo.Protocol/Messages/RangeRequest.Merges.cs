@@ -1,7 +1,7 @@
 namespace OrleansGeo.Protocol;
 
 // The operations and outcomes of merges.
-public abstract partial record RangeOperation
+internal abstract partial record RangeOperation
 {
     /// <summary>The operation without the schema version and the generation that its caller has added.</summary>
     internal RangeOperation Unwrapped => this switch
@@ -27,7 +27,7 @@ public abstract partial record RangeOperation
     public sealed record Freeze(long Generation) : RangeOperation;
 }
 
-public abstract partial record RangeOutcome
+internal abstract partial record RangeOutcome
 {
     /// <summary>Everything that the left neighbour of a frozen range needs to take it over.</summary>
     /// <param name="Range">The frozen range.</param>

@@ -7,7 +7,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Precondition">The condition on the existence and version of the row.</param>
 /// <param name="Row">A comparison that the row must satisfy; null for none.</param>
 /// <param name="IsWanted">Whether the value found is part of the answer.</param>
-public sealed record KeyCheck(Key Key, Precondition Precondition, RowCheck? Row, bool IsWanted)
+internal sealed record KeyCheck(Key Key, Precondition Precondition, RowCheck? Row, bool IsWanted)
 {
     /// <summary>Test builds only: a transaction assumes that what it has read is still valid later, without checking.</summary>
     internal const string BugNoRefresh = "transactions.no-refresh";
@@ -22,18 +22,18 @@ public sealed record KeyCheck(Key Key, Precondition Precondition, RowCheck? Row,
 /// <param name="MayMove">The transaction has read nothing except what it writes, so it may be staged later than requested.</param>
 /// <param name="Request">The request that the transaction executes.</param>
 [Encoded]
-public sealed record Staging(ImmutableArray<Key> Keys, bool MayMove, RequestName Request);
+internal sealed record Staging(ImmutableArray<Key> Keys, bool MayMove, RequestName Request);
 
 /// <summary>Resolves an intent: it becomes a version at the commit timestamp, or is removed when that is null.</summary>
 [Encoded]
-public readonly record struct Resolution(Key Key, TransactionId Id, HlcTimestamp? Commit);
+internal readonly record struct Resolution(Key Key, TransactionId Id, HlcTimestamp? Commit);
 
 /// <summary>The location of the record of a transaction attempt.</summary>
 [Encoded]
-public readonly record struct RecordPlace(Key Anchor, TransactionId Id);
+internal readonly record struct RecordPlace(Key Anchor, TransactionId Id);
 
 /// <summary>The requested decision about a transaction record.</summary>
-public enum TransactionVerdict : byte
+internal enum TransactionVerdict : byte
 {
     /// <summary>Only return the record.</summary>
     Ask = 1,
@@ -54,7 +54,7 @@ public enum TransactionVerdict : byte
     StageLater = 6,
 }
 
-public abstract partial record RangeOperation
+internal abstract partial record RangeOperation
 {
     /// <summary>
     /// Writes intents of a transaction on keys of this range. The intents are evaluated and the keys locked now. Answered with
@@ -161,7 +161,7 @@ public abstract partial record RangeOperation
         : RangeOperation;
 }
 
-public abstract partial record RangeOutcome
+internal abstract partial record RangeOutcome
 {
     /// <summary>The intents are written.</summary>
     /// <param name="Timestamp">The keys are locked from this timestamp on.</param>

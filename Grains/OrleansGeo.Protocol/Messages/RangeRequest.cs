@@ -4,7 +4,7 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>A request to one range, sent to a node that may hold its leaseholder.</summary>
 [Encoded]
-public sealed class RangeRequest : NodeMessage
+internal sealed class RangeRequest : NodeMessage
 {
     /// <summary>Identifies the call on the calling node, so that it can find the call of an answer.</summary>
     public required long CallId { get; init; }
@@ -27,7 +27,7 @@ public sealed class RangeRequest : NodeMessage
 
 /// <summary>An answer to a <see cref="RangeRequest"/>.</summary>
 [Encoded]
-public sealed class RangeReply : NodeMessage
+internal sealed class RangeReply : NodeMessage
 {
     /// <summary>The call id of the request.</summary>
     public required long CallId { get; init; }
@@ -44,7 +44,7 @@ public sealed class RangeReply : NodeMessage
 
 /// <summary>The operations of ranges. Closed.</summary>
 [Encoded]
-public abstract partial record RangeOperation
+internal abstract partial record RangeOperation
 {
     private RangeOperation()
     {
@@ -169,7 +169,7 @@ public abstract partial record RangeOperation
 /// <param name="Value">The encoded row; for a merge the encoded patch (RowPatch); empty for a delete.</param>
 /// <param name="Precondition">The condition for the whole write.</param>
 [Encoded]
-public sealed record KeyWrite(
+internal sealed record KeyWrite(
     [EncodedAs("WriteKindOrLock")] WriteKind Kind, Key Key, ReadOnlyMemory<byte> Value, Precondition Precondition)
 {
     // Users cannot request it. The row stays unchanged, and no other request can write it until the transaction is decided.
@@ -189,15 +189,15 @@ public sealed record KeyWrite(
 /// <param name="Version">Commit timestamp of the value; zero when absent.</param>
 /// <param name="Value">The value; null when absent.</param>
 [Encoded]
-public sealed record FoundValue(Key Key, HlcTimestamp Version, byte[]? Value);
+internal sealed record FoundValue(Key Key, HlcTimestamp Version, byte[]? Value);
 
 /// <summary>The effect of a write on one key.</summary>
 [Encoded]
-public sealed record KeyWritten(bool Created, byte[]? Value);
+internal sealed record KeyWritten(bool Created, byte[]? Value);
 
 /// <summary>The answers of ranges. Closed.</summary>
 [Encoded]
-public abstract partial record RangeOutcome
+internal abstract partial record RangeOutcome
 {
     private RangeOutcome()
     {

@@ -9,7 +9,7 @@ namespace OrleansGeo.Protocol;
 /// </summary>
 /// <param name="view">The records.</param>
 /// <param name="nodes">The nodes with their status.</param>
-public sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNode> nodes)
+internal sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNode> nodes)
 {
     private readonly Dictionary<PlacementKind, (string? Difference, string? Missing)> _results = [];
 

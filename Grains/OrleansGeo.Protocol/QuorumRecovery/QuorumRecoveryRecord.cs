@@ -11,7 +11,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Operation">The operation that requested the recovery.</param>
 /// <param name="At">The time of the recovery.</param>
 /// <param name="Source">The node where the new range began, from its replica if there was one.</param>
-public sealed record QuorumRecoveryRecord(
+internal sealed record QuorumRecoveryRecord(
     RangeId Lost, RangeId New, KeySpan Span, string Table, string Operation, HlcTimestamp At, NodeId Source)
 {
     private const byte Version = 1;
@@ -78,7 +78,7 @@ public sealed record QuorumRecoveryRecord(
 /// False when the node had too little of its log left. Then the new range may have some of the writes, or a witness has lost their values.
 /// </param>
 [Encoded]
-public sealed record UnrecoveredWrites(long Writes, HlcTimestamp First, HlcTimestamp Last, bool IsExact)
+internal sealed record UnrecoveredWrites(long Writes, HlcTimestamp First, HlcTimestamp Last, bool IsExact)
 {
     private static readonly RecordFormat<UnrecoveredWrites> s_format =
         new("a record of unrecovered writes", ProtocolCodec.Write, ProtocolCodec.ReadUnrecoveredWrites);

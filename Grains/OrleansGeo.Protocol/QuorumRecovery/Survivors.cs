@@ -11,11 +11,11 @@ namespace OrleansGeo.Protocol;
 /// <param name="Leader">The leader that the replica hears, or its own node if it leads with a lease; none when it hears no leader.</param>
 /// <param name="IsLogOnly">True when the replica has only a log and no data, whatever its range says about it.</param>
 [Encoded]
-public sealed record SurvivingReplica(
+internal sealed record SurvivingReplica(
     RangeDescriptor Descriptor, Term Term, LogIndex Through, HlcTimestamp Closed, HlcTimestamp FirstIntent, NodeId Leader,
     bool IsLogOnly);
 
-public abstract partial record RangeOperation
+internal abstract partial record RangeOperation
 {
     /// <summary>
     /// Returns what the receiving node has of these keys, in whatever ranges it last knew them. Used for ranges that lost their quorum.
@@ -35,7 +35,7 @@ public abstract partial record RangeOperation
     public sealed record ReadLeftBehind(RangeId Lost, Key After, HlcTimestamp AfterVersion, int RowsMax) : RangeOperation;
 }
 
-public abstract partial record RangeOutcome
+internal abstract partial record RangeOutcome
 {
     /// <summary>The answer to <see cref="RangeOperation.FindSurvivors"/>.</summary>
     [Encoded(40)]

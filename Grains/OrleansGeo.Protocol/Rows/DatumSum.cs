@@ -3,7 +3,7 @@ using System.Numerics;
 namespace OrleansGeo.Protocol;
 
 /// <summary>Adds numbers of columns. Exact for integers and decimals: a sum that would have to be rounded does not fit.</summary>
-public static class DatumSum
+internal static class DatumSum
 {
     private static readonly BigInteger s_mantissaMax = (BigInteger.One << 96) - 1;
 

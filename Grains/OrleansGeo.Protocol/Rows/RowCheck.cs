@@ -7,7 +7,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Default">
 /// The value of the column in a row that does not store it. For a key column, which rows never store, the value from the key.
 /// </param>
-public sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Literal, Datum Default)
+internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Literal, Datum Default)
 {
     // Comparisons of a whole column with a value keep the format that every build reads.
     private const byte PlainVersion = 1;

@@ -8,7 +8,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="KeyPosition">The position of the column in the key; -1 if it is not a key column.</param>
 /// <param name="AfterMs">The time from the column or the version until the row expires.</param>
 /// <param name="Missing">The value of the column in a row that does not store it.</param>
-public sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Datum Missing)
+internal sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Datum Missing)
 {
     /// <summary>The field in the stored record of a table. It has the id of the column, so the column can be renamed.</summary>
     internal static TableTag Tag { get; } = new(21, static table => table.Spec.Expiry is not null, WriteField, ReadField);

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Protocol;
 
 /// <summary>Applies the conditions of a scan to rows of a table. All must hold.</summary>
-public sealed class RowFilter
+internal sealed class RowFilter
 {
     private readonly Test[] _tests;
 

@@ -4,7 +4,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Key">The key of the entry.</param>
 /// <param name="Value">The columns of the row that are not in the key.</param>
 /// <param name="IsSole">Whether no other row may have the same entry, in any partition.</param>
-public readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
+internal readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
 {
     /// <summary>Returns the refusal of a write that would create this entry if the entry is too large, else null.</summary>
     /// <param name="position">The position of the write.</param>
@@ -29,7 +29,7 @@ public readonly record struct IndexEntry(Key Key, byte[] Value, bool IsSole)
 /// the row's key or is stored.
 /// </para>
 /// </summary>
-public sealed class RowIndex
+internal sealed class RowIndex
 {
     private readonly RowLayout _layout;
     private readonly int[] _columns;

@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace OrleansGeo.Protocol;
 
 /// <summary>The columns of a table, as needed to convert rows. Created once for each <see cref="TableInfo"/>.</summary>
-public sealed class RowLayout
+internal sealed class RowLayout
 {
     private static readonly ConditionalWeakTable<TableInfo, RowLayout> s_layouts = [];
     private readonly Dictionary<string, int> _positions = new(StringComparer.Ordinal);

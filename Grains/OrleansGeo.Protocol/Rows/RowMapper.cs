@@ -8,7 +8,7 @@ namespace OrleansGeo.Protocol;
 /// Converts between the rows of users and the keys and values of ranges. Every error names the invalid column. Nothing here depends on the
 /// node: two gateways convert a request to the same bytes, including generated values.
 /// </summary>
-public static class RowMapper
+internal static class RowMapper
 {
     /// <summary>The code of the error for a null in a column that accepts none.</summary>
     public const string NullNotAllowed = "null-not-allowed";

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace OrleansGeo.Protocol;
 
 /// <summary>The change of one column by a patch. The numbers are stored and never change.</summary>
-public enum PatchAction : byte
+internal enum PatchAction : byte
 {
     /// <summary>Sets the column to the value.</summary>
     Set = 1,
@@ -31,13 +31,13 @@ public enum PatchAction : byte
 /// <param name="Value">The value to set, merge or add.</param>
 /// <param name="Missing">The column's value in a row that does not store it, for <see cref="PatchAction.Add"/> (zero instead of null) and
 /// <see cref="PatchAction.MergeJson"/>. Null for all other actions.</param>
-public readonly record struct ColumnPatch(int ColumnId, PatchAction Action, Datum Value, Datum Missing = default);
+internal readonly record struct ColumnPatch(int ColumnId, PatchAction Action, Datum Value, Datum Missing = default);
 
 /// <summary>
 /// Changes to some columns of a row as bytes, by ascending column id. The range applies them to the bytes of the row, so it needs no
 /// schema. Columns that are not in the patch keep their values, including columns that a newer schema added.
 /// </summary>
-public static class RowPatch
+internal static class RowPatch
 {
     private const byte Version = 1;
 

@@ -5,7 +5,7 @@ namespace OrleansGeo.Protocol;
 /// keys between partitions. A row has a different stored key in each partition. The name of a row is its key in the partition that has the
 /// id of the table, even if the row is stored in another one. Pure.
 /// </summary>
-public sealed class RowRegions
+internal sealed class RowRegions
 {
     private readonly TableInfo _table;
     private readonly int[] _keyPositions;

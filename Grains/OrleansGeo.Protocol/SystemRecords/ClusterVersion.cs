@@ -14,7 +14,7 @@ public enum ClusterVersion
 }
 
 /// <summary>The cluster versions of this build.</summary>
-public static class ClusterVersions
+internal static class ClusterVersions
 {
     /// <summary>The newest version that this build reads.</summary>
     public const ClusterVersion Newest = ClusterVersion.TaggedFields;

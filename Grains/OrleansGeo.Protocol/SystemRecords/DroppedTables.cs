@@ -6,7 +6,7 @@ namespace OrleansGeo.Protocol;
 /// The rules for the records of dropped tables. A table that is kept for an undo has its name, '@' and its id as its name, and the version
 /// of its record is the time of the drop. A record with a plain name is being removed, and never comes back. Pure.
 /// </summary>
-public static class DroppedTables
+internal static class DroppedTables
 {
     private const char Separator = '@';
     private const int RegionsForRegionGoal = 3;

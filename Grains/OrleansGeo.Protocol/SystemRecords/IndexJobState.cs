@@ -7,7 +7,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="IndexId">The id of the index. Another index may get its name later.</param>
 /// <param name="IsWanted">Whether the index is to exist in the end. Cancelling the operation inverts this.</param>
 [Encoded]
-public sealed record IndexJobState(IndexWork Work, long IndexId, bool IsWanted)
+internal sealed record IndexJobState(IndexWork Work, long IndexId, bool IsWanted)
 {
     /// <summary>Everything below this key is done in the current step; null at the beginning of the step.</summary>
     public Key? Next { get; init; }

@@ -5,7 +5,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="What">A description for users.</param>
 /// <param name="Data">The job's own state, in its own format, which begins with a version byte.</param>
 [Encoded]
-public sealed record JobState(string Kind, string What, ImmutableArray<byte> Data)
+internal sealed record JobState(string Kind, string What, ImmutableArray<byte> Data)
 {
     /// <summary>The number of ranges that the job concerns.</summary>
     public int Ranges { get; init; }

@@ -12,7 +12,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="State">The state of the operation.</param>
 /// <param name="Begun">When its records were changed.</param>
 /// <param name="Ended">When everything was in place; null before.</param>
-public sealed record OperationRecord(
+internal sealed record OperationRecord(
     string Id, string Database, string? Table, OperationState State, HlcTimestamp Begun, HlcTimestamp? Ended)
 {
     private const byte Plain = 1;

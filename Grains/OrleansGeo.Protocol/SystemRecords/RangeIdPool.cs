@@ -6,7 +6,7 @@ namespace OrleansGeo.Protocol;
 /// time, and rarely writes the counter. Use it on the scheduler of the node.
 /// </summary>
 /// <param name="time">Measures the time between two reservations.</param>
-public sealed class RangeIdPool(TimeProvider time)
+internal sealed class RangeIdPool(TimeProvider time)
 {
     /// <summary>Test builds only: every split writes the counter.</summary>
     public const string BugReservesOne = "splits.reserve-one-id";

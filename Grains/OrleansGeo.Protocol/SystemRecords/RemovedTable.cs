@@ -7,7 +7,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Database">The name of its database.</param>
 /// <param name="DroppedAt">When the table was dropped.</param>
 [Encoded]
-public sealed record RemovedTable(string Database, HlcTimestamp DroppedAt)
+internal sealed record RemovedTable(string Database, HlcTimestamp DroppedAt)
 {
     /// <summary>Writes that were in flight when their table was dropped may have versions this far above that of the drop.</summary>
     public const long DropDelayMs = 2_000;

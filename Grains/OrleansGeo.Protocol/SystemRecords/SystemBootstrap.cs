@@ -3,7 +3,7 @@ using OrleansGeo.Placement;
 namespace OrleansGeo.Protocol;
 
 /// <summary>Creates the data with which a new cluster begins.</summary>
-public static class SystemBootstrap
+internal static class SystemBootstrap
 {
     /// <summary>The first id to assign: range 1 is the system range.</summary>
     public const long FirstId = 2;

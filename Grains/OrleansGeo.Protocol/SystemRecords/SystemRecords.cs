@@ -4,18 +4,18 @@ namespace OrleansGeo.Protocol;
 
 /// <summary>The cluster: its id, and the secret with which every node signs tokens.</summary>
 [Encoded]
-public sealed record ClusterRecord(string ClusterId, ImmutableArray<byte> TokenSecret);
+internal sealed record ClusterRecord(string ClusterId, ImmutableArray<byte> TokenSecret);
 
 /// <summary>The node that joined under a name, and the token of its request.</summary>
 [Encoded]
-public readonly record struct JoinRecord(NodeId Node, ImmutableArray<byte> Token);
+internal readonly record struct JoinRecord(NodeId Node, ImmutableArray<byte> Token);
 
 /// <summary>
 /// Encodes and decodes the values of the system range, each after a version byte. The MVCC version of a record is not part of it, but comes
 /// with the value. Decoding throws <see cref="CodecException"/> for anything that was not written here. A record is written in the oldest
 /// format that can represent it, so that a node with an older build can still read it.
 /// </summary>
-public static class SystemRecords
+internal static class SystemRecords
 {
     private const byte Version = 1;
 

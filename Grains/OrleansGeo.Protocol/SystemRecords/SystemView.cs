@@ -20,20 +20,20 @@ public sealed record NodeRecord(NodeId Id, string Name, string Region, string Zo
 /// <param name="Action">The change.</param>
 /// <param name="For">The incarnation of the node to which it applies. A request to drain ends with that incarnation.</param>
 [Encoded]
-public sealed record NodeLifecycleRecord(NodeLifecycleAction Action, Incarnation For);
+internal sealed record NodeLifecycleRecord(NodeLifecycleAction Action, Incarnation For);
 
 /// <summary>A database with the version of its record, for conditional changes.</summary>
-public sealed record DatabaseRecord(long Id, DatabaseSpec Spec, HlcTimestamp Version);
+internal sealed record DatabaseRecord(long Id, DatabaseSpec Spec, HlcTimestamp Version);
 
 /// <summary>A table with the version of its record, for conditional changes.</summary>
-public sealed record TableRecord(TableInfo Info, HlcTimestamp Version);
+internal sealed record TableRecord(TableInfo Info, HlcTimestamp Version);
 
 /// <summary>
 /// The decoded system range, as this node's own replica has applied it: the nodes, databases, tables and ranges. Immutable: every applied
 /// change publishes a new view. Reading it needs no network, so it works in a region that is cut off. Outdated entries are corrected by
 /// <see cref="RangeOutcome.Moved"/> and by strong reads of the system range.
 /// </summary>
-public sealed record SystemView(
+internal sealed record SystemView(
     LogIndex Applied,
     string ClusterId,
     ImmutableSortedDictionary<NodeId, NodeRecord> Nodes,
@@ -132,7 +132,7 @@ public sealed record SystemView(
 /// 'a' database name 0x00 former name of a table: the id of the table · 'b' name: a schedule of backups · 'e' the cluster version ·
 /// 'u' the instance id · 'g' table id: the trace of a removed table.
 /// </summary>
-public static class SystemKeys
+internal static class SystemKeys
 {
     /// <summary>The range that holds all system data.</summary>
     public static RangeId RangeId { get; } = new(1);

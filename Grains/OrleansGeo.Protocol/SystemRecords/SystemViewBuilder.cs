@@ -6,13 +6,13 @@ namespace OrleansGeo.Protocol;
 /// <param name="Key">The key.</param>
 /// <param name="Value">Its new value; null when it was removed.</param>
 /// <param name="Version">The commit timestamp of the change.</param>
-public readonly record struct SystemChange(Key Key, byte[]? Value, HlcTimestamp Version);
+internal readonly record struct SystemChange(Key Key, byte[]? Value, HlcTimestamp Version);
 
 /// <summary>
 /// Builds views from applied changes of the system range. A view shares everything unchanged with the previous one, so the cost of a change
 /// is logarithmic, except that of a table. Unknown keys are ignored: a later version may add kinds of records.
 /// </summary>
-public sealed class SystemViewBuilder
+internal sealed class SystemViewBuilder
 {
     // Directory entries are stored by range id, but shown by start key. A removal contains only the id.
     private readonly Dictionary<RangeId, Key> _startOf = [];

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 namespace OrleansGeo.Protocol;
 
 // Instruments that are read when metrics are collected: counters from fields of the node, all others from its latest statistics.
-public sealed partial class NodeMetrics
+internal sealed partial class NodeMetrics
 {
     // Longer than any realistic interval between two collections of metrics.
     private static readonly TimeSpan s_watchedTime = TimeSpan.FromSeconds(120);

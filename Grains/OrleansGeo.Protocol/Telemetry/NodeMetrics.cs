@@ -11,7 +11,7 @@ namespace OrleansGeo.Protocol;
 /// tags of the first one.) Most values are read from the counters of the node when metrics are collected. Only durations are recorded when
 /// they happen. A node without this object publishes no metrics, as in a simulation. See <c>docs/metrics.md</c>.
 /// </summary>
-public sealed partial class NodeMetrics : IDisposable
+internal sealed partial class NodeMetrics : IDisposable
 {
     // From a local write to several wide-area round trips, with finer steps where those usually are.
     private static readonly double[] s_requestBounds =

@@ -10,7 +10,7 @@ namespace OrleansGeo.Protocol;
 /// request. It is ambient only in the asynchronous flow of a single request, so that the code called there finds it.
 /// </para>
 /// </summary>
-public static class NodeTraces
+internal static class NodeTraces
 {
     // The start by the node's monotonic clock, in addition to the wall clock.
     private const string BeganAt = "began";

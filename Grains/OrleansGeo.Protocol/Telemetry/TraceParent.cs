@@ -11,7 +11,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="Low">The second half.</param>
 /// <param name="Span">The span id.</param>
 /// <param name="Flags">The trace flags; bit 0 says that the trace is recorded.</param>
-public sealed record TraceParent(ulong High, ulong Low, ulong Span, byte Flags)
+internal sealed record TraceParent(ulong High, ulong Low, ulong Span, byte Flags)
 {
     /// <summary>Returns a span in the form to send; null when it is not recorded or has no W3C id.</summary>
     public static TraceParent? Of(ActivityContext context)

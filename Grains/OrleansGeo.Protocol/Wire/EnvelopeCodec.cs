@@ -6,7 +6,7 @@ namespace OrleansGeo.Protocol;
 /// Encodes envelopes for the network: format version, sender, receiver, lane, then consensus messages, heartbeats and engine messages, each
 /// list after its count. Reading validates bytes from outside: anything but an envelope throws a <see cref="CodecException"/>.
 /// </summary>
-public sealed class EnvelopeCodec
+internal sealed class EnvelopeCodec
 {
     /// <summary>
     /// The newest format version. Version 2 adds the trace span of the caller before the body of each request. It is written only for an
@@ -187,14 +187,14 @@ public sealed class EnvelopeCodec
 }
 
 /// <summary>Reads the body of one kind of message.</summary>
-public delegate NodeMessage NodeMessageReader(ref CodecReader reader);
+internal delegate NodeMessage NodeMessageReader(ref CodecReader reader);
 
 /// <summary>The network format of one type of engine message.</summary>
 /// <param name="Kind">The byte that identifies it. It is never reused for another type.</param>
 /// <param name="Type">Its class.</param>
 /// <param name="Write">Writes its body; the path is not part of it.</param>
 /// <param name="Read">Reads the body.</param>
-public sealed record NodeMessageFormat(byte Kind, Type Type, Action<CodecWriter, NodeMessage> Write, NodeMessageReader Read)
+internal sealed record NodeMessageFormat(byte Kind, Type Type, Action<CodecWriter, NodeMessage> Write, NodeMessageReader Read)
 {
     /// <summary>Returns the format of a class.</summary>
     public static NodeMessageFormat Of<T>(byte kind, Action<CodecWriter, T> write, NodeMessageReader read)

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Protocol;
 
 /// <summary>Encodes fields that several messages have, in addition to those of <see cref="CodecFields"/>.</summary>
-public static class EnvelopeCodecFields
+internal static class EnvelopeCodecFields
 {
     /// <summary>Writes both ends of a span.</summary>
     public static void WriteSpan(this CodecWriter writer, KeySpan span)

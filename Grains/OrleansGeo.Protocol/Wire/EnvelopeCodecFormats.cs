@@ -1,7 +1,7 @@
 namespace OrleansGeo.Protocol;
 
 /// <summary>All engine messages with the bytes that identify them. A new message gets a new byte; a byte is never reused.</summary>
-public static class EnvelopeCodecFormats
+internal static class EnvelopeCodecFormats
 {
     /// <summary>The formats.</summary>
     public static ImmutableArray<NodeMessageFormat> All { get; } =

@@ -19,7 +19,7 @@ public enum Lane : byte
 /// Carries envelopes from one node to others. It is unreliable by contract: an envelope may be lost, delayed, duplicated or reordered,
 /// without notice. The transport adds a hop to the path of messages that cross from one region to another.
 /// </summary>
-public interface ITransport
+internal interface ITransport
 {
     /// <summary>Sends an envelope and returns at once. Never throws when the envelope cannot be delivered.</summary>
     void Send(Envelope envelope);
@@ -29,14 +29,14 @@ public interface ITransport
 }
 
 /// <summary>Receives the envelopes for a node.</summary>
-public interface IEnvelopeReceiver
+internal interface IEnvelopeReceiver
 {
     /// <summary>Receives an envelope. Called on the node's own scheduler.</summary>
     void Receive(Envelope envelope);
 }
 
 /// <summary>Messages of one lane from one node to another. Unused fields are empty. Immutable after it was sent.</summary>
-public sealed class Envelope
+internal sealed class Envelope
 {
     /// <summary>The sender.</summary>
     public required NodeId From { get; init; }
@@ -83,7 +83,7 @@ public sealed class Envelope
 }
 
 /// <summary>A message between the engines of two nodes, other than consensus: a request, its answer, or a notification.</summary>
-public abstract class NodeMessage
+internal abstract class NodeMessage
 {
     /// <summary>The wide-area hops that led to this message. An answer continues the path of its request.</summary>
     public WanPath? Path { get; set; }

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Ranges;
 
 /// <summary>Receives events that an operator must know about.</summary>
-public interface INodeEvents
+internal interface INodeEvents
 {
     /// <summary>The node stopped itself.</summary>
     void NodeFailed(Node node, Exception reason);

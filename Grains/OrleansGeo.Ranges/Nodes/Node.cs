@@ -13,7 +13,7 @@ namespace OrleansGeo.Ranges;
 /// exception in the work of a replica stops that replica alone: all work enters it through <see cref="Enter"/>.
 /// </para>
 /// </summary>
-public sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVoterView, IDisposable
+internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVoterView, IDisposable
 {
     private readonly NodeScheduler _scheduler;
     private readonly IncomingMessages _incoming;

@@ -133,4 +133,4 @@ public sealed record NodeOptions
 /// <param name="Node">The node's id.</param>
 /// <param name="Name">The node's name.</param>
 /// <param name="TokenSecret">The cluster's secret for signing tokens, 32 bytes.</param>
-public sealed record NodeIdentity(string ClusterId, NodeId Node, string Name, ReadOnlyMemory<byte> TokenSecret);
+internal sealed record NodeIdentity(string ClusterId, NodeId Node, string Name, ReadOnlyMemory<byte> TokenSecret);

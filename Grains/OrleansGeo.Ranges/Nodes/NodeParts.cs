@@ -11,6 +11,6 @@ namespace OrleansGeo.Ranges;
 /// <param name="Events">Receives the failures of the node.</param>
 /// <param name="Recovery">Creates the component that ends transactions whose intents or records are left in ranges of this node.</param>
 /// <param name="Metrics">Publishes the node's metrics; null to publish none.</param>
-public sealed record NodeParts(
+internal sealed record NodeParts(
     IStorageEngine Storage, ITransport Transport, NodeScheduler Scheduler, TimeProvider Time, ulong Seed, INodeEvents Events,
     Func<IGatewayHost, ITransactionRecovery> Recovery, NodeMetrics? Metrics = null);

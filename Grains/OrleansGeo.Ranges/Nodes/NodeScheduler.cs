@@ -5,7 +5,7 @@ namespace OrleansGeo.Ranges;
 /// scheduler is <see cref="TaskScheduler.Current"/> and owns <see cref="SynchronizationContext.Current"/>. So every await continues on this
 /// scheduler, whether a task or a posted action started the work.
 /// </summary>
-public abstract class NodeScheduler : TaskScheduler
+internal abstract class NodeScheduler : TaskScheduler
 {
     private static readonly Action<object?> s_drain = static state => ((NodeScheduler)state!).Drain();
 
@@ -129,4 +129,4 @@ public abstract class NodeScheduler : TaskScheduler
 /// <summary>One piece of a node's work: a task, or a delegate with its state.</summary>
 /// <param name="Body">A <see cref="Task"/>, an <see cref="Action{T}"/> of object, or a <see cref="SendOrPostCallback"/>.</param>
 /// <param name="State">The argument of a delegate.</param>
-public readonly record struct NodeWork(object Body, object? State);
+internal readonly record struct NodeWork(object Body, object? State);

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Schema;
 
 /// <summary>Checks databases and tables. Every error names the invalid field and what is missing. Pure.</summary>
-public static class CatalogRules
+internal static class CatalogRules
 {
     /// <summary>The default function that generates a UUID for each row.</summary>
     public const string GenRandomUuid = "gen_random_uuid()";

@@ -5,7 +5,7 @@ namespace OrleansGeo.Schema;
 /// the request and on the partitions of the table. After the partitions change, an outcome may be recorded in another place than a repeated
 /// request would use. So that place is searched too, for as long as outcomes are kept (see <see cref="IdempotencyLookup"/>). Pure.
 /// </summary>
-public static class TableHistory
+internal static class TableHistory
 {
     private const int ColumnVersionsMax = 8;
 

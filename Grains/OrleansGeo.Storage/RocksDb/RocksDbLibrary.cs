@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace OrleansGeo.Storage.RocksDb;
 
 /// <summary>Loads the native library of RocksDB, which the NuGet package RocksDB contains for Linux, macOS and Windows.</summary>
-public static class RocksDbLibrary
+internal static class RocksDbLibrary
 {
     /// <summary>The names to try, in order. The package has a separate library for Linux with musl, such as Alpine.</summary>
     public static IReadOnlyList<string> DefaultNames { get; } = ["rocksdb", "rocksdb-musl"];

@@ -15,7 +15,7 @@ namespace OrleansGeo.Transactions;
 /// <param name="Timestamp">The timestamp from which the key is locked.</param>
 /// <param name="Value">The value; null for a deletion and for a shared lock.</param>
 /// <param name="IsSharedLock">True if the key is read and not written.</param>
-public sealed record Intent(Key Key, TransactionTag By, HlcTimestamp Timestamp, byte[]? Value, bool IsSharedLock = false)
+internal sealed record Intent(Key Key, TransactionTag By, HlcTimestamp Timestamp, byte[]? Value, bool IsSharedLock = false)
 {
     private const byte WriteVersion = 1;
     private const byte SharedLockVersion = 2;
@@ -50,7 +50,7 @@ public sealed record Intent(Key Key, TransactionTag By, HlcTimestamp Timestamp, 
 }
 
 /// <summary>The storage key of an intent: 0x05 and the escaped key. For a shared lock the transaction id follows.</summary>
-public static class IntentKey
+internal static class IntentKey
 {
     /// <summary>The byte that begins every intent's storage key.</summary>
     public const byte Prefix = 0x05;

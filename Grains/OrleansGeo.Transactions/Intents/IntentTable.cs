@@ -6,7 +6,7 @@ namespace OrleansGeo.Transactions;
 /// The intents and shared locks of one range. Every replica keeps them in memory in addition to storage, because each read and write checks
 /// them, and usually finds none. A key has either one intent or any number of shared locks.
 /// </summary>
-public sealed class IntentTable
+internal sealed class IntentTable
 {
     /// <summary>Test builds only: shared locks do not stop the writes of other transactions.</summary>
     public const string BugHoldsNothing = "transactions.holds-nothing";

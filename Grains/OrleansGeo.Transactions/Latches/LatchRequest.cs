@@ -1,7 +1,7 @@
 namespace OrleansGeo.Transactions;
 
 /// <summary>The access that a latch gives to keys.</summary>
-public enum LatchAccess
+internal enum LatchAccess
 {
     /// <summary>Read access, shared with other reads.</summary>
     Read,
@@ -11,7 +11,7 @@ public enum LatchAccess
 }
 
 /// <summary>The result of a request for latches.</summary>
-public enum LatchOutcome
+internal enum LatchOutcome
 {
     /// <summary>The latches are held from now on.</summary>
     Granted,
@@ -24,7 +24,7 @@ public enum LatchOutcome
 }
 
 /// <summary>The state of a request for latches.</summary>
-public enum LatchState
+internal enum LatchState
 {
     /// <summary>Not in a table; the request may be filled and used again.</summary>
     Idle,
@@ -41,7 +41,7 @@ public enum LatchState
 /// to one <see cref="LatchTable"/> at a time. An idle request can be cleared and reused, which allocates nothing. A request without keys
 /// only protects the range against splits: it excludes only <see cref="AddWholeRange"/>.
 /// </summary>
-public sealed class LatchRequest
+internal sealed class LatchRequest
 {
     private readonly List<LatchSpot> _pool = [];
     private readonly List<LatchSpan> _spans = [];

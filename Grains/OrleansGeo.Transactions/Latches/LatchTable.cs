@@ -14,7 +14,7 @@ namespace OrleansGeo.Transactions;
 /// their number is bounded by the held ones plus the limit of waiting ones.
 /// </para>
 /// </summary>
-public sealed class LatchTable(int waitingMax)
+internal sealed class LatchTable(int waitingMax)
 {
     private const int PooledQueuesMax = 1024;
 

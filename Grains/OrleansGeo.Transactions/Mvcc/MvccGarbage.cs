@@ -4,21 +4,21 @@ namespace OrleansGeo.Transactions;
 /// <param name="StorageKey">The next version to check.</param>
 /// <param name="Covered">True if a newer version of the same key, at or below the threshold, was already seen.</param>
 /// <param name="Tombstone">That newer version, if it is a tombstone that may be removed after all older versions.</param>
-public sealed record MvccGarbagePoint(byte[] StorageKey, bool Covered, byte[]? Tombstone);
+internal sealed record MvccGarbagePoint(byte[] StorageKey, bool Covered, byte[]? Tombstone);
 
 /// <summary>One page of a listing of garbage.</summary>
 /// <param name="StorageKeys">Storage keys that may be removed. Every prefix of the list may be removed without the rest.</param>
 /// <param name="Resume">Where to continue, whether or not the listed keys were removed; null at the end of the span.</param>
 /// <param name="Checked">The number of versions checked.</param>
 /// <param name="Newest">The newest of them.</param>
-public readonly record struct MvccGarbagePage(List<byte[]> StorageKeys, MvccGarbagePoint? Resume, int Checked, HlcTimestamp Newest);
+internal readonly record struct MvccGarbagePage(List<byte[]> StorageKeys, MvccGarbagePoint? Resume, int Checked, HlcTimestamp Newest);
 
 /// <summary>
 /// Finds versions that no read at or above a threshold can see. These are all versions older than a key's newest one at or below the
 /// threshold, and that one too if it is a tombstone. Reads below the threshold must be refused before anything listed is removed. A
 /// tombstone is listed after every older version of its key; removing it earlier would make the deleted value visible again.
 /// </summary>
-public static class MvccGarbage
+internal static class MvccGarbage
 {
     /// <summary>Test builds only: versions above the threshold are removed too.</summary>
     public const string BugAboveThreshold = "garbage.above-threshold";

@@ -7,7 +7,7 @@ namespace OrleansGeo.Transactions;
 /// <param name="after">The versions above this timestamp are changes.</param>
 /// <param name="upTo">The versions above this timestamp are left out.</param>
 /// <param name="limits">The page is full at so many changes or bytes.</param>
-public sealed class MvccHistory(HlcTimestamp after, HlcTimestamp upTo, MvccScanLimits limits)
+internal sealed class MvccHistory(HlcTimestamp after, HlcTimestamp upTo, MvccScanLimits limits)
 {
     private readonly CodecWriter _prefix = new();
     private readonly CodecWriter _target = new();

@@ -7,7 +7,7 @@ namespace OrleansGeo.Transactions;
 /// keys are in ascending order, with the newest version of a key first, and one seek finds the newest version at or below a timestamp.
 /// Encoders clear the buffer that they are given, and allocate nothing once it has grown.
 /// </summary>
-public static class MvccKey
+internal static class MvccKey
 {
     /// <summary>The byte that begins every version's storage key.</summary>
     public const byte Prefix = 0x04;

@@ -4,7 +4,7 @@ namespace OrleansGeo.Transactions;
 /// Reads versions from storage as of a timestamp. It reuses its buffers, so one instance can serve all ranges of a thread. It is not
 /// thread-safe.
 /// </summary>
-public sealed class MvccReader
+internal sealed class MvccReader
 {
     private const int OldBeforeSeek = 4;
     private readonly CodecWriter _start = new();

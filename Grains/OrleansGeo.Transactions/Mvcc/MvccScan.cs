@@ -1,19 +1,19 @@
 namespace OrleansGeo.Transactions;
 
 /// <summary>A row as of a timestamp: its key, the version that was current, and the value.</summary>
-public readonly record struct MvccRow(Key Key, HlcTimestamp Timestamp, byte[] Value);
+internal readonly record struct MvccRow(Key Key, HlcTimestamp Timestamp, byte[] Value);
 
 /// <summary>The limits of one scan: rows, and bytes of keys and values.</summary>
-public readonly record struct MvccScanLimits(int RowsMax, long BytesMax);
+internal readonly record struct MvccScanLimits(int RowsMax, long BytesMax);
 
 /// <summary>Receives a version of a row. The spans are valid only during the call; the value of a deletion is empty.</summary>
-public delegate void MvccRowVisitor(ReadOnlySpan<byte> key, HlcTimestamp version, bool isDeletion, ReadOnlySpan<byte> value);
+internal delegate void MvccRowVisitor(ReadOnlySpan<byte> key, HlcTimestamp version, bool isDeletion, ReadOnlySpan<byte> value);
 
 /// <summary>The result of a scan.</summary>
 /// <param name="Read">The part of the span whose rows were all returned; the timestamp cache must record it.</param>
 /// <param name="Rest">The part that is left to scan, with at least one more row; null if the span was read to its end.</param>
 /// <param name="Bytes">The number of bytes of the returned keys and values.</param>
-public readonly record struct MvccScanEnd(KeySpan Read, KeySpan? Rest, long Bytes);
+internal readonly record struct MvccScanEnd(KeySpan Read, KeySpan? Rest, long Bytes);
 
 /// <summary>Scans the versions of a span; one scan at a time. It steps over a few invisible versions, then seeks past the rest.</summary>
 internal sealed class MvccScan

@@ -8,7 +8,7 @@ namespace OrleansGeo.Transactions;
 /// id and is not applied again (<see cref="MvccReader.MadeBy"/>).
 /// </para>
 /// </summary>
-public readonly record struct MvccValue(HlcTimestamp Timestamp, bool IsTombstone, byte[] Bytes)
+internal readonly record struct MvccValue(HlcTimestamp Timestamp, bool IsTombstone, byte[] Bytes)
 {
     private const byte TombstoneKind = 0;
     private const byte ValueKind = 1;

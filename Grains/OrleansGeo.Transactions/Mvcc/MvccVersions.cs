@@ -1,15 +1,15 @@
 namespace OrleansGeo.Transactions;
 
 /// <summary>One version of one key.</summary>
-public readonly record struct MvccVersion(Key Key, HlcTimestamp Timestamp, bool IsTombstone, byte[] Bytes);
+internal readonly record struct MvccVersion(Key Key, HlcTimestamp Timestamp, bool IsTombstone, byte[] Bytes);
 
 /// <summary>One page of a listing of versions.</summary>
 /// <param name="Versions">The versions: keys in ascending order, newest version first within a key.</param>
 /// <param name="Resume">The storage key at which to continue; null at the end of the span.</param>
-public readonly record struct MvccVersionPage(List<MvccVersion> Versions, byte[]? Resume);
+internal readonly record struct MvccVersionPage(List<MvccVersion> Versions, byte[]? Resume);
 
 /// <summary>Lists versions as they are stored, including tombstones.</summary>
-public static class MvccVersions
+internal static class MvccVersions
 {
     /// <summary>
     /// Lists versions above <paramref name="after"/> and at or below <paramref name="upTo"/>. A page checks at most

@@ -4,7 +4,7 @@ namespace OrleansGeo.Transactions;
 /// The oldest timestamp at which a range can be read. At and above it, every read returns the same result as without garbage collection;
 /// below it, versions may be missing. Stored under 0x07 and the escaped first key of the range, so that it moves with the range's data.
 /// </summary>
-public static class VersionThreshold
+internal static class VersionThreshold
 {
     /// <summary>The byte that begins every threshold's storage key.</summary>
     public const byte Prefix = 0x07;

@@ -3,7 +3,7 @@ namespace OrleansGeo.Transactions;
 /// <summary>The decision about a record. The requester gets the record that is in effect afterwards.</summary>
 /// <param name="Record">The record in effect; null if there is none.</param>
 /// <param name="IsNew">True if the record must be written first.</param>
-public readonly record struct RecordDecision(TransactionRecord? Record, bool IsNew);
+internal readonly record struct RecordDecision(TransactionRecord? Record, bool IsNew);
 
 /// <summary>
 /// Decides how the record of a transaction attempt changes. The record is stored beside the attempt's anchor, and the leaseholder there
@@ -39,7 +39,7 @@ public readonly record struct RecordDecision(TransactionRecord? Record, bool IsN
 /// recovery that checked S decides nothing about the later timestamp.
 /// </para>
 /// </summary>
-public static class RecordRules
+internal static class RecordRules
 {
     /// <summary>Test builds only: a recovery aborts a staged attempt without looking for its intents.</summary>
     public const string BugAbortsStaged = "transactions.recovery-aborts-staged";

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace OrleansGeo.Transactions;
 
 /// <summary>The transaction records of one range, in memory in addition to storage. Their number follows the unfinished work.</summary>
-public sealed class RecordTable
+internal sealed class RecordTable
 {
     private readonly SortedDictionary<TransactionId, TransactionRecord> _records = [];
 

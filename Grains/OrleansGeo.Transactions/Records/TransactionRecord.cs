@@ -1,7 +1,7 @@
 namespace OrleansGeo.Transactions;
 
 /// <summary>The status of a transaction attempt, as its record says. A missing record says nothing.</summary>
-public enum TransactionStatus : byte
+internal enum TransactionStatus : byte
 {
     /// <summary>There is no record, and the attempt is undecided.</summary>
     Absent = 0,
@@ -25,7 +25,7 @@ public enum TransactionStatus : byte
 /// <param name="Id">The id of the request; empty if the client gave none.</param>
 /// <param name="BodyHash">A hash of the request body.</param>
 /// <param name="RetainMs">How long the request is remembered.</param>
-public sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte> BodyHash, long RetainMs)
+internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte> BodyHash, long RetainMs)
 {
     /// <summary>
     /// How long a request without an id is remembered. A gateway retries for at most 60 s, and no connection holds a message longer. The
@@ -63,7 +63,7 @@ public sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte> B
 /// <param name="Keys">All keys that the attempt writes. Their intents must exist for it to be committed, and must be resolved before the
 /// record is removed.</param>
 /// <param name="Request">The request that the attempt executes.</param>
-public sealed record TransactionRecord(
+internal sealed record TransactionRecord(
     TransactionTag Tag, TransactionStatus Status, HlcTimestamp Timestamp, ImmutableArray<Key> Keys, RequestName Request)
 {
     private const byte Version = 1;
@@ -110,7 +110,7 @@ public sealed record TransactionRecord(
 }
 
 /// <summary>The storage key of a transaction record: 0x06, the escaped anchor, the attempt's id.</summary>
-public static class TransactionRecordKey
+internal static class TransactionRecordKey
 {
     /// <summary>The byte that begins every record's storage key.</summary>
     public const byte Prefix = 0x06;

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Transactions;
 
 /// <summary>The decision about a request, based on the record stored under its id.</summary>
-public abstract record RequestDecision
+internal abstract record RequestDecision
 {
     /// <summary>Test builds only: a request that was executed is executed again.</summary>
     public const string BugDoesTwice = "request-record-does-twice";

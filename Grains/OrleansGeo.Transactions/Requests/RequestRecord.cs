@@ -7,7 +7,7 @@ namespace OrleansGeo.Transactions;
 /// <param name="KeepUntil">When the record expires: the time of execution plus the time during which the client may retry.</param>
 /// <param name="BodyHash">A hash of the request's body, given by the caller: 16 to 32 bytes.</param>
 /// <param name="Outcome">The answer, as the caller encoded it.</param>
-public sealed record RequestRecord(HlcTimestamp KeepUntil, byte[] BodyHash, byte[] Outcome)
+internal sealed record RequestRecord(HlcTimestamp KeepUntil, byte[] BodyHash, byte[] Outcome)
 {
     private const byte Version = 1;
     private const int HashLengthMin = 16;
@@ -59,7 +59,7 @@ public sealed record RequestRecord(HlcTimestamp KeepUntil, byte[] BodyHash, byte
 /// The storage key of a request record: 0x03, the escaped anchor key, then the bytes of the request id. The anchor is a user key determined
 /// by the request itself, so every retry looks in the same place. When the range splits, the record moves with that key.
 /// </summary>
-public static class RequestRecordKey
+internal static class RequestRecordKey
 {
     /// <summary>The byte that begins every record's storage key.</summary>
     public const byte Prefix = 0x03;

@@ -5,10 +5,10 @@ namespace OrleansGeo.Transactions;
 /// <param name="Resume">The storage key at which to continue; null at the end of the span.</param>
 /// <param name="Checked">The number of records checked.</param>
 /// <param name="NextExpiry">The earliest expiry of the other records; the maximum if there are none.</param>
-public readonly record struct RequestExpiryPage(List<byte[]> StorageKeys, byte[]? Resume, int Checked, HlcTimestamp NextExpiry);
+internal readonly record struct RequestExpiryPage(List<byte[]> StorageKeys, byte[]? Resume, int Checked, HlcTimestamp NextExpiry);
 
 /// <summary>Finds expired request records.</summary>
-public static class RequestRecordExpiry
+internal static class RequestRecordExpiry
 {
     /// <summary>Lists the expired records that are anchored in a span. A page checks at most <paramref name="workMax"/> records.</summary>
     public static RequestExpiryPage List(

@@ -14,7 +14,7 @@ namespace OrleansGeo.Demo.Silos;
 
 /// <summary>A node of the demo with its own Orleans silo, over crashes and restarts.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The host is disposed when the silo stops.")]
-public sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics, DemoSilos silos)
+internal sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics, DemoSilos silos)
 {
     private const int MissedProbesMax = 15;
 

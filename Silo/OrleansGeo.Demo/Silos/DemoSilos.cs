@@ -6,7 +6,7 @@ using OrleansGeo.Ranges;
 namespace OrleansGeo.Demo.Silos;
 
 /// <summary>Receives events of the silos. Calls come from any thread.</summary>
-public interface ISiloEvents
+internal interface ISiloEvents
 {
     /// <summary>The other silos declared this one dead. It must start again.</summary>
     void Evicted(DemoSilo silo);
@@ -16,7 +16,7 @@ public interface ISiloEvents
 }
 
 /// <summary>An Orleans cluster in one process: a silo for each node, with a wide-area network in their connections.</summary>
-public sealed class DemoSilos : IDisposable
+internal sealed class DemoSilos : IDisposable
 {
     // Higher than the ids of all nodes.
     private const int FirstDatabase = 1_000;

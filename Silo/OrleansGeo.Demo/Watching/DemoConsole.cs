@@ -6,7 +6,7 @@ using OrleansGeo.WebConsole;
 namespace OrleansGeo.Demo.Watching;
 
 /// <summary>The data of the console in the demo. It comes from all nodes, so every node shows the same.</summary>
-public sealed class DemoConsole : ClusterSource, IDemo, IDisposable
+internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
 {
     private static readonly TimeSpan s_latenciesFreshFor = TimeSpan.FromSeconds(5);
 

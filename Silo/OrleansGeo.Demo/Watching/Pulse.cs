@@ -7,7 +7,7 @@ namespace OrleansGeo.Demo.Watching;
 /// A small load that shows what users notice. From each region it writes and reads one row at home in every region, three times a second.
 /// It runs only while a viewer has the console open.
 /// </summary>
-public sealed class Pulse(DemoCluster cluster) : IDisposable
+internal sealed class Pulse(DemoCluster cluster) : IDisposable
 {
     private static readonly TimeSpan s_runsOnFor = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_keptFor = TimeSpan.FromSeconds(62);

@@ -5,7 +5,7 @@ using OrleansGeo.WebConsole;
 namespace OrleansGeo.Demo.Watching;
 
 /// <summary>The rows of the pulse: a counter at home in each region. Reads check that they have every acknowledged increment.</summary>
-public sealed class PulseRows
+internal sealed class PulseRows
 {
     private const string Column = "beats";
 

@@ -5,11 +5,11 @@ namespace OrleansGeo.Patterns;
 /// <summary>The result of one pattern under the workload and the faults.</summary>
 /// <param name="FinalRows">The rows after the run, which the users of all regions read alike.</param>
 /// <param name="LagMicros">The longest replication lag before the first fault.</param>
-public sealed record Run(
+internal sealed record Run(
     Pattern Pattern, History History, IReadOnlyDictionary<string, ImmutableSortedSet<string>> FinalRows, long LagMicros);
 
 /// <summary>Runs a pattern under the load of <see cref="Shop"/> through <see cref="Fault.Series"/>.</summary>
-public static class Experiment
+internal static class Experiment
 {
     /// <summary>The time that a person needs to react to a fault or a return. Real people need minutes.</summary>
     public const int ReactionSeconds = 10;

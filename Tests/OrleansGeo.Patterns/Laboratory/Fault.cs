@@ -20,7 +20,7 @@ public enum FaultKind
 }
 
 /// <summary>A fault, from its beginning until everything returns.</summary>
-public sealed record Fault(FaultKind Kind, string Title, int FromSeconds)
+internal sealed record Fault(FaultKind Kind, string Title, int FromSeconds)
 {
     public const int Seconds = 20;
 

@@ -6,7 +6,7 @@ using OrleansGeo.Storage.Memory;
 namespace OrleansGeo.Patterns;
 
 /// <summary>A list on the disk of a machine. A change is visible at once, and survives a crash when its task has ended.</summary>
-public sealed class Journal<T>
+internal sealed class Journal<T>
 {
     private readonly MemoryEngine _engine;
     private readonly List<T> _entries = [];

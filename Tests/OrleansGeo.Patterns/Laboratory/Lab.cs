@@ -3,7 +3,7 @@ using OrleansGeo.Hosting;
 namespace OrleansGeo.Patterns;
 
 /// <summary>A pattern that runs in the simulator, with the users of three regions and a person on call. Use it on one thread.</summary>
-public sealed class Lab
+internal sealed class Lab
 {
     private static readonly TimeSpan s_startTime = TimeSpan.FromSeconds(1);
     private readonly SortedDictionary<NodeId, Machine> _machines = [];

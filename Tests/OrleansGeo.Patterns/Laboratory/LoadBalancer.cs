@@ -5,7 +5,7 @@ namespace OrleansGeo.Patterns;
 /// whose health check offers it, in turns if several are equally near. If there is none, the request waits until its timeout, as it
 /// does at a node of OrleansGeo during an election. No request is repeated.
 /// </summary>
-public sealed class LoadBalancer
+internal sealed class LoadBalancer
 {
     private static readonly TimeSpan s_checkInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_checkTimeout = TimeSpan.FromMilliseconds(500);

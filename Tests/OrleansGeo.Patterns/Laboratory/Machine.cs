@@ -4,7 +4,7 @@ using OrleansGeo.Storage.Memory;
 namespace OrleansGeo.Patterns;
 
 /// <summary>A machine of the simulator, with its clocks and its disk. It runs at most one process, which is a server or a user.</summary>
-public sealed class Machine
+internal sealed class Machine
 {
     private const int MessageBytes = 256;
     private readonly SimMachine _machine;

@@ -8,7 +8,7 @@ namespace OrleansGeo.Patterns;
 /// <param name="name">The name on the command line, and of the picture.</param>
 /// <param name="title">The name in the table.</param>
 /// <param name="machines">The machines that it needs.</param>
-public abstract class Pattern(string name, string title, ImmutableArray<NodeId> machines)
+internal abstract class Pattern(string name, string title, ImmutableArray<NodeId> machines)
 {
     public string Name => name;
 

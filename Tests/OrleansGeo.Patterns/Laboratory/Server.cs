@@ -1,7 +1,7 @@
 namespace OrleansGeo.Patterns;
 
 /// <summary>One process of a pattern. A crash ends it, and the next process on the machine has only what is on the disk.</summary>
-public abstract class Server(Machine machine)
+internal abstract class Server(Machine machine)
 {
     /// <summary>How long users and servers wait for an answer.</summary>
     public static TimeSpan CallTimeout { get; } = TimeSpan.FromSeconds(1);

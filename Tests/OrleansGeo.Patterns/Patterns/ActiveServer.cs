@@ -14,7 +14,7 @@ public sealed record RowVersion(string Key, ImmutableArray<string> Items, int Or
 /// The base of active-active patterns with asynchronous replication. Each server executes writes on its own copy of a row, acknowledges
 /// them, and sends the changed rows to the others later. No fault stops it, but two servers can change the same row at once.
 /// </summary>
-public abstract class ActiveServer : Server
+internal abstract class ActiveServer : Server
 {
     private static readonly TimeSpan s_shippingInterval = TimeSpan.FromMilliseconds(100);
     private readonly Journal<RowVersion> _journal;

@@ -4,7 +4,7 @@ namespace OrleansGeo.Patterns;
 /// Active-passive with a cold standby in another region. The standby only stores the log, which the primary sends every few seconds. A
 /// person starts the database there when the primary is lost, but not during a cut, because the primary still runs then.
 /// </summary>
-public sealed class ColdStandby() : SinglePrimaryPattern(
+internal sealed class ColdStandby() : SinglePrimaryPattern(
     "cold-standby", "Active-passive, cold standby in another region", [Places.EastA, Places.EuropeA])
 {
     public override Server Start(Machine machine) => new ColdServer(machine, Machines.Single(other => other != machine.Id));

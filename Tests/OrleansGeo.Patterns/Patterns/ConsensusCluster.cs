@@ -8,7 +8,7 @@ namespace OrleansGeo.Patterns;
 /// Multi-active by consensus: the engine of OrleansGeo, unchanged, on the nine nodes of the demo. The rows are in a regional table of the
 /// home region, and all reads are strong. The servers here only translate requests.
 /// </summary>
-public sealed class ConsensusCluster(SurvivalGoal goal) : Pattern(
+internal sealed class ConsensusCluster(SurvivalGoal goal) : Pattern(
     goal == SurvivalGoal.Zone ? "consensus-zone" : "consensus-region",
     goal == SurvivalGoal.Zone ? "Consensus, zone goal" : "Consensus, region goal",
     [.. WanTopology.Demo.Nodes.Select(static node => node.Id)])

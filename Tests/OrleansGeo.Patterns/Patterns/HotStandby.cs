@@ -4,7 +4,7 @@ namespace OrleansGeo.Patterns;
 /// Active-passive with a hot standby. The primary has the address of the service and ships its log asynchronously. The standby takes the
 /// address when the heartbeats stop. It cannot tell a dead primary from one that is cut off, so a cut leaves two primaries.
 /// </summary>
-public sealed class HotStandby(string name, string title, NodeId standby) : SinglePrimaryPattern(name, title, [Places.EastA, standby])
+internal sealed class HotStandby(string name, string title, NodeId standby) : SinglePrimaryPattern(name, title, [Places.EastA, standby])
 {
     public override Server Start(Machine machine) => new HotServer(machine, Machines.Single(other => other != machine.Id));
 

@@ -4,7 +4,7 @@ namespace OrleansGeo.Patterns;
 /// Active-active, where a server keeps all concurrent versions of a row, and the application merges them. It unites carts and the
 /// increments of the counter. It cannot give one name to two users, so the later one loses a name that was acknowledged.
 /// </summary>
-public sealed class KeepBothVersions() : Pattern("keep-both", "Active-active, both versions kept", ActiveServer.Machines)
+internal sealed class KeepBothVersions() : Pattern("keep-both", "Active-active, both versions kept", ActiveServer.Machines)
 {
     public override Server Start(Machine machine) => new AllVersionsServer(machine);
 

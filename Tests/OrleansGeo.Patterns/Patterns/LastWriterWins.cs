@@ -1,7 +1,7 @@
 namespace OrleansGeo.Patterns;
 
 /// <summary>Active-active, where the newest version of a row replaces all concurrent ones. Their writers are not told.</summary>
-public sealed class LastWriterWins() : Pattern("last-writer-wins", "Active-active, last writer wins", ActiveServer.Machines)
+internal sealed class LastWriterWins() : Pattern("last-writer-wins", "Active-active, last writer wins", ActiveServer.Machines)
 {
     public override Server Start(Machine machine) => new NewestVersionServer(machine);
 

@@ -7,7 +7,7 @@ public sealed record LogEntry(int Epoch, int Primary, Request? Write = null);
 /// The base of all patterns in which one primary orders the writes in a log, and ships the log to other servers. Each takeover begins a new
 /// epoch. A server that receives the log of a newer epoch discards its own entries that are not in it: this is where writes are lost.
 /// </summary>
-public abstract class LogServer : Server
+internal abstract class LogServer : Server
 {
     private readonly Journal<LogEntry> _log;
     private readonly Dictionary<string, ImmutableSortedSet<string>> _rows = [];

@@ -5,7 +5,7 @@ namespace OrleansGeo.Patterns;
 /// own region and to one replica in each other region, which passes it on. Without the primary the service is read-only, until a person
 /// promotes a replica.
 /// </summary>
-public sealed class PrimaryWithReplicas() : SinglePrimaryPattern(
+internal sealed class PrimaryWithReplicas() : SinglePrimaryPattern(
     "replicas",
     "Primary with a tree of read replicas",
     [Places.EastA, Places.EastB, Places.Neighbour, Places.WestA, Places.WestB, Places.EuropeA, Places.EuropeB])

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Patterns;
 
 /// <summary>A pattern with one primary. After a failover, a person moves the primary back to its first machine.</summary>
-public abstract class SinglePrimaryPattern(string name, string title, ImmutableArray<NodeId> machines) : Pattern(name, title, machines)
+internal abstract class SinglePrimaryPattern(string name, string title, ImmutableArray<NodeId> machines) : Pattern(name, title, machines)
 {
     public override void FailBack(Lab lab)
     {

@@ -5,7 +5,7 @@ namespace OrleansGeo.Patterns;
 /// decides the order. A master cannot tell a dead peer from a cut, so it stops writing in both cases, until a person tells one master to
 /// continue alone. From then on there is only one copy.
 /// </summary>
-public sealed class TwoMasters() : Pattern("two-masters", "Two masters in step", [Places.EastA, Places.EuropeA])
+internal sealed class TwoMasters() : Pattern("two-masters", "Two masters in step", [Places.EastA, Places.EuropeA])
 {
     public override Server Start(Machine machine) => new Master(machine, Machines.Single(other => other != machine.Id));
 

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Patterns;
 
 /// <summary>The runs of several patterns, side by side.</summary>
-public sealed class Comparison(ImmutableArray<Run> runs)
+internal sealed class Comparison(ImmutableArray<Run> runs)
 {
     /// <summary>The file with the table. Each line begins with the name of its pattern.</summary>
     public const string TableFile = "table.tsv";

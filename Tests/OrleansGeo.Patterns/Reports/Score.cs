@@ -1,7 +1,7 @@
 namespace OrleansGeo.Patterns;
 
 /// <summary>The figures of a run, counted from what its users saw and from the rows at its end.</summary>
-public sealed class Score
+internal sealed class Score
 {
     private readonly Run _run;
 

@@ -4,7 +4,7 @@ using System.Xml.Linq;
 namespace OrleansGeo.Patterns;
 
 /// <summary>Draws a run as SVG: the faults, the writes of each region second by second, and the steps of the person.</summary>
-public static class Timeline
+internal static class Timeline
 {
     private const int Left = 100;
     private const int SecondWidth = 5;

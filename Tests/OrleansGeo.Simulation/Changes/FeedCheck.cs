@@ -3,7 +3,7 @@ using OrleansGeo.Simulation.Checkers;
 namespace OrleansGeo.Simulation.Changes;
 
 /// <summary>Checks at the end of a run that a change feed has delivered everything.</summary>
-public static class FeedCheck
+internal static class FeedCheck
 {
     private static readonly RequestOptions s_options = new(TimeSpan.FromSeconds(30));
 

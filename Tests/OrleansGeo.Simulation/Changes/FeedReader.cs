@@ -8,7 +8,7 @@ namespace OrleansGeo.Simulation.Changes;
 /// <param name="time">The clock of clients.</param>
 /// <param name="first">The first request. The tables must be empty at its start, unless it begins with their rows.</param>
 /// <param name="id">Distinguishes the random choices of several readers.</param>
-public sealed class FeedReader(SimCluster cluster, TimeProvider time, ChangeRequest first, ulong id)
+internal sealed class FeedReader(SimCluster cluster, TimeProvider time, ChangeRequest first, ulong id)
 {
     /// <summary>Counts the changes that readers received.</summary>
     public const string Received = "changes received";

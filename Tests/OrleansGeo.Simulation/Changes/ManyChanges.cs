@@ -8,7 +8,7 @@ namespace OrleansGeo.Simulation.Changes;
 /// </summary>
 /// <param name="world">The world.</param>
 /// <param name="changes">The number of changes to write.</param>
-public sealed class ManyChanges(SimWorld world, int changes) : ISimulation
+internal sealed class ManyChanges(SimWorld world, int changes) : ISimulation
 {
     private const int RowsPerWrite = 100;
     private const int Writers = 4;

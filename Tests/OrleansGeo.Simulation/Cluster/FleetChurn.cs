@@ -9,7 +9,7 @@ namespace OrleansGeo.Simulation;
 /// each change it waits, as an operator would, until every range can again survive the failures of its goal. The test is that this happens,
 /// and within a time limit.
 /// </summary>
-public sealed class FleetChurn(SimRun run)
+internal sealed class FleetChurn(SimRun run)
 {
     // The time until a node counts as dead, and some time to move replicas.
     private const long RecoveryMicrosMax = 600_000_000;

@@ -7,7 +7,7 @@ namespace OrleansGeo.Simulation;
 /// Pauses leaders while their lease ends. The clock of each leader is ahead, and a partition leaves it with one follower, which is read all
 /// the time. The follower must not serve timestamps that the paused leader was not allowed to close.
 /// </summary>
-public sealed class LeaderSleeps(SimRun run)
+internal sealed class LeaderSleeps(SimRun run)
 {
     /// <summary>Counts leaders that were paused while their lease ended.</summary>
     public const string Slept = "leaders slept past their lease";

@@ -7,7 +7,7 @@ namespace OrleansGeo.Simulation;
 /// of one node to the leaseholder until after the pause. Before the pause the leases move away, so that the sender retries elsewhere. They
 /// move back before the messages arrive.
 /// </summary>
-public sealed class LongSleep(SimRun run)
+internal sealed class LongSleep(SimRun run)
 {
     /// <summary>Counts pauses after which delayed messages arrived.</summary>
     public const string Passed = "long sleeps";

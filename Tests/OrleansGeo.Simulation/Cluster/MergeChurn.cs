@@ -3,7 +3,7 @@ using OrleansGeo.Ranges;
 namespace OrleansGeo.Simulation;
 
 /// <summary>Makes ranges merge all the time: every range counts as cold after a moment, and a client splits them again.</summary>
-public static class MergeChurn
+internal static class MergeChurn
 {
     /// <summary>Counts log entries that merge two ranges.</summary>
     public const string Proposed = "merges";

@@ -5,7 +5,7 @@ using OrleansGeo.Schema.Cluster;
 namespace OrleansGeo.Simulation;
 
 /// <summary>Adds a node to the running cluster during load and faults: it retries until the node is a member.</summary>
-public sealed class NodeJoiner(SimRun run, int number)
+internal sealed class NodeJoiner(SimRun run, int number)
 {
     private readonly Prng _prng = run.World.Prng.Fork(78 + (ulong)number);
 

@@ -7,14 +7,14 @@ namespace OrleansGeo.Simulation;
 /// <param name="Name">Its name.</param>
 /// <param name="Scenario">The scenario that detects it.</param>
 /// <param name="From">The first seed.</param>
-public sealed record PlantedSeedBug(string Name, Scenario Scenario, ulong From = 1);
+internal sealed record PlantedSeedBug(string Name, Scenario Scenario, ulong From = 1);
 
 /// <summary>
 /// The planted bugs that simulations of whole clusters detect. Each of them disables one rule. Other planted bugs are detected by the
 /// property tests of the consensus core and by scripted scenarios, because in whole runs other rules, mostly closed timestamps, hide some
 /// bugs of transactions.
 /// </summary>
-public static class PlantedBugs
+internal static class PlantedBugs
 {
     // From this seed on, transactions stay open.
     private const ulong Open = 301;

@@ -5,7 +5,7 @@ using OrleansGeo.Protocol;
 namespace OrleansGeo.Simulation;
 
 /// <summary>Splits ranges, moves leaders and changes replicas while clients work. Global tables become regional for a while.</summary>
-public sealed class RangeChurn(SimRun run)
+internal sealed class RangeChurn(SimRun run)
 {
     /// <summary>Counts changes of the regions in which a global table has read replicas.</summary>
     public const string GlobalReplicasChanged = "changes of a global table's read replicas";

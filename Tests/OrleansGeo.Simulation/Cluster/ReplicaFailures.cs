@@ -3,7 +3,7 @@ namespace OrleansGeo.Simulation;
 /// <summary>
 /// Makes single replicas throw. Each of them has many messages to process at that moment, because its node was paused before.
 /// </summary>
-public sealed class ReplicaFailures(SimRun run)
+internal sealed class ReplicaFailures(SimRun run)
 {
     /// <summary>Counts replicas that failed.</summary>
     public const string Failed = "replicas failed";

@@ -18,7 +18,7 @@ namespace OrleansGeo.Simulation;
 /// can mark their keys and values (see <see cref="Domiciles"/>). No pair outside the super region may contain its mark.
 /// </para>
 /// </summary>
-public sealed class Residency(SimCluster cluster)
+internal sealed class Residency(SimCluster cluster)
 {
     private const int ShownBytesMax = 200;
 

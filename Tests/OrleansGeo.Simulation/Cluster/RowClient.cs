@@ -7,7 +7,7 @@ namespace OrleansGeo.Simulation;
 /// A client of the rows workload. It sends one request after another through one node, or through another node when that one is down, and
 /// records everything in the history. It retries a request with an unknown outcome only with the same idempotency key.
 /// </summary>
-public sealed class RowClient(SimRun run, int id, NodeId home)
+internal sealed class RowClient(SimRun run, int id, NodeId home)
 {
     // The cluster remembers an idempotency key for a day. After that, the same key is a new request.
     private const long KeyKeptMicros = 23L * 3_600_000_000;

@@ -9,7 +9,7 @@ namespace OrleansGeo.Simulation;
 /// All versions of rows with a text as key and a text as first value, at the end of a run. They are read from the replicas that have
 /// applied the most entries. Versions that were collected are restored from the earlier writes to the disks.
 /// </summary>
-public sealed class RowVersions
+internal sealed class RowVersions
 {
     // The write that moves a row may take effect until its timeout.
     private const long LateMoveMicros = 11_000_000;

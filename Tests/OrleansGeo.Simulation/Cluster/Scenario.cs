@@ -8,7 +8,7 @@ namespace OrleansGeo.Simulation;
 /// <summary>
 /// A scenario of simulations: it defines the tables, the clients and the kinds of faults. The seed determines everything else.
 /// </summary>
-public sealed class Scenario
+internal sealed class Scenario
 {
     // Many times the events of a normal run. It ends runs in which nodes exchange messages forever without progress.
     private const long EventsMax = 10_000_000;

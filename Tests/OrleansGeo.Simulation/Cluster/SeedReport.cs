@@ -1,7 +1,7 @@
 namespace OrleansGeo.Simulation;
 
 /// <summary>The combined results of many seeds of a scenario.</summary>
-public sealed class SeedReport(Scenario scenario)
+internal sealed class SeedReport(Scenario scenario)
 {
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
 

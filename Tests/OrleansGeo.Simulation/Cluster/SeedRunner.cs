@@ -3,7 +3,7 @@ using OrleansGeo.Simulation.Scenarios;
 namespace OrleansGeo.Simulation;
 
 /// <summary>Runs seeds in parallel, one thread per core. Each seed runs on one thread from beginning to end.</summary>
-public static class SeedRunner
+internal static class SeedRunner
 {
     /// <summary>Runs consecutive seeds. Passes the results to the callback one at a time, in the order in which they end.</summary>
     public static SeedReport Run(

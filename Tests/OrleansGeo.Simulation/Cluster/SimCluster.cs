@@ -12,7 +12,7 @@ namespace OrleansGeo.Simulation;
 /// that can fail. The run fails if a node breaks an invariant, stops itself without a disk fault, or stores data that must stay in other
 /// regions.
 /// </summary>
-public sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
+internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvents
 {
     // Less than a quarter of the free space that a node wants, and more than a run writes.
     private const long SpareBytes = 64L << 20;

@@ -6,7 +6,7 @@ namespace OrleansGeo.Simulation;
 /// <param name="Failure">The failure, or null.</param>
 /// <param name="World">The world at the end of the run.</param>
 /// <param name="Simulation">The run, for details; null if it could not be created.</param>
-public sealed record SimResult(Scenario Scenario, string? Bug, string? Failure, SimWorld World, ISimulation? Simulation)
+internal sealed record SimResult(Scenario Scenario, string? Bug, string? Failure, SimWorld World, ISimulation? Simulation)
 {
     /// <summary>The seed.</summary>
     public ulong Seed => World.Seed;

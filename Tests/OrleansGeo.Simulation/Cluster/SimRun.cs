@@ -12,7 +12,7 @@ namespace OrleansGeo.Simulation;
 /// One run of a workload on a simulated cluster: clients work during faults, the faults end, the cluster recovers, and the checkers examine
 /// the history.
 /// </summary>
-public sealed class SimRun : ISimulation, ITransactionSite
+internal sealed class SimRun : ISimulation, ITransactionSite
 {
     /// <summary>Counts requests that were served.</summary>
     public const string Served = "served";

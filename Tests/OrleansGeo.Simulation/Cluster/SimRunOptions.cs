@@ -5,7 +5,7 @@ using OrleansGeo.Simulation.Workloads;
 namespace OrleansGeo.Simulation;
 
 /// <summary>The options of a simulated run.</summary>
-public sealed record SimRunOptions
+internal sealed record SimRunOptions
 {
     /// <summary>Three regions with three zones each, or one region with three zones.</summary>
     public bool ThreeRegions { get; init; }

@@ -11,7 +11,7 @@ namespace OrleansGeo.Simulation;
 /// Checks what clients cannot see: every consensus message on the network, and every disk at the end. A term has one leader. An index and
 /// term have one entry. Read replicas have all committed entries. Replicas of a range that have applied the same index hold the same data.
 /// </summary>
-public sealed class SimWatch
+internal sealed class SimWatch
 {
     /// <summary>Counts witnesses that were elected and transferred the lead to a full voter.</summary>
     public const string HandedOverByWitness = "handed over by a witness";

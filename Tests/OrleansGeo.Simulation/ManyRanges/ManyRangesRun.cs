@@ -22,7 +22,7 @@ public sealed record ManyRangesSize(int Regions, int NodesPerRegion, int Ranges)
 /// balance and no loss of messages. Other scenarios run whole nodes, with few ranges.
 /// </para>
 /// </summary>
-public sealed class ManyRangesRun(SimWorld world, ManyRangesSize size) : ISimulation
+internal sealed class ManyRangesRun(SimWorld world, ManyRangesSize size) : ISimulation
 {
     /// <summary>The name of the counter of steps that brought placement to rest.</summary>
     public const string Steps = "steps of placement";

@@ -5,7 +5,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// end within a time limit. Every scan returns the state of one timestamp, with all writes that were acknowledged before the scan began.
 /// Clocks jump ahead during the run.
 /// </summary>
-public sealed class BusyTables : ISimulation
+internal sealed class BusyTables : ISimulation
 {
     /// <summary>Counts transactions of the steady clients.</summary>
     public const string Committed = "steady transactions";

@@ -8,7 +8,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// must count once, and existing rows must keep their default. A new column must not have the values of a dropped one, and a column that
 /// was made not nullable must have no null. The seed selects the locality of the table.
 /// </summary>
-public sealed class ColumnChurn : ISimulation
+internal sealed class ColumnChurn : ISimulation
 {
     /// <summary>Counts increments under the first names.</summary>
     public const string Added = "increments by old clients";

@@ -5,7 +5,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// <summary>
 /// A closed-loop client that reads and writes a few rows through one node and records everything in a history for the checkers.
 /// </summary>
-public sealed class HistoryClient(ScenarioHost host, History history, int id, NodeId node, TableRef table, int keys)
+internal sealed class HistoryClient(ScenarioHost host, History history, int id, NodeId node, TableRef table, int keys)
 {
     private readonly Prng _prng = host.World.Prng.Fork((ulong)(5_000 + id));
     private bool _stopped;

@@ -8,7 +8,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// locality of the table. In the variant with changing indexes, indexes are added, dropped and cancelled during the run, and the remaining
 /// ones are compared.
 /// </summary>
-public sealed class IndexRace : ISimulation
+internal sealed class IndexRace : ISimulation
 {
     /// <summary>Counts successful writes.</summary>
     public const string Made = "writes made";

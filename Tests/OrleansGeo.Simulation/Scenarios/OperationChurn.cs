@@ -5,7 +5,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// guarantees must hold. Every change must succeed or be rejected for a valid reason. In the end all replicas must be placed as the
 /// settings require.
 /// </summary>
-public sealed class OperationChurn : ISimulation
+internal sealed class OperationChurn : ISimulation
 {
     /// <summary>Counts changes that began.</summary>
     public const string Made = "changes begun";

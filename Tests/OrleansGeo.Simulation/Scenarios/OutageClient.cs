@@ -17,7 +17,7 @@ public enum OutageRequest
 /// Measures an outage: the longest time without an acknowledgement for a closed-loop client that retries every 20 ms. A gap that has not
 /// ended counts too.
 /// </summary>
-public sealed class OutageClient(ScenarioHost host, NodeId node, TableRef table, OutageRequest request, TimeSpan timeout)
+internal sealed class OutageClient(ScenarioHost host, NodeId node, TableRef table, OutageRequest request, TimeSpan timeout)
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
     private long _lastMicros;

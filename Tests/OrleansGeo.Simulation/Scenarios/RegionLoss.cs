@@ -7,7 +7,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// region returns. Every acknowledged write must be in the table or in the list of unrecovered writes. No write may be missing that is
 /// older than the timestamp up to which the ranges are complete.
 /// </summary>
-public sealed class RegionLoss : ISimulation
+internal sealed class RegionLoss : ISimulation
 {
     /// <summary>Counts ranges that were rebuilt after they lost their quorum.</summary>
     public const string Rebuilt = "ranges rebuilt";

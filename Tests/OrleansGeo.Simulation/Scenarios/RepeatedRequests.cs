@@ -8,7 +8,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// pass, so that all idempotency records expire, and the clients continue. In the end each key must be in one region, and no two rows may
 /// have the same code.
 /// </summary>
-public sealed class RepeatedRequests : ISimulation
+internal sealed class RepeatedRequests : ISimulation
 {
     /// <summary>Counts requests that wrote rows.</summary>
     public const string Made = "successful requests";

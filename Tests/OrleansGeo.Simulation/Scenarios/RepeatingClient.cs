@@ -4,7 +4,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// A client that writes with idempotency keys, names its home region, and repeats any of its writes later through any node. Each repeated
 /// write must return the version of the first answer, even if its table has changed.
 /// </summary>
-public sealed class RepeatingClient(ScenarioHost host, int id, string region, TableRef table)
+internal sealed class RepeatingClient(ScenarioHost host, int id, string region, TableRef table)
 {
     private readonly Prng _prng = host.World.Prng.Fork((ulong)(7_000 + id));
     private readonly List<HlcTimestamp> _made = [];

@@ -6,7 +6,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// A region is down until its replicas of many tables need snapshots. It returns over a slow link, during steady writes and further short
 /// failures. After the last failure every replica must catch up within a time that depends on the bytes to send.
 /// </summary>
-public sealed class ReplicaCatchUp : ISimulation
+internal sealed class ReplicaCatchUp : ISimulation
 {
     /// <summary>Counts snapshots that were installed.</summary>
     public const string Installed = "snapshots installed";

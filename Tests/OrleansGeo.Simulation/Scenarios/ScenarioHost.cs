@@ -9,7 +9,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// A cluster that a test controls step by step. It has the nine nodes of the demo and a database in its three regions. The home region
 /// us-east1 has a table with the zone goal and one with the region goal. Use it on one thread only.
 /// </summary>
-public sealed class ScenarioHost
+internal sealed class ScenarioHost
 {
     /// <summary>The home region of both tables.</summary>
     public const string Home = "us-east1";

@@ -3,7 +3,7 @@ using OrleansGeo.Simulation.Checkers;
 namespace OrleansGeo.Simulation.Scenarios;
 
 /// <summary>Clients on every node that read and write both tables of a <see cref="ScenarioHost"/> during a test.</summary>
-public sealed class ScenarioLoad
+internal sealed class ScenarioLoad
 {
     private readonly ScenarioHost _host;
     private readonly List<HistoryClient> _clients = [];

@@ -4,7 +4,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// Clients that run transactions without a pause until they are stopped. Each transaction writes a number to the same key of several
 /// tables.
 /// </summary>
-public sealed class SteadyTransactions(ScenarioHost host)
+internal sealed class SteadyTransactions(ScenarioHost host)
 {
     private bool _isOver;
 

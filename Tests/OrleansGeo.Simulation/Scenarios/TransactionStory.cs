@@ -9,7 +9,7 @@ namespace OrleansGeo.Simulation.Scenarios;
 /// A <see cref="ScenarioHost"/> with tables of numbers whose ranges have different leaseholders. A test can run an action when a certain
 /// message of a transaction is sent, so that a fault happens at an exact step and not at a certain time.
 /// </summary>
-public sealed class TransactionStory
+internal sealed class TransactionStory
 {
     /// <summary>A table that survives a zone failure, in the home region.</summary>
     public static readonly TableRef Near = new("geo", "near");

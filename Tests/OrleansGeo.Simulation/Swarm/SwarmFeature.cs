@@ -7,7 +7,7 @@ namespace OrleansGeo.Simulation.Swarm;
 /// A feature of the product, a fault or a check that the swarm can draw. An instance belongs to one run, which calls the virtual methods in
 /// the order in which they are declared here. A feature reports a violation with <see cref="Fail"/>.
 /// </summary>
-public abstract class SwarmFeature
+internal abstract class SwarmFeature
 {
     private const long PatienceMicros = 120_000_000;
     private int _requests;

@@ -4,7 +4,7 @@ namespace OrleansGeo.Simulation.Swarm;
 /// The swarm: each seed draws a random subset of all features and faults (Groce et al., "Swarm Testing", 2012). Most bugs lie where two
 /// features meet, and a run with all features at once would give none of them the time to get far.
 /// </summary>
-public static class SwarmFeatures
+internal static class SwarmFeatures
 {
     /// <summary>Creates all features. Each of them sees the options that those before it have set.</summary>
     public static ImmutableArray<SwarmFeature> Create() =>

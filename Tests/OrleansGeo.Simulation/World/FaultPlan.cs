@@ -23,7 +23,7 @@ public sealed record PlannedFault(
 /// The faults of one run. They are determined by the seed before the run begins, so the behaviour of the cluster cannot change them. At the
 /// end everything is repaired: the network is healthy, disks work, and every node runs. Only clocks stay as they are.
 /// </summary>
-public sealed class FaultPlan
+internal sealed class FaultPlan
 {
     private static readonly FaultKind[] s_timingFaults =
     [

@@ -8,7 +8,7 @@ namespace OrleansGeo.Simulation;
 /// The files of one backup location in virtual time. A call takes effect after a random delay, even if its node has crashed since. A call
 /// that fails may have taken effect.
 /// </summary>
-public sealed class SimBackupStorage(SimWorld world, Prng prng)
+internal sealed class SimBackupStorage(SimWorld world, Prng prng)
 {
     public SortedDictionary<string, byte[]> Files { get; } = new(StringComparer.Ordinal);
 

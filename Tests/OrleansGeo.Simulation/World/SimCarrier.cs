@@ -9,7 +9,7 @@ namespace OrleansGeo.Simulation;
 /// travels over <see cref="SimNetwork"/> as before. When one is lost, the caller's connection breaks. None arrives twice, because a
 /// connection delivers once.
 /// </summary>
-public sealed class SimCarrier(SimWorld world, SimNetwork network)
+internal sealed class SimCarrier(SimWorld world, SimNetwork network)
 {
     private readonly Dictionary<NodeId, (PeerRequests Requests, SimNodeScheduler Scheduler)> _nodes = [];
     private readonly Prng _prng = world.Prng.Fork(18);

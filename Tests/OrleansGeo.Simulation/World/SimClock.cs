@@ -4,7 +4,7 @@ namespace OrleansGeo.Simulation;
 /// The clocks of one machine, which continue when its process restarts: a monotonic clock with its own rate, and a wall clock that follows
 /// it and can be set.
 /// </summary>
-public sealed class SimClock
+internal sealed class SimClock
 {
     /// <summary>
     /// The time at which the world begins: 2026-01-01T00:00:00Z. The clocks of all machines are correct until a fault changes them.

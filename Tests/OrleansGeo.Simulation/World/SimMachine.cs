@@ -1,7 +1,7 @@
 namespace OrleansGeo.Simulation;
 
 /// <summary>One machine with its clocks and its current process, if there is one.</summary>
-public sealed class SimMachine
+internal sealed class SimMachine
 {
     private readonly SimWorld _world;
 
@@ -43,4 +43,4 @@ public sealed class SimMachine
 }
 
 /// <summary>One process of a node, with its scheduler and its time.</summary>
-public sealed record SimProcess(SimNodeScheduler Scheduler, SimTimeProvider Time);
+internal sealed record SimProcess(SimNodeScheduler Scheduler, SimTimeProvider Time);

@@ -8,7 +8,7 @@ namespace OrleansGeo.Simulation;
 /// Delivers envelopes as the network model decides. Every envelope is encoded when it is sent, and each copy is decoded when it arrives. An
 /// envelope to a node that has restarted meanwhile reaches the new process.
 /// </summary>
-public sealed class SimNetwork
+internal sealed class SimNetwork
 {
     private readonly Dictionary<NodeId, (IEnvelopeReceiver Receiver, SimNodeScheduler Scheduler)> _receivers = [];
     private readonly Dictionary<(NodeId From, NodeId To), string> _labels = [];

@@ -6,7 +6,7 @@ namespace OrleansGeo.Simulation;
 /// The scheduler of one process of a node in virtual time. Each work item is an event and takes a few microseconds of a virtual core, so
 /// that nodes interleave differently with every seed. A paused scheduler keeps its work. A stopped one drops it.
 /// </summary>
-public sealed class SimNodeScheduler : NodeScheduler
+internal sealed class SimNodeScheduler : NodeScheduler
 {
     private static readonly Action<object?> s_step = static state => ((SimNodeScheduler)state!).Step();
 

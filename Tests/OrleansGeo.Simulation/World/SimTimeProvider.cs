@@ -7,7 +7,7 @@ namespace OrleansGeo.Simulation;
 /// and a crash ends them. Timers count whole milliseconds and are up to one millisecond late, as in the .NET runtime. The run fails if
 /// another node or a thread outside the world uses this object.
 /// </summary>
-public sealed class SimTimeProvider : TimeProvider
+internal sealed class SimTimeProvider : TimeProvider
 {
     private readonly SimNodeScheduler _scheduler;
 

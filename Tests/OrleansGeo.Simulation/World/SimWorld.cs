@@ -15,7 +15,7 @@ public sealed class SimFailureException(string message, Exception? inner = null)
 /// world. Work on another thread fails the run, because its order would not be deterministic. Events with the same time run in the order in
 /// which they were created.
 /// </summary>
-public sealed class SimWorld
+internal sealed class SimWorld
 {
     /// <summary>The number of events after which a run counts as endless.</summary>
     public const long EventsMaxDefault = 100_000_000;

@@ -1,7 +1,7 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
-using OrleansGeo.Tests.Simulation.Seeds;
 using OrleansGeo.Tests.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Expiry.ExpiryStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 

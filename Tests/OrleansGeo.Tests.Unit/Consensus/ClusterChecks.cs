@@ -6,7 +6,7 @@ namespace OrleansGeo.Tests.Unit.Consensus;
 public sealed class ClusterCheckException(string message) : Exception(message);
 
 /// <summary>Rules that must hold in every schedule. They are checked after every event with the true time, which no node knows.</summary>
-public sealed class ClusterChecks(ReplicaCluster cluster)
+internal sealed class ClusterChecks(ReplicaCluster cluster)
 {
     private readonly SortedDictionary<long, NodeId> _leaders = [];
     private readonly SortedDictionary<long, HlcTimestamp> _votedBounds = [];

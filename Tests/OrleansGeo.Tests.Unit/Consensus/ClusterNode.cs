@@ -5,7 +5,7 @@ namespace OrleansGeo.Tests.Unit.Consensus;
 /// <summary>
 /// One node of a <see cref="ReplicaCluster"/>, a small version of the engine. The fields that start with _disk survive a crash.
 /// </summary>
-public sealed class ClusterNode(ReplicaCluster cluster, NodeId id, Prng prng)
+internal sealed class ClusterNode(ReplicaCluster cluster, NodeId id, Prng prng)
 {
     private const long WallOrigin = 1_700_000_000_000;
     private readonly SortedDictionary<int, SupportRecord> _diskSupport = [];

@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Unit.Consensus;
 /// time of its request. After every event, the rule is checked against true time: a node that may answer reads has appended every committed
 /// entry, and no newer term has a leader.
 /// </summary>
-public sealed class GrantExchange
+internal sealed class GrantExchange
 {
     private const long AskMicros = 250_000;
     private const int DriftPpm = 10_000;

@@ -6,7 +6,7 @@ namespace OrleansGeo.Tests.Unit.Consensus;
 /// Delays most messages of one kind for a while, so that messages of other kinds overtake them, and then those of another kind. Random
 /// delays for all kinds together would rarely affect a rare kind.
 /// </summary>
-public sealed class KindDelays(ReplicaCluster cluster, ulong seed)
+internal sealed class KindDelays(ReplicaCluster cluster, ulong seed)
 {
     private readonly Prng _prng = new(seed ^ 0xDE1A);
     private MessageKind _delayed;

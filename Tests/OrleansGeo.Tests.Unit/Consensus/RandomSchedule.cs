@@ -3,7 +3,7 @@ using OrleansGeo.Consensus;
 namespace OrleansGeo.Tests.Unit.Consensus;
 
 /// <summary>The schedule of one seed: writes, faults, leadership transfers and membership changes, and then recovery.</summary>
-public sealed class RandomSchedule
+internal sealed class RandomSchedule
 {
     private readonly Prng _prng;
     private readonly ReplicaCluster _cluster;

@@ -29,7 +29,7 @@ public sealed record ClusterFaults
 /// duplicates, reorders and cuts, disks that lose unfinished writes, and clocks that drift. <see cref="ClusterChecks"/> runs after every
 /// event.
 /// </summary>
-public sealed class ReplicaCluster
+internal sealed class ReplicaCluster
 {
     public static readonly RangeId Range = new(7);
     private readonly PriorityQueue<(ClusterNode? Node, int Life, Action Action), (long At, long Order)> _events = new();

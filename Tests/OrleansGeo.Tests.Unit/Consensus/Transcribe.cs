@@ -3,7 +3,7 @@ using OrleansGeo.Consensus;
 namespace OrleansGeo.Tests.Unit.Consensus;
 
 /// <summary>Formats a message as one line, for transcripts and failing seeds.</summary>
-public static class Transcribe
+internal static class Transcribe
 {
     public static string Line(Message m) => $"{m.From}->{m.To} {m.Kind} {m.Term}" + m.Kind switch
     {

@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Unit.Consensus;
 /// logs are truncated as early as allowed, and the witness changes. Then as many voters as allowed are lost permanently at one moment. The
 /// others must continue with every committed entry.
 /// </summary>
-public sealed class WitnessSchedule
+internal sealed class WitnessSchedule
 {
     private static readonly int[][] s_regions = [[1, 2], [3, 4], [5]];
     private readonly Prng _prng;

@@ -5,10 +5,10 @@ using OrleansGeo.Protocol;
 namespace OrleansGeo.Tests.Unit.Localities;
 
 /// <summary>A call that reached the fake cluster.</summary>
-public sealed record FakeCall(NodeId To, RangeId Range, RangeOperation Operation, long AtMs);
+internal sealed record FakeCall(NodeId To, RangeId Range, RangeOperation Operation, long AtMs);
 
 /// <summary>The result of a call: an outcome, or a failure.</summary>
-public sealed record FakeAnswer(RangeOutcome? Outcome, CallFailure Failure = CallFailure.None, WanPath? Path = null, int? DelayMs = null)
+internal sealed record FakeAnswer(RangeOutcome? Outcome, CallFailure Failure = CallFailure.None, WanPath? Path = null, int? DelayMs = null)
 {
     public static FakeAnswer Lost { get; } = new(null, CallFailure.NoAnswer);
 
@@ -22,7 +22,7 @@ public sealed record FakeAnswer(RangeOutcome? Outcome, CallFailure Failure = Cal
 /// gateway runs on n1 by default. Ranges are a versioned map with a leader, request records and a resolved timestamp. A test can answer any
 /// call itself.
 /// </summary>
-public sealed class FakeCluster : IGatewayHost
+internal sealed class FakeCluster : IGatewayHost
 {
     private readonly SortedDictionary<Key, SortedList<HlcTimestamp, byte[]?>> _versions = [];
     private readonly Dictionary<(Key, string), (ImmutableArray<byte> Body, RangeOutcome Outcome)> _requests = [];

@@ -3,7 +3,7 @@ using OrleansGeo.Placement;
 namespace OrleansGeo.Tests.Unit.Placement;
 
 /// <summary>A range whose planned steps all succeed, in a cluster that the test changes. Each step is checked for safety.</summary>
-public sealed class PlannedRange
+internal sealed class PlannedRange
 {
     private readonly HashSet<NodeId> _caughtUp = [];
 

@@ -7,7 +7,7 @@ namespace OrleansGeo.Ranges;
 /// <summary>
 /// The node's own records in its storage: its identity, how often it started, and its promises. Also initialises an empty store.
 /// </summary>
-public static class NodeStore
+internal static class NodeStore
 {
     // The format of the data is the cluster version that the node has seen. So a build refuses data of a cluster that has outgrown it,
     // even if it knows no cluster version.

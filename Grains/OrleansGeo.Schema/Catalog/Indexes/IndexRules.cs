@@ -1,7 +1,7 @@
 namespace OrleansGeo.Schema;
 
 /// <summary>Checks secondary indexes. Every error names the invalid index. Pure.</summary>
-public static class IndexRules
+internal static class IndexRules
 {
     /// <summary>Returns null when all indexes of a table are valid.</summary>
     public static GeoError? Check(TableSpec table)

@@ -3,13 +3,13 @@ namespace OrleansGeo.Schema;
 /// <summary>The regions of the cluster.</summary>
 /// <param name="Known">The regions that have nodes.</param>
 /// <param name="Live">The regions that have nodes that answer.</param>
-public sealed record ClusterRegions(ImmutableSortedSet<string> Known, ImmutableSortedSet<string> Live);
+internal sealed record ClusterRegions(ImmutableSortedSet<string> Known, ImmutableSortedSet<string> Live);
 
 /// <summary>
 /// Checks changes of databases. Each error has a code of its own and says what to do instead. Pure: the check is repeated on newer records
 /// if another change was made in the meantime.
 /// </summary>
-public static class DatabaseChangeRules
+internal static class DatabaseChangeRules
 {
     /// <summary>Returns null when the change is possible.</summary>
     /// <param name="before">The database before the change.</param>

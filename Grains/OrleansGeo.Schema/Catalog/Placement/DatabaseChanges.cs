@@ -4,7 +4,7 @@ namespace OrleansGeo.Schema;
 /// Applies changes to the record of a database, and finds the changes that revert them. <see cref="DatabaseChangeRules"/> decides whether a
 /// change is possible. Pure; applying a change twice has the same result as applying it once.
 /// </summary>
-public static class DatabaseChanges
+internal static class DatabaseChanges
 {
     /// <summary>Returns the record after the change.</summary>
     public static DatabaseSpec Apply(DatabaseSpec spec, DatabaseChange change) => change switch

@@ -3,7 +3,7 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Schema;
 
 /// <summary>Checks the locality of tables that are regional by row. Every error names the invalid part of the locality. Pure.</summary>
-public static class LocalityRules
+internal static class LocalityRules
 {
     private const string Field = "locality";
     private const string AsField = "locality.as";

@@ -9,7 +9,7 @@ namespace OrleansGeo.Schema;
 /// new home. The empty main partition then gets that region too, and receives the rows once its ranges have arrived there. Pure.
 /// </para>
 /// </summary>
-public static class PartitionMerge
+internal static class PartitionMerge
 {
     /// <summary>Test builds only: rows are moved to the main partition, wherever it is.</summary>
     public const string BugGathersOutside = "locality.gathers-outside-super-region";

@@ -3,7 +3,7 @@ namespace OrleansGeo.Schema;
 /// <summary>
 /// Checks whether regions, super regions and goals fit together, whatever nodes are up. Every error says what to do instead. Pure.
 /// </summary>
-public static class PlacementRules
+internal static class PlacementRules
 {
     private const int RegionsForRegionGoal = 3;
 

@@ -4,7 +4,7 @@ namespace OrleansGeo.Schema;
 /// Applies a change of a table's locality, or of its database, to the record of the table. Rows keep their keys: the home region of a
 /// partition changes, and its ranges follow. Pure.
 /// </summary>
-public static class TableLocalityChanges
+internal static class TableLocalityChanges
 {
     /// <summary>The stable word for the operation.</summary>
     internal const string Kind = "change-table";

@@ -12,7 +12,7 @@ public sealed class DemoFixture : IAsyncLifetime
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
-    public DemoHost Host { get; private set; } = null!;
+    internal DemoHost Host { get; private set; } = null!;
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = s_timeout };
 
@@ -29,7 +29,7 @@ public sealed class DemoFixture : IAsyncLifetime
     }
 
     /// <summary>Starts a separate demo. An internal error of a node fails the test that uses the demo.</summary>
-    public static Task<DemoHost> StartAsync(string? data) =>
+    internal static Task<DemoHost> StartAsync(string? data) =>
         DemoHost.StartAsync(new() { HttpPort = NextPort(), Data = data }, static text => TestContext.Current.SendDiagnosticMessage(text));
 
     /// <summary>Returns the first of the ten consecutive ports that a demo needs.</summary>

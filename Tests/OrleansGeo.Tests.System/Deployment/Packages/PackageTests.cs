@@ -17,12 +17,60 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
     private static readonly string[] s_folders = ["Api", "GrainInterfaces", "Grains", "Silo"];
     private static readonly string[] s_programs = ["OrleansGeo.Demo", "OrleansGeo.Silo"];
 
+    private static readonly string[] s_packages =
+        ["Abstractions", "Api", "Cli", "Client", "Clustering", "GrainInterfaces", "Grains", "Sdk", "Security", "Tables", "WebConsole"];
+
+    // The other packages of version 0.1.0.
+    private static readonly string[] s_formerPackages =
+    [
+        "BackupLocations", "Consensus", "Files", "Hosting", "Localities", "Membership", "Placement", "Primitives", "Protocol", "Ranges",
+        "Schema", "Storage", "Transactions",
+    ];
+
     [Fact]
-    public void Every_library_and_the_tool_are_packages()
+    public void Every_library_is_in_one_package_with_its_dependencies()
     {
+        var packages = Nuspecs().ToList();
+        Assert.Equal(Ids(s_packages), packages.Select(static package => package.Id).Order(StringComparer.Ordinal));
         var projects = s_folders.SelectMany(static folder => Directory.GetDirectories(Path.Combine(SourceTree.Root, folder)))
-            .Select(static path => Path.GetFileName(path)).Except(s_programs).Order(StringComparer.Ordinal);
-        Assert.Equal(projects, Nuspecs().Select(static package => package.Id).Order(StringComparer.Ordinal));
+            .Select(static path => (Name: Path.GetFileName(path), Folder: path));
+        foreach (var (name, folder) in projects.ExceptBy([.. s_programs, "OrleansGeo.Cli"], static project => project.Name))
+        {
+            var (_, metadata, files) = Assert.Single(packages, package => package.Files.Contains($"lib/net10.0/{name}.dll"));
+            Assert.Contains($"lib/net10.0/{name}.xml", files);
+            var needed = XElement.Load(Path.Combine(folder, $"{name}.csproj")).Descendants("PackageReference")
+                .Select(static package => (string)package.Attribute("Include")!);
+            Assert.Empty(needed.Except(DependenciesOf(metadata)));
+        }
+    }
+
+    [Fact]
+    public void Program_that_references_the_former_packages_builds()
+    {
+        var former = Nuspecs("compatibility").ToList();
+        Assert.Equal(Ids(s_formerPackages), former.Select(static package => package.Id).Order(StringComparer.Ordinal));
+        foreach (var (id, metadata, files) in former)
+        {
+            Assert.DoesNotContain(files, static file => file.EndsWith(".dll", StringComparison.Ordinal));
+            var whole = Assert.Single(DependenciesOf(metadata));
+            Assert.Contains($"lib/net10.0/{id}.dll", Nuspecs().Single(package => package.Id == whole).Files);
+        }
+
+        packed.Run(Project("former", Ids(s_formerPackages), """
+            using OrleansGeo.Api;
+            using OrleansGeo.Api.Access;
+            using OrleansGeo.Grains;
+            using OrleansGeo.Primitives;
+
+            var builder = WebApplication.CreateBuilder(args);
+            builder.UseOrleans(silo => silo.AddGeoNode(node => node.Name = "n1"));
+            builder.Services.AddGeoApi().AddGeoApiKeys("keys");
+            builder.Services.AddSingleton(new OrleansGeo.Api.Files.ImportFolder("imports"));
+            builder.Services.AddSingleton(new OrleansGeo.Api.Access.Callers.CallerLimits());
+            builder.Services.AddSingleton(new OrleansGeo.Membership.RegisterOptions());
+            builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenLocalhost(1, listen => listen.UseGeoHttps("a.crt", "a.key")));
+            builder.Build().MapGet("/", () => $"{Datum.FromInt64(1)} {HlcTimestamp.Zero}").Needs(EndpointRight.ReadAll);
+            """), "dotnet", "build");
     }
 
     [Fact]
@@ -94,9 +142,17 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
     private string Silo(int port)
     {
         var page = Read("docs/packages/node.md");
-        var references = Added().Matches(page).Select(match => $"<PackageReference Include=\"{match.Groups[1].Value}\" Version=\"*\" />");
-        var folder = Directory.CreateDirectory(packed.PathOf("silo")).FullName;
-        File.WriteAllText(Path.Combine(folder, "silo.csproj"), $"""
+        var program = Code().Match(page).Groups[1].Value.Replace(
+            "UseLocalhostClustering()", $"UseLocalhostClustering({port}, {FreePorts.Next()})", StringComparison.Ordinal);
+        return Project("silo", Added().Matches(page).Select(static match => match.Groups[1].Value), program);
+    }
+
+    // Makes a web project, and returns its folder.
+    private string Project(string name, IEnumerable<string> packages, string program)
+    {
+        var references = packages.Select(static id => $"<PackageReference Include=\"{id}\" Version=\"*\" />");
+        var folder = Directory.CreateDirectory(packed.PathOf(name)).FullName;
+        File.WriteAllText(Path.Combine(folder, $"{name}.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
                 <TargetFramework>net10.0</TargetFramework>
@@ -106,8 +162,7 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
               <ItemGroup>{string.Concat(references)}</ItemGroup>
             </Project>
             """);
-        File.WriteAllText(Path.Combine(folder, "Program.cs"), Code().Match(page).Groups[1].Value.Replace(
-            "UseLocalhostClustering()", $"UseLocalhostClustering({port}, {FreePorts.Next()})", StringComparison.Ordinal));
+        File.WriteAllText(Path.Combine(folder, "Program.cs"), program);
         return folder;
     }
 
@@ -132,9 +187,9 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
         return output;
     }
 
-    private IEnumerable<(string Id, XElement Metadata, IReadOnlyList<string> Files)> Nuspecs()
+    private IEnumerable<(string Id, XElement Metadata, IReadOnlyList<string> Files)> Nuspecs(string folder = "")
     {
-        foreach (var path in Directory.GetFiles(packed.Packages, "*.nupkg"))
+        foreach (var path in Directory.GetFiles(Path.Combine(packed.Packages, folder), "*.nupkg"))
         {
             using var package = ZipFile.OpenRead(path);
             using var nuspec = package.Entries.Single(static entry => entry.Name.EndsWith(".nuspec", StringComparison.Ordinal)).Open();
@@ -143,6 +198,11 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
             yield return (id, metadata, [.. package.Entries.Select(static entry => entry.FullName)]);
         }
     }
+
+    private static IEnumerable<string> Ids(string[] names) => names.Select(static name => $"OrleansGeo.{name}");
+
+    private static IEnumerable<string> DependenciesOf(XElement metadata) => metadata.Descendants()
+        .Where(static element => element.Name.LocalName == "dependency").Select(static element => (string)element.Attribute("id")!);
 
     private static string Read(string page) => File.ReadAllText(Path.Combine(SourceTree.Root, page));
 
