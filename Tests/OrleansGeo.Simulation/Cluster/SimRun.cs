@@ -294,20 +294,32 @@ internal sealed class SimRun : ISimulation, ITransactionSite
     // The list of ranges can be outdated, so try each range: a range that does not contain the key rejects the split.
     private async Task SplitAtAsync(IGeoStore store, TableRef table, string key, RequestOptions options)
     {
+        var errors = new List<string>();
         for (var attempt = 0; attempt < 50; attempt++)
         {
             foreach (var range in Expect(await store.ListRangesAsync(table, options, CancellationToken.None)).Items)
             {
-                if ((await store.SplitRangeAsync(range.Id, [Datum.FromString(key)], options, CancellationToken.None)).IsOk)
+                if ((await store.SplitRangeAsync(range.Id, [Datum.FromString(key)], options, default)).Error is not { } error)
                 {
                     return;
                 }
+
+                errors.Add($"r{range.Id}: {error.Detail}");
+            }
+
+            // A split whose answer was lost may have been made.
+            if (Cluster.View.RangesByStart.Keys.Any(IsAtKey))
+            {
+                return;
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(100), Time);
         }
 
-        World.Fail($"no range of {table.Table} could be split at {key}");
+        World.Fail($"no range of {table.Table} could be split at {key}: {string.Join("; ", errors.Distinct())}");
+
+        bool IsAtKey(Key start) => TableKeys.TryDecodeRow(start.Span, out var partition, out _, out var columns)
+            && columns.SequenceEqual([Datum.FromString(key)]) && Cluster.View.TableOf(partition)?.Info.Spec.Name == table.Table;
     }
 
     private async Task<bool> SetUpWorkloadAsync(TransactionWorkload workload)
