@@ -229,7 +229,7 @@ build_project() {
 # disturbs no other build. Builds of one checkout wait for each other, because they write the same files.
 run_build() {
   local what=$1 configuration=$2 code=0 compiler="geo-$$"; shift 2
-  (cd "$root" && flock --close geo env "${BUILD_RUNTIME[@]}" \
+  (cd "$root" && flock --close . env "${BUILD_RUNTIME[@]}" \
     dotnet build "$what" -c "$configuration" -v m -tl:off -nodeReuse:false -p:SharedCompilationId="$compiler" "$@") \
     2>&1 </dev/null | tee "$work/build.log" | show_progress || code=$?
   dotnet exec "$sdk_folder/Roslyn/bincore/VBCSCompiler.dll" -shutdown "-pipename:$compiler" >/dev/null 2>&1 </dev/null || true
