@@ -47,6 +47,9 @@ internal sealed record RestoredReplica(
 {
     /// <summary>True if the replica stores no applied state, as a witness does.</summary>
     public bool IsLogOnly { get; init; }
+
+    /// <summary>True if the replica waits for its first snapshot, and its node has deleted no earlier log of the range.</summary>
+    public bool HasNeverHadLog { get; init; }
 }
 
 /// <summary>The point in the log that a snapshot replaces.</summary>

@@ -44,6 +44,10 @@ internal sealed partial class Replica
     // only one whose log can win.
     private bool IsElectable => _log.IsVoterSince(_commit, Self);
 
+    // A node that never had a log of the range has acknowledged nothing, so its empty log is the truth. Its vote is needed if it has missed
+    // the split that created the range: only a leader can send it a snapshot. A log that was deleted may have had committed entries.
+    private bool MayVote => IsInitialised || _hasNeverHadLog;
+
     private bool MayCampaign => !IsLeader && IsElectable && !PromiseHolds;
 
     // The term proves a leadership transfer: the leader of the previous term asked for it and serves no more. By the argument at the top of
@@ -62,7 +66,7 @@ internal sealed partial class Replica
 
     private void OnVoteRequest(Message request, MonoTime now)
     {
-        if (!IsInitialised)
+        if (!MayVote)
         {
             return;
         }

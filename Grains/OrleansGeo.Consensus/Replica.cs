@@ -29,6 +29,7 @@ internal sealed partial class Replica
     private readonly ISupportView _support;
     private readonly Prng _prng;
     private readonly ReplicaLog _log;
+    private readonly bool _hasNeverHadLog;
     private HardState _hard;
     private NodeId _leader;
     private LogIndex _commit;
@@ -50,6 +51,7 @@ internal sealed partial class Replica
         _commit = _emitted = _applied = restored.Applied;
         _durable = _log.LastIndex;
         IsLogOnly = restored.IsLogOnly;
+        _hasNeverHadLog = restored.HasNeverHadLog;
         if (_hard.FortifiedTerm == _hard.Term && _hard.FortifiedLeader != Self)
         {
             _leader = _hard.FortifiedLeader;
@@ -98,7 +100,7 @@ internal sealed partial class Replica
     /// <summary>The log index of that configuration.</summary>
     public LogIndex ConfigurationIndex => _log.ConfigurationIndex;
 
-    /// <summary>True once there is a configuration; until then the replica neither votes nor campaigns.</summary>
+    /// <summary>True once there is a configuration; until then the replica does not campaign.</summary>
     public bool IsInitialised => _log.Configuration is not null;
 
     /// <summary>True while this replica leads its term.</summary>
@@ -336,7 +338,7 @@ internal sealed partial class Replica
             case MessageKind.PreVote:
             case MessageKind.PreVoteReply when !message.Reject:
                 return true;
-            case MessageKind.Vote when !IsInitialised:
+            case MessageKind.Vote when !MayVote:
                 return false;
             case MessageKind.Vote when IsBarred(message, now):
                 Refuse(message, now);

@@ -126,7 +126,7 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
         {
             IsLogOnly = replica.Core.IsLogOnly,
         };
-        if (right.MergeGeneration > 0 && node.Removal.HasRemoved(right.Id) && !PlantedBug.Is(BugRevivesRemoved))
+        if (right.MergeGeneration > 0 && node.Removal.HasDeletedLog(right.Id) && !PlantedBug.Is(BugRevivesRemoved))
         {
             // The right half came to this node and left it while this replica was still before a merge. A new replica with the first
             // members would vote without the entries that the removed one has acknowledged.

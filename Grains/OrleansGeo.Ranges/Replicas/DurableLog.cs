@@ -45,6 +45,7 @@ internal sealed class DurableLog
             stored.HardState, State.Truncated, State.TruncatedTerm, State.Base, stored.Log, LogIndex.Max(Applied, State.Truncated))
         {
             IsLogOnly = State.IsLogOnly,
+            HasNeverHadLog = stored.HasNeverHadLog,
         };
         Core = new(settings, restored, liveness, prng, host.Clock.Mono());
         LastStored = Core.LastIndex;

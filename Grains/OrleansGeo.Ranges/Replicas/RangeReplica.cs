@@ -239,9 +239,9 @@ internal sealed class RangeReplica
     public void Remove(GroupCommitBatch turn)
     {
         Stop();
-        ReplicaStore.DeleteReplica(turn.Batch, Id);
         if (Descriptor is { } descriptor)
         {
+            ReplicaStore.DeleteReplica(turn.Batch, Id);
             foreach (var span in _node.Overlaps.SpansOnlyIn(this, descriptor.Span))
             {
                 ReplicaStore.DeleteData(turn.Batch, span);

@@ -26,7 +26,11 @@ internal sealed class StoredReplica(RangeId range)
 
     public LogIndex Applied { get; set; }
 
+    /// <summary>True if this node has deleted a log of the range, and has received no snapshot since.</summary>
     public bool Removed { get; set; }
+
+    /// <inheritdoc cref="RestoredReplica.HasNeverHadLog"/>
+    public bool HasNeverHadLog => State?.Base is null && !Removed && Range != SystemKeys.RangeId;
 
     /// <summary>The threshold of versions up to which all garbage was removed here.</summary>
     public HlcTimestamp Swept { get; set; }
@@ -130,7 +134,8 @@ internal static class ReplicaStore
     }
 
     /// <summary>
-    /// Removes all records of a replica except its hard state, which a later replica of the same range on this node must keep.
+    /// Removes all records of a replica except its hard state, which a later replica of the same range on this node must keep. A mark
+    /// says that its log was deleted.
     /// </summary>
     public static void DeleteReplica(WriteBatch batch, RangeId range)
     {

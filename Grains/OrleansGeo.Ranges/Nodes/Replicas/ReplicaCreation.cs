@@ -10,13 +10,17 @@ namespace OrleansGeo.Ranges;
 /// - With a table. The directory entry has generation 1 and names the members. A member creates its replica when it applies the entry. Late
 ///   members cannot form a second quorum: a majority of the first members agreed to every later configuration, and remembers it.
 /// - By a split, when the left-hand replica applies it.
-/// - By a message from a leader that counts this node as a member. The replica has no state, does not vote, and waits for a snapshot.
+/// - By a message from a leader or a candidate that counts this node as a member. The replica has no state, and waits for a snapshot. Until
+///   then it votes only if this node never had a log of the range.
 /// </para>
 /// </summary>
 internal sealed class ReplicaCreation(Node node)
 {
     /// <summary>Test builds only: a request for a vote is lost if it arrives before the split that creates its range is applied.</summary>
     public const string BugLosesEarlyVotes = "splits.loses-early-votes";
+
+    /// <summary>Test builds only: a node that has missed a split does not vote in the new range.</summary>
+    public const string BugMissedSplitNeverVotes = "splits.missed-never-votes";
 
     private const int EarlyVotesMax = 1_024;
 
@@ -148,13 +152,14 @@ internal sealed class ReplicaCreation(Node node)
             _earlyVotes[message.Range] = message;
         }
 
-        if (message.Kind is not (MessageKind.Append or MessageKind.SnapshotOffer) || IsNoMember(message.Range)
-            || node.QuorumRecoveries.IsReplaced(message.Range))
+        var empty = new StoredReplica(message.Range)
         {
-            return null;
-        }
-
-        return Add(new(message.Range) { HardState = node.Removal.HardStateOf(message.Range) ?? HardState.Initial });
+            HardState = node.Removal.HardStateOf(message.Range) ?? HardState.Initial,
+            Removed = node.Removal.HasDeletedLog(message.Range),
+        };
+        var isNeeded = message.Kind is MessageKind.Append or MessageKind.SnapshotOffer
+            || (message.Kind == MessageKind.PreVote && empty.HasNeverHadLog && !PlantedBug.Is(BugMissedSplitNeverVotes));
+        return isNeeded && !IsNoMember(message.Range) && !node.QuorumRecoveries.IsReplaced(message.Range) ? Add(empty) : null;
     }
 
     public void EndTurn() => _created.Clear();

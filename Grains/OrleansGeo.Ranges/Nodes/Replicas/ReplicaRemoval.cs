@@ -14,7 +14,11 @@ internal sealed class ReplicaRemoval(Node node)
     /// <summary>Test builds only: replicas of an absorbed range are removed before all members have applied the merge.</summary>
     public const string BugRemovesAbsorbedEarly = "merges.removes-early";
 
+    /// <summary>Test builds only: a node that has deleted a log votes as if it never had one.</summary>
+    public const string BugForgetsDeletedLog = "replicas.votes-after-removal";
+
     private readonly Dictionary<RangeId, HardState> _removed = [];
+    private readonly HashSet<RangeId> _deletedLogs = [];
     private readonly Dictionary<RangeId, MonoTime> _grantsOfRemoved = [];
     private readonly List<RangeReplica> _removals = [];
 
@@ -29,16 +33,20 @@ internal sealed class ReplicaRemoval(Node node)
     /// <summary>True if the replica of a range was removed, and none was added since.</summary>
     public bool IsRemoved(RangeId range) => _removed.ContainsKey(range);
 
-    /// <summary>True if this node has removed a replica of a range, and has received no snapshot of it since.</summary>
-    public bool HasRemoved(RangeId range) =>
-        _removed.ContainsKey(range) || node.Storage.TryGet(LocalKeys.Replica(range, LocalKeys.RemovedKind), out _);
+    /// <summary>True if this node has deleted a log of a range, and has received no snapshot of it since.</summary>
+    public bool HasDeletedLog(RangeId range) =>
+        _deletedLogs.Contains(range) && node.Replicas.GetValueOrDefault(range)?.Descriptor is null && !PlantedBug.Is(BugForgetsDeletedLog);
 
     public bool HasOrHad(RangeId range) => node.Replicas.ContainsKey(range) || _removed.ContainsKey(range);
 
     /// <summary>The hard state of a removed replica; null if there is none.</summary>
     public HardState? HardStateOf(RangeId range) => _removed.GetValueOrDefault(range);
 
-    public void Remember(RangeId range, HardState state) => _removed[range] = state;
+    public void Remember(RangeId range, HardState state)
+    {
+        _removed[range] = state;
+        _deletedLogs.Add(range);
+    }
 
     public void Forget(RangeId range) => _removed.Remove(range);
 
@@ -82,6 +90,11 @@ internal sealed class ReplicaRemoval(Node node)
     {
         replica.Remove(node.Turn);
         KeepHardState(replica.Id, replica.Core.HardState);
+        if (replica.Descriptor is not null)
+        {
+            _deletedLogs.Add(replica.Id);
+        }
+
         if (replica.Core.MayHaveGranted(node.Clock.Mono()))
         {
             _grantsOfRemoved[replica.Id] = replica.Core.GrantsEnd;
@@ -143,7 +156,7 @@ internal sealed class ReplicaRemoval(Node node)
     }
 
     // A replica without state that was removed before its first snapshot arrived. No leader will ever tell it. Removing it by mistake does
-    // no harm: its promises and votes stay in storage, and the next message of a leader creates it again.
+    // no harm: its promises and votes stay in storage, and the next message of a leader or a candidate creates it again.
     private bool IsAbandoned(RangeReplica replica) =>
         node.SystemRange.IsMerged(replica.Id)
             || (!replica.Snapshots.IsAwaited && node.SystemRange.DirectoryEntry(replica.Id)?.Configuration.IsMember(node.Id) != true);
