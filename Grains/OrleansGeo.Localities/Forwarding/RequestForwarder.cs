@@ -22,8 +22,6 @@ internal sealed class RequestForwarder(GatewayServices core)
     // The forwarded request and then its calls to ranges may each be as late as RequestName allows.
     private const long RetainMs = 2 * RequestName.UnnamedRetainMs;
 
-    private const long UnknownRttMicros = 200_000;
-
     // This node waits for half of the remaining time, within these limits, before it executes the request too.
     private const double WaitMsMin = 1_000;
     private const double WaitMsMax = 10_000;
@@ -32,7 +30,7 @@ internal sealed class RequestForwarder(GatewayServices core)
     private const double MarginMs = 20;
 
     /// <summary>Returns the name under which a write without an idempotency key is forwarded.</summary>
-    public static RequestName NameOf(ImmutableArray<byte> randomId) => new(randomId, RowWrites.NoBody, RetainMs);
+    public static RequestName NameOf(ImmutableArray<byte> randomId) => new(randomId, RowWrites.EmptyBodyHash, RetainMs);
 
     /// <summary>Executes a read at its home, if it has one, or else here.</summary>
     public Task<GeoResult<T>> ReadAsync<T>(
@@ -54,7 +52,7 @@ internal sealed class RequestForwarder(GatewayServices core)
         IReadOnlyList<KeyValuePair<TableRef, TableInfo>> tables, Func<bool, Task<GeoResult<T>>> executeHere)
         where T : class
     {
-        var rtt = TimeSpan.FromMicroseconds(core.Host.RttMicros(home.Node) ?? UnknownRttMicros);
+        var rtt = TimeSpan.FromMicroseconds(core.RttMicros(home.Node));
         var timeout = scope.Remaining - rtt - TimeSpan.FromMilliseconds(MarginMs);
         if (timeout <= TimeSpan.Zero || scope.IsOver || VersionsOf(tables) is not { } versions)
         {
@@ -67,27 +65,30 @@ internal sealed class RequestForwarder(GatewayServices core)
         var wait = TimeSpan.FromMilliseconds(Math.Clamp(scope.Remaining.TotalMilliseconds / 2, WaitMsMin, WaitMsMax));
         var there = await EndsWithinAsync(call, wait) ? Read(scope, home, request, await call) : null;
         if (there is { Answer: { } answer, IsOpen: false }
-            && (Settles(answer) || answer.Error!.Kind == GeoErrorKind.Overloaded || scope.Remaining < rtt))
+            && (IsFinal(answer) || answer.Error!.Kind == GeoErrorKind.Overloaded || scope.Remaining < rtt))
         {
             return answer;
         }
 
         var isWrite = name.IsSome && !PlantedBug.Is(BugNoAnswerIsNotExecuted);
-        var here = await executeHere(isWrite && there?.IsOpen != false);
-        if (Settles(here))
+        var isOpenThere = isWrite && there?.IsOpen != false;
+        var here = await executeHere(isOpenThere);
+        if (IsFinal(here, isOpenThere))
         {
             return here;
         }
 
+        var isOpenHere = RetryPolicy.IsUnknown(here.Error);
         there ??= Read(scope, home, request, await call);
-        return there.Answer is { } late && Settles(late) ? late
-            : isWrite && there.IsOpen && here.Error!.Kind != GeoErrorKind.OutcomeUnknown ? scope.Fail<T>(RequestState.UnknownOutcome)
+        return there.Answer is { } late && IsFinal(late, isOpenHere) ? late
+            : isWrite && there.IsOpen && !isOpenHere ? scope.Fail<T>(RequestState.UnknownOutcome)
             : here;
     }
 
-    // True for an outcome that every attempt of the request gets. Other errors say only that one attempt has failed.
-    private static bool Settles<T>(GeoResult<T> result)
-        where T : class => result.Error is null or { Kind: < GeoErrorKind.Overloaded, Code: not RangeRequestSender.TableDropped };
+    // True if another attempt would not help. While one is open, only a recorded outcome counts: other refusals do not stop that attempt.
+    private static bool IsFinal<T>(GeoResult<T> result, bool isAnotherOpen = false)
+        where T : class => isAnotherOpen ? RetryPolicy.Settles(result.Error)
+        : result.Error is null or { Kind: < GeoErrorKind.Overloaded, Code: not RangeRequestSender.TableDropped };
 
     private async Task<bool> EndsWithinAsync(Task call, TimeSpan time)
     {

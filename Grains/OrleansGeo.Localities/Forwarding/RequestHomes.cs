@@ -53,19 +53,12 @@ internal sealed class RequestHomes(GatewayServices core)
             return null;
         }
 
-        var node = LeaseholderOf(range);
-        return RegionOf(node) is { } region && region != core.Host.Self.Region && core.Host.IsLive(node)
+        var node = core.LeaseholderHint(range.Id) is { IsSome: true } known ? known : LeaseholderGuess.Of(core, range);
+        return core.RegionOf(node) is { } region && region != core.Host.Self.Region && core.Host.IsLive(node)
             && !core.Host.IsDraining(node) && core.Availability.KnownLoss(range) is null ? new(node, region, range.Id) : null;
     }
 
     // Without a whole key, as for a scan or a key that is yet to be generated, the first range stands for the table.
     private RangeDescriptor? RangeOf(TableInfo table, ImmutableArray<Datum> key) => core.Router.Find(
         core.View, RowMapper.TryKey(table, key, out var stored) is null ? stored : TableKeys.Span(table.Partitions[0].Id).Start);
-
-    private NodeId LeaseholderOf(RangeDescriptor range) =>
-        core.LeaseholderHint(range.Id) is { IsSome: true } known ? known
-        : range.Configuration.Voters.FirstOrDefault(
-            voter => core.Host.IsLive(voter) && RegionOf(voter) == range.LeasePreferences.FirstOrDefault(), NodeId.None);
-
-    private string? RegionOf(NodeId node) => core.View.Nodes.GetValueOrDefault(node)?.Region;
 }

@@ -39,7 +39,5 @@ internal sealed class RegionalReadReplicas(GatewayServices core)
     private bool WasSilent(NodeId node) =>
         _silentSince.TryGetValue(node, out var since) && core.Host.Time.GetElapsedTime(since) < core.Host.SupportDuration;
 
-    private bool IsHere(NodeId node) => string.Equals(RegionOf(node), core.Host.Self.Region, StringComparison.Ordinal);
-
-    private string RegionOf(NodeId node) => core.View.Nodes.TryGetValue(node, out var record) ? record.Region : string.Empty;
+    private bool IsHere(NodeId node) => core.RegionOf(node) == core.Host.Self.Region;
 }

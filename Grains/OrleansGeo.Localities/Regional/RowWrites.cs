@@ -13,14 +13,14 @@ internal sealed class RowWrites(
     IdempotencyLookup lookup)
 {
     /// <summary>The body hash of a request without an idempotency key.</summary>
-    public static ImmutableArray<byte> NoBody { get; } = [.. new byte[16]];
+    public static ImmutableArray<byte> EmptyBodyHash { get; } = [.. new byte[16]];
 
     /// <summary>Makes a random request id, for a request without an idempotency key.</summary>
     public static RequestName Unnamed(GatewayServices core)
     {
         var id = new byte[16];
         core.Host.Prng.Fill(id);
-        return new([.. id], NoBody, RequestName.UnnamedRetainMs);
+        return new([.. id], EmptyBodyHash, RequestName.UnnamedRetainMs);
     }
 
     public async Task<GeoResult<WriteResult>> WriteAsync(

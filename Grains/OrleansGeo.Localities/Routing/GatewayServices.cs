@@ -4,6 +4,7 @@ namespace OrleansGeo.Localities;
 internal sealed class GatewayServices
 {
     private const int AgesBeforeMax = 1_024;
+    private const long UnknownRttMicros = 200_000;
     private uint _agesBefore;
 
     public GatewayServices(IGatewayHost host)
@@ -36,6 +37,12 @@ internal sealed class GatewayServices
     public RequestForwarder Forwarder { get; }
 
     public SystemView View => Host.System;
+
+    /// <summary>The region of a node; null if the catalog does not have the node.</summary>
+    public string? RegionOf(NodeId node) => View.Nodes.GetValueOrDefault(node)?.Region;
+
+    /// <summary>The round-trip time to a node. One that was not measured yet counts as far away.</summary>
+    public long RttMicros(NodeId node) => Host.RttMicros(node) ?? UnknownRttMicros;
 
     /// <summary>The leaseholder of a range as this node's replica knows it, or else as the last answer showed, or none.</summary>
     public NodeId LeaseholderHint(RangeId range) =>

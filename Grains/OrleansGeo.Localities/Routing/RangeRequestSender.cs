@@ -35,7 +35,6 @@ internal sealed class RangeRequestSender
 
     // While a range moves, its hints can form a circle. After this many hints without a pause, the call waits.
     private const int RedirectsMax = 4;
-    private const long UnknownRttMicros = 200_000;
 
     private readonly GatewayServices _core;
     private readonly RequestState _scope;
@@ -345,53 +344,22 @@ internal sealed class RangeRequestSender
         }
 
         var known = Host.LeaderHint(range.Id);
-        return known.IsSome && IsCandidate(known) ? known : BestVoter(range);
+        return known.IsSome && IsCandidate(known) ? known : LeaseholderGuess.Of(_core, range, _tried);
     }
 
     private bool IsCandidate(NodeId node) => (_tried is null || !_tried.Contains(node)) && Host.IsLive(node);
-
-    // By lease preference, then by round-trip time, then by id: the leaseholder should be the first.
-    private NodeId BestVoter(RangeDescriptor range)
-    {
-        var best = NodeId.None;
-        var bestRank = (Preference: 0, Rtt: 0L);
-        foreach (var voter in range.Configuration.Voters)
-        {
-            if (range.Configuration.IsWitness(voter) || !IsCandidate(voter))
-            {
-                continue;
-            }
-
-            var rank = (PreferenceOf(range, voter), RttTo(voter));
-            if (!best.IsSome || rank.CompareTo(bestRank) < 0)
-            {
-                (best, bestRank) = (voter, rank);
-            }
-        }
-
-        return best;
-    }
-
-    private int PreferenceOf(RangeDescriptor range, NodeId voter)
-    {
-        var place = _core.View.Nodes.TryGetValue(voter, out var node) ? range.LeasePreferences.IndexOf(node.Region, StringComparer.Ordinal)
-            : -1;
-        return place < 0 ? int.MaxValue : place;
-    }
-
-    private long RttTo(NodeId node) => node == Host.Self.Id ? 0 : Host.RttMicros(node) ?? UnknownRttMicros;
 
     // Three round trips plus half a second. For a write, also the round trips from the leaseholder to its voters, as estimated from here.
     // Doubled after each attempt without an answer. A request that may be sent only once gets all the time that is left.
     private TimeSpan AttemptTimeout(RangeDescriptor range, NodeId target)
     {
-        var rtt = RttTo(target);
+        var rtt = _core.RttMicros(target);
         if (_isWrite)
         {
             var farthest = 0L;
             foreach (var voter in range.Configuration.Voters)
             {
-                farthest = Math.Max(farthest, RttTo(voter));
+                farthest = Math.Max(farthest, _core.RttMicros(voter));
             }
 
             rtt += rtt + farthest;

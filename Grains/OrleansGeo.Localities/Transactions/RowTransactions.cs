@@ -68,7 +68,7 @@ internal sealed class RowTransactions(
 
         var body = new OneShotBody(transactionReads, request, mapped, tables);
         return (name => mapped.Writes.IsEmpty ? ReadAsync(scope, body)
-            : CoordinateAsync(scope, body, name ?? new(id, RowWrites.NoBody, RequestName.UnnamedRetainMs), name is not null), null);
+            : CoordinateAsync(scope, body, name ?? new(id, RowWrites.EmptyBodyHash, RequestName.UnnamedRetainMs), name is not null), null);
     }
 
     // A transaction with an idempotency key may have been valid, and executed, before a column was changed.
@@ -97,7 +97,7 @@ internal sealed class RowTransactions(
         if (found is null)
         {
             return error is null
-                ? await CoordinateAsync(scope, body, new(RandomId(), RowWrites.NoBody, RequestName.UnnamedRetainMs), false)
+                ? await CoordinateAsync(scope, body, new(RandomId(), RowWrites.EmptyBodyHash, RequestName.UnnamedRetainMs), false)
                 : scope.Fail<TransactionResult>(error);
         }
 

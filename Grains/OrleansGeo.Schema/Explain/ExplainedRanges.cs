@@ -96,5 +96,5 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
             nearest.IsSome ? RegionOf(nearest) : null);
     }
 
-    private string RegionOf(NodeId node) => core.View.Nodes.TryGetValue(node, out var record) ? record.Region : "?";
+    private string RegionOf(NodeId node) => core.RegionOf(node) ?? "?";
 }

@@ -105,6 +105,33 @@ public sealed class ForwardingTests
         Ok(_story.Put(Caller, s_indexed, "k", 1));
     }
 
+    // The row is too large for the patch when the called node tries it, and small when the forwarded request arrives.
+    [Fact]
+    public void A_write_that_the_called_node_has_refused_is_not_executed_when_it_arrives()
+    {
+        var (table, half) = (new TableRef("geo", "large"), Datum.FromString(new('x', 600_000)));
+        var spec = new TableSpec(
+            table.Table, [new("k", DatumType.String), new("v", DatumType.String), new("w", DatumType.String), new("n", DatumType.Int64)],
+            ["k"], new TableLocality.Regional(), SurvivalGoal.Zone)
+        {
+            Indexes = [new("by-n", ["n"])],
+        };
+        Ok(Host.Ask(1, home => home.CreateTableAsync("geo", spec, s_patient, default)));
+        Ok(Host.Write(1, table, "k", half.AsString(), s_patient));
+        Host.RunFor(1_000);
+
+        Host.Cluster.Net.Delays = static message => message is RangeRequest { Operation: RangeOperation.Forward } ? 4_000_000 : 0;
+        var patch = new RowWrite(WriteKind.Merge, s_key, [new("w", half), new("n", Datum.FromInt64(1))], Precondition.None);
+        GeoResult<WriteResult>? patched = null;
+        var store = Host.StoreOf(new(Caller))!;
+        Host.Begin(async () => patched = await store.WriteRowAsync(table, patch, new(TimeSpan.FromSeconds(6)), default));
+        Host.RunFor(3_800);
+        Ok(Host.Write(1, table, "k", "small"));
+        Host.RunFor(4_000);
+        Assert.Equal("row-too-large", patched?.Error?.Code);
+        Assert.Equal(Datum.Null, Ok(Host.Read(1, table, "k")).Row["n"]);
+    }
+
     [Fact]
     public void Requests_follow_a_lease_that_has_left_the_home_region()
     {

@@ -291,7 +291,7 @@ internal sealed class OpenSteps(
         var body = new OpenBody(core, _reads, transaction);
         if (!body.Plan.Writes.IsEmpty)
         {
-            var name = new RequestName(transaction.Handle.Id, RowWrites.NoBody, s_nameKeptMs);
+            var name = new RequestName(transaction.Handle.Id, RowWrites.EmptyBodyHash, s_nameKeptMs);
             var coordinator = new TransactionCoordinator(core, resolver, transactionReads, scope, body, name, isNamed: true);
             var made = await coordinator.RunAsync();
             if (transaction.IsInDoubt && GatewayServices.IsOutdated(made.Error))
