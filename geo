@@ -15,8 +15,9 @@ export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_SKIP_FIRST_TIME_EXPE
 export DOTNET_CLI_UI_LANGUAGE=en # Some messages of the build are parsed below.
 # A build server that outlives this script would keep the caller's pipes open.
 export MSBUILDDISABLENODEREUSE=1 DOTNET_CLI_USE_MSBUILD_SERVER=0
-# A build ends before the runtime's profiling and optimising of the compiler would pay back, and needs no collector for servers.
-readonly BUILD_RUNTIME=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=0x400
+# A build is short: the runtime optimises only the hottest methods of the compiler, at once and without a profile. It needs no collector for
+# servers.
+readonly BUILD_RUNTIME=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=0x400 DOTNET_TC_CallCountingDelayMs=0
   DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x4000000)
 # Simulations allocate much memory and retain little. With 128 MiB between garbage collections they take 1/8 less time.
 readonly SIMULATION_GEN0=0x8000000
@@ -222,7 +223,7 @@ restore() {
 build_project() {
   local project=$1 configuration=$2
   say "restoring and building $(basename "$project" .csproj), $configuration"
-  run_build "$root/$project" "$configuration" -p:RestoreLockedMode=true
+  run_build "$root/$project" "$configuration" -p:RestoreLockedMode=true -p:SkipNullableAnalysis=true
 }
 
 # All projects share one compiler process, because its start takes longer than most of them. It has a name of its own, so that ending it
