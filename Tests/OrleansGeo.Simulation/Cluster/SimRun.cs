@@ -335,9 +335,17 @@ internal sealed class SimRun : ISimulation, ITransactionSite
         var client = new WorkloadClient(workload, Transactions, oneShot, 999, World.Prng.Fork(999), () => World.NowMicros);
         foreach (var transaction in workload.Setup)
         {
-            if (await client.RunAsync(transaction, CancellationToken.None) != TransactionOutcome.Committed)
+            // A delayed message can outlast the client's timeout. After all attempts have ended, the row shows whether one has committed.
+            var key = transaction.Steps.OfType<AbstractStep.Add>().Single().Key;
+            while (await client.RunAsync(transaction, CancellationToken.None) is not TransactionOutcome.Committed and var outcome)
             {
-                World.Fail($"the setup of {workload.Name} did not commit");
+                Note($"the setup of {key} has ended as {outcome}");
+                await Task.Delay(TimeSpan.FromSeconds(15), Time);
+                var table = new TableRef(Database, TableOf(key));
+                if ((await store.ReadRowAsync(table, [Datum.FromString(key)], ReadBound.Strong, options, default)).IsOk)
+                {
+                    break;
+                }
             }
         }
 
