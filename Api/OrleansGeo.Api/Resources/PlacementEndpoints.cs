@@ -39,7 +39,7 @@ internal static class PlacementEndpoints
                 + "which writes may be missing",
                 RequestShape.Write.With("empty"))
             .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
-        group.MapPost("/start-anew", Recover).Describe("startAnew", "Another name of recover", RequestShape.Write.With("empty"))
+        group.MapPost("/start-anew", Recover).Describe("startAnew", "The former name of recover", RequestShape.Write.With("empty"))
             .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
         group.MapPut("/superRegions/{superRegion}", SetSuperRegion)
             .Describe(
