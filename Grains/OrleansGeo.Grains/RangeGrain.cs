@@ -2,30 +2,48 @@ using Orleans.Concurrency;
 using Orleans.GrainDirectory;
 using Orleans.Runtime;
 using OrleansGeo.GrainInterfaces;
+using OrleansGeo.Hosting;
+using OrleansGeo.Ranges;
 
 namespace OrleansGeo.Grains;
 
 /// <summary>
-/// Forwards requests to this node's replica of a range. It has no state, so several activations behave like one. The engine decides whether
-/// the replica exists, leads and may answer.
+/// The entrance of this node's replica of a range for other nodes. The replicas of a node share one thread and one sync of the disk, so the
+/// grain passes each call to that thread.
+/// <para>
+/// A write continues in <see cref="PeerAnswers"/>, and reaches its <see cref="RangeReplica"/>. <see cref="RequestRouter"/> checks the
+/// lease, <see cref="RequestSequencer"/> orders the write with other requests for its keys, and <see cref="WriteEvaluator"/> checks its
+/// conditions. <see cref="Proposals"/> sends it to the voters. When a majority has it on disk, <see cref="EntryApplier"/> applies it, and
+/// the call returns.
+/// </para>
 /// </summary>
 [OnNode]
 [Reentrant]
 [KeepAlive]
 [GrainDirectory(NoDirectory.Name)]
-internal sealed class RangeGrain(ILocalSiloDetails silo, LocalNode node) : Grain, IRangeGrain
+internal sealed class RangeGrain(ILocalSiloDetails silo, LocalNode node) : GrainOnNode(silo, node), IRangeGrain
 {
-    /// <summary>
-    /// Rejects a key with the name of another node: a caller with an outdated address must not get a response from the wrong node.
-    /// </summary>
-    public override Task OnActivateAsync(CancellationToken cancellationToken)
-    {
-        var key = this.GetPrimaryKeyString();
-        return RangeGrainKey.NodeOf(key) == silo.Name
-            ? Task.CompletedTask
-            : throw new InvalidOperationException($"the range grain {key} does not belong to node {silo.Name}");
-    }
+    public Task<Immutable<byte[]>> WriteAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
+        AnswerAsync(request, cancellation);
 
-    public async Task<Immutable<byte[]>> AskAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
-        new(await node.Host.AnswerAsync(request.Value, cancellation));
+    public Task<Immutable<byte[]>> TransactAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
+        AnswerAsync(request, cancellation);
+
+    public Task<Immutable<byte[]>> SplitAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
+        AnswerAsync(request, cancellation);
+
+    public Task<Immutable<byte[]>> MergeAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
+        AnswerAsync(request, cancellation);
+
+    public Task<Immutable<byte[]>> TransferLeaseAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
+        AnswerAsync(request, cancellation);
+
+    public Task<Immutable<byte[]>> ReconfigureAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
+        AnswerAsync(request, cancellation);
+
+    public Task<Immutable<byte[]>> ChangeSchemaAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
+        AnswerAsync(request, cancellation);
+
+    public Task<Immutable<byte[]>> AskAsync(Immutable<byte[]> request, CancellationToken cancellation) =>
+        AnswerAsync(request, cancellation);
 }

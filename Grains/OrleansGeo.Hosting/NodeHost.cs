@@ -59,15 +59,14 @@ internal sealed class NodeHost : IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly SerialTaskScheduler _scheduler;
     private readonly NodeStoreDispatcher _dispatcher;
-    private readonly PeerRequests _requests;
+    private readonly PeerAnswers _answers;
     private readonly Node _node;
     private readonly Action<object?> _receive;
     private int _envelopes;
 
-    private NodeHost(
-        Node node, SerialTaskScheduler scheduler, PeerRequests requests, NodeStoreDispatcher dispatcher, Action<Exception> unhandled)
+    private NodeHost(Node node, SerialTaskScheduler scheduler, NodeStoreDispatcher dispatcher, Action<Exception> unhandled)
     {
-        _requests = requests;
+        _answers = new(node);
         _node = node;
         _scheduler = scheduler;
         _dispatcher = dispatcher;
@@ -160,7 +159,7 @@ internal sealed class NodeHost : IDisposable
             byte[]? answer;
             try
             {
-                answer = await _requests.AnswerAsync(decoded, cancellation);
+                answer = await _answers.AnswerAsync(decoded, cancellation);
             }
             catch (Exception)
             {
@@ -188,15 +187,15 @@ internal sealed class NodeHost : IDisposable
     }
 
     /// <summary>
-    /// Executes a peer's request on this node's replica of a range. <see cref="PeerRequests"/> describes the encoding. Fails if it is not
-    /// known whether the request was executed.
+    /// Executes a peer's call on this node's replica of a range. <see cref="PeerEnvelopes"/> describes the encoding. Fails if it is not
+    /// known whether its requests were executed.
     /// </summary>
     public Task<byte[]> AnswerAsync(byte[] request, CancellationToken cancellation)
     {
         var decoded = EnvelopeCodec.Standard.Read(request);
         return IsStopped
-            ? Task.FromResult(_requests.Refuse(decoded))
-            : OnSchedulerAsync(_scheduler, () => _requests.AnswerAsync(decoded, cancellation), _stopping.Token);
+            ? Task.FromResult(_answers.Refuse(decoded))
+            : OnSchedulerAsync(_scheduler, () => _answers.AnswerAsync(decoded, cancellation), _stopping.Token);
     }
 
     /// <summary>Answers a request to join the cluster. An unreadable request is rejected; it does not throw.</summary>
@@ -288,10 +287,9 @@ internal sealed class NodeHost : IDisposable
                 settings.Node,
                 new(storage, transport, scheduler, settings.Time, DrawNumber(), settings.Events, Gateway.RecoveryOf, settings.Metrics));
             CheckLabels(node, settings.Node);
-            var requests = new PeerRequests(node, settings.Carrier, settings.Limits);
             var gateway = new Gateway(node) { Log = settings.Log };
-            (node.Requests, node.Gateway) = (requests, gateway);
-            return new(node, scheduler, requests, new(gateway, scheduler), settings.Unhandled);
+            (node.Requests, node.Gateway) = (new PeerRequests(node, settings.Carrier, settings.Limits), gateway);
+            return new(node, scheduler, new(gateway, scheduler), settings.Unhandled);
 
             // Until the node has a replica of the system range, it knows other nodes only from the answer to its request to join.
             NodeRecord? Find(NodeId id) =>

@@ -35,11 +35,12 @@ internal static class RunCommand
         var (clustering, storage, service, backups) = (Databases(), Storages(), ServiceId(defaults), BackupLocations());
         var primary = Number(
             "--primary-silo-port", "on one machine without PostgreSQL: the silo port of the silo that stores the membership", null);
-        var security = new SecurityOptions();
+        var (security, noStreams) = (new SecurityOptions(), NoStreams());
         var command = new Command("run", "runs a node in the foreground")
         {
             name, region, zone, data, first, join, advertised, file, address, siloPort, gatewayPort, httpAddress, httpPort, drain,
             keep, dead, merge, space, memory, logFormat, logLevel, audit, slow, dashboard, clustering, storage, service, primary, backups,
+            noStreams,
         };
         security.AddTo(command);
         command.SetAction((parsed, _) => (run ?? SiloProcess.RunAsync)(new()
@@ -58,6 +59,7 @@ internal static class RunCommand
             HttpAddress = parsed.GetValue(httpAddress)!,
             HttpPort = parsed.GetValue(httpPort)!.Value,
             DrainSeconds = parsed.GetValue(drain)!.Value,
+            NoStreams = parsed.GetValue(noStreams),
             KeepVersionsHours = parsed.GetValue(keep)!.Value,
             TimeUntilDeadSeconds = parsed.GetValue(dead)!.Value,
             MergeAfterSeconds = parsed.GetValue(merge)!.Value,
@@ -119,6 +121,9 @@ internal static class RunCommand
         "--service-id",
         "Orleans' service id, under which grain storages store their states; must be the same on all silos and clients",
         defaults.ServiceId);
+
+    private static Option<bool> NoStreams() =>
+        new("--no-streams") { Description = "sends all messages between this node and others through Orleans, which is slower" };
 
     private static Option<bool> Dashboard() => Switch(
         "--dashboard", $"serves the Orleans dashboard at {SiloDashboard.Path} of the REST interface; use it on all nodes or on none");

@@ -21,15 +21,14 @@ internal sealed class OrleansBenchCluster : BenchCluster
     private readonly List<IHost> _hosts = [];
     private readonly List<RocksDbEngine> _engines = [];
     private readonly ClusterSeed _seed = new("bench", new byte[32], Nodes);
+    private readonly bool _noStreams;
 
-    private OrleansBenchCluster(BenchOptions options)
-        : base(options)
-    {
-    }
+    private OrleansBenchCluster(BenchOptions options, bool noStreams)
+        : base(options) => _noStreams = noStreams;
 
-    public static async Task<OrleansBenchCluster> StartAsync(BenchOptions options)
+    public static async Task<OrleansBenchCluster> StartAsync(BenchOptions options, bool noStreams)
     {
-        var cluster = new OrleansBenchCluster(options);
+        var cluster = new OrleansBenchCluster(options, noStreams);
         await cluster.StartAsync();
         return cluster;
     }
@@ -82,6 +81,7 @@ internal sealed class OrleansBenchCluster : BenchCluster
             {
                 Node = OptionsOf(node) with { SnapshotChunkBytes = GeoNodeOptions.SnapshotChunkBytes },
                 Seed = _seed,
+                NoStreams = _noStreams,
                 OpenStorage = () => Open(node),
             });
             silo.Services.AddSingleton<INodeFailure>(new Failure(this));

@@ -16,7 +16,8 @@ var results = new Dictionary<(string Host, string What, int Clients), List<LoadR
 for (var round = 0; round < Rounds; round++)
 {
     await MeasureAsync("embedded", await EmbeddedBenchCluster.StartAsync(options));
-    await MeasureAsync("Orleans", await OrleansBenchCluster.StartAsync(options));
+    await MeasureAsync("Orleans", await OrleansBenchCluster.StartAsync(options, noStreams: false));
+    await MeasureAsync("Orleans, no streams", await OrleansBenchCluster.StartAsync(options, noStreams: true));
 }
 
 Console.WriteLine();

@@ -28,6 +28,9 @@ public sealed record GeoNodeOptions
     /// <summary>True if the first start creates a new cluster of this node alone.</summary>
     internal bool MakesCluster { get; init; }
 
+    /// <inheritdoc cref="GeoNodeSettings.NoStreams"/>
+    internal bool NoStreams { get; init; }
+
     /// <summary>Opens the storage of the node.</summary>
     public required Func<IStorageEngine> OpenStorage { get; init; }
 

@@ -56,6 +56,12 @@ public record GeoNodeSettings
     /// </summary>
     public int DrainSeconds { get; set; }
 
+    /// <summary>
+    /// True to send the messages of consensus and the reads between this node and others through Orleans, instead of over streams. This is
+    /// slower, but call filters see them.
+    /// </summary>
+    public bool NoStreams { get; set; }
+
     /// <summary>Hours for which old versions of rows are kept and can be read. Must be the same on all nodes.</summary>
     public int KeepVersionsHours { get; set; } = 25;
 

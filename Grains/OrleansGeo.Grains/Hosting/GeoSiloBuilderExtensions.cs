@@ -89,7 +89,7 @@ public static class GeoSiloBuilderExtensions
                 host.ShutdownTimeout = drain + StopTimeMax;
             }
         });
-        return silo.AddNode(node, settings.SlowRequestMs, _ => new()
+        return silo.AddNode(node, settings.SlowRequestMs, settings.NoStreams, _ => new()
         {
             Node = node,
             Seed = seed(), // Runs the preflight, which sets IsFolderEmpty.
@@ -106,13 +106,18 @@ public static class GeoSiloBuilderExtensions
     /// is for hosts that open the storage themselves. <see cref="AddGeoNode(ISiloBuilder, Action{GeoNodeSettings})"/> uses a directory.
     /// </summary>
     public static ISiloBuilder AddOrleansGeo(this ISiloBuilder silo, GeoNodeOptions options) =>
-        silo.AddNode(options.Node, options.SlowRequestMs, _ => options);
+        silo.AddNode(options.Node, options.SlowRequestMs, options.NoStreams, _ => options);
 
     private static ISiloBuilder AddNode(
-        this ISiloBuilder silo, NodeOptions node, int slowRequestMs, Func<IServiceProvider, GeoNodeOptions> options)
+        this ISiloBuilder silo, NodeOptions node, int slowRequestMs, bool noStreams, Func<IServiceProvider, GeoNodeOptions> options)
     {
-        silo.UseSiloMetadata(
-            new Dictionary<string, string> { [RegionLabel] = node.Region, [ZoneLabel] = node.Zone, [PeerStreams.Label] = "1" });
+        var labels = new Dictionary<string, string> { [RegionLabel] = node.Region, [ZoneLabel] = node.Zone };
+        if (!noStreams)
+        {
+            labels[PeerStreams.Label] = "1";
+        }
+
+        silo.UseSiloMetadata(labels);
         silo.Configure<ConnectionOptions>(connections =>
         {
             connections.ConnectionsPerEndpoint = ConnectionsPerSilo;
@@ -141,6 +146,8 @@ public static class GeoSiloBuilderExtensions
         silo.Services.AddSingleton<BulkPeerServiceClient>();
         silo.Services.AddSingleton<PeerCarrier>();
         silo.Services.AddSingleton<PeerStreams>();
+        silo.Services.AddSingleton<IPeerCarrier>(
+            services => noStreams ? services.GetRequiredService<PeerCarrier>() : services.GetRequiredService<PeerStreams>());
         silo.Services.AddSingleton<StreamListener>();
         silo.Services.AddSingleton<LimitedClientSupport>();
 

@@ -13,7 +13,7 @@ namespace OrleansGeo.Grains;
 /// If the node fails, the silo stops.
 /// </summary>
 internal sealed partial class NodeLifecycle(
-    GeoNodeOptions options, LocalNode node, NodeMetrics metrics, PeerStreams carrier, ClusterJoinClient members, ILocalSiloDetails silo,
+    GeoNodeOptions options, LocalNode node, NodeMetrics metrics, IPeerCarrier carrier, ClusterJoinClient members, ILocalSiloDetails silo,
     INodeFailure failure, ILogger<NodeLifecycle> log)
     : ILifecycleParticipant<ISiloLifecycle>, IHostedLifecycleService, INodeEvents
 {

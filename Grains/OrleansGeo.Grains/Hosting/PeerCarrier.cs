@@ -8,7 +8,7 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Grains;
 
 /// <summary>
-/// Sends the engine's messages over Orleans: envelopes to the peer service on the silo of the node, and requests to the range grain of the
+/// Sends the engine's messages over Orleans: envelopes to the peer service on the silo of the node, and requests to the grains of the
 /// node. Called only on the node's scheduler.
 /// </summary>
 internal sealed class PeerCarrier(
@@ -19,6 +19,7 @@ internal sealed class PeerCarrier(
 
     private readonly Dictionary<string, Peer> _peers = new(StringComparer.Ordinal);
     private readonly Dictionary<(RangeId Range, string Node), IRangeGrain> _ranges = [];
+    private readonly Dictionary<(RangeId Range, string Node), IHomeLocalityGrain> _homes = [];
 
     public bool TryCarry(NodeRecord to, Lane lane, byte[] envelope, [NotNullWhen(true)] out Task? carried)
     {
@@ -46,7 +47,8 @@ internal sealed class PeerCarrier(
     }
 
     public bool TryAsk(
-        NodeRecord to, RangeId range, byte[] request, CancellationToken cancellation, [NotNullWhen(true)] out Task<byte[]>? answer)
+        NodeRecord to, RangeId range, RequestKind kind, byte[] request, CancellationToken cancellation,
+        [NotNullWhen(true)] out Task<byte[]>? answer)
     {
         if (silos.Find(to.Name) is null)
         {
@@ -54,13 +56,34 @@ internal sealed class PeerCarrier(
             return false;
         }
 
-        if (!_ranges.TryGetValue((range, to.Name), out var grain))
+        answer = Unwrap(kind == RequestKind.Forward
+            ? GrainOf(_homes, range, to.Name).ExecuteAsync(new(request), cancellation)
+            : CallAsync(GrainOf(_ranges, range, to.Name), kind, new(request), cancellation));
+        return true;
+    }
+
+    private static Task<Immutable<byte[]>> CallAsync(
+        IRangeGrain grain, RequestKind kind, Immutable<byte[]> request, CancellationToken cancellation) => kind switch
         {
-            _ranges.Add((range, to.Name), grain = grains.GetGrain<IRangeGrain>(RangeGrainKey.Of(range, to.Name)));
+            RequestKind.Write => grain.WriteAsync(request, cancellation),
+            RequestKind.Transact => grain.TransactAsync(request, cancellation),
+            RequestKind.Split => grain.SplitAsync(request, cancellation),
+            RequestKind.Merge => grain.MergeAsync(request, cancellation),
+            RequestKind.TransferLease => grain.TransferLeaseAsync(request, cancellation),
+            RequestKind.Reconfigure => grain.ReconfigureAsync(request, cancellation),
+            RequestKind.ChangeSchema => grain.ChangeSchemaAsync(request, cancellation),
+            _ => grain.AskAsync(request, cancellation),
+        };
+
+    private T GrainOf<T>(Dictionary<(RangeId Range, string Node), T> known, RangeId range, string node)
+        where T : IGrainWithStringKey
+    {
+        if (!known.TryGetValue((range, node), out var grain))
+        {
+            known.Add((range, node), grain = grains.GetGrain<T>(RangeGrainKey.Of(range, node)));
         }
 
-        answer = Unwrap(grain.AskAsync(new(request), cancellation));
-        return true;
+        return grain;
     }
 
     // This uses no state of the node, so it need not run on the node's scheduler.

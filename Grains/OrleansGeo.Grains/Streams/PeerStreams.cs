@@ -12,8 +12,9 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Grains;
 
 /// <summary>
-/// Sends the engine's messages and requests over streams: one stream for each node and <see cref="StreamChannel"/>, on the silo's own port.
-/// Until a stream is open, and for silos without streams, Orleans carries them. Called only on the node's scheduler.
+/// Sends the engine's messages and reads over streams: one stream for each node and <see cref="StreamChannel"/>, on the silo's own port.
+/// Orleans carries them until a stream is open, and for silos without streams. Requests that change a range always go to its grain. Called
+/// only on the node's scheduler.
 /// </summary>
 internal sealed class PeerStreams : IPeerCarrier, IDisposable
 {
@@ -75,11 +76,12 @@ internal sealed class PeerStreams : IPeerCarrier, IDisposable
     }
 
     public bool TryAsk(
-        NodeRecord to, RangeId range, byte[] request, CancellationToken cancellation, [NotNullWhen(true)] out Task<byte[]>? answer)
+        NodeRecord to, RangeId range, RequestKind kind, byte[] request, CancellationToken cancellation,
+        [NotNullWhen(true)] out Task<byte[]>? answer)
     {
-        if (Find(to.Name, StreamChannel.Requests) is not { } stream)
+        if (kind != RequestKind.Other || Find(to.Name, StreamChannel.Requests) is not { } stream)
         {
-            return _orleans.TryAsk(to, range, request, cancellation, out answer);
+            return _orleans.TryAsk(to, range, kind, request, cancellation, out answer);
         }
 
         if (stream.UnsentBytes > _limits.RequestBytesMax)

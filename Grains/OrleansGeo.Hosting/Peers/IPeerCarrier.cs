@@ -24,11 +24,12 @@ internal interface IPeerCarrier
         TryCarry(to, Lane.Bulk, empty, out confirmed);
 
     /// <summary>
-    /// Sends a request to a node's <see cref="NodeHost.AnswerAsync"/>. False if the node cannot be reached now; the request was then
-    /// certainly not sent. If the task fails, it is not known whether the request arrived.
+    /// Sends a call to a node's <see cref="NodeHost.AnswerAsync"/>. False if the node cannot be reached now; the call was then certainly
+    /// not sent. If the task fails, it is not known whether the call arrived.
     /// </summary>
     bool TryAsk(
-        NodeRecord to, RangeId range, byte[] request, CancellationToken cancellation, [NotNullWhen(true)] out Task<byte[]>? answer);
+        NodeRecord to, RangeId range, RequestKind kind, byte[] request, CancellationToken cancellation,
+        [NotNullWhen(true)] out Task<byte[]>? answer);
 }
 
 /// <summary>Limits of the bytes in flight to one peer. Messages above a limit are dropped.</summary>

@@ -67,7 +67,7 @@ internal sealed record SimRunOptions
     /// <summary>Whether single messages are delayed so that they arrive after later ones (see <see cref="MessageDelays"/>).</summary>
     public bool DelaysMessages { get; init; }
 
-    /// <summary>Whether requests between nodes travel one by one, as between silos (see <see cref="SimCarrier"/>).</summary>
+    /// <summary>Whether requests between nodes travel in calls, as between silos (see <see cref="SimCarrier"/>).</summary>
     public bool CarriesRequests { get; init; }
 
     /// <summary>Whether a client reads the change feed of the database; see <see cref="Changes.FeedReader"/>.</summary>

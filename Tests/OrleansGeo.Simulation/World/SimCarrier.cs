@@ -5,21 +5,20 @@ using OrleansGeo.Protocol;
 namespace OrleansGeo.Simulation;
 
 /// <summary>
-/// Carries requests between nodes one by one, each with its answer, as silos do over their range grains. Everything else that nodes send
+/// Carries requests between nodes in calls, each with its answer, as silos do over their range grains. Everything else that nodes send
 /// travels over <see cref="SimNetwork"/> as before. When one is lost, the caller's connection breaks. None arrives twice, because a
 /// connection delivers once.
 /// </summary>
 internal sealed class SimCarrier(SimWorld world, SimNetwork network)
 {
-    private readonly Dictionary<NodeId, (PeerRequests Requests, SimNodeScheduler Scheduler)> _nodes = [];
+    private readonly Dictionary<NodeId, (PeerAnswers Answers, SimNodeScheduler Scheduler)> _nodes = [];
     private readonly Prng _prng = world.Prng.Fork(18);
 
     /// <summary>Connects one start of a node, in place of an earlier one.</summary>
     public IRequestTransport Connect(Ranges.Node node, SimNodeScheduler scheduler)
     {
-        var requests = new PeerRequests(node, new Line(this, node.Id, scheduler), new());
-        _nodes[node.Id] = (requests, scheduler);
-        return requests;
+        _nodes[node.Id] = (new(node), scheduler);
+        return new PeerRequests(node, new Line(this, node.Id, scheduler), new());
     }
 
     // Runs work on a node when a message of this size arrives there. When the network loses the message, the connection breaks: the caller
@@ -52,7 +51,7 @@ internal sealed class SimCarrier(SimWorld world, SimNetwork network)
         byte[] answer;
         try
         {
-            answer = await _nodes[to].Requests.AnswerAsync(envelope, (RangeRequest)envelope.Messages[0], CancellationToken.None);
+            answer = await _nodes[to].Answers.AnswerAsync(envelope, CancellationToken.None);
         }
         catch (TimeoutException)
         {
@@ -61,13 +60,16 @@ internal sealed class SimCarrier(SimWorld world, SimNetwork network)
 
         Carry(to, envelope.From, answer.Length, () => call.Caller, call, () =>
         {
-            world.Count(Carried);
+            world.Count(envelope.Messages.Count > 1 ? Shared : Carried);
             call.Answer.TrySetResult(answer);
         });
     }
 
-    /// <summary>Counts requests that were answered.</summary>
+    /// <summary>Counts the answered calls with one request.</summary>
     public const string Carried = "requests carried";
+
+    /// <summary>Counts the answered calls with several writes.</summary>
+    public const string Shared = "shared calls carried";
 
     private sealed record Call(SimNodeScheduler Caller, TaskCompletionSource<byte[]> Answer);
 
@@ -77,7 +79,8 @@ internal sealed class SimCarrier(SimWorld world, SimNetwork network)
             throw new NotSupportedException("envelopes travel over the simulated network");
 
         public bool TryAsk(
-            NodeRecord to, RangeId range, byte[] request, CancellationToken cancellation, [NotNullWhen(true)] out Task<byte[]>? answer)
+            NodeRecord to, RangeId range, RequestKind kind, byte[] request, CancellationToken cancellation,
+            [NotNullWhen(true)] out Task<byte[]>? answer)
         {
             var call = new Call(scheduler, new());
             answer = call.Answer.Task;

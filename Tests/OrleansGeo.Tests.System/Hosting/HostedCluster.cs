@@ -60,7 +60,8 @@ internal sealed class HostedCluster : IPeerCarrier, INodeEvents, IAsyncDisposabl
     }
 
     public bool TryAsk(
-        NodeRecord to, RangeId range, byte[] request, CancellationToken cancellation, [NotNullWhen(true)] out Task<byte[]>? answer)
+        NodeRecord to, RangeId range, RequestKind kind, byte[] request, CancellationToken cancellation,
+        [NotNullWhen(true)] out Task<byte[]>? answer)
     {
         Interlocked.Increment(ref _asked);
         answer = _hosts.GetValueOrDefault(to.Name) is { } host ? LoseOrGive(host.AnswerAsync(request, cancellation)) : null;

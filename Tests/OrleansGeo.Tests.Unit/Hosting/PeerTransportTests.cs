@@ -145,7 +145,8 @@ public sealed class PeerTransportTests
         }
 
         public bool TryAsk(
-            NodeRecord to, RangeId range, byte[] request, CancellationToken cancellation, [NotNullWhen(true)] out Task<byte[]>? answer)
+            NodeRecord to, RangeId range, RequestKind kind, byte[] request, CancellationToken cancellation,
+            [NotNullWhen(true)] out Task<byte[]>? answer)
         {
             answer = null;
             return false;

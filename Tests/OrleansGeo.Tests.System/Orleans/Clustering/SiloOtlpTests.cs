@@ -1,13 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Orleans.Configuration;
-using Orleans.Hosting;
 using OrleansGeo.Api.Observability;
 using OrleansGeo.Grains;
-using OrleansGeo.Protocol;
 using OrleansGeo.Silo;
 using OrleansGeo.Tests.Api.Metrics;
 
@@ -20,7 +15,6 @@ public sealed class SiloOtlpTests : IDisposable
     private const string Row = "/v1/databases/geo/tables/city/rows/a";
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-otlp-");
     private readonly List<GeoSiloProcess> _silos = [];
-    private readonly int _gatewayPort = FreePorts.Next();
 
     private string ClusterPath => Path.Combine(_folder.FullName, "cluster.json");
 
@@ -51,7 +45,6 @@ public sealed class SiloOtlpTests : IDisposable
             await silo.SendAsync(HttpMethod.Put, Row, """{"pop":2}""", HttpStatusCode.OK);
         }
 
-        await AskRangeGrainAsync();
         string[] spans = ["write-row", "ask write", "serve write", "replicate"];
         string[] metrics = ["orleansgeo.gateway.request.duration", "orleansgeo.replication.commits"];
         string[] attributes =
@@ -61,7 +54,7 @@ public sealed class SiloOtlpTests : IDisposable
         ];
 
         // Spans of Orleans have the name of the grain's interface. Orleans also exports its own metrics.
-        await ArrivesAsync("spans", receiver.Spans, [.. spans, "IRangeGrain"]);
+        await ArrivesAsync("spans", receiver.Spans, [.. spans, "IRangeGrain/WriteAsync"]);
         await ArrivesAsync("metrics", receiver.Metrics, [.. metrics, "orleans-"]);
         await ArrivesAsync(
             "logs", receiver.Logs, [.. Enumerable.Range(0, Silos).Select(static i => $"Node {Name(i)} in r1, r1-{i} has started")]);
@@ -77,24 +70,6 @@ public sealed class SiloOtlpTests : IDisposable
                 () => Task.FromResult(string.Join('\n', arrived.Keys)),
                 names => names.Contains(part, StringComparison.Ordinal));
         }
-    }
-
-    // Nodes call each other's grains only until their streams are open, which may be before the first request.
-    private async Task AskRangeGrainAsync()
-    {
-        var clusterId = ClusterFile.Read(ClusterPath).ClusterId;
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.UseOrleansClient(client => client
-            .UseStaticClustering(new IPEndPoint(IPAddress.Loopback, _gatewayPort))
-            .Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (clusterId, "orleansgeo")));
-        using var host = builder.Build();
-        await host.StartAsync(TestContext.Current.CancellationToken);
-        await RangeGrainTests.AskAsync(
-            host.Services.GetRequiredService<IGrainFactory>(),
-            new(new(2), Name(1), "r1", "r1-1", null),
-            SystemKeys.RangeId,
-            new RangeOperation.Status());
-        await host.StopAsync(TestContext.Current.CancellationToken);
     }
 
     private void Start(Uri collector)
@@ -120,7 +95,7 @@ public sealed class SiloOtlpTests : IDisposable
                 FirstStart = true,
                 ClusterFile = ClusterPath,
                 SiloPort = ports[i],
-                GatewayPort = i == 0 ? _gatewayPort : 0,
+                GatewayPort = 0,
                 HttpPort = FreePorts.Next(),
                 PrimarySiloPort = ports[0],
             };

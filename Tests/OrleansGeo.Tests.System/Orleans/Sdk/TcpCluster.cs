@@ -26,10 +26,11 @@ internal sealed class TcpCluster : IAsyncDisposable
     private readonly string[] _names;
     private readonly ClusterSeed _seed;
     private readonly Action<ISiloBuilder>? _change;
+    private readonly string[] _withoutStreams;
 
-    private TcpCluster(string[] names, Action<ISiloBuilder>? change)
+    private TcpCluster(string[] names, Action<ISiloBuilder>? change, string[] withoutStreams)
     {
-        (_names, _change) = (names, change);
+        (_names, _change, _withoutStreams) = (names, change, withoutStreams);
         _ports = names.ToDictionary(name => name, _ => (FreePorts.Next(), FreePorts.Next()));
         _seed = new(_id, new byte[32], [.. names.Select((name, i) => new NodeRecord(new(i + 1), name, RegionOf(name), name, null))]);
     }
@@ -38,9 +39,11 @@ internal sealed class TcpCluster : IAsyncDisposable
 
     public static Task<TcpCluster> StartAsync(params string[] names) => StartAsync(null, names);
 
-    public static async Task<TcpCluster> StartAsync(Action<ISiloBuilder>? change, params string[] names)
+    public static Task<TcpCluster> StartAsync(Action<ISiloBuilder>? change, params string[] names) => StartAsync(change, names, []);
+
+    public static async Task<TcpCluster> StartAsync(Action<ISiloBuilder>? change, string[] names, string[] withoutStreams)
     {
-        var cluster = new TcpCluster(names, change);
+        var cluster = new TcpCluster(names, change, withoutStreams);
         foreach (var name in names)
         {
             await cluster.StartAsync(name);
@@ -120,6 +123,7 @@ internal sealed class TcpCluster : IAsyncDisposable
             // On a busy machine, silos in one process may miss heartbeats for longer than the 1.5 seconds of the product.
             Node = new() { Name = name, Region = RegionOf(name), Zone = name, SupportMicros = 5_000_000 },
             Seed = _seed,
+            NoStreams = _withoutStreams.Contains(name),
             OpenStorage = () => disk.Open(TimeProvider.System),
         });
         _change?.Invoke(silo);

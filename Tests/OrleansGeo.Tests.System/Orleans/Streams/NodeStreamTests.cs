@@ -17,7 +17,7 @@ public sealed class NodeStreamTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Nodes_replicate_and_forward_requests_over_streams(bool isEncrypted)
+    public async Task Nodes_replicate_and_read_over_streams(bool isEncrypted)
     {
         var files = _authority.Issue("silo");
         await using var cluster = await TcpCluster.StartAsync(
@@ -32,6 +32,7 @@ public sealed class NodeStreamTests : IDisposable
             foreach (var store in stores)
             {
                 await PutAsync(store, "a", 1);
+                await GetAsync(store, "a");
             }
 
             // The node that leads the range sends no requests.

@@ -1,0 +1,89 @@
+using OrleansGeo.Ranges;
+
+namespace OrleansGeo.Hosting;
+
+/// <summary>Executes the calls that <see cref="PeerRequests"/> of other nodes send. Used on the node's scheduler.</summary>
+internal sealed class PeerAnswers(Node node)
+{
+    /// <summary>Test builds only: a call with several writes is answered when its slowest one is.</summary>
+    public const string BugWaitsForAllWrites = "requests.shared-call-waits-for-all";
+
+    /// <summary>Executes the requests of a call, or refuses an envelope that is not a call to this node.</summary>
+    /// <exception cref="TimeoutException">It is not known whether the requests were executed.</exception>
+    public Task<byte[]> AnswerAsync(Envelope call, CancellationToken cancellation) =>
+        call.To != node.Id ? Task.FromResult(Refuse(call))
+        : call.Messages is [RangeRequest request] ? AnswerOneAsync(call, request, cancellation)
+        : call.Messages.Count > 1 && call.Messages.All(static message => message is RangeRequest) ? AnswerSharedAsync(call, cancellation)
+        : Task.FromResult(Refuse(call));
+
+    /// <summary>The answer that says that nothing was executed.</summary>
+    public byte[] Refuse(Envelope call) => Encode(call, []);
+
+    private async Task<byte[]> AnswerOneAsync(Envelope call, RangeRequest request, CancellationToken cancellation)
+    {
+        var result = await ExecuteAsync(call.From, request, cancellation);
+        return result.Failure == CallFailure.NoAnswer ? throw TimedOut()
+            : result.Outcome is { } outcome ? Encode(call, [ReplyTo(request, outcome)])
+            : Refuse(call);
+    }
+
+    // Writes that arrive together are usually committed together. But one may wait for a transaction, and the others must not wait with it.
+    // So the answer has the replies of the first turn that has any. The rest follow as messages.
+    private async Task<byte[]> AnswerSharedAsync(Envelope call, CancellationToken cancellation)
+    {
+        var (replies, first, open) = (new List<NodeMessage>(call.Messages.Count), new TaskCompletionSource(), call.Messages.Count);
+        var isAnswered = false;
+        foreach (var request in call.Messages)
+        {
+            _ = ReplyAsync((RangeRequest)request);
+        }
+
+        await first.Task;
+        await Task.Yield();
+        isAnswered = true;
+        return replies.Count > 0 ? Encode(call, replies) : throw TimedOut();
+
+        async Task ReplyAsync(RangeRequest request)
+        {
+            var result = await ExecuteAsync(call.From, request, cancellation);
+            if (result.Failure != CallFailure.NoAnswer)
+            {
+                var reply = ReplyTo(request, result.Outcome ?? new RangeOutcome.Expired(false));
+                if (isAnswered)
+                {
+                    node.Send(call.From, reply);
+                }
+                else
+                {
+                    replies.Add(reply);
+                }
+            }
+
+            if (--open == 0 || (replies.Count > 0 && !PlantedBug.Is(BugWaitsForAllWrites)))
+            {
+                first.TrySetResult();
+            }
+        }
+    }
+
+    private Task<CallResult> ExecuteAsync(NodeId from, RangeRequest request, CancellationToken cancellation) =>
+        node.IncomingRequests.TryAccept(from, request)
+            ? node.Calls.CallAsync(
+                node.Id, request.Range, request.Operation, TimeSpan.FromMicroseconds(request.TimeoutMicros), request.Trace?.ToContext(),
+                cancellation)
+            : Task.FromResult(new CallResult(new RangeOutcome.Expired(false), node.Id, null, CallFailure.None));
+
+    private RangeReply ReplyTo(RangeRequest request, RangeOutcome outcome) => new()
+    {
+        CallId = request.CallId,
+        ServedBy = node.Id,
+        Clock = ((IGatewayHost)node).Clock,
+        Outcome = outcome,
+        Path = request.Path,
+    };
+
+    private byte[] Encode(Envelope call, IReadOnlyList<NodeMessage> replies) =>
+        PeerEnvelopes.Encode(node, call.From, replies, call.FromIncarnation);
+
+    private static TimeoutException TimedOut() => new("the range did not answer before the timeout");
+}

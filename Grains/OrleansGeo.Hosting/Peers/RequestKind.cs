@@ -1,0 +1,37 @@
+namespace OrleansGeo.Hosting;
+
+/// <summary>What a request to another node does. On silos, this selects the grain and its method.</summary>
+internal enum RequestKind
+{
+    /// <summary>A read or a question about the state of a node; also every request while the cluster has nodes of 0.1.0.</summary>
+    Other,
+    Write,
+    Transact,
+    Split,
+    Merge,
+    TransferLease,
+    Reconfigure,
+    ChangeSchema,
+
+    /// <summary>A whole request of a client, for the gateway in the region of its rows.</summary>
+    Forward,
+}
+
+internal static class RequestKinds
+{
+    public static RequestKind Of(RangeOperation operation, ClusterVersion version) => operation.Unwrapped switch
+    {
+        _ when version < ClusterVersion.TaggedFields => RequestKind.Other,
+        RangeOperation.Write => RequestKind.Write,
+        RangeOperation.TransactionalGet or RangeOperation.TransactionalScan or RangeOperation.WriteIntents or RangeOperation.Refresh
+            or RangeOperation.FindIntents or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
+            or RangeOperation.RefuseRequest => RequestKind.Transact,
+        RangeOperation.Split => RequestKind.Split,
+        RangeOperation.Freeze => RequestKind.Merge,
+        RangeOperation.TransferLeader => RequestKind.TransferLease,
+        RangeOperation.Reconfigure => RequestKind.Reconfigure,
+        RangeOperation.Fence => RequestKind.ChangeSchema,
+        RangeOperation.Forward => RequestKind.Forward,
+        _ => RequestKind.Other,
+    };
+}

@@ -1,0 +1,53 @@
+namespace OrleansGeo.Hosting;
+
+/// <summary>The writes of one turn to one replica, which travel in one call.</summary>
+internal sealed class SharedCall(NodeRecord to, RangeId range)
+{
+    // A call is sent and decoded in one piece. Only its last write may take it above this size.
+    private const int BytesMax = 256 << 10;
+    private const int WriteOverheadBytes = 128;
+
+    private readonly List<NodeMessage> _requests = [];
+    private readonly List<Task> _callers = [];
+    private readonly Dictionary<long, TaskCompletionSource<CallResult>> _results = [];
+    private long _bytes;
+
+    public NodeRecord To => to;
+
+    public RangeId Range => range;
+
+    public IReadOnlyList<NodeMessage> Requests => _requests;
+
+    public bool IsFull => _bytes >= BytesMax;
+
+    /// <summary>Adds a write, and returns its result. That never completes if the reply arrives as a message of its own.</summary>
+    /// <param name="request">The write.</param>
+    /// <param name="caller">Completes when its caller no longer waits.</param>
+    public Task<CallResult> Add(RangeRequest request, Task caller)
+    {
+        var result = new TaskCompletionSource<CallResult>();
+        _requests.Add(request);
+        _callers.Add(caller);
+        _results.Add(request.CallId, result);
+        _bytes += WriteOverheadBytes;
+        foreach (var write in ((RangeOperation.Write)request.Operation.Unwrapped).Writes)
+        {
+            _bytes += write.Key.Length + write.Value.Length;
+        }
+
+        return result.Task;
+    }
+
+    /// <summary>Completes when no caller waits any more.</summary>
+    public Task WhenAbandonedAsync() => Task.WhenAll(_callers);
+
+    public void Complete(long call, CallResult result) => _results.GetValueOrDefault(call)?.TrySetResult(result);
+
+    public void CompleteAll(CallResult result)
+    {
+        foreach (var waiting in _results.Values)
+        {
+            waiting.TrySetResult(result);
+        }
+    }
+}

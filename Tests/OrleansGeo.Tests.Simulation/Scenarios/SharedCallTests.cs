@@ -1,0 +1,66 @@
+using OrleansGeo.Hosting;
+using OrleansGeo.Simulation;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Scenarios;
+
+/// <summary>The writes of one turn to one replica travel in one call, as they do between silos.</summary>
+public sealed class SharedCallTests
+{
+    private const int Caller = 7;
+    private static readonly TableRef s_table = ScenarioHost.Regional;
+    private readonly ScenarioHost _host = new(41, syncMicros: 200);
+
+    public SharedCallTests()
+    {
+        _host.Crash(_host.Nodes);
+        _host.Cluster.Carrier = new(_host.World, _host.Cluster.Net);
+        _host.Restart(_host.Nodes);
+        _host.AwaitReady();
+        _host.RunFor(10_000);
+        Ok(_host.Write(Caller, s_table, "k", "v"));
+    }
+
+    private long SharedCalls => _host.World.Counts.GetValueOrDefault(SimCarrier.Shared);
+
+    [Fact]
+    public void Writes_of_one_turn_share_a_call_and_cost_what_one_does()
+    {
+        var alone = WriteTogether(["a"], "v");
+        var together = WriteTogether([.. Enumerable.Range(0, 50).Select(static i => $"k{i}")], "v");
+        Assert.Equal(1, SharedCalls);
+        Assert.All(together, write => Assert.Equal(alone[0].Meta.RoundTrips, write.Meta.RoundTrips));
+    }
+
+    [Fact]
+    public void Large_writes_are_divided_among_several_calls()
+    {
+        WriteTogether([.. Enumerable.Range(0, 6).Select(static i => $"k{i}")], new('v', 150_000));
+        Assert.Equal(3, SharedCalls);
+    }
+
+    // Each write of a key waits for the commit of the one before it.
+    [Fact]
+    [ShowsPlantedBug(PeerAnswers.BugWaitsForAllWrites, "a write waited for others")]
+    public void A_write_that_waits_delays_no_other_write_of_its_call()
+    {
+        var alone = WriteTogether(["a"], "v")[0];
+        var together = WriteTogether([.. Enumerable.Repeat("k", 10), "a"], "v");
+        Assert.Equal(1, SharedCalls);
+        Assert.True(together[^1].Micros < 2 * alone.Micros, "a write waited for others");
+        Assert.True(together.Max(static write => write.Micros) > 2 * alone.Micros, "no write had to wait");
+    }
+
+    private (ResponseMeta Meta, long Micros)[] WriteTogether(string[] keys, string value)
+    {
+        var (store, began) = (_host.StoreOf(new(Caller))!, _host.World.NowMicros);
+        return _host.Ask(Caller, _ => Task.WhenAll(keys.Select(async key =>
+        {
+            var written = await store.WriteRowAsync(s_table, ScenarioHost.Put(key, value), new(TimeSpan.FromSeconds(30)), default);
+            Ok(written);
+            return (written.Meta, _host.World.NowMicros - began);
+        })));
+    }
+}
