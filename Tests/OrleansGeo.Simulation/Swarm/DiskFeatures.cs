@@ -113,8 +113,10 @@ internal sealed class DiskFullOfRows : BulkFeature
         _full = PickNode();
         var disk = Cluster.DiskOf(_full);
         var rows = MvccKey.SpanBounds(TableKeys.All);
-        var applied = Cluster.Cluster.Nodes[_full].Node?.Storage.EstimateBytes(rows.Start, rows.End);
-        if (Math.Min(disk.UsedBytes, applied ?? long.MaxValue) < s_keys.Length * RowBytes)
+        var applied = Cluster.Cluster.Nodes[_full].Node?.Storage is { Failure: null } storage
+            ? storage.EstimateBytes(rows.Start, rows.End)
+            : long.MaxValue;
+        if (Math.Min(disk.UsedBytes, applied) < s_keys.Length * RowBytes)
         {
             // Without the rows, their deletion would free nothing. And a row that is still to be applied needs more than the space that is
             // left, before the node can measure it.
