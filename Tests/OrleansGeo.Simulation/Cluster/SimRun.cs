@@ -337,7 +337,8 @@ internal sealed class SimRun : ISimulation, ITransactionSite
         {
             // A delayed message can outlast the client's timeout. After all attempts have ended, the row shows whether one has committed.
             var key = transaction.Steps.OfType<AbstractStep.Add>().Single().Key;
-            while (await client.RunAsync(transaction, CancellationToken.None) is not TransactionOutcome.Committed and var outcome)
+            var attempt = transaction;
+            while (await client.RunAsync(attempt, CancellationToken.None) is not TransactionOutcome.Committed and var outcome)
             {
                 Note($"the setup of {key} has ended as {outcome}");
                 await Task.Delay(TimeSpan.FromSeconds(15), Time);
@@ -346,6 +347,9 @@ internal sealed class SimRun : ISimulation, ITransactionSite
                 {
                     break;
                 }
+
+                // The checker needs unique values, and a value contains the token of its transaction.
+                attempt = attempt with { Token = attempt.Token + "r" };
             }
         }
 
