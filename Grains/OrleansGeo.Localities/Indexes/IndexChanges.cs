@@ -32,9 +32,16 @@ internal sealed class IndexChanges
     private readonly List<(Key Name, UniquenessCheck Check, bool IsPartitionLocal)> _uniquenessChecks = [];
     private readonly HashSet<Key> _removedNames = [];
     private readonly HashSet<Key> _addedNames = [];
+    private long _addedBytes;
 
     /// <summary>The reason to refuse the request whatever is stored; null without one.</summary>
     public RangeOutcome.Refused? Refusal { get; private set; }
+
+    /// <summary>
+    /// True if the new entries alone exceed a log entry. The request must be refused, and the other results are incomplete: indexes that
+    /// store large columns would cost the node's thread seconds and gigabytes.
+    /// </summary>
+    public bool IsTooLarge => LogEntryLimit.IsExceeded(_addedBytes);
 
     /// <summary>Every entry that changes.</summary>
     public IReadOnlyDictionary<Key, EntryWrite> Writes => _writes;
@@ -61,7 +68,7 @@ internal sealed class IndexChanges
         int position, (TableInfo Table, ImmutableArray<Datum> Key) row, Key place, byte[]? before, byte[]? after, RowWrite? write)
     {
         var layout = RowLayout.Of(row.Table);
-        if (layout.Indexes.IsEmpty)
+        if (layout.Indexes.IsEmpty || IsTooLarge)
         {
             return;
         }
@@ -137,6 +144,7 @@ internal sealed class IndexChanges
         IndexEntry entry, UniquenessCheck check, bool isUnchanged, RowWrite? write)
     {
         Refusal ??= entry.CheckSize(check.Position, check.Index.State.Id);
+        _addedBytes += entry.Value.Length - (_writes.GetValueOrDefault(entry.Key).Value?.Length ?? 0);
         _writes[entry.Key] = new(row.Table, row.Key, entry.Value);
         if (!entry.IsSole || isUnchanged)
         {

@@ -34,8 +34,8 @@ internal sealed class OpenEntries(OpenReads reads)
             return null;
         }
 
-        var error = changes.Refusal is { } refusal
-            ? ErrorOf(writes[refusal.Position].Table, refusal)
+        var error = changes.IsTooLarge ? TransactionRefusals.StoresTooMuch
+            : changes.Refusal is { } refusal ? ErrorOf(writes[refusal.Position].Table, refusal)
             : await ReadAsync(scope, transaction, changes);
         if (error is not null)
         {

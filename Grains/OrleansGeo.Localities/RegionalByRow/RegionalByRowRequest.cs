@@ -393,6 +393,12 @@ internal sealed class RegionalByRowRequest
     // Adds the writes and checks of index entries. Null unless one is refused, for example because another row has the same unique values.
     private static RangeOutcome.Refused? AddEntries(RegionalByRowPlan plan, IReadOnlyDictionary<Key, FoundValue> found)
     {
+        // The caller refuses such a plan. Its checks are incomplete, so a unique value could seem to be taken.
+        if (plan.Entries.IsTooLarge)
+        {
+            return null;
+        }
+
         foreach (var check in plan.Entries.UniquenessChecks())
         {
             if (found.TryGetValue(check.Entry, out var entry) && entry.Value is not null)

@@ -171,7 +171,7 @@ internal sealed partial class RegionalByRowRequests(
             plan = again;
         }
 
-        var isTooLarge = LogEntryLimit.IsExceeded(CollectionsMarshal.AsSpan(plan.Writes));
+        var isTooLarge = plan.Entries.IsTooLarge || LogEntryLimit.IsExceeded(CollectionsMarshal.AsSpan(plan.Writes));
         if ((plan.Refusal ?? (isTooLarge ? LogEntryLimit.Refusal(core.View.Version) : null)) is { } refusal)
         {
             return name is null || request.IsRead

@@ -38,6 +38,23 @@ public sealed class LargeEntryTests
     }
 
     [Fact]
+    public void Refusal_computes_no_index_entries_beyond_the_limit()
+    {
+        CreateDocuments(indexes: 9);
+        var (few, many) = (AllocatedForRefusal(rows: 2), AllocatedForRefusal(rows: 12));
+
+        // A further row is copied on its way. Its nine entries would be computed twice.
+        Assert.InRange((many - few) / 10, 0, 18 * s_text.Length);
+
+        long AllocatedForRefusal(int rows)
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            AssertIsRefused([.. Enumerable.Range(0, rows).Select(static i => ScenarioHost.Put($"k{i}", s_text))]);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Fact]
     [ShowsPlantedBug(CommitWatch.BugKeepsLeading, "the range accepts no write")]
     public void A_leader_whose_entry_never_arrives_is_replaced()
     {
