@@ -1,9 +1,21 @@
+using OrleansGeo.Compatibility;
+using OrleansGeo.Descriptions;
+
 namespace OrleansGeo;
 
 /// <summary>The cluster as a node sees it.</summary>
 [Encoded]
 public sealed record ClusterInfo(
-    string ClusterId, string Node, string Region, string Zone, int LiveNodes, int Nodes, ImmutableArray<string> Regions, string Version);
+    string ClusterId, string Node, string Region, string Zone, int LiveNodes, int Nodes, ImmutableArray<string> Regions, string Version)
+{
+    /// <summary>The formats that all nodes read. It rises some seconds after the last node was upgraded.</summary>
+    [Since(2)]
+    internal int ClusterVersion { get => Math.Max(field, SinceAttribute.First); init; }
+
+    /// <summary>The nodes that keep the cluster version below that of the called node's build: they are older, or down.</summary>
+    [Since(2)]
+    internal ImmutableArray<string> OlderNodes { get => field.IsDefault ? [] : field; init; }
+}
 
 /// <summary>A lifecycle change of a node that an operator can request.</summary>
 public enum NodeLifecycleAction : byte
@@ -76,11 +88,13 @@ public sealed record RangeInfo(
     ImmutableArray<ReplicaInfo> Replicas, string Goal, bool GoalMet, string? Shortfall, long? SizeBytes,
     HlcTimestamp? ClosedTimestamp, double? ClosedLagMs, string? Misplaced)
 {
-    /// <summary>
-    /// The home region of the range's rows. Null for system data, and when a node was asked through another process.
-    /// </summary>
-    [NotEncoded]
+    /// <summary>The home region of the range's rows. Null for system data, and in the answer of a node of 0.1.0.</summary>
+    [Since(2)]
     public string? HomeRegion { get; init; }
+
+    /// <summary>The facts of <see cref="Table"/>.</summary>
+    [Since(2)]
+    internal RangeOwner Owner { get => field ?? ReleasedTexts.OwnerOf(Table); init; }
 }
 
 /// <summary>The measured round-trip time between the called node and another.</summary>

@@ -23,6 +23,10 @@ public abstract record ExplainRequest
     /// <summary>See <see cref="IGeoStore.TransactAsync"/>.</summary>
     [Encoded(4)]
     public sealed record Transact(string Database, TransactionRequest Transaction) : ExplainRequest;
+
+    /// <summary>A write that is planned as if no row had its key. So the insert of a stored row shows what a new one costs.</summary>
+    [Encoded(5)]
+    internal sealed record NewRow(TableRef Table, RowWrite Row) : ExplainRequest;
 }
 
 /// <summary>

@@ -1,3 +1,6 @@
+using OrleansGeo.Compatibility;
+using OrleansGeo.Descriptions;
+
 namespace OrleansGeo;
 
 /// <summary>The state of an operation.</summary>
@@ -83,6 +86,10 @@ public sealed record OperationInfo(
 
     /// <summary>Some of these differences, at most <see cref="GeoLimits.IndexFindingsMax"/>.</summary>
     public ImmutableArray<IndexFinding> Findings { get; init; } = [];
+
+    /// <summary>The moment as of which a backup or copy reads the rows; null for other operations.</summary>
+    [Since(2)]
+    internal HlcTimestamp? AsOf { get => field ?? ReleasedTexts.MomentOf(What); init; }
 }
 
 /// <summary>A long-running operation on a secondary index. Closed.</summary>
@@ -215,4 +222,13 @@ public sealed record SurvivalReport(
 /// <param name="BreaksGoal">Whether the survival goal of one of them covers this failure.</param>
 /// <param name="Reason">Why it would stop.</param>
 [Encoded]
-public sealed record SurvivalShortfall(string Loss, int Ranges, string Table, long Range, bool BreaksGoal, string Reason);
+public sealed record SurvivalShortfall(string Loss, int Ranges, string Table, long Range, bool BreaksGoal, string Reason)
+{
+    /// <summary>The facts of <see cref="Loss"/>; null if they are not known.</summary>
+    [Since(2)]
+    internal SurvivalLoss? Lost { get => field ?? ReleasedTexts.LossOf(Loss); init; }
+
+    /// <summary>The facts of <see cref="Table"/>.</summary>
+    [Since(2)]
+    internal RangeOwner Owner { get => field ?? ReleasedTexts.OwnerOf(Table); init; }
+}

@@ -154,6 +154,9 @@ public sealed record RequestOptions(TimeSpan Timeout, string? IdempotencyKey = n
     /// <summary>The trace span of the caller, if the transport does not carry it.</summary>
     internal ActivityContext? Trace { get; init; }
 
+    /// <summary>The newest version of the fields of a result that the caller reads.</summary>
+    internal byte FieldVersion { get; init; } = SinceAttribute.Newest;
+
     /// <summary>The sender, for logs; null for a client of Orleans. This value is not sent to other processes.</summary>
     internal RequestSource? Source { get; init; }
 

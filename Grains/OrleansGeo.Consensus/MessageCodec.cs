@@ -124,8 +124,8 @@ internal static class MessageCodec
         writer.WriteInt64(message.SentAt.Micros);
         writer.WriteInt64(message.AskerIncarnation.Value);
         writer.WriteInt64(message.Epoch.Value);
-        writer.WriteBool(message.Granted);
-        writer.WriteInt64(message.RemainingMicros);
+        writer.WriteBool(message.IsReply ? message.Granted : message.IsLowOnSpace);
+        writer.WriteInt64(message.IsReply ? message.RemainingMicros : message.RequestsPerSecond);
         writer.WriteTimestamp(message.Bound);
         writer.WriteTimestamp(message.Clock);
         writer.WriteInt64(message.LatestWallMillis);
@@ -136,17 +136,20 @@ internal static class MessageCodec
     public static LivenessMessage ReadLiveness(ref CodecReader reader)
     {
         reader.ReadVersion("a heartbeat", Version);
+        bool isReply;
         return new()
         {
             From = new(reader.ReadInt32()),
             To = new(reader.ReadInt32()),
             Incarnation = new(reader.ReadInt64()),
-            IsReply = reader.ReadBool(),
+            IsReply = isReply = reader.ReadBool(),
             SentAt = new(reader.ReadInt64()),
             AskerIncarnation = new(reader.ReadInt64()),
             Epoch = new(reader.ReadInt64()),
-            Granted = reader.ReadBool(),
-            RemainingMicros = reader.ReadInt64(),
+            Granted = isReply && reader.ReadBool(),
+            RemainingMicros = isReply ? reader.ReadInt64() : 0,
+            IsLowOnSpace = !isReply && reader.ReadBool(),
+            RequestsPerSecond = isReply ? 0 : reader.ReadInt64(),
             Bound = reader.ReadTimestamp(),
             Clock = reader.ReadTimestamp(),
             LatestWallMillis = reader.ReadInt64(),

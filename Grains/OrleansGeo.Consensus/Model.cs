@@ -283,24 +283,17 @@ internal sealed record LivenessMessage
     /// <summary>In a heartbeat: the last epoch that the sender knows, 0 if none. In a reply: the epoch at which support is given.</summary>
     public SupportEpoch Epoch { get; init; }
 
-    /// <summary>
-    /// In a reply: support is given. If false, <see cref="RemainingMicros"/> says when to ask again. In a heartbeat: see
-    /// <see cref="IsLowOnSpace"/>.
-    /// </summary>
+    /// <summary>In a reply: support is given. If false, <see cref="RemainingMicros"/> says when to ask again.</summary>
     public bool Granted { get; init; }
 
-    /// <summary>In a heartbeat: the sender's disk is nearly full. Shares a field with the reply; older nodes ignore it here.</summary>
-    public bool IsLowOnSpace => !IsReply && Granted;
-
-    /// <summary>
-    /// In a reply: microseconds until the support for an older incarnation expires. In a heartbeat: see <see cref="RequestsPerSecond"/>.
-    /// </summary>
+    /// <summary>In a reply: microseconds until the support for an older incarnation expires.</summary>
     public long RemainingMicros { get; init; }
 
-    /// <summary>
-    /// In a heartbeat: the load of the ranges that the sender leads. Shares a field with the reply; older nodes ignore it here, and send 0.
-    /// </summary>
-    public long RequestsPerSecond => IsReply ? 0 : RemainingMicros;
+    /// <summary>In a heartbeat: the sender's disk is nearly full.</summary>
+    internal bool IsLowOnSpace { get; init; }
+
+    /// <summary>In a heartbeat: the load of the ranges that the sender leads.</summary>
+    internal long RequestsPerSecond { get; init; }
 
     /// <summary>In a heartbeat: the bound that the sender requests. In a reply: the bound that is durably reserved.</summary>
     public HlcTimestamp Bound { get; init; }

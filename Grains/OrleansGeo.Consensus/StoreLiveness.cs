@@ -289,8 +289,8 @@ internal sealed partial class StoreLiveness : ISupportView
                 Clock = clock,
                 LatestWallMillis = _latestWallMillis,
                 IsDraining = IsDraining,
-                Granted = _isLowOnSpace,
-                RemainingMicros = RequestsPerSecond,
+                IsLowOnSpace = _isLowOnSpace,
+                RequestsPerSecond = RequestsPerSecond,
             });
         }
     }

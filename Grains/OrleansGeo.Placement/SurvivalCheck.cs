@@ -16,6 +16,9 @@ internal sealed record SurvivalRange(
 
     /// <summary>True if its witness truncated entries that too few other voters hold.</summary>
     public bool IsWitnessLogTruncated { get; init; }
+
+    /// <summary>The facts of <see cref="Table"/>.</summary>
+    public RangeOwner Owner { get; init; } = new(RangeOwnerKind.System);
 }
 
 /// <summary>
@@ -60,10 +63,15 @@ internal static class SurvivalCheck
             !blocked.Values.Any(static blocked => blocked.BreaksGoal),
             [.. blocked.OrderByDescending(static pair => pair.Value.BreaksGoal).ThenBy(static pair => pair.Key)
                 .Take(GeoLimits.ShortfallsMax)
-                .Select(pair => new SurvivalShortfall(
-                    pair.Key.Named(nameOf).Format(), pair.Value.Ranges, pair.Value.First.Table, pair.Value.First.Id.Value,
-                    pair.Value.BreaksGoal, pair.Value.Reason))]);
+                .Select(pair => Describe(pair.Key.Named(nameOf), pair.Value))]);
     }
+
+    private static SurvivalShortfall Describe(SurvivalLoss loss, Blocked blocked) =>
+        new(loss.Format(), blocked.Ranges, blocked.First.Table, blocked.First.Id.Value, blocked.BreaksGoal, blocked.Reason)
+        {
+            Lost = loss,
+            Owner = blocked.First.Owner,
+        };
 
     // A range that has already stopped is not checked further.
     private static SortedSet<Loss> LossesOf(SurvivalRange range)

@@ -25,8 +25,14 @@ public sealed class CodecWriter
     /// <summary>The written bytes; valid until the next write.</summary>
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, _length);
 
+    /// <summary>The newest version of the fields that are written. See <see cref="SinceAttribute"/>.</summary>
+    public byte FieldVersion { get; private set; } = SinceAttribute.First;
+
     /// <summary>Discards the written bytes and keeps the buffer.</summary>
-    public void Clear() => _length = 0;
+    public void Clear() => (_length, FieldVersion) = (0, SinceAttribute.First);
+
+    /// <summary>Writes the version of the fields that follow.</summary>
+    public void WriteFieldVersion(byte version) => WriteByte(FieldVersion = version);
 
     /// <summary>Returns a copy of the written bytes.</summary>
     public byte[] ToArray() => Written.ToArray();
@@ -104,6 +110,9 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
 
     /// <summary>The number of bytes that are left.</summary>
     public readonly int Remaining => _rest.Length;
+
+    /// <summary>The newest version of the fields in these bytes. See <see cref="SinceAttribute"/>.</summary>
+    public byte FieldVersion { get; private set; } = SinceAttribute.First;
 
     /// <summary>Reads one byte.</summary>
     public byte ReadByte()
@@ -213,6 +222,9 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
             ? version
             : throw new CodecException($"{what} has format version {version}; this build reads 1 to {newest}");
     }
+
+    /// <summary>Reads the version of the fields that follow, and refuses one that is newer than this build.</summary>
+    public void ReadFieldVersion(string what) => FieldVersion = ReadVersion(what, SinceAttribute.Newest);
 
     /// <summary>Throws unless all bytes were read.</summary>
     public readonly void ExpectEnd(string what)

@@ -14,7 +14,7 @@ public sealed class CodecAttribute(params Type[] others) : Attribute
 
 /// <summary>
 /// Generates the encoding of a type: the parameters of its positional constructor, and then its public init properties, in their order.
-/// <b>So to add, remove or move one changes a format.</b>
+/// <b>So to add, remove or move one changes a format.</b> A new one needs <see cref="SinceAttribute"/>.
 /// <para>
 /// A nullable field begins with a flag, and a list with its length. An enum is a byte. A value of an abstract record is the number of its
 /// case, and then the fields of that nested record. A type of another assembly needs its own methods <c>Write</c> and <c>Read</c>, unless
@@ -39,6 +39,25 @@ public sealed class EncodedAsAttribute(string format) : Attribute
 {
     /// <summary>The end of the names of both methods.</summary>
     public string Format => format;
+}
+
+/// <summary>
+/// Adds an init property to a released format. It follows the other fields, and only in a message or record of at least this cluster
+/// version. Otherwise it is left out, and its reader gets the default value. So a field that must not be lost may be set only once the
+/// cluster has that version.
+/// </summary>
+/// <param name="version">The cluster version that introduced the field.</param>
+[AttributeUsage(AttributeTargets.Property)]
+public sealed class SinceAttribute(byte version) : Attribute
+{
+    /// <summary>The version of the formats of 0.1.0, which have no such fields.</summary>
+    public const byte First = 1;
+
+    /// <summary>The newest cluster version that this build reads.</summary>
+    public const byte Newest = 2;
+
+    /// <summary>The cluster version that introduced the field.</summary>
+    public byte Version => version;
 }
 
 /// <summary>Leaves a property out of the generated encoding. The codec may still write it in some formats.</summary>

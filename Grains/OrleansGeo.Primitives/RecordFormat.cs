@@ -1,20 +1,19 @@
 namespace OrleansGeo.Primitives;
 
-/// <summary>The format of a stored record that has only one version: that version, and then the fields.</summary>
+/// <summary>The format of a stored record: the version of its fields, and then these fields.</summary>
 /// <typeparam name="T">The record.</typeparam>
 /// <param name="what">Names the record in errors, such as "a node record".</param>
 /// <param name="write">Writes the fields.</param>
 /// <param name="read">Reads the fields.</param>
 public sealed class RecordFormat<T>(string what, ItemWriter<T> write, ItemReader<T> read)
 {
-    private const byte Version = 1;
     private const int UsualBytes = 48;
 
-    /// <summary>Returns the bytes of a record.</summary>
-    public byte[] Encode(T record)
+    /// <summary>Returns the bytes of a record, without the fields that are newer than a cluster version.</summary>
+    public byte[] Encode(T record, byte version = SinceAttribute.First)
     {
         var writer = new CodecWriter(UsualBytes);
-        writer.WriteByte(Version);
+        writer.WriteFieldVersion(version);
         write(writer, record);
         return writer.ToArray();
     }
@@ -23,7 +22,7 @@ public sealed class RecordFormat<T>(string what, ItemWriter<T> write, ItemReader
     public T Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new CodecReader(bytes);
-        reader.ReadVersion(what, Version);
+        reader.ReadFieldVersion(what);
         var record = read(ref reader);
         reader.ExpectEnd(what);
         return record;

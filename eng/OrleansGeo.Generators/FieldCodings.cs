@@ -50,9 +50,10 @@ internal sealed class FieldCodings(INamedTypeSymbol codec)
             .Select(field => (Name: char.ToUpperInvariant(field.Name[0]) + field.Name.Substring(1), Coding: Of(field, field.Type)))
             .ToList();
         var named = type.GetMembers().OfType<IPropertySymbol>()
-            .Where(field => field is { DeclaredAccessibility: Accessibility.Public, SetMethod.IsInitOnly: true }
-                && field.Attribute("NotEncoded") is null && !positional.Exists(one => one.Name == field.Name))
-            .Select(field => (field.Name, Coding: Of(field, field.Type))).ToList();
+            .Where(field => field.Since() > 0 || (field is { DeclaredAccessibility: Accessibility.Public, SetMethod.IsInitOnly: true }
+                && field.Attribute("NotEncoded") is null && !positional.Exists(one => one.Name == field.Name)))
+            .OrderBy(static field => field.Since())
+            .Select(field => (field.Name, Coding: Versioned(field.Since(), Of(field, field.Type)))).ToList();
         var arguments = string.Join(", ", positional.Select(static field => field.Coding.Read));
         var initializers = string.Concat(named.Select(static field => $" {field.Name} = {field.Coding.Read},"));
         return new(
@@ -61,6 +62,10 @@ internal sealed class FieldCodings(INamedTypeSymbol codec)
     }
 
     private static Coding Primitive(string name) => new(value => $"writer.Write{name}({value});", $"reader.Read{name}()");
+
+    private static Coding Versioned(int since, Coding coding) => since == 0 ? coding : new(
+        value => $"if (writer.FieldVersion >= {since}) {{ {coding.Write(value)} }}",
+        $"reader.FieldVersion >= {since} ? {coding.Read} : default!");
 
     private static Coding Calls(ITypeSymbol owner, string write, string read) =>
         new(value => $"{owner.FullName()}.{write}(writer, {value});", $"{owner.FullName()}.{read}(ref reader)");

@@ -64,7 +64,8 @@ internal sealed class StoreOperationSource(FieldCodings fields)
             {{declared[0].Value}}, (StoreArea){{declared[1].Value}}, (RightLevel){{declared[2].Value}},
             static (writer, result) => { {{answer.Write("result")}} },
             static (ref reader) => {{answer.Read}},
-            static (ref reader) => {{content.Read}});
+            static (ref reader) => {{content.Read}})
+            { HasVersionedResult = {{(result.HasVersionedFields(new(SymbolEqualityComparer.Default)) ? "true" : "false")}} };
 
             {{Unless("Operation", $"public override {operation} Operation => Definition;")}}
 

@@ -19,6 +19,15 @@ internal static class Symbols
     public static List<object> Values(this AttributeData attribute) =>
         [.. attribute.ConstructorArguments[0].Values.Select(static value => value.Value!)];
 
+    /// <summary>Returns the version in <c>[Since]</c>; 0 for a field of all versions.</summary>
+    public static int Since(this ISymbol field) => (byte?)field.Attribute("Since")?.ConstructorArguments[0].Value ?? 0;
+
+    /// <summary>Returns true if a value of a type can contain a field with <c>[Since]</c>.</summary>
+    public static bool HasVersionedFields(this ITypeSymbol type, HashSet<ISymbol> seen) => seen.Add(type) && type is INamedTypeSymbol named
+        && (named.TypeArguments.Any(argument => argument.HasVersionedFields(seen))
+            || (named.IsRecord && named.GetMembers().Any(member => member.Since() > 0
+                || ((member as IPropertySymbol)?.Type ?? member as ITypeSymbol)?.HasVersionedFields(seen) == true)));
+
     /// <summary>Returns true if a type has a method that takes a value of another type as its last parameter.</summary>
     public static bool HasMethodFor(this ITypeSymbol type, string name, ITypeSymbol value) =>
         type.GetMembers(name).OfType<IMethodSymbol>().Any(method => value.Is(method.Parameters.LastOrDefault()?.Type));

@@ -123,7 +123,7 @@ internal static class RangeEndpoints
             return (null, new(new(GeoErrorKind.NotFound, "unknown-range", detail, "id"), ranges.Meta));
         }
 
-        if (RangeOwnerView.Of(found.Table).TableInUse() is not { } name)
+        if (found.Owner.TableInUse() is not { } name)
         {
             return (null, new(Refusal.NotSupported("at", $"Ranges of {found.Table} cannot be split at a key."), ranges.Meta));
         }

@@ -1,12 +1,19 @@
+using OrleansGeo.Descriptions;
+
 namespace OrleansGeo.Api.Views;
 
-/// <summary>The cluster as the called node sees it.</summary>
+/// <summary>
+/// The cluster as the called node sees it. <c>version</c> is the build of that node. <c>clusterVersion</c> numbers the formats that all
+/// nodes read. <c>olderNodes</c> keep it below that of this build, because they run an older build or are down.
+/// </summary>
 internal sealed record ClusterView(
-    string ClusterId, string Node, string Region, string Zone, int LiveNodes, int Nodes, ImmutableArray<string> Regions, string Version)
+    string ClusterId, string Node, string Region, string Zone, int LiveNodes, int Nodes, ImmutableArray<string> Regions, string Version,
+    int ClusterVersion, ImmutableArray<string> OlderNodes)
 {
     /// <summary>Creates the view.</summary>
-    public static ClusterView Of(ClusterInfo info) =>
-        new(info.ClusterId, info.Node, info.Region, info.Zone, info.LiveNodes, info.Nodes, info.Regions, info.Version);
+    public static ClusterView Of(ClusterInfo info) => new(
+        info.ClusterId, info.Node, info.Region, info.Zone, info.LiveNodes, info.Nodes, info.Regions, info.Version, info.ClusterVersion,
+        info.OlderNodes);
 }
 
 /// <summary>The nodes of the cluster as the called node sees them.</summary>
@@ -36,12 +43,17 @@ internal sealed record RangeView(
     string? HomeRegion)
 {
     /// <summary>The facts of <c>table</c>, as separate members.</summary>
-    public RangeOwnerView Owner => RangeOwnerView.Of(Table);
+    public RangeOwnerView Owner => RangeOwnerView.Of(Facts);
+
+    private RangeOwner Facts { get; init; } = new(RangeOwnerKind.System);
 
     /// <summary>Creates the view.</summary>
     public static RangeView Of(RangeInfo info) => new(
         info.Id, info.Table, info.Start, info.End, info.Generation, info.Leaseholder, info.Term, info.Replicas, info.Goal, info.GoalMet,
-        info.Shortfall, info.SizeBytes, info.ClosedTimestamp?.ToString(), info.ClosedLagMs, info.Misplaced, info.HomeRegion);
+        info.Shortfall, info.SizeBytes, info.ClosedTimestamp?.ToString(), info.ClosedLagMs, info.Misplaced, info.HomeRegion)
+    {
+        Facts = info.Owner,
+    };
 }
 
 /// <summary>The ranges in key order.</summary>

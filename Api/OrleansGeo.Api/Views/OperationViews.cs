@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using OrleansGeo.Descriptions;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Views;
@@ -61,7 +60,7 @@ internal sealed record OperationView(
     /// <summary>Creates the view.</summary>
     public static OperationView Of(OperationInfo info)
     {
-        var moment = OperationText.FindMoment(info.What);
+        var moment = info.AsOf;
         return new(
             info.Id, info.Kind, info.Database, info.Table, info.What, info.State.ToString().ToLowerInvariant(), TimeOf(info.Begun),
             info.Ended is { } ended ? TimeOf(ended) : null, info.Ranges, info.RangesDone, info.Waits, info.Lost,

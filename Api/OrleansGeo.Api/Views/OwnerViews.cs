@@ -10,24 +10,17 @@ namespace OrleansGeo.Api.Views;
 /// </summary>
 internal sealed record RangeOwnerView(string Kind, string? Database, string? Table)
 {
-    internal const string SystemKind = "system";
-    internal const string TableKind = "table";
-    internal const string DroppedTableKind = "dropped-table";
-
     /// <summary>Left out unless a restore or copy has created the table and not completed it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnfinishedTableView? Unfinished { get; init; }
 
-    /// <summary>Creates the view from <see cref="RangeInfo.Table"/> or <see cref="SurvivalShortfall.Table"/>.</summary>
-    public static RangeOwnerView Of(string text)
+    /// <summary>Creates the view.</summary>
+    public static RangeOwnerView Of(RangeOwner owner)
     {
-        var (kind, database, table) = RangeOwner.Parse(text);
-        var word = kind switch { RangeOwnerKind.System => SystemKind, RangeOwnerKind.DroppedTable => DroppedTableKind, _ => TableKind };
+        var (kind, database, table) = owner;
+        var word = kind switch { RangeOwnerKind.System => "system", RangeOwnerKind.DroppedTable => "dropped-table", _ => "table" };
         return new(word, database, table) { Unfinished = table is null ? null : UnfinishedTableView.Of(table) };
     }
-
-    /// <summary>Returns the table; null unless it is in use.</summary>
-    internal TableRef? TableInUse() => this is { Kind: TableKind, Database: { } database, Table: { } table } ? new(database, table) : null;
 }
 
 /// <summary>

@@ -81,7 +81,7 @@ internal static class ClusterChanges
 
     private static string Tables(IEnumerable<RangeInfo> ranges)
     {
-        var names = ranges.Select(static range => Display.Table(range.Table)).Distinct(StringComparer.Ordinal).ToArray();
+        var names = ranges.Select(static range => Display.Table(range.Owner)).Distinct(StringComparer.Ordinal).ToArray();
         return names.Length <= TablesNamedMax ? Display.List(names) : $"{names[0]}, {names[1]} and {names.Length - 2} more tables";
     }
 }

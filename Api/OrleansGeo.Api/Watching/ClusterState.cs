@@ -1,5 +1,3 @@
-using OrleansGeo.Descriptions;
-
 namespace OrleansGeo.Api.Watching;
 
 /// <summary>The cluster at one time, as one node sees it.</summary>
@@ -36,8 +34,8 @@ public sealed record ClusterState(
     /// <summary>Returns the ranges of a table.</summary>
     internal IEnumerable<RangeInfo> RangesOf(TableInfo table)
     {
-        var name = RangeOwner.FormatTable(table.Database, table.Spec.Name);
-        return Ranges.Where(range => range.Table == name);
+        var name = new TableRef(table.Database, table.Spec.Name);
+        return Ranges.Where(range => range.Owner.TableInUse() == name);
     }
 
     /// <summary>Returns the shortest round-trip time that was measured between two regions; null if there is none.</summary>

@@ -38,12 +38,11 @@ internal static class Display
     public static string Sentence(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
     /// <summary>Returns the short name of the data of a range, of which the database is known.</summary>
-    /// <param name="name">A value of <see cref="RangeInfo.Table"/> or <see cref="SurvivalShortfall.Table"/>.</param>
-    public static string Table(string name) => RangeOwnerView.Of(name) switch
+    internal static string Table(RangeOwner owner) => owner switch
     {
-        { Kind: RangeOwnerView.SystemKind } => "system data",
-        { Table: { } table } owner => (owner.Unfinished is { } unfinished ? Table(unfinished) : table)
-            + (owner.Kind == RangeOwnerView.DroppedTableKind ? " (dropped)" : ""),
+        { Kind: RangeOwnerKind.System } => "system data",
+        { Table: { } table } => (UnfinishedTableView.Of(table) is { } unfinished ? Table(unfinished) : table)
+            + (owner.Kind == RangeOwnerKind.DroppedTable ? " (dropped)" : ""),
         _ => "a dropped table",
     };
 
@@ -56,7 +55,7 @@ internal static class Display
         OperationView.TimeOf(at).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
     /// <summary>Describes an operation. The moment of a backup or copy is shown as a time, not as a version.</summary>
-    internal static string Operation(OperationInfo operation) => OperationText.FindMoment(operation.What) is { } at
+    internal static string Operation(OperationInfo operation) => operation.AsOf is { } at
         ? operation.What.Replace(at.ToString(), Time(at), StringComparison.Ordinal) : operation.What;
 
     /// <summary>Formats a coordinate of a drawing.</summary>

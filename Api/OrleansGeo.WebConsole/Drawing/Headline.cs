@@ -73,10 +73,10 @@ internal sealed record Headline(string Title, string Text)
 
     /// <summary>Describes the ranges that have no quorum; null if there are none.</summary>
     public static Headline? Stopped(SurvivalReport cluster) =>
-        cluster.Shortfalls.FirstOrDefault(static one => SurvivalLoss.Parse(one.Loss)?.Kind == LossKind.Nothing) is not { } stopped ? null
+        cluster.Shortfalls.FirstOrDefault(static one => one.Lost?.Kind == LossKind.Nothing) is not { } stopped ? null
         : new(
             $"{Display.Many(stopped.Ranges, "range")} {Verb(stopped.Ranges, "has", "have")} stopped.",
-            $"Range {stopped.Range} of {Display.Table(stopped.Table)}: {stopped.Reason}.");
+            $"Range {stopped.Range} of {Display.Table(stopped.Owner)}: {stopped.Reason}.");
 
     /// <summary>Says what can be lost next.</summary>
     public static string CanLose(SurvivalReport cluster) =>

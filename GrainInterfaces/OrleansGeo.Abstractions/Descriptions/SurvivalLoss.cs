@@ -1,28 +1,16 @@
 namespace OrleansGeo.Descriptions;
 
-/// <summary>
-/// A failure that is not survived. Nodes of all versions send it as text, in <see cref="SurvivalShortfall.Loss"/>, so the forms of that
-/// text never change. Pure.
-/// </summary>
+/// <summary>A failure that is not survived.</summary>
 /// <param name="Kind">The kind of failure.</param>
 /// <param name="Name">The node, zone or region that is lost; empty if nothing is.</param>
 /// <param name="Region">The region of a zone; otherwise null.</param>
+[Encoded]
 internal sealed record SurvivalLoss(LossKind Kind, string Name, string? Region = null)
 {
     /// <summary>No further failure: the ranges have no quorum already.</summary>
     public static SurvivalLoss Nothing { get; } = new(LossKind.Nothing, string.Empty);
 
-    /// <summary>Reads a text. Returns null if its form is unknown.</summary>
-    public static SurvivalLoss? Parse(string text) => text.Split(' ', 2) switch
-    {
-        ["nothing"] => Nothing,
-        ["node", var node] => new(LossKind.Node, node),
-        ["zone", var place] when place.Split(" of ", 2) is [var zone, var region] => new(LossKind.Zone, zone, region),
-        ["region", var region] => new(LossKind.Region, region),
-        _ => null,
-    };
-
-    /// <summary>Returns the text.</summary>
+    /// <summary>Returns the text for <see cref="SurvivalShortfall.Loss"/>.</summary>
     public string Format() => Kind switch
     {
         LossKind.Node => $"node {Name}",
@@ -33,10 +21,10 @@ internal sealed record SurvivalLoss(LossKind Kind, string Name, string? Region =
 }
 
 /// <summary>The kinds of failures, from the smallest to the largest.</summary>
-internal enum LossKind
+internal enum LossKind : byte
 {
-    Nothing,
-    Node,
-    Zone,
-    Region,
+    Nothing = 1,
+    Node = 2,
+    Zone = 3,
+    Region = 4,
 }

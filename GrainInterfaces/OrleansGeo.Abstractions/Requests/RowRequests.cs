@@ -66,6 +66,7 @@ internal sealed partial record Explain(ExplainRequest Request) : StoreRequest<Ex
         ExplainRequest.Read read => TableSubject(read.Table),
         ExplainRequest.Scan scan => TableSubject(scan.Table),
         ExplainRequest.Write write => TableSubject(write.Table),
+        ExplainRequest.NewRow insert => TableSubject(insert.Table),
         ExplainRequest.Transact transact => transact.Database,
         _ => "",
     };

@@ -29,6 +29,9 @@ internal abstract class StoreOperation(byte number, StoreArea area, RightLevel l
 
     public RightLevel Level => level;
 
+    /// <summary>True if the result has fields with <see cref="SinceAttribute"/>. A request then says which its caller reads.</summary>
+    public bool HasVersionedResult { get; init; }
+
     /// <summary>Reads a request whole, and returns what makes it on a store and encodes the answer.</summary>
     public abstract Func<IGeoStore, Task<byte[]>> Read(
         ref CodecReader reader, byte version, RequestOptions options, CancellationToken cancellation);
@@ -48,6 +51,7 @@ internal sealed class StoreOperation<T>(
         ref CodecReader reader, byte version, RequestOptions options, CancellationToken cancellation)
     {
         var request = read(ref reader);
-        return async store => StoreWire.EncodeAnswer(version, await request.CallAsync(store, options, cancellation), writeResult);
+        var fields = HasVersionedResult ? options.FieldVersion : SinceAttribute.First;
+        return async store => StoreWire.EncodeAnswer(version, await request.CallAsync(store, options, cancellation), writeResult, fields);
     }
 }

@@ -248,6 +248,11 @@ internal static partial class StoreCodec
             writer.WriteInt64(operation.Faults);
             writer.WriteList(operation.Findings, Write);
         }
+
+        if (writer.FieldVersion > SinceAttribute.First)
+        {
+            writer.WriteOptional(operation.AsOf);
+        }
     }
 
     public static OperationInfo ReadOperationInfo(ref CodecReader reader)
@@ -263,7 +268,7 @@ internal static partial class StoreCodec
             Lost = reader.ReadList(ReadLostRange),
             StartedAnew = (state & WithLosses) != 0 ? reader.ReadList(ReadRenewedRange) : [],
         };
-        return (state & WithProgress) == 0 ? operation : operation with
+        operation = (state & WithProgress) == 0 ? operation : operation with
         {
             Index = reader.ReadString() is { Length: > 0 } index ? index : null,
             Examined = reader.ReadInt64(),
@@ -271,6 +276,7 @@ internal static partial class StoreCodec
             Faults = reader.ReadInt64(),
             Findings = reader.ReadList(ReadIndexFinding),
         };
+        return reader.FieldVersion > SinceAttribute.First ? operation with { AsOf = reader.ReadOptionalTimestamp() } : operation;
     }
 
     private static void WriteCase(CodecWriter writer, TableLocality.Global global)

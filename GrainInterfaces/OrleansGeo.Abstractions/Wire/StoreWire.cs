@@ -23,7 +23,8 @@ public enum StoreArea
 /// the operation, the request's options and its own content. An answer is a version byte and the result.
 /// <para>
 /// Format 2 has further options: a list of tags and bytes before the content of a request and at the end of its answer
-/// (<see cref="WireTags"/>). A request without tags has format 1, which every version reads.
+/// (<see cref="WireTags"/>). A request without tags has format 1, which every version reads. An answer has format 3, with the version
+/// of its fields before the result, if the request says that its caller reads fields with <see cref="SinceAttribute"/>.
 /// </para>
 /// </summary>
 public static partial class StoreWire
@@ -41,6 +42,7 @@ public static partial class StoreWire
     internal const int BytesMax = 96 << 20;
 
     private const byte WithTags = 2;
+    private const byte WithFieldVersion = 3;
 
     private static readonly ImmutableSortedDictionary<byte, StoreOperation> s_operations =
         DeclaredOperations().Append(CreateTable.WithExpiry).ToImmutableSortedDictionary(static one => one.Number, static one => one);
@@ -88,6 +90,7 @@ public static partial class StoreWire
             TimeSpan.FromTicks(reader.ReadInt64()), reader.ReadOptionalString(), reader.ReadOptionalString())
         {
             Region = reader.ReadOptionalString(),
+            FieldVersion = operation.HasVersionedResult ? SinceAttribute.First : SinceAttribute.Newest,
         };
         options = version >= WithTags ? WireTags.ReadRequest(ref reader, options) : options;
         var call = operation.Read(ref reader, version, options, cancellation);
@@ -99,26 +102,32 @@ public static partial class StoreWire
         where T : class
     {
         var writer = new CodecWriter();
-        writer.WriteByte(WireTags.HasAny(options) ? WithTags : FormatVersion);
+        var hasTags = WireTags.Count(request.Operation, options) > 0;
+        writer.WriteByte(hasTags ? WithTags : FormatVersion);
         writer.WriteByte(request.Operation.Number);
         writer.WriteInt64(options.Timeout.Ticks);
         writer.WriteOptional(options.IdempotencyKey);
         writer.WriteOptional(options.Session);
         writer.WriteOptional(options.Region);
-        if (WireTags.HasAny(options))
+        if (hasTags)
         {
-            WireTags.WriteRequest(writer, options);
+            WireTags.WriteRequest(writer, request.Operation, options);
         }
 
         request.WriteContent(writer);
         return writer.ToArray();
     }
 
-    internal static byte[] EncodeAnswer<T>(byte version, GeoResult<T> result, ItemWriter<T> write)
+    internal static byte[] EncodeAnswer<T>(byte version, GeoResult<T> result, ItemWriter<T> write, byte fields = SinceAttribute.First)
         where T : class
     {
         var writer = new CodecWriter();
-        writer.WriteByte(version);
+        writer.WriteByte(fields > SinceAttribute.First ? WithFieldVersion : version);
+        if (fields > SinceAttribute.First)
+        {
+            writer.WriteFieldVersion(fields);
+        }
+
         StoreCodec.WriteResult(writer, result, write);
         if (version >= WithTags)
         {
@@ -139,7 +148,12 @@ public static partial class StoreWire
         where T : class
     {
         var reader = new CodecReader(answer);
-        var version = reader.ReadVersion("an answer", WithTags);
+        var version = reader.ReadVersion("an answer", WithFieldVersion);
+        if (version == WithFieldVersion)
+        {
+            reader.ReadFieldVersion("an answer");
+        }
+
         var result = StoreCodec.ReadResult(ref reader, read);
         var meta = version >= WithTags ? WireTags.ReadAnswer(ref reader, result.Meta) : result.Meta;
         reader.ExpectEnd("an answer");

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using OrleansGeo.Requests;
 
 namespace OrleansGeo.Wire;
 
@@ -14,13 +15,17 @@ internal static class WireTags
     // The trace span of the caller, as W3C's traceparent.
     private const byte Trace = 4;
 
-    /// <summary>Whether a request has options that need a tag.</summary>
-    public static bool HasAny(RequestOptions options) => options.WantsRoute || options.Trace is not null;
+    // The newest version of the fields that the caller reads.
+    private const byte FieldVersion = 6;
+
+    /// <summary>Returns the number of tags that a request needs.</summary>
+    public static int Count(StoreOperation operation, RequestOptions options) =>
+        (options.WantsRoute ? 1 : 0) + (options.Trace is null ? 0 : 1) + (WantsNewFields(operation, options) ? 1 : 0);
 
     /// <summary>Writes the tags of a request.</summary>
-    public static void WriteRequest(CodecWriter writer, RequestOptions options)
+    public static void WriteRequest(CodecWriter writer, StoreOperation operation, RequestOptions options)
     {
-        writer.WriteUInt64((options.WantsRoute ? 1u : 0u) + (options.Trace is null ? 0u : 1u));
+        writer.WriteUInt64((ulong)Count(operation, options));
         if (options.WantsRoute)
         {
             writer.WriteUInt64(Route);
@@ -31,6 +36,12 @@ internal static class WireTags
         {
             writer.WriteUInt64(Trace);
             writer.WriteString($"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}");
+        }
+
+        if (WantsNewFields(operation, options))
+        {
+            writer.WriteUInt64(FieldVersion);
+            writer.WriteBytes([options.FieldVersion]);
         }
     }
 
@@ -49,6 +60,9 @@ internal static class WireTags
                     options = ActivityContext.TryParse(System.Text.Encoding.ASCII.GetString(value), null, isRemote: true, out var trace)
                         ? options with { Trace = trace }
                         : options;
+                    break;
+                case FieldVersion when value is [var newest]:
+                    options = options with { FieldVersion = Math.Clamp(newest, SinceAttribute.First, SinceAttribute.Newest) };
                     break;
             }
         }
@@ -86,6 +100,9 @@ internal static class WireTags
 
         return meta;
     }
+
+    private static bool WantsNewFields(StoreOperation operation, RequestOptions options) =>
+        operation.HasVersionedResult && options.FieldVersion > SinceAttribute.First;
 
     private static ulong ReadTag(ref CodecReader reader, out ReadOnlySpan<byte> value)
     {

@@ -212,7 +212,7 @@ internal sealed class GatewayServices
 
     /// <summary>Returns the error of a range whose queue or disk is full.</summary>
     public static GeoError TooBusy(RangeOutcome.Overloaded overloaded) =>
-        overloaded.Queue == RangeOutcome.Overloaded.DiskSpace
+        overloaded.IsDiskFull
             ? StorageFull
             : new(GeoErrorKind.Overloaded, "overloaded", $"a queue is full: {overloaded.Queue}; nothing was done", RetryAfterMs: 100);
 

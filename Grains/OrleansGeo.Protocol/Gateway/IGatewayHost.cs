@@ -37,6 +37,9 @@ internal interface IGatewayHost
     /// <summary>The status of a node. It decides whether the node gets replicas and keeps those that it has.</summary>
     NodeStatus StatusOf(NodeId node);
 
+    /// <summary>The names of the nodes that keep the cluster version below that of this build: they are older, or down.</summary>
+    ImmutableArray<string> OlderNodes() => [];
+
     /// <summary>The latest known incarnation of a node, or null.</summary>
     Incarnation? IncarnationOf(NodeId node);
 

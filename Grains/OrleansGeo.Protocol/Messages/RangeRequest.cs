@@ -1,3 +1,4 @@
+using OrleansGeo.Compatibility;
 using OrleansGeo.Consensus;
 
 namespace OrleansGeo.Protocol;
@@ -293,8 +294,12 @@ internal abstract partial record RangeOutcome
     [Encoded(10)]
     public sealed record Overloaded(string Queue) : RangeOutcome
     {
-        /// <summary>The name of the queue when disks are full instead. Gateways of earlier versions show it as a queue.</summary>
-        public const string DiskSpace = "free disk space";
+        /// <summary>The outcome of a write of new data while the disks are full.</summary>
+        public static Overloaded DiskFull { get; } = new(ReleasedTexts.DiskSpace) { IsDiskFull = true };
+
+        /// <summary>True if disks are full, and not a queue.</summary>
+        [Since(2)]
+        internal bool IsDiskFull { get => field || Queue == ReleasedTexts.DiskSpace; init; }
     }
 
     /// <summary>The deadline passed at the range. <paramref name="Ambiguous"/> as for <see cref="NotLeaseholder"/>.</summary>
@@ -320,14 +325,12 @@ internal abstract partial record RangeOutcome
     [Encoded(14)]
     public sealed record Unsuitable(string Why) : RangeOutcome
     {
-        // Nodes of all versions end the text like this.
-        private const string TemporarySuffix = "; try again";
-
         /// <summary>The operation was not executed, and may be possible in a moment.</summary>
-        public static Unsuitable CreateTemporary(string why) => new(why + TemporarySuffix);
+        [Since(2)]
+        internal bool IsTemporary { get => field || Why.EndsWith(ReleasedTexts.TemporarySuffix, StringComparison.Ordinal); init; }
 
-        /// <summary>True for an outcome of <see cref="CreateTemporary"/>.</summary>
-        public bool IsTemporary() => Why.EndsWith(TemporarySuffix, StringComparison.Ordinal);
+        /// <summary>Creates an outcome for which <see cref="IsTemporary"/> is true.</summary>
+        public static Unsuitable CreateTemporary(string why) => new(why + ReleasedTexts.TemporarySuffix) { IsTemporary = true };
     }
 }
 

@@ -9,7 +9,7 @@ public enum ClusterVersion
     /// <summary>The formats of builds that know no cluster version.</summary>
     Initial = 1,
 
-    /// <summary>Adds the fields and kinds of messages whose summaries name this version.</summary>
+    /// <summary>Adds the fields with <c>[Since(2)]</c>, and the formats whose summaries name this version.</summary>
     TaggedFields = 2,
 }
 
@@ -17,5 +17,14 @@ public enum ClusterVersion
 internal static class ClusterVersions
 {
     /// <summary>The newest version that this build reads.</summary>
-    public const ClusterVersion Newest = ClusterVersion.TaggedFields;
+    public const ClusterVersion Newest = (ClusterVersion)SinceAttribute.Newest;
+
+    /// <summary>Returns the error of a request that needs a newer cluster version.</summary>
+    public static GeoError Refusal(string need, ImmutableArray<string> olderNodes, string? field) => new(
+        GeoErrorKind.Unprocessable,
+        "upgrade-needed",
+        $"{need}, which needs the newest build on all nodes: " + (olderNodes.IsEmpty
+            ? "all nodes have it now, so try again in some seconds"
+            : $"upgrade or start {string.Join(", ", olderNodes)}"),
+        field);
 }

@@ -21,4 +21,12 @@ internal sealed record JobState(string Kind, string What, ImmutableArray<byte> D
 
     /// <summary>Why the operation failed or will fail; otherwise null.</summary>
     public string? Failure { get; init; }
+
+    /// <summary>The moment as of which a backup or copy reads the rows; null for other jobs.</summary>
+    [Since(2)]
+    public HlcTimestamp? AsOf { get; init; }
+
+    /// <summary>Returns the state with <see cref="AsOf"/>, unless the cluster has nodes that could not read its record then.</summary>
+    public JobState WithMoment(HlcTimestamp at, ClusterVersion version) =>
+        version >= ClusterVersion.TaggedFields ? this with { AsOf = at } : this;
 }

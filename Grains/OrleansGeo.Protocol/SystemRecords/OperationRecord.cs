@@ -19,8 +19,8 @@ internal sealed record OperationRecord(
     private const byte WithIndex = 2;
     private const byte WithJob = 3;
 
-    // The obstacle, followed by a record of another format.
-    private const byte WithObstacle = 4;
+    // The version of the fields and the obstacle, followed by a record of another format.
+    private const byte WithNewerFields = 4;
 
     private const byte IndexJobFormat = 1;
 
@@ -61,10 +61,11 @@ internal sealed record OperationRecord(
     public byte[] Encode()
     {
         var writer = new CodecWriter();
-        if (Obstacle is not null && !HasEnded)
+        if ((Obstacle is not null && !HasEnded) || Job?.AsOf is not null)
         {
-            writer.WriteByte(WithObstacle);
-            writer.WriteString(Obstacle);
+            writer.WriteByte(WithNewerFields);
+            writer.WriteFieldVersion((byte)ClusterVersion.TaggedFields);
+            writer.WriteOptional(HasEnded ? null : Obstacle);
         }
 
         writer.WriteByte(Job is not null ? WithJob : Index is not null ? WithIndex : Plain);
@@ -96,9 +97,13 @@ internal sealed record OperationRecord(
     public static OperationRecord Decode(ReadOnlySpan<byte> bytes, HlcTimestamp version)
     {
         var reader = new CodecReader(bytes);
-        var format = reader.ReadVersion("an operation record", WithObstacle);
-        var obstacle = format == WithObstacle ? reader.ReadString() : null;
-        format = obstacle is null ? format : reader.ReadVersion("an operation record", WithJob);
+        var (format, obstacle) = (reader.ReadVersion("an operation record", WithNewerFields), (string?)null);
+        if (format == WithNewerFields)
+        {
+            reader.ReadFieldVersion("an operation record");
+            (obstacle, format) = (reader.ReadOptionalString(), reader.ReadVersion("an operation record", WithJob));
+        }
+
         var (id, database, table) = (reader.ReadString(), reader.ReadString(), reader.ReadOptionalString());
         var state = reader.ReadEnum<OperationState>("operation state");
         var operation = new OperationRecord(id, database, table, state, reader.ReadTimestamp(), reader.ReadOptionalTimestamp())

@@ -9,10 +9,12 @@ namespace OrleansGeo.Protocol;
 internal sealed class EnvelopeCodec
 {
     /// <summary>
-    /// The newest format version. Version 2 adds the trace span of the caller before the body of each request. It is written only for an
-    /// envelope that has a span, so that older nodes can read all others.
+    /// The newest format version. Version 2 adds the trace span of the caller before the body of each request, and version 3 also the
+    /// version of the fields. An envelope has the oldest format that it needs, so that older nodes can read it.
     /// </summary>
-    public const byte FormatVersion = 2;
+    public const byte FormatVersion = 3;
+
+    private const byte WithTraces = 2;
 
     private readonly NodeMessageFormat?[] _byKind = new NodeMessageFormat?[256];
     private readonly Dictionary<Type, NodeMessageFormat> _byType = [];
@@ -59,6 +61,11 @@ internal sealed class EnvelopeCodec
     {
         var version = VersionOf(envelope);
         writer.WriteByte(version);
+        if (version > WithTraces)
+        {
+            writer.WriteFieldVersion(Math.Min((byte)envelope.Version, SinceAttribute.Newest));
+        }
+
         writer.WriteInt32(envelope.From.Value);
         writer.WriteInt32(envelope.To.Value);
         writer.WriteByte((byte)envelope.Lane);
@@ -89,6 +96,11 @@ internal sealed class EnvelopeCodec
     {
         var reader = new CodecReader(source);
         var version = reader.ReadVersion("an envelope", FormatVersion);
+        if (version > WithTraces)
+        {
+            reader.ReadFieldVersion("an envelope");
+        }
+
         var from = new NodeId(reader.ReadInt32());
         var to = new NodeId(reader.ReadInt32());
         var lane = reader.ReadEnum<Lane>("lane");
@@ -122,6 +134,7 @@ internal sealed class EnvelopeCodec
             FromIncarnation = fromIncarnation,
             ToIncarnation = toIncarnation,
             Sequence = sequence,
+            Version = (ClusterVersion)reader.FieldVersion,
             Consensus = consensus,
             Liveness = liveness,
             Messages = messages,
@@ -141,11 +154,16 @@ internal sealed class EnvelopeCodec
 
     private static byte VersionOf(Envelope envelope)
     {
+        if (envelope.Version > ClusterVersion.Initial)
+        {
+            return FormatVersion;
+        }
+
         foreach (var message in envelope.Messages)
         {
             if (message is RangeRequest { Trace: not null })
             {
-                return FormatVersion;
+                return WithTraces;
             }
         }
 

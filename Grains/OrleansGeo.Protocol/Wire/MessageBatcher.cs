@@ -42,7 +42,8 @@ internal sealed class MessageBatcher(NodeId self, Incarnation incarnation, ITran
     public void SendAlone(NodeId to, NodeMessage message, Lane lane = Lane.Liveness) =>
         transport.Send(new() { From = self, To = to, Lane = lane, Messages = [message] });
 
-    public void Flush()
+    /// <summary>Sends the collected messages, with the fields of a cluster version.</summary>
+    public void Flush(ClusterVersion version)
     {
         foreach (var (to, parcel) in _parcels)
         {
@@ -56,6 +57,7 @@ internal sealed class MessageBatcher(NodeId self, Incarnation incarnation, ITran
                     FromIncarnation = incarnation,
                     ToIncarnation = _peers.GetValueOrDefault(to),
                     Sequence = ++parcel.Sent,
+                    Version = version,
                     Consensus = parcel.Consensus,
                     Messages = parcel.Messages,
                 });
@@ -65,7 +67,7 @@ internal sealed class MessageBatcher(NodeId self, Incarnation incarnation, ITran
 
             if (parcel.Bulk.Count > 0)
             {
-                transport.Send(new() { From = self, To = to, Lane = Lane.Bulk, Messages = parcel.Bulk });
+                transport.Send(new() { From = self, To = to, Lane = Lane.Bulk, Version = version, Messages = parcel.Bulk });
                 parcel.Bulk = [];
             }
         }

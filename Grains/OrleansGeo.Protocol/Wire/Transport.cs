@@ -56,6 +56,9 @@ internal sealed class Envelope
     /// <summary>The number of the envelope, for this sender, receiver and lane. It distinguishes a copy from the original.</summary>
     public long Sequence { get; init; }
 
+    /// <summary>The cluster version that the sender knows. Newer fields of the messages are not sent.</summary>
+    internal ClusterVersion Version { get; init; } = ClusterVersion.Initial;
+
     /// <summary>Consensus messages of any number of ranges.</summary>
     public IReadOnlyList<Message> Consensus { get; init; } = [];
 

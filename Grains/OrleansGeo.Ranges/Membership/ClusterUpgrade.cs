@@ -1,8 +1,9 @@
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Raises the cluster version once every node runs a build that reads it, and draws the instance id of a cluster that has none. Runs on the
-/// leader of the system range. A node that is down holds the version back until it returns or is decommissioned.
+/// Raises the cluster version once every node runs a build that reads it, and draws the instance id of a cluster that has none. The leader
+/// of the system range writes both. A node that is down holds the version back until it returns or is decommissioned. Until then every node
+/// asks the others for their builds, so that it can name the older ones.
 /// </summary>
 internal sealed class ClusterUpgrade(Node node)
 {
@@ -15,6 +16,7 @@ internal sealed class ClusterUpgrade(Node node)
 
     // Only the answers to the last query count: an operator may have returned a node to its older build since an earlier one.
     private readonly Dictionary<NodeId, ClusterVersion> _reports = [];
+    private HashSet<NodeId> _upgradedBefore = [];
     private MonoTime _queryAt = MonoTime.Never;
     private bool _isWriting;
 
@@ -22,30 +24,32 @@ internal sealed class ClusterUpgrade(Node node)
     public bool IsDue => (node.System.InstanceId is null || node.System.Version < ClusterVersions.Newest)
         && node.Replicas.TryGetValue(SystemKeys.RangeId, out var system) && system.Leads;
 
+    /// <summary>The names of the nodes that have answered neither of the last two queries with the newest version.</summary>
+    public ImmutableArray<string> OlderNodes() => node.System.Version >= ClusterVersions.Newest ? [] :
+    [
+        .. node.Peers.Where(peer => !ReadsNewest(peer) && !_upgradedBefore.Contains(peer))
+            .Select(peer => node.System.Nodes.GetValueOrDefault(peer)?.Name ?? peer.ToString()),
+    ];
+
     /// <summary>Takes the next step, if there is one.</summary>
     public void Run()
     {
-        if (_isWriting || !IsDue)
+        if (_isWriting)
         {
             return;
         }
 
-        if (node.System.InstanceId is null)
+        if (IsDue && node.System.InstanceId is null)
         {
             _ = WriteAsync(DrawInstanceIdAsync);
         }
-        else if (node.Peers.All(ReadsNewest))
+        else if (node.System.Version < ClusterVersions.Newest && node.Peers.Count > 0 && node.Clock.Mono() >= _queryAt)
+        {
+            Query();
+        }
+        else if (IsDue && node.Peers.All(ReadsNewest))
         {
             _ = WriteAsync(RaiseVersionAsync);
-        }
-        else if (node.Clock.Mono() >= _queryAt)
-        {
-            _queryAt = node.Clock.Mono().AddMicros(QueryMicros);
-            _reports.Clear();
-            foreach (var peer in node.Peers)
-            {
-                Report(peer, isQuery: true);
-            }
         }
     }
 
@@ -60,6 +64,17 @@ internal sealed class ClusterUpgrade(Node node)
 
         _reports[from] = report.Newest;
         Run();
+    }
+
+    private void Query()
+    {
+        _queryAt = node.Clock.Mono().AddMicros(QueryMicros);
+        _upgradedBefore = [.. node.Peers.Where(ReadsNewest)];
+        _reports.Clear();
+        foreach (var peer in node.Peers)
+        {
+            Report(peer, isQuery: true);
+        }
     }
 
     private void Report(NodeId to, bool isQuery) =>

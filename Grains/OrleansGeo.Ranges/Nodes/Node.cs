@@ -257,6 +257,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     public bool IsDraining(NodeId node) => Liveness.Drains(node);
 
+    public ImmutableArray<string> OlderNodes() => Upgrade.OlderNodes();
+
     /// <inheritdoc />
     public bool IsFit(RangeId range, NodeId member) => Health.IsFit(range, member);
 

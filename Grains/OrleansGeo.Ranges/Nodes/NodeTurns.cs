@@ -85,7 +85,7 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
         // Storage may have failed in this turn. Then the node sends nothing more.
         if (!node.IsStopped)
         {
-            node.Messages.Flush();
+            node.Messages.Flush(node.System.Version);
             if (Current.Sync.IsNeeded && !_syncing)
             {
                 _ = SyncAsync(Current.TakeSync(_spareSync));

@@ -1,5 +1,3 @@
-using OrleansGeo.Descriptions;
-
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Plans a backup: checks the request, chooses the moment, and divides the rows into parts. The view must be up to date.</summary>
@@ -57,8 +55,10 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
         }
 
         header = header with { Locations = [.. parts.Select(static part => part.Part.Location).OfType<string>().Distinct()] };
-        var what = OperationText.FormatBackup(source.Database, schema.At, location, name, header.Needs.IsEmpty ? null : spec.Base);
-        return (new(BackupJob.Name, what, BackupJson.Encode(new BackupState(location, header, parts))) { Ranges = parts.Length }, null);
+        var what = $"back up {source.Database} as of {schema.At} to {location}/{name}"
+            + (header.Needs.IsEmpty || spec.Base is null ? "" : $", based on {spec.Base}");
+        JobState job = new(BackupJob.Name, what, BackupJson.Encode(new BackupState(location, header, parts))) { Ranges = parts.Length };
+        return (job.WithMoment(schema.At, core.View.Version), null);
     }
 
     private static GeoError? CheckRegions(BackupSource source, DatabaseSpec database) =>

@@ -28,7 +28,11 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
             view.Nodes.Keys.Count(core.Host.IsLive),
             view.Nodes.Count,
             [.. view.Nodes.Values.Select(node => node.Region).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
-            s_version);
+            s_version)
+        {
+            ClusterVersion = (int)view.Version,
+            OlderNodes = core.Host.OlderNodes(),
+        };
     }
 
     public Listing<NodeInfo> Nodes()
@@ -249,7 +253,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
         {
             var before = scope.Remaining;
             var end = await core.AskAsync(scope, route, operation);
-            if (end.Outcome is not RangeOutcome.Unsuitable refusal || !refusal.IsTemporary())
+            if (end.Outcome is not RangeOutcome.Unsuitable refusal || !refusal.IsTemporary)
             {
                 return end;
             }
@@ -341,6 +345,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
             (placement ?? CheckPlacement()).Difference(range))
         {
             HomeRegion = core.View.TableOf(range.PartitionId)?.Info.HomeOf(range.PartitionId),
+            Owner = OwnerOf(range),
         };
     }
 
@@ -367,10 +372,12 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
 
     internal string NameOf(NodeId node) => core.View.Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
 
-    internal string NameOf(RangeDescriptor range) => range.PartitionId == 0 ? RangeOwner.SystemText
-        : core.View.TableOf(range.PartitionId)?.Info is not { } table ? RangeOwner.FormatDropped(range.PartitionId)
-        : core.View.Dropped.ContainsKey(table.Id) ? RangeOwner.FormatDropped(table.Database, table.Spec.Name)
-        : RangeOwner.FormatTable(table.Database, table.Spec.Name);
+    internal string NameOf(RangeDescriptor range) => OwnerOf(range).Format(range.PartitionId);
+
+    internal RangeOwner OwnerOf(RangeDescriptor range) => range.PartitionId == 0 ? new(RangeOwnerKind.System)
+        : core.View.TableOf(range.PartitionId)?.Info is not { } table ? new(RangeOwnerKind.DroppedTable)
+        : core.View.Dropped.ContainsKey(table.Id) ? new(RangeOwnerKind.DroppedTable, table.Database, table.Spec.Name)
+        : new(RangeOwnerKind.Table, table.Database, table.Spec.Name);
 
     private static string Readable(Key key)
     {

@@ -37,5 +37,6 @@ internal sealed class SurvivalQuery(GatewayServices core, ClusterQueries cluster
         range.Configuration.IsJoint ? core.Availability.FitPlaces(range.Id, range.Configuration.OutgoingVoters) : [])
     {
         IsWitnessLogTruncated = range.IsWitnessLogTruncated,
+        Owner = cluster.OwnerOf(range),
     };
 }

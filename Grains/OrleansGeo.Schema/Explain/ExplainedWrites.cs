@@ -12,11 +12,12 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
     // Generated values are derived from this id. For a plan, any range they fall into is as good as another.
     private static readonly byte[] s_id = new byte[16];
 
-    /// <summary>Plans one write.</summary>
-    public async Task<Planned> WriteAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed)
+    /// <summary>Plans one write; with <paramref name="isNew"/>, as if no row had its key.</summary>
+    public async Task<Planned> WriteAsync(
+        RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed, bool isNew)
     {
-        var planned = await PlanAsync(scope, ranges, table, write, isNamed, LastKnownRows.Bound);
-        if (planned.LacksRow)
+        var planned = await PlanAsync(scope, ranges, table, write, isNamed, isNew ? null : LastKnownRows.Bound);
+        if (planned.LacksRow && !isNew)
         {
             planned = await PlanAsync(scope, ranges, table, write, isNamed, LastKnownRows.Current);
         }
@@ -47,7 +48,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         };
 
     private async Task<Planned> PlanAsync(
-        RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed, ReadBound.Bounded age)
+        RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed, ReadBound.Bounded? age)
     {
         if (table.Spec.Locality is not TableLocality.RegionalByRow)
         {
@@ -110,7 +111,7 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
     }
 
     private async Task<Planned> PlaceAsync(
-        RequestState scope, ExplainedRanges ranges, RegionalByRowRequest request, bool isNamed, ReadBound.Bounded age) =>
+        RequestState scope, ExplainedRanges ranges, RegionalByRowRequest request, bool isNamed, ReadBound.Bounded? age) =>
         Place(scope, ranges, request, await known.FindAsync(scope, [.. request.Rows.SelectMany(static row => row.Places)], age), isNamed);
 
     private Planned Place(

@@ -28,6 +28,7 @@ internal sealed class Explanations(
             ExplainRequest.Read read => ReadAsync(scope, ranges, tables[read.Table.Table], read),
             ExplainRequest.Scan scan => ScanAsync(scope, ranges, tables[scan.Table.Table], scan),
             ExplainRequest.Write write => WriteAsync(scope, ranges, tables[write.Table.Table], write.Writes, isNamed),
+            ExplainRequest.NewRow insert => WriteAsync(scope, ranges, tables[insert.Table.Table], insert.Row, isNamed, isNew: true),
             ExplainRequest.Transact transact => TransactAsync(scope, ranges, tables, transact.Transaction, isNamed),
             _ => throw new InvariantViolationException($"a request of type {request.GetType().Name}"),
         });
@@ -59,17 +60,17 @@ internal sealed class Explanations(
         return ranges.PlanAsync(home, from => writes.TransactAsync(scope, from, request, tables, isNamed || home is not null));
     }
 
-    private Task<Planned> WriteAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed)
+    private Task<Planned> WriteAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed, bool isNew)
     {
         var home = core.Homes.OfWrite(table, write);
-        return ranges.PlanAsync(home, from => writes.WriteAsync(scope, from, table, write, isNamed || home is not null));
+        return ranges.PlanAsync(home, from => writes.WriteAsync(scope, from, table, write, isNamed || home is not null, isNew));
     }
 
     // Each write is a request of its own, and all run at once.
     private async Task<Planned> WriteAsync(
         RequestState scope, ExplainedRanges ranges, TableInfo table, ImmutableArray<RowWrite> all, bool isNamed)
     {
-        var planned = await Task.WhenAll(all.Select(write => WriteAsync(scope, ranges, table, write, isNamed)));
+        var planned = await Task.WhenAll(all.Select(write => WriteAsync(scope, ranges, table, write, isNamed, isNew: false)));
         return Array.Find(planned, static one => one.Work is null) is { Error: { } error }
             ? Planned.Refused(error)
             : new(
@@ -115,6 +116,7 @@ internal sealed class Explanations(
         ExplainRequest.Read read => [read.Table],
         ExplainRequest.Scan scan => [scan.Table],
         ExplainRequest.Write write => [write.Table],
+        ExplainRequest.NewRow insert => [insert.Table],
         ExplainRequest.Transact all => TransactionMapper.TableNames(all.Transaction).Select(table => new TableRef(all.Database, table)),
         _ => [],
     };
@@ -127,6 +129,7 @@ internal sealed class Explanations(
         ExplainRequest.Write { Writes: [var write], Table: var table } =>
             $"{write.Kind.ToString().ToLowerInvariant()} a row of {NameOf(table)}",
         ExplainRequest.Write write => $"write {write.Writes.Length} rows of {NameOf(write.Table)}, each on its own",
+        ExplainRequest.NewRow insert => $"insert a row of {NameOf(insert.Table)}",
         ExplainRequest.Transact { Transaction: var all } =>
             $"a transaction of {all.Reads.Length} reads, {all.Conditions.Length} conditions and {all.Writes.Length} writes",
         _ => string.Empty,

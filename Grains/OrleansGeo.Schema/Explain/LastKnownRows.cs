@@ -18,9 +18,17 @@ internal sealed class LastKnownRows(GatewayServices core, FixedTimestampReads pi
     /// </summary>
     public static ReadBound.Bounded Current { get; } = new(0);
 
-    /// <summary>Returns what is stored under the keys. A key is missing from the result when no replica could answer for it.</summary>
-    public async Task<Dictionary<Key, FoundValue>> FindAsync(RequestState scope, IReadOnlyList<Key> keys, ReadBound.Bounded age)
+    /// <summary>
+    /// Returns what is stored under the keys. A key is missing from the result when no replica could answer for it. Without an age, nothing
+    /// is read, and no key has a row.
+    /// </summary>
+    public async Task<Dictionary<Key, FoundValue>> FindAsync(RequestState scope, IReadOnlyList<Key> keys, ReadBound.Bounded? age)
     {
+        if (age is null)
+        {
+            return keys.Distinct().ToDictionary(static key => key, static key => new FoundValue(key, HlcTimestamp.Zero, null));
+        }
+
         var found = new Dictionary<Key, FoundValue>();
         var (parts, _) = await KeysByRange.ByRangeAsync(core, scope, keys, Enumerable.Range(0, keys.Count));
         if (parts is null || await pins.BoundedAsync(age, parts.ConvertAll(static part => part.Range), scope) is not

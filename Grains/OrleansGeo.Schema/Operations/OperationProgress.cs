@@ -23,6 +23,7 @@ internal sealed class OperationProgress(GatewayServices core)
             {
                 Examined = state.Examined,
                 Failure = state.Failure,
+                AsOf = state.AsOf,
             };
         }
 

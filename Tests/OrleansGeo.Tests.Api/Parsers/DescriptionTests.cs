@@ -1,9 +1,10 @@
 using OrleansGeo.Api.Watching;
+using OrleansGeo.Compatibility;
 using OrleansGeo.Descriptions;
 
 namespace OrleansGeo.Tests.Api.Parsers;
 
-/// <summary>Texts from which the API reads facts. Nodes of earlier versions send the literal texts here, so they never change.</summary>
+/// <summary>The texts in which 0.1.0 sends facts. Its nodes and clients have the literal texts here, so they must not change.</summary>
 public sealed class DescriptionTests
 {
     private const string Version = "1798761600000.00007";
@@ -12,12 +13,12 @@ public sealed class DescriptionTests
     [Fact]
     public void Owners_of_ranges_keep_their_texts()
     {
-        Check("system", RangeOwner.SystemText, new(RangeOwnerKind.System, null, null));
-        Check("system.t", RangeOwner.FormatTable("system", "t"), new(RangeOwnerKind.Table, "system", "t"));
-        Check("dropped table t@7 of d", RangeOwner.FormatDropped("d", "t@7"), new(RangeOwnerKind.DroppedTable, "d", "t@7"));
-        Check("dropped table 7", RangeOwner.FormatDropped(7), new(RangeOwnerKind.DroppedTable, null, null));
+        Check("system", new(RangeOwnerKind.System));
+        Check("system.t", new(RangeOwnerKind.Table, "system", "t"));
+        Check("dropped table t@7 of d", new(RangeOwnerKind.DroppedTable, "d", "t@7"));
+        Check("dropped table 7", new(RangeOwnerKind.DroppedTable));
 
-        static void Check(string text, string written, RangeOwner owner) => Assert.Equal((text, owner), (written, RangeOwner.Parse(text)));
+        static void Check(string text, RangeOwner owner) => Assert.Equal((text, owner), (owner.Format(7), ReleasedTexts.OwnerOf(text)));
     }
 
     [Theory]
@@ -28,17 +29,14 @@ public sealed class DescriptionTests
     [InlineData("dropped table t@7 of d", "t@7 (dropped)")]
     [InlineData("dropped table _restoring-61d9-1 of d", "unfinished table 1 (dropped)")]
     [InlineData("dropped table 7", "a dropped table")]
-    public void The_console_shows_a_short_name_for_each_owner(string text, string shown) => Assert.Equal(shown, Display.Table(text));
+    public void The_console_shows_a_short_name_for_each_owner(string text, string shown) =>
+        Assert.Equal(shown, Display.Table(ReleasedTexts.OwnerOf(text)));
 
-    [Fact]
-    public void Backups_and_copies_keep_their_texts()
-    {
-        Check($"back up d as of {Version} to disk/b", OperationText.FormatBackup("d", s_at, "disk", "b", null));
-        Check($"back up d as of {Version} to disk/b, based on a", OperationText.FormatBackup("d", s_at, "disk", "b", "a"));
-        Check($"copy t@7 as of {Version} to u", OperationText.FormatCopy("t@7", s_at, "u"));
-
-        static void Check(string text, string written) => Assert.Equal((text, s_at), (written, OperationText.FindMoment(text)));
-    }
+    [Theory]
+    [InlineData($"back up d as of {Version} to disk/b")]
+    [InlineData($"back up d as of {Version} to disk/b, based on a")]
+    [InlineData($"copy t@7 as of {Version} to u")]
+    public void Texts_of_backups_and_copies_have_their_moment(string text) => Assert.Equal(s_at, ReleasedTexts.MomentOf(text));
 
     [Theory]
     [InlineData($"copy t as of {Version} to u", "copy t as of 2027-01-01 00:00:00 UTC to u")]
@@ -54,7 +52,7 @@ public sealed class DescriptionTests
         Check("zone a of east", new(LossKind.Zone, "a", "east"));
         Check("region east", new(LossKind.Region, "east"));
 
-        static void Check(string text, SurvivalLoss loss) => Assert.Equal((text, loss), (loss.Format(), SurvivalLoss.Parse(text)));
+        static void Check(string text, SurvivalLoss loss) => Assert.Equal((text, loss), (loss.Format(), ReleasedTexts.LossOf(text)));
     }
 
     [Fact]
@@ -65,14 +63,14 @@ public sealed class DescriptionTests
             static text => UnfinishedTables.Parse(text) is var (operation, position)
                 ? UnfinishedTables.Name(operation, position) : throw new RefusedException("another name"));
         ParserProperty.Holds(
-            "text of a copy", static prng => OperationText.FormatCopy("t", new(prng.NextUInt64()), "u"),
-            static text => OperationText.FormatCopy("t", OperationText.FindMoment(text) ?? throw new RefusedException("no moment"), "u"));
+            "text of a copy", static prng => $"copy t as of {new HlcTimestamp(prng.NextUInt64())} to u",
+            static text => $"copy t as of {ReleasedTexts.MomentOf(text) ?? throw new RefusedException("no moment")} to u");
         ParserProperty.Holds(
             "text of a loss", static prng => $"zone z{prng.Below(100)} of east",
-            static text => SurvivalLoss.Parse(text)?.Format() ?? throw new RefusedException("no loss"));
+            static text => ReleasedTexts.LossOf(text)?.Format() ?? throw new RefusedException("no loss"));
         ParserProperty.Holds(
-            "text of a dropped table", static prng => RangeOwner.FormatDropped("d", $"t@{prng.Below(100)}"),
-            static text => RangeOwner.Parse(text) is (RangeOwnerKind.DroppedTable, { } database, { } table)
-                ? RangeOwner.FormatDropped(database, table) : throw new RefusedException("another owner"));
+            "text of a dropped table", static prng => $"dropped table t@{prng.Below(100)} of d",
+            static text => ReleasedTexts.OwnerOf(text) is (RangeOwnerKind.DroppedTable, not null, not null) owner
+                ? owner.Format(7) : throw new RefusedException("another owner"));
     }
 }

@@ -27,6 +27,29 @@ public sealed class ClusterVersionTests
     }
 
     [Fact]
+    public void Every_node_names_the_nodes_that_hold_the_version_back()
+    {
+        _host.Cluster.Net.Loses = (envelope, message) => message is VersionReport && envelope.To.Value is 3 or 9;
+        OlderBuild.SetVersion(_host, ClusterVersion.Initial);
+        _host.RunFor(2_000);
+
+        // Also between a query and its answers.
+        for (var step = 0; step < 300; step++)
+        {
+            _host.RunFor(20);
+            Assert.All((int[])[1, 2, 4, 8], node => Assert.Equal(["n3", "n9"], _host.NodeOf(new(node)).OlderNodes().ToList()));
+        }
+
+        Assert.Equal("1: n3 n9", Shown());
+        _host.Cluster.Net.Loses = null;
+        _host.RunFor(6_000);
+        Assert.Equal("2: ", Shown());
+
+        string Shown() => _host.Ask(4, static store => store.GetClusterAsync(RequestOptions.Default, default)).Value is { } cluster
+            ? $"{cluster.ClusterVersion}: {string.Join(' ', cluster.OlderNodes)}" : "no answer";
+    }
+
+    [Fact]
     public void A_build_that_does_not_read_the_version_cannot_join()
     {
         var join = new JoinRequest("sim", "n10", ScenarioHost.Home, "a", null, [.. new byte[16]]) { Newest = ClusterVersion.Initial };

@@ -114,6 +114,22 @@ public sealed class ExplainTests
     }
 
     [Fact]
+    public void A_stored_row_that_is_explained_as_new_costs_an_insert()
+    {
+        var people = Create("people", new TableLocality.RegionalByRow("region"), SurvivalGoal.Zone);
+        Ok(_host.Write(1, people, "stored", "v"));
+        Settle(people);
+        var stored = Write(people, WriteKind.Insert, "stored");
+        Assert.NotNull(Explain(stored).Obstacle);
+        var asNew = Explain(new ExplainRequest.NewRow(people, stored.Writes[0]));
+        var insert = Explain(Write(people, WriteKind.Insert, "new"));
+        Assert.Equal((insert.What, insert.Why, null), (asNew.What, asNew.Why, asNew.Obstacle));
+
+        Explanation Explain(ExplainRequest request) =>
+            Ok(_host.Ask(4, store => store.ExplainAsync(request, RequestOptions.Default, default)));
+    }
+
+    [Fact]
     public void A_transaction_costs_its_slowest_read_and_its_slowest_write()
     {
         var (near, wide, far, everywhere) = (

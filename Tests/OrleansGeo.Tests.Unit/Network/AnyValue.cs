@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
+using OrleansGeo.Consensus;
 using OrleansGeo.Protocol;
 using OrleansGeo.Transactions;
 
@@ -28,7 +29,10 @@ public static class AnyValue
         s_depth++;
         try
         {
-            return Simple(type, prng) ?? Composite(type, prng);
+            var value = Simple(type, prng) ?? Composite(type, prng);
+            return value is LivenessMessage { IsReply: false } beat
+                ? beat with { Granted = false, RemainingMicros = 0, IsLowOnSpace = beat.Granted, RequestsPerSecond = beat.RemainingMicros }
+                : value;
         }
         finally
         {
@@ -230,6 +234,10 @@ public static class AnyValue
             case WanPath path:
                 text.AppendLine(string.Join(' ', path.ToList().Select(h => $"{h.From}>{h.To}")));
                 return;
+            case LivenessMessage { IsReply: false } beat:
+                // The golden files name these two fields of a heartbeat like those that a reply has in their place.
+                value = beat with { Granted = beat.IsLowOnSpace, RemainingMicros = beat.RequestsPerSecond };
+                break;
             case ITuple tuple:
                 text.AppendLine("()");
                 for (var i = 0; i < tuple.Length; i++)

@@ -53,8 +53,10 @@ public sealed class PastTableTests
         var leaving = s_leaving with { Becomes = new TableLocality.Regional("west") };
         var bound = s_database with { SuperRegions = [new("w", ["west"])] };
 
-        Assert.Equal("upgrade-needed", GatheringChecks.CheckRecords(leaving, bound, ClusterVersion.Initial)?.Code);
-        Assert.Null(GatheringChecks.CheckRecords(leaving, bound, ClusterVersion.TaggedFields));
-        Assert.Null(GatheringChecks.CheckRecords(leaving, s_database, ClusterVersion.Initial));
+        var refusal = GatheringChecks.CheckRecords(leaving, bound, ClusterVersion.Initial, ["n3", "n9"]);
+        Assert.Equal("upgrade-needed", refusal?.Code);
+        Assert.EndsWith("upgrade or start n3, n9", refusal!.Detail);
+        Assert.Null(GatheringChecks.CheckRecords(leaving, bound, ClusterVersion.TaggedFields, []));
+        Assert.Null(GatheringChecks.CheckRecords(leaving, s_database, ClusterVersion.Initial, ["n3"]));
     }
 }

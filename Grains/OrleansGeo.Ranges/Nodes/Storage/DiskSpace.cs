@@ -90,7 +90,7 @@ internal sealed class DiskSpace(Node node)
         _low.Count == 0 || leader.Id == SystemKeys.RangeId || PlantedBug.Is(BugFillsDisks) || !writes.Any(AddsData)
         || (!_isFull && HasRoom(leader.Descriptor!.Configuration))
             ? null
-            : new RangeOutcome.Overloaded(RangeOutcome.Overloaded.DiskSpace);
+            : RangeOutcome.Overloaded.DiskFull;
 
     /// <summary>
     /// True for a message with log entries or a snapshot that this node has no space for and that the range can do without.

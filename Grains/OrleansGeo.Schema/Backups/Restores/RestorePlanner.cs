@@ -1,5 +1,3 @@
-using OrleansGeo.Descriptions;
-
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
@@ -80,8 +78,13 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions);
         error ??= await AddAsync(
             scope, plan, original, copy.Name, [], (partition, pattern, _) => [pattern with { Original = partition.Id }]);
-        var what = OperationText.FormatCopy(name.Table, schema.At, copy.Name);
-        return error is null ? (plan.Finish(RestoreJob.Copy, what, schema.At) with { Table = name.Table }, null) : (null, error);
+        if (error is not null)
+        {
+            return (null, error);
+        }
+
+        var planned = plan.Finish(RestoreJob.Copy, $"copy {name.Table} as of {schema.At} to {copy.Name}", schema.At);
+        return (planned with { Table = name.Table, Job = planned.Job.WithMoment(schema.At, core.View.Version) }, null);
     }
 
     // A partition without a region was emptied when its table stopped being regional by row.

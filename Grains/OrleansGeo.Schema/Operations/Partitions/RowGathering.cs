@@ -20,7 +20,7 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
     /// <summary>Executes the next step. The ranges of the table must reject requests that use an older record.</summary>
     public async Task<GatheringStep> StepAsync(RequestState scope, TableInfo table, DatabaseSpec database)
     {
-        if (GatheringChecks.CheckRecords(table, database, core.View.Version) is { } impossible)
+        if (GatheringChecks.CheckRecords(table, database, core.View.Version, core.Host.OlderNodes()) is { } impossible)
         {
             return new(Failure: impossible.Detail);
         }

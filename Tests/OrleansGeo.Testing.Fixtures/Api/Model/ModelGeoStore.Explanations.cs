@@ -15,6 +15,7 @@ public sealed partial class ModelGeoStore
                 ExplainRequest.Read read => [read.Table],
                 ExplainRequest.Scan scan => [scan.Table],
                 ExplainRequest.Write write => [write.Table],
+                ExplainRequest.NewRow insert => [insert.Table],
                 ExplainRequest.Transact { Transaction: var steps } all => steps.Reads.Select(static read => read.Table)
                     .Concat(steps.Writes.Select(static write => write.Table)).Distinct().Select(table => new TableRef(all.Database, table)),
                 _ => Array.Empty<TableRef>(),
