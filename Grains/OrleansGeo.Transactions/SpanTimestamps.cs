@@ -52,19 +52,6 @@ internal sealed class SpanTimestamps
         MergeEqualSteps(first, end);
     }
 
-    /// <summary>The steps above zero, in key order.</summary>
-    public IEnumerable<(KeySpan Span, HlcTimestamp At)> Steps()
-    {
-        // The last bound always begins a step of zero, because every raised span has an end.
-        for (var step = 0; step + 1 < _bounds.Count; step++)
-        {
-            if (_values[step] > HlcTimestamp.Zero)
-            {
-                yield return (new(_bounds[step], _bounds[step + 1]), _values[step]);
-            }
-        }
-    }
-
     /// <summary>Makes the function zero everywhere.</summary>
     public void Clear()
     {

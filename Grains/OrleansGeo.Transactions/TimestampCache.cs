@@ -68,15 +68,6 @@ internal sealed class TimestampCache
         ? LowWater
         : HlcTimestamp.Later(LowWater, HlcTimestamp.Later(_young.MaxRead(span), _old.MaxRead(span)));
 
-    /// <summary>Moves the entries for keys from <paramref name="key"/> on into a new cache, for the right half of a split.</summary>
-    public TimestampCache SplitAt(Key key)
-    {
-        var right = new TimestampCache(_entriesMax, _keyBytesMax, LowWater);
-        (_young, right._young) = _young.SplitAt(key);
-        (_old, right._old) = _old.SplitAt(key);
-        return right;
-    }
-
     // A span adds up to two bounds, so reserve two: the entries never exceed the limit. The bytes may exceed it by the keys of one entry.
     private void RotateWhenFull()
     {
@@ -156,32 +147,6 @@ internal sealed class TimestampCache
             _spans.Clear();
             _pointBytes = 0;
             Highest = HlcTimestamp.Zero;
-        }
-
-        public (Generation Left, Generation Right) SplitAt(Key key)
-        {
-            var (left, right) = (new Generation(), new Generation());
-            foreach (var (point, at) in _points)
-            {
-                (point < key ? left : right).Record(point, at);
-            }
-
-            foreach (var (span, at) in _spans.Steps())
-            {
-                var before = new KeySpan(span.Start, span.End < key ? span.End : key);
-                var after = new KeySpan(span.Start > key ? span.Start : key, span.End);
-                if (!before.IsEmpty)
-                {
-                    left.Record(before, at);
-                }
-
-                if (!after.IsEmpty)
-                {
-                    right.Record(after, at);
-                }
-            }
-
-            return (left, right);
         }
     }
 }

@@ -31,28 +31,15 @@ public sealed class TimestampCacheTests
         {
             var chance = new Prng(seed);
             var entriesMax = chance.Below(40) + 4;
-            var caches = new List<(TimestampCache Cache, KeySpan Span)>
-            {
-                (new(entriesMax, chance.Chance(0.5) ? Unbounded : 30, HlcTimestamp.Zero), new(Key.Min, Key.Max)),
-            };
+            var cache = new TimestampCache(entriesMax, chance.Chance(0.5) ? Unbounded : 30, HlcTimestamp.Zero);
             var model = new Model();
             for (var step = 0; step < 300; step++)
             {
-                var (cache, owned) = caches[chance.Below(caches.Count)];
-                RecordOne(chance, cache, model, owned);
-                if (caches.Count < 4 && chance.Chance(0.01) && Draw.Key(chance) is var split && owned.Start < split && split < owned.End)
-                {
-                    caches.Remove((cache, owned));
-                    caches.Add((cache.SplitAt(split), owned with { Start = split }));
-                    caches.Add((cache, owned with { End = split }));
-                }
-
-                var key = Draw.Key(chance);
-                var owner = caches.Single(part => part.Span.Contains(key));
-                Assert.True(owner.Cache.MaxRead(key) >= model.Max(KeySpan.Of(key)), $"seed {seed}, step {step}, key {key}");
-                var span = Draw.Span(chance).Intersect(owner.Span);
-                Assert.True(owner.Cache.MaxRead(span) >= model.Max(span), $"seed {seed}, step {step}, span {span}");
-                Assert.InRange(owner.Cache.Entries, 0, entriesMax);
+                RecordOne(chance, cache, model);
+                var (key, span) = (Draw.Key(chance), Draw.Span(chance));
+                Assert.True(cache.MaxRead(key) >= model.Max(KeySpan.Of(key)), $"seed {seed}, step {step}, key {key}");
+                Assert.True(cache.MaxRead(span) >= model.Max(span), $"seed {seed}, step {step}, span {span}");
+                Assert.InRange(cache.Entries, 0, entriesMax);
             }
         }
     }
@@ -79,7 +66,6 @@ public sealed class TimestampCacheTests
         cache.RaiseLowWater(new(6));
         cache.RaiseLowWater(new(3));
         Assert.Equal((new HlcTimestamp(7), new HlcTimestamp(6)), (cache.MaxRead(new Key([1])), cache.MaxRead(new Key([2]))));
-        Assert.Equal(new HlcTimestamp(6), cache.SplitAt(new([2])).MaxRead(new Key([3])));
     }
 
     [Fact]
@@ -115,11 +101,11 @@ public sealed class TimestampCacheTests
         }
     }
 
-    private static void RecordOne(Prng chance, TimestampCache cache, Model model, KeySpan? within = null)
+    private static void RecordOne(Prng chance, TimestampCache cache, Model model)
     {
         var at = Draw.Timestamp(chance, 1_000);
         var key = Draw.Key(chance);
-        if (chance.Chance(0.6) && within?.Contains(key) != false)
+        if (chance.Chance(0.6))
         {
             cache.Record(key, at);
             model.Reads.Add((KeySpan.Of(key), at));
@@ -127,7 +113,6 @@ public sealed class TimestampCacheTests
         }
 
         var span = Draw.Span(chance);
-        span = within?.Intersect(span) ?? span;
         cache.Record(span, at);
         model.Reads.Add((span, at));
     }
