@@ -26,7 +26,7 @@ internal enum LatchOutcome
 /// <summary>The state of a request for latches.</summary>
 internal enum LatchState
 {
-    /// <summary>Not in a table; the request may be filled and used again.</summary>
+    /// <summary>Not in a table; the request may be filled and acquired.</summary>
     Idle,
 
     /// <summary>Queued after an earlier request.</summary>
@@ -38,14 +38,13 @@ internal enum LatchState
 
 /// <summary>
 /// The keys and spans that one evaluation must latch, all or none. The same object represents the latches once they are granted. It belongs
-/// to one <see cref="LatchTable"/> at a time. An idle request can be cleared and reused, which allocates nothing. A request without keys
-/// only protects the range against splits: it excludes only <see cref="AddWholeRange"/>.
+/// to one <see cref="LatchTable"/> at a time. A request without keys only protects the range against splits: it excludes only
+/// <see cref="AddWholeRange"/>.
 /// </summary>
 internal sealed class LatchRequest
 {
-    private readonly List<LatchSpot> _pool = [];
+    private readonly List<LatchSpot> _points = [];
     private readonly List<LatchSpan> _spans = [];
-    private int _pointCount;
 
     /// <summary>An object with which the caller finds its work again when the request is granted.</summary>
     public object? Tag { get; set; }
@@ -67,7 +66,7 @@ internal sealed class LatchRequest
     /// <summary>True if the request is for the whole range.</summary>
     public bool IsWholeRange { get; private set; }
 
-    internal ReadOnlySpan<LatchSpot> Points => System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_pool)[.._pointCount];
+    internal ReadOnlySpan<LatchSpot> Points => System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_points);
 
     internal ReadOnlySpan<LatchSpan> Spans => System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_spans);
 
@@ -91,14 +90,7 @@ internal sealed class LatchRequest
     public LatchRequest Add(Key key, LatchAccess access)
     {
         Invariant.Holds(State == LatchState.Idle);
-        if (_pointCount == _pool.Count)
-        {
-            _pool.Add(new(this));
-        }
-
-        var spot = _pool[_pointCount++];
-        spot.Key = key;
-        spot.Access = access;
+        _points.Add(new(this, key) { Access = access });
         return this;
     }
 
@@ -125,18 +117,6 @@ internal sealed class LatchRequest
         Invariant.Holds(State == LatchState.Idle);
         IsWholeRange = true;
         return this;
-    }
-
-    /// <summary>Clears an idle request for its next use.</summary>
-    public void Clear()
-    {
-        Invariant.Holds(State == LatchState.Idle);
-        _pointCount = 0;
-        _spans.Clear();
-        IsWholeRange = false;
-        ReadAtOrBelow = null;
-        WriteTimestamp = null;
-        Tag = null;
     }
 
     // Conflicts between two points are not checked here: the queue of each key decides them.

@@ -1,11 +1,11 @@
 namespace OrleansGeo.Transactions;
 
 /// <summary>A request's position in the queue of one key.</summary>
-internal sealed class LatchSpot(LatchRequest request)
+internal sealed class LatchSpot(LatchRequest request, Key key)
 {
     public LatchRequest Request { get; } = request;
 
-    public Key Key { get; set; }
+    public Key Key { get; } = key;
 
     public LatchAccess Access { get; set; }
 

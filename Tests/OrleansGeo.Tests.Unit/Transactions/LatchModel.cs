@@ -11,7 +11,6 @@ internal sealed class LatchModel(Prng chance)
     private const int WaitingMax = 12;
     private readonly LatchTable _table = new(WaitingMax);
     private readonly List<Entry> _entries = [];
-    private readonly Stack<LatchRequest> _idle = [];
 
     public void Step(string where)
     {
@@ -64,7 +63,6 @@ internal sealed class LatchModel(Prng chance)
         if (overloaded)
         {
             _entries.Remove(entry);
-            _idle.Push(entry.Request);
         }
         else
         {
@@ -83,8 +81,6 @@ internal sealed class LatchModel(Prng chance)
         {
             _table.Cancel(entry.Request, granted);
         }
-
-        _idle.Push(entry.Request);
     }
 
     // A request that holds its latches keeps them, because later assignments only remove conflicts.
@@ -98,8 +94,7 @@ internal sealed class LatchModel(Prng chance)
 
     private Entry Random()
     {
-        var request = _idle.TryPop(out var used) ? used : new();
-        request.Clear();
+        var request = new LatchRequest();
         var parts = new List<(KeySpan Span, LatchAccess Access)>();
         request.ReadAtOrBelow = chance.Chance(0.4) ? Draw.Timestamp(chance, 10) : null;
         request.WriteTimestamp = chance.Chance(0.3) ? Draw.Timestamp(chance, 10) : null;
