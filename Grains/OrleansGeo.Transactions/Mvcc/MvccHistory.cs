@@ -1,5 +1,8 @@
 namespace OrleansGeo.Transactions;
 
+/// <summary>One version of one key.</summary>
+internal readonly record struct MvccVersion(Key Key, HlcTimestamp Timestamp, bool IsTombstone, byte[] Bytes);
+
 /// <summary>
 /// Reads one page of the changes between two timestamps. For each changed key it returns the newest version at or below the earlier
 /// timestamp, if there is one, and then the later versions, oldest first. The page can end within a key.

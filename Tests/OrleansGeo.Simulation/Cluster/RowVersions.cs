@@ -130,8 +130,11 @@ internal sealed class RowVersions
         var threshold = VersionThreshold.Load(reader, status.Descriptor.Span);
         var old = (_written.GetValueOrDefault(row) ?? []).Where(version => version.Key <= threshold).ToList();
         var versions = new SortedDictionary<HlcTimestamp, byte[]?>(old.SkipLast(old is [.., { Value: not null }] ? 1 : 0).ToDictionary());
-        foreach (var version in MvccVersions.List(reader, KeySpan.Of(row), HlcTimestamp.Zero, HlcTimestamp.Max, int.MaxValue).Versions)
+        var bounds = MvccKey.VersionsOf(row);
+        using var cursor = reader.OpenCursor(bounds.Start, bounds.End);
+        for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid; cursor.MoveNext())
         {
+            var version = MvccValue.Decode(MvccKey.TimestampOf(cursor.Key), cursor.Value);
             versions[version.Timestamp] = version.IsTombstone ? null : version.Bytes;
         }
 

@@ -139,33 +139,6 @@ public sealed class MvccReaderTests
         Assert.InRange(model.Storage.Seeks + model.Storage.Steps, 1, 40);
     }
 
-    [Fact]
-    public void A_listing_returns_all_versions_of_a_time_span_in_order()
-    {
-        var chance = new Prng(13);
-        for (var round = 0; round < 300; round++)
-        {
-            var model = VersionModel.Random(chance, 50);
-            var (span, after, upTo) = (Draw.Span(chance, 2), Draw.Timestamp(chance, 12), Draw.Timestamp(chance, 12));
-            var listed = new List<MvccVersion>();
-            byte[]? resume = null;
-            do
-            {
-                var page = MvccVersions.List(model.Storage, span, after, upTo, chance.Below(5) + 1, resume);
-                listed.AddRange(page.Versions);
-                resume = page.Resume;
-            }
-            while (resume is not null);
-
-            var expected = model.Versions
-                .Where(v => span.Contains(v.Key) && v.Timestamp > after && v.Timestamp <= upTo)
-                .OrderBy(v => v.Key).ThenByDescending(v => v.Timestamp).ToList();
-            Assert.Equal(expected.Select(Text), listed.Select(Text));
-        }
-    }
-
-    private static string Text(MvccVersion v) => $"{v.Key} {v.Timestamp} {v.IsTombstone} {Convert.ToHexString(v.Bytes)}";
-
     private static long Bytes(IEnumerable<MvccRow> rows) => rows.Sum(row => (long)row.Key.Length + row.Value.Length);
 
     private static void AssertSame(MvccVersion? expected, bool found, MvccValue value)
