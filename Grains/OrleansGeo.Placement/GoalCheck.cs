@@ -15,7 +15,7 @@ internal static class GoalCheck
     public static string? Evaluate(IReadOnlyList<VoterPlace> voters, SurvivalGoal goal)
     {
         var needed = (voters.Count / 2) + 1;
-        var live = Count(voters, static _ => true);
+        var live = voters.Count(static voter => voter.Live);
         if (live < needed)
         {
             return $"{live} of {voters.Count} voters are live and {needed} are needed: {Down(voters)}";
@@ -25,7 +25,7 @@ internal static class GoalCheck
         var fewest = int.MaxValue;
         foreach (var lost in voters)
         {
-            var remaining = Count(voters, voter => !IsSamePlace(voter, lost, goal));
+            var remaining = voters.Count(voter => voter.Live && !IsSamePlace(voter, lost, goal));
             var place = goal == SurvivalGoal.Region ? $"region {lost.Region}" : $"zone {lost.Zone} of {lost.Region}";
             var text = $"the loss of {place} would leave {remaining} of {voters.Count} voters and {needed} are needed";
             if (remaining < needed && (remaining < fewest || (remaining == fewest && string.CompareOrdinal(text, worst) < 0)))
@@ -37,33 +37,13 @@ internal static class GoalCheck
         return worst is null || live == voters.Count ? worst : $"{worst}; {Down(voters)}";
     }
 
-    private static int Count(IReadOnlyList<VoterPlace> voters, Func<VoterPlace, bool> where)
-    {
-        var count = 0;
-        foreach (var voter in voters)
-        {
-            count += voter.Live && where(voter) ? 1 : 0;
-        }
-
-        return count;
-    }
-
     private static bool IsSamePlace(VoterPlace a, VoterPlace b, SurvivalGoal goal) =>
         string.Equals(a.Region, b.Region, StringComparison.Ordinal)
         && (goal == SurvivalGoal.Region || string.Equals(a.Zone, b.Zone, StringComparison.Ordinal));
 
     private static string Down(IReadOnlyList<VoterPlace> voters)
     {
-        var down = new List<NodeId>();
-        foreach (var voter in voters)
-        {
-            if (!voter.Live)
-            {
-                down.Add(voter.Node);
-            }
-        }
-
-        down.Sort();
+        var down = voters.Where(static voter => !voter.Live).Select(static voter => voter.Node).Order().ToList();
         return down.Count == 0 ? "no voter is down" : string.Join(", ", down) + (down.Count == 1 ? " is down" : " are down");
     }
 }

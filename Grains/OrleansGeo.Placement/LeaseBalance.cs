@@ -66,33 +66,24 @@ internal static class LeaseBalance
             }
         }
 
+        var movable = ranges.Where(range => range.Leader == self && range.Heirs.Contains(to));
         return !to.IsSome ? []
-            : Choose(self, to, most / 3, ranges) is { IsEmpty: false } several ? several
-            : ChooseOne(self, to, most * LargeMove, ranges);
+            : Choose(movable, to, most / 3) is { IsEmpty: false } several ? several
+            : ChooseOne(movable, to, most * LargeMove);
     }
 
-    private static ImmutableArray<(RangeId Range, NodeId To)> ChooseOne(
-        NodeId self, NodeId to, double weightMax, IReadOnlyList<WeighedRange> ranges)
-    {
-        WeighedRange? heaviest = null;
-        foreach (var range in ranges)
-        {
-            if (range.Leader == self && range.Heirs.Contains(to) && range.Weight <= weightMax && !(range.Weight <= heaviest?.Weight))
-            {
-                heaviest = range;
-            }
-        }
+    private static ImmutableArray<(RangeId Range, NodeId To)> ChooseOne(IEnumerable<WeighedRange> movable, NodeId to, double weightMax) =>
+    [
+        .. movable.Where(range => range.Weight <= weightMax).OrderByDescending(static range => range.Weight)
+            .Take(1).Select(heaviest => (heaviest.Range, to)),
+    ];
 
-        return heaviest is { } one ? [(one.Range, to)] : [];
-    }
-
-    private static ImmutableArray<(RangeId Range, NodeId To)> Choose(
-        NodeId self, NodeId to, double left, IReadOnlyList<WeighedRange> ranges)
+    private static ImmutableArray<(RangeId Range, NodeId To)> Choose(IEnumerable<WeighedRange> movable, NodeId to, double left)
     {
         var moves = ImmutableArray.CreateBuilder<(RangeId Range, NodeId To)>();
-        foreach (var range in ranges)
+        foreach (var range in movable)
         {
-            if (range.Leader == self && range.Heirs.Contains(to) && range.Weight <= left && moves.Count < MovesMax)
+            if (range.Weight <= left && moves.Count < MovesMax)
             {
                 moves.Add((range.Range, to));
                 left -= range.Weight;

@@ -6,12 +6,12 @@ namespace OrleansGeo.Placement;
 /// </summary>
 internal sealed class RegionRtts
 {
-    private readonly ImmutableSortedDictionary<(string, string), long> _micros;
+    private readonly ImmutableDictionary<(string, string), long> _micros;
 
-    private RegionRtts(ImmutableSortedDictionary<(string, string), long> micros) => _micros = micros;
+    private RegionRtts(ImmutableDictionary<(string, string), long> micros) => _micros = micros;
 
     /// <summary>An instance without measurements.</summary>
-    public static RegionRtts Unknown { get; } = new(ImmutableSortedDictionary.Create<(string, string), long>(PairOrder.Instance));
+    public static RegionRtts Unknown { get; } = new([]);
 
     /// <summary>Adds a measurement. For each pair the lowest one counts, because queueing only adds time.</summary>
     public RegionRtts With(string a, string b, long micros)
@@ -32,15 +32,4 @@ internal sealed class RegionRtts
     }
 
     private static (string, string) Pair(string a, string b) => string.CompareOrdinal(a, b) <= 0 ? (a, b) : (b, a);
-
-    private sealed class PairOrder : IComparer<(string, string)>
-    {
-        public static PairOrder Instance { get; } = new();
-
-        public int Compare((string, string) x, (string, string) y)
-        {
-            var order = string.CompareOrdinal(x.Item1, y.Item1);
-            return order != 0 ? order : string.CompareOrdinal(x.Item2, y.Item2);
-        }
-    }
 }

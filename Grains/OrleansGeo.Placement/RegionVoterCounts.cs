@@ -65,26 +65,19 @@ internal static class RegionVoterCounts
     public static List<string> Others(PlacementRequest request)
     {
         var needs = request.Needs;
-        var others = new List<string>();
-        foreach (var region in needs.Regions)
-        {
-            if (!string.Equals(region, needs.HomeRegion, StringComparison.Ordinal) && !others.Contains(region))
-            {
-                others.Add(region);
-            }
-        }
+        var others = needs.Regions.Where(region => region != needs.HomeRegion).Distinct(StringComparer.Ordinal).ToList();
 
         // With two other regions, both have voters. Prefer the current one with more voters, because it is first in line for the lease.
         var last = others.Count == 2 ? others.Max(other => CurrentRank(request, other)) : int.MaxValue;
-        others.Sort((a, b) =>
-        {
-            var (isCurrentA, isCurrentB) = (CurrentRank(request, a) < last, CurrentRank(request, b) < last);
-            var order = NamedOrder(needs, a).CompareTo(NamedOrder(needs, b));
-            order = order != 0 ? order : Distance(request, a, isCurrentA).CompareTo(Distance(request, b, isCurrentB));
-            order = order != 0 ? order : isCurrentB.CompareTo(isCurrentA);
-            return order != 0 ? order : string.CompareOrdinal(a, b);
-        });
-        return others;
+        return
+        [
+            .. others.OrderBy(region => NamedOrder(needs, region))
+                .ThenBy(region => Distance(request, region, IsCurrent(region)))
+                .ThenByDescending(IsCurrent)
+                .ThenBy(static region => region, StringComparer.Ordinal),
+        ];
+
+        bool IsCurrent(string region) => CurrentRank(request, region) < last;
     }
 
     /// <summary>Preferred regions of the leaseholder: the home, then the named failover regions, then those with most voters.</summary>
@@ -133,18 +126,8 @@ internal static class RegionVoterCounts
         }
     }
 
-    private static string FirstWith(ZoneChoice zones, List<string> regions, int count)
-    {
-        foreach (var region in regions)
-        {
-            if (zones.In(region).Count >= count)
-            {
-                return region;
-            }
-        }
-
-        return regions[0];
-    }
+    private static string FirstWith(ZoneChoice zones, List<string> regions, int count) =>
+        regions.Find(region => zones.In(region).Count >= count) ?? regions[0];
 
     // The distance from the home region, for comparisons only. A region that was chosen before counts as a quarter nearer, and as nearest
     // if it has no measurement. So a choice, once made, is made again.

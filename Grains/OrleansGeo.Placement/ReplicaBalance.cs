@@ -11,45 +11,17 @@ internal static class ReplicaBalance
     public const int DifferenceMin = 4;
 
     /// <summary>True if some node has clearly more replicas than another node of its region that accepts new ones.</summary>
-    public static bool IsUneven(ImmutableArray<PlacementNode> nodes)
-    {
-        foreach (var from in nodes)
-        {
-            foreach (var to in nodes)
-            {
-                if (IsClearlyFuller(from, to))
-                {
-                    return true;
-                }
-            }
-        }
-
-        return false;
-    }
+    public static bool IsUneven(ImmutableArray<PlacementNode> nodes) => nodes.Any(from => nodes.Any(to => IsClearlyFuller(from, to)));
 
     /// <summary>The move of a replica of this range, or null.</summary>
     public static ReplicaMove? MoveOf(RangeId range, ReplicaSet replicas, ImmutableArray<PlacementNode> nodes)
     {
-        PlacementNode? fullest = null;
-        PlacementNode? emptiest = null;
-        foreach (var from in nodes)
-        {
-            if (!replicas.Has(from.Id))
-            {
-                continue;
-            }
-
-            foreach (var to in nodes)
-            {
-                if (!replicas.Has(to.Id) && IsClearlyFuller(from, to) && KeepsZonesApart(from, to, replicas, nodes)
-                    && (fullest is null || from.Replicas - to.Replicas > fullest.Replicas - emptiest!.Replicas))
-                {
-                    (fullest, emptiest) = (from, to);
-                }
-            }
-        }
-
-        if (fullest is null || emptiest is null)
+        var (fullest, emptiest) = nodes.Where(from => replicas.Has(from.Id))
+            .SelectMany(_ => nodes, static (from, to) => (From: from, To: to))
+            .Where(move => !replicas.Has(move.To.Id) && IsClearlyFuller(move.From, move.To)
+                && KeepsZonesApart(move.From, move.To, replicas, nodes))
+            .OrderByDescending(static move => move.From.Replicas - move.To.Replicas).FirstOrDefault();
+        if (fullest is null)
         {
             return null;
         }
@@ -69,19 +41,8 @@ internal static class ReplicaBalance
         from.Keeps && to.TakesNew && from.Replicas - to.Replicas >= Math.Max(DifferenceMin, from.Replicas / 5)
         && string.Equals(from.Region, to.Region, StringComparison.Ordinal);
 
-    private static bool KeepsZonesApart(
-        PlacementNode from, PlacementNode to, ReplicaSet replicas, ImmutableArray<PlacementNode> nodes)
-    {
-        foreach (var node in nodes)
-        {
-            if (node.Id != from.Id && replicas.Voters.Contains(node.Id) && node.SharesZoneWith(to))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
+    private static bool KeepsZonesApart(PlacementNode from, PlacementNode to, ReplicaSet replicas, ImmutableArray<PlacementNode> nodes) =>
+        !nodes.Any(node => node.Id != from.Id && replicas.Voters.Contains(node.Id) && node.SharesZoneWith(to));
 
     // Returns a value from 0 up to 1. A range that was not drawn gets another draw when the counts have changed.
     private static double Draw(RangeId range, PlacementNode from, PlacementNode to)

@@ -52,7 +52,7 @@ internal static class ReplicaPlacement
             return KeepCurrent(request, today, shares, missing);
         }
 
-        var isSmall = CountZones(request.Nodes) < FewestZones;
+        var isSmall = request.Nodes.DistinctBy(static node => (node.Region, node.Zone)).Count() < FewestZones;
         if (request.Today is null && isSmall && voters.Count > 0 && !FallbackVoters.Fill(request, zones, voters, wanted))
         {
             // Two voters stop when either is lost. A single voter stops only when it is lost itself.
@@ -99,33 +99,17 @@ internal static class ReplicaPlacement
         ImmutableArray<PlacementNode> nodes, ReplicaSet? today = null, ImmutableArray<string> preferencesToday = default) =>
         SystemPlacement.Place(nodes, today ?? ReplicaSet.Empty, preferencesToday.IsDefault ? [] : preferencesToday);
 
-    private static int CountZones(ImmutableArray<PlacementNode> nodes)
-    {
-        var zones = new HashSet<(string, string)>();
-        foreach (var node in nodes)
-        {
-            zones.Add((node.Region, node.Zone));
-        }
-
-        return zones.Count;
-    }
-
     // True if the goal is met with the current voters and would not be met with the new ones.
     private static bool IsWeaker(PlacementRequest request, List<PlacementNode> voters, ReplicaSet today) =>
         GoalCheck.Evaluate(Places(request, today.Voters), request.Needs.Goal) is null
         && GoalCheck.Evaluate(Places(request, voters.ConvertAll(static voter => voter.Id)), request.Needs.Goal) is not null;
 
-    private static List<VoterPlace> Places(PlacementRequest request, IEnumerable<NodeId> voters)
-    {
-        var places = new List<VoterPlace>();
-        foreach (var voter in voters)
-        {
-            var node = request.Nodes.FirstOrDefault(node => node.Id == voter);
-            places.Add(new(voter, node?.Region ?? "?", node?.Zone ?? "?", node is not null && node.Status != NodeStatus.Dead));
-        }
-
-        return places;
-    }
+    private static List<VoterPlace> Places(PlacementRequest request, IEnumerable<NodeId> voters) =>
+    [
+        .. voters.Select(voter => request.Nodes.FirstOrDefault(node => node.Id == voter) is { } node
+            ? new VoterPlace(voter, node.Region, node.Zone, Live: node.Status != NodeStatus.Dead)
+            : new VoterPlace(voter, "?", "?", Live: false)),
+    ];
 
     // No node offers a better placement. Keep the current one: nodes that are silent or lost may return.
     private static PlacementResult.Placed KeepCurrent(
@@ -139,17 +123,9 @@ internal static class ReplicaPlacement
 
     private static string Shortage(ImmutableArray<PlacementNode> nodes, string region, int needed, int live)
     {
-        var zones = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var node in nodes)
-        {
-            if (string.Equals(node.Region, region, StringComparison.Ordinal))
-            {
-                zones.Add(node.Zone);
-            }
-        }
-
+        var zones = nodes.Where(node => node.Region == region).DistinctBy(static node => node.Zone).Count();
         var text = $"needs {needed} {(needed == 1 ? "zone" : "zones")} in {region}; has {live}";
-        return zones.Count > live ? $"{text} live of {zones.Count}" : text;
+        return zones > live ? $"{text} live of {zones}" : text;
     }
 
     private static List<NodeId> NonVoters(
@@ -187,19 +163,7 @@ internal static class ReplicaPlacement
 
     // If a whole region is down, place its replica on a node that is down, or keep the existing one. It catches up when the region returns,
     // and no goal depends on it.
-    private static PlacementNode? NodeInDeadRegion(PlacementRequest request, string region)
-    {
-        PlacementNode? best = null;
-        foreach (var node in request.Nodes)
-        {
-            if (string.Equals(node.Region, region, StringComparison.Ordinal)
-                && (request.Today?.Has(node.Id) ?? true)
-                && (best is null || (node.Replicas, node.Id).CompareTo((best.Replicas, best.Id)) < 0))
-            {
-                best = node;
-            }
-        }
-
-        return best;
-    }
+    private static PlacementNode? NodeInDeadRegion(PlacementRequest request, string region) => request.Nodes
+        .Where(node => node.Region == region && (request.Today?.Has(node.Id) ?? true))
+        .MinBy(static node => (node.Replicas, node.Id));
 }

@@ -12,9 +12,6 @@ internal sealed record ReplicaSet(ImmutableArray<NodeId> Voters, ImmutableArray<
     /// <summary>True if the node holds a replica in any role.</summary>
     public bool Has(NodeId node) => Voters.Contains(node) || NonVoters.Contains(node);
 
-    /// <summary>Returns this set with one more non-voter.</summary>
-    public ReplicaSet Follow(NodeId node) => this with { NonVoters = [.. NonVoters.Add(node).Order()] };
-
     /// <summary>Structural equality.</summary>
     public bool Equals(ReplicaSet? other) => other is not null && Voters.AsSpan().SequenceEqual(other.Voters.AsSpan())
         && NonVoters.AsSpan().SequenceEqual(other.NonVoters.AsSpan()) && Witnesses.AsSpan().SequenceEqual(other.Witnesses.AsSpan());

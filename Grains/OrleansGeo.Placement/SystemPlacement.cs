@@ -16,8 +16,7 @@ internal static class SystemPlacement
     public static PlacementResult.Placed Place(
         ImmutableArray<PlacementNode> nodes, ReplicaSet today, ImmutableArray<string> preferencesToday)
     {
-        var all = new List<PlacementNode>(nodes);
-        all.Sort(static (a, b) => a.Id.CompareTo(b.Id));
+        var all = nodes.OrderBy(static node => node.Id).ToList();
         Invariant.Holds(all.Count > 0);
         var kept = all.FindAll(node => node.Keeps && today.Voters.Contains(node.Id));
         var voters = Strongest(all, today, kept);
@@ -28,15 +27,7 @@ internal static class SystemPlacement
             voters = all.FindAll(node => today.Voters.Contains(node.Id));
         }
 
-        var regions = new List<string>();
-        foreach (var voter in voters)
-        {
-            if (!regions.Contains(voter.Region))
-            {
-                regions.Add(voter.Region);
-            }
-        }
-
+        var regions = voters.Select(static voter => voter.Region).Distinct(StringComparer.Ordinal).ToList();
         ImmutableArray<NodeId> ids = isStaying ? today.Voters : [.. voters.ConvertAll(static voter => voter.Id).Order()];
         return new(
             ids,
@@ -71,77 +62,26 @@ internal static class SystemPlacement
         voters.Count);
 
     // Regions with more zones come first, then by name. Each has its best node per zone.
-    private static List<(string Region, List<PlacementNode> Zones)> ByRegion(List<PlacementNode> pool, ReplicaSet today)
-    {
-        var names = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var node in pool)
-        {
-            names.Add(node.Region);
-        }
+    private static List<List<PlacementNode>> ByRegion(List<PlacementNode> pool, ReplicaSet today) =>
+    [
+        .. pool.Select(static node => node.Region).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
+            .Select(new ZoneChoice([.. pool], today, null).In).OrderByDescending(static zones => zones.Count),
+    ];
 
-        var choice = new ZoneChoice([.. pool], today, null);
-        var regions = new List<(string Region, List<PlacementNode> Zones)>();
-        foreach (var name in names)
-        {
-            regions.Add((name, choice.In(name)));
-        }
-
-        regions.Sort((a, b) =>
-            b.Zones.Count != a.Zones.Count ? b.Zones.Count.CompareTo(a.Zones.Count) : string.CompareOrdinal(a.Region, b.Region));
-        return regions;
-    }
-
-    private static List<PlacementNode> OverRegions(List<(string Region, List<PlacementNode> Zones)> regions)
-    {
-        // One voter in each of three regions, then a second voter in regions with another zone, then further regions.
-        var voters = new List<PlacementNode>();
-        for (var i = 0; i < 3; i++)
-        {
-            voters.Add(regions[i].Zones[0]);
-        }
-
-        for (var i = 0; i < 3 && voters.Count < 5; i++)
-        {
-            if (regions[i].Zones.Count > 1)
-            {
-                voters.Add(regions[i].Zones[1]);
-            }
-        }
-
-        for (var i = 3; i < regions.Count && voters.Count < 5; i++)
-        {
-            voters.Add(regions[i].Zones[0]);
-        }
-
-        return TakeOddNumber(voters);
-    }
+    // One voter in each of three regions, then a second voter in regions with another zone, then further regions.
+    private static List<PlacementNode> OverRegions(List<List<PlacementNode>> regions) => TakeOddNumber(
+    [
+        .. regions.Take(3).Select(static zones => zones[0]),
+        .. regions.Take(3).Where(static zones => zones.Count > 1).Select(static zones => zones[1]),
+        .. regions.Skip(3).Select(static zones => zones[0]),
+    ]);
 
     private static List<PlacementNode> OverZones(List<PlacementNode> pool)
     {
-        var voters = new List<PlacementNode>();
-        foreach (var node in pool)
-        {
-            if (!voters.Exists(node.SharesZoneWith))
-            {
-                voters.Add(node);
-            }
-        }
+        var voters = pool.DistinctBy(static node => (node.Region, node.Zone)).ToList();
 
-        if (voters.Count >= 3)
-        {
-            return TakeOddNumber(voters);
-        }
-
-        // There are at most two zones. The range can still survive the loss of a node.
-        foreach (var node in pool)
-        {
-            if (voters.Count < 3 && !voters.Contains(node))
-            {
-                voters.Add(node);
-            }
-        }
-
-        return TakeOddNumber(voters);
+        // With at most two zones, the range can still survive the loss of a node.
+        return TakeOddNumber(voters.Count >= 3 ? voters : [.. voters.Union(pool).Take(3)]);
     }
 
     // An even number of voters survives no more failures than one fewer, and needs a larger quorum.

@@ -19,33 +19,16 @@ internal sealed class ZoneChoice(ImmutableArray<PlacementNode> nodes, ReplicaSet
             return known;
         }
 
-        var chosen = new List<PlacementNode>();
-        foreach (var node in Ranked(region))
-        {
-            if (!chosen.Exists(node.SharesZoneWith) || PlantedBug.Is(BugSharesZone))
-            {
-                chosen.Add(node);
-            }
-        }
-
-        return _byRegion[region] = chosen;
+        var ranked = Ranked(region);
+        return _byRegion[region] = PlantedBug.Is(BugSharesZone) ? ranked : [.. ranked.DistinctBy(static node => node.Zone)];
     }
 
     /// <summary>Every node of a region that can hold a voter, in any zone, best first.</summary>
-    public List<PlacementNode> Ranked(string region)
-    {
-        var ranked = new List<PlacementNode>();
-        foreach (var node in nodes)
-        {
-            if (string.Equals(node.Region, region, StringComparison.Ordinal) && (node.TakesNew || (node.Keeps && today.Has(node.Id))))
-            {
-                ranked.Add(node);
-            }
-        }
-
-        ranked.Sort(Compare);
-        return ranked;
-    }
+    public List<PlacementNode> Ranked(string region) =>
+    [
+        .. nodes.Where(node => node.Region == region && (node.TakesNew || (node.Keeps && today.Has(node.Id))))
+            .OrderBy(node => (RoleOf(node), node.Replicas, node.Id)),
+    ];
 
     /// <summary>
     /// The node for the replica of a region without voters: the one that has the replica, if it keeps it, else the least loaded one. Null
@@ -55,13 +38,6 @@ internal sealed class ZoneChoice(ImmutableArray<PlacementNode> nodes, ReplicaSet
 
     /// <summary>True if the node is a current voter of the range.</summary>
     public bool IsCurrentVoter(PlacementNode node) => today.Voters.Contains(node.Id);
-
-    private int Compare(PlacementNode a, PlacementNode b)
-    {
-        var order = RoleOf(a).CompareTo(RoleOf(b));
-        order = order != 0 ? order : a.Replicas.CompareTo(b.Replicas);
-        return order != 0 ? order : a.Id.CompareTo(b.Id);
-    }
 
     // A requested move counts as if it were already made.
     private int RoleOf(PlacementNode node) =>
