@@ -3,42 +3,13 @@ using System.Text;
 
 namespace OrleansGeo.Primitives;
 
-/// <summary>
-/// Converts times to and from RFC 3339 text, in the proleptic Gregorian calendar. Days are counted as in Howard Hinnant's
-/// "chrono-Compatible Low-Level Date Algorithms": in eras of 400 years that begin in March, so that the leap day is the last day of a year.
-/// </summary>
+/// <summary>Converts times to and from RFC 3339 text, in the proleptic Gregorian calendar.</summary>
 public static class DatumTime
 {
     /// <summary>Describes the expected text, for error messages.</summary>
     public const string Expected = "an RFC 3339 time of the years 1 to 9999 with at most 9 fraction digits, like 2025-03-01T12:30:00.5Z";
 
     private const int SecondsPerDay = 86_400;
-    private const int DaysPerEra = 146_097;
-
-    /// <summary>The number of days from 1970-01-01 to a date; negative before it.</summary>
-    public static long DaysFromCivil(int year, int month, int day)
-    {
-        var y = month <= 2 ? year - 1 : year;
-        var era = Math.DivRem(y >= 0 ? y : y - 399, 400).Quotient;
-        var yearOfEra = y - (era * 400);
-        var dayOfYear = ((153 * (month + (month > 2 ? -3 : 9))) + 2) / 5 + day - 1;
-        var dayOfEra = (yearOfEra * 365) + (yearOfEra / 4) - (yearOfEra / 100) + dayOfYear;
-        return ((long)era * DaysPerEra) + dayOfEra - 719_468;
-    }
-
-    /// <summary>The date that is the given number of days after 1970-01-01.</summary>
-    public static (int Year, int Month, int Day) CivilFromDays(long days)
-    {
-        var z = days + 719_468;
-        var era = (z >= 0 ? z : z - (DaysPerEra - 1)) / DaysPerEra;
-        var dayOfEra = (int)(z - (era * DaysPerEra));
-        var yearOfEra = (dayOfEra - (dayOfEra / 1460) + (dayOfEra / 36_524) - (dayOfEra / 146_096)) / 365;
-        var dayOfYear = dayOfEra - ((365 * yearOfEra) + (yearOfEra / 4) - (yearOfEra / 100));
-        var shifted = ((5 * dayOfYear) + 2) / 153;
-        var day = dayOfYear - (((153 * shifted) + 2) / 5) + 1;
-        var month = shifted < 10 ? shifted + 3 : shifted - 9;
-        return ((int)(yearOfEra + (era * 400)) + (month <= 2 ? 1 : 0), month, day);
-    }
 
     /// <summary>Returns the time in UTC, without trailing zeros in the fraction.</summary>
     public static string Format(long unixSeconds, int nanos) => DateAndTime(unixSeconds, nanos).Append('Z').ToString();
@@ -48,14 +19,8 @@ public static class DatumTime
 
     private static StringBuilder DateAndTime(long unixSeconds, int nanos)
     {
-        var days = Math.DivRem(unixSeconds, SecondsPerDay, out var second);
-        if (second < 0)
-        {
-            days--;
-            second += SecondsPerDay;
-        }
-
-        var (year, month, day) = CivilFromDays(days);
+        var days = Math.DivRem(unixSeconds - Datum.UnixSecondsMin, SecondsPerDay, out var second);
+        var (year, month, day) = DateOnly.FromDayNumber((int)days);
         var text = new StringBuilder(30);
         text.Append(
             CultureInfo.InvariantCulture,
@@ -102,14 +67,14 @@ public static class DatumTime
     /// <summary>Reads a date as year, month and day with hyphens; false for all other text.</summary>
     public static bool TryParseDate(ReadOnlySpan<char> text, out Datum value)
     {
-        var read = TryTakeDate(ref text, out var days) && text.IsEmpty;
-        value = read ? Datum.FromDate(DateOnly.FromDayNumber((int)(days - (Datum.UnixSecondsMin / SecondsPerDay)))) : default;
+        var read = TryTakeDate(ref text, out var date) && text.IsEmpty;
+        value = read ? Datum.FromDate(date) : default;
         return read;
     }
 
-    private static bool TryTakeDate(ref ReadOnlySpan<char> text, out long days)
+    private static bool TryTakeDate(ref ReadOnlySpan<char> text, out DateOnly date)
     {
-        days = 0;
+        date = default;
         if (text.Length < 10 || text[4] != '-' || text[7] != '-'
             || !TryDigits(text[..4], 1, 9999, out var year)
             || !TryDigits(text[5..7], 1, 12, out var month)
@@ -118,7 +83,7 @@ public static class DatumTime
             return false;
         }
 
-        days = DaysFromCivil(year, month, day);
+        date = new(year, month, day);
         text = text[10..];
         return true;
     }
@@ -126,7 +91,7 @@ public static class DatumTime
     private static bool TryTakeDateTime(ref ReadOnlySpan<char> text, out long seconds, out int nanos)
     {
         (seconds, nanos) = (0, 0);
-        if (!TryTakeDate(ref text, out var days)
+        if (!TryTakeDate(ref text, out var date)
             || text is not ['T' or 't' or ' ', _, _, ':', _, _, ':', _, _, ..]
             || !TryDigits(text[1..3], 0, 23, out var hour)
             || !TryDigits(text[4..6], 0, 59, out var minute)
@@ -135,7 +100,7 @@ public static class DatumTime
             return false;
         }
 
-        seconds = (days * SecondsPerDay) + (hour * 3600) + (minute * 60) + second;
+        seconds = Datum.UnixSecondsMin + ((long)date.DayNumber * SecondsPerDay) + (hour * 3600) + (minute * 60) + second;
         text = text[9..];
         return TryTakeNanos(ref text, out nanos);
     }

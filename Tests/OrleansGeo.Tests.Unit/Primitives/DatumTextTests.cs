@@ -156,9 +156,11 @@ public sealed class DatumTextTests
         for (var day = 0; day < 3_652_059; day += day % 100_000 < 3_000 ? 1 : 37)
         {
             var date = first.AddDays(day);
-            var days = day - epoch;
-            Assert.Equal(days, DatumTime.DaysFromCivil(date.Year, date.Month, date.Day));
-            Assert.Equal((date.Year, date.Month, date.Day), DatumTime.CivilFromDays(days));
+            var text = date.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+            var seconds = (day - epoch) * 86_400;
+            Assert.Equal(text, DatumTime.Format(seconds, 0));
+            Assert.True(DatumTime.TryParse(text, out var instant));
+            Assert.Equal((seconds, 0), instant.AsTimestamp());
         }
 
         var chance = new Prng(152);
