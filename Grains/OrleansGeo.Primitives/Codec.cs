@@ -166,13 +166,7 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
     }
 
     /// <summary>Reads eight bytes, big endian.</summary>
-    public ulong ReadFixed64()
-    {
-        Require(8);
-        var value = BinaryPrimitives.ReadUInt64BigEndian(_rest);
-        _rest = _rest[8..];
-        return value;
-    }
+    public ulong ReadFixed64() => BinaryPrimitives.ReadUInt64BigEndian(ReadRaw(8));
 
     /// <summary>Reads a length and as many bytes; returns a view of the source.</summary>
     public ReadOnlySpan<byte> ReadBytes() => ReadRaw(ReadCount());

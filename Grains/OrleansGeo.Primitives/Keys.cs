@@ -23,15 +23,7 @@ public readonly struct Key(byte[] bytes) : IEquatable<Key>, IComparable<Key>
     public int Length => _bytes?.Length ?? 0;
 
     /// <summary>The first key after this one.</summary>
-    public Key Successor
-    {
-        get
-        {
-            var next = new byte[Length + 1];
-            Span.CopyTo(next);
-            return new(next);
-        }
-    }
+    public Key Successor => new([.. Span, 0]);
 
     /// <summary>The first key after every key that begins with this one.</summary>
     public Key PrefixEnd

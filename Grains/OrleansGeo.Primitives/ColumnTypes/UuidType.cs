@@ -11,14 +11,8 @@ internal sealed class UuidType() : ColumnType(DatumType.Uuid)
 
     internal override (byte First, byte Last) KeyTags => (Tag, Tag);
 
-    internal override int Compare(Datum a, Datum b)
-    {
-        Span<byte> left = stackalloc byte[16];
-        Span<byte> right = stackalloc byte[16];
-        a.AsUuid().TryWriteBytes(left, bigEndian: true, out _);
-        b.AsUuid().TryWriteBytes(right, bigEndian: true, out _);
-        return left.SequenceCompareTo(right);
-    }
+    // The order of Guid is that of its bytes in network order.
+    internal override int Compare(Datum a, Datum b) => a.AsUuid().CompareTo(b.AsUuid());
 
     internal override string Format(Datum value) => value.AsUuid().ToString("D");
 
