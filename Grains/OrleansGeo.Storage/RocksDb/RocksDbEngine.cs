@@ -334,16 +334,11 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 
     private static NativeHandle OpenDatabase(string folder, RocksDbOptions options, HandleCount count)
     {
-        using var native = new RocksDbNativeOptions(options, count);
-        byte* error = null;
-        var db = RocksDbNative.Open(native.Handle.Value, folder, &error);
-        var text = RocksDbError.Take(error);
+        var (db, text) = TryOpenDatabase(folder, options, "kLZ4Compression", count);
         if (text is not null && RocksDbError.IsUnknownCompression(text))
         {
-            native.TurnOffCompression();
-            error = null;
-            db = RocksDbNative.Open(native.Handle.Value, folder, &error);
-            text = RocksDbError.Take(error);
+            // The library was built without LZ4.
+            (db, text) = TryOpenDatabase(folder, options, "kNoCompression", count);
         }
 
         return text switch
@@ -354,6 +349,21 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
             _ when RocksDbError.IsCorruption(text) => throw new StorageCorruptException($"The store in {folder} is damaged: {text}"),
             _ => throw new StorageUnavailableException($"The folder {folder} cannot be opened as a store: {text}"),
         };
+    }
+
+    private static (nint Db, string? Error) TryOpenDatabase(string folder, RocksDbOptions options, string compression, HandleCount count)
+    {
+        using var native = new NativeHandle(RocksDbNative.OptionsCreate(), static (_, value) => RocksDbNative.OptionsDestroy(value), count);
+        byte* error = null;
+        RocksDbNative.OptionsFromString(native.Value, options.ToNativeText(compression), native.Value, &error);
+        if (RocksDbError.Take(error) is { } text)
+        {
+            throw new StorageUnavailableException($"This version of RocksDB cannot be used: {text}");
+        }
+
+        RocksDbNative.OptionsParallelism(native.Value, options.BackgroundThreads);
+        var db = RocksDbNative.Open(native.Value, folder, &error);
+        return (db, RocksDbError.Take(error));
     }
 
     private StorageFailedException Fail(string message)

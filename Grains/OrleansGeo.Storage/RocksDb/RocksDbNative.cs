@@ -150,82 +150,9 @@ internal static unsafe partial class RocksDbNative
     [LibraryImport(Library, EntryPoint = "rocksdb_options_destroy")]
     internal static partial void OptionsDestroy(nint options);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_create_if_missing")]
-    internal static partial void OptionsCreateIfMissing(nint options, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_paranoid_checks")]
-    internal static partial void OptionsParanoidChecks(nint options, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_wal_recovery_mode")]
-    internal static partial void OptionsWalRecoveryMode(nint options, int mode);
-
     [LibraryImport(Library, EntryPoint = "rocksdb_options_increase_parallelism")]
     internal static partial void OptionsParallelism(nint options, int threads);
 
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_write_buffer_size")]
-    internal static partial void OptionsWriteBuffer(nint options, nuint bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_write_buffer_number")]
-    internal static partial void OptionsWriteBuffers(nint options, int count);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level_compaction_dynamic_level_bytes")]
-    internal static partial void OptionsDynamicLevels(nint options, byte value);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_compression")]
-    internal static partial void OptionsCompression(nint options, int kind);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_open_files")]
-    internal static partial void OptionsMaxOpenFiles(nint options, int count);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_bytes_per_sync")]
-    internal static partial void OptionsBytesPerSync(nint options, ulong bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_keep_log_file_num")]
-    internal static partial void OptionsKeepInfoLogs(nint options, nuint count);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_log_file_size")]
-    internal static partial void OptionsInfoLogBytes(nint options, nuint bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_info_log_level")]
-    internal static partial void OptionsInfoLogLevel(nint options, int level);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_stats_dump_period_sec")]
-    internal static partial void OptionsStatsDumpSeconds(nint options, uint seconds);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_stats_persist_period_sec")]
-    internal static partial void OptionsStatsPersistSeconds(nint options, uint seconds);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_memtable_prefix_bloom_size_ratio")]
-    internal static partial void OptionsMemtableBloomRatio(nint options, double ratio);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_memtable_whole_key_filtering")]
-    internal static partial void OptionsMemtableWholeKeys(nint options, byte value);
-
     [LibraryImport(Library, EntryPoint = "rocksdb_get_options_from_string", StringMarshalling = StringMarshalling.Utf8)]
     internal static partial void OptionsFromString(nint from, string text, nint to, byte** error);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_block_based_table_factory")]
-    internal static partial void OptionsTable(nint options, nint tableOptions);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_create")]
-    internal static partial nint TableOptionsCreate();
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_destroy")]
-    internal static partial void TableOptionsDestroy(nint options);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_block_cache")]
-    internal static partial void TableBlockCache(nint options, nint cache);
-
-    // The table options take ownership of the policy and free it.
-    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_filter_policy")]
-    internal static partial void TableFilter(nint options, nint filter);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_filterpolicy_create_bloom_full")]
-    internal static partial nint FilterCreateBloom(double bitsPerKey);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_cache_create_lru")]
-    internal static partial nint CacheCreate(nuint bytes);
-
-    [LibraryImport(Library, EntryPoint = "rocksdb_cache_destroy")]
-    internal static partial void CacheDestroy(nint cache);
 }

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace OrleansGeo.Storage.RocksDb;
 
 /// <summary>The settings of a <see cref="RocksDbEngine"/>. The defaults suit a node that shares a small machine.</summary>
@@ -38,74 +40,34 @@ public sealed record RocksDbOptions
 
     /// <summary>The names or paths of the native library to try, in order.</summary>
     public IReadOnlyList<string> LibraryNames { get; init; } = RocksDbLibrary.DefaultNames;
-}
 
-/// <summary>The native options of one database, and the objects to which they refer.</summary>
-internal sealed class RocksDbNativeOptions : IDisposable
-{
-    private const int NoCompression = 0;
-    private const int Lz4Compression = 4;
-    private const int PointInTimeRecovery = 2;
-    private const int WarnLevel = 2;
-    private const double BloomBitsPerKey = 10;
+    /// <summary>Returns the options of RocksDB itself, in the text form of its OPTIONS file.</summary>
+    internal string ToNativeText(string compression) => string.Join(
+        ';',
+        "create_if_missing=true",
+        "paranoid_checks=true",
 
-    private readonly NativeHandle _cache;
-    private readonly NativeHandle _table;
-
-    internal RocksDbNativeOptions(RocksDbOptions options, HandleCount count)
-    {
-        _cache = new(
-            RocksDbNative.CacheCreate((nuint)options.BlockCacheBytes), static (_, value) => RocksDbNative.CacheDestroy(value), count);
-        _table = new(RocksDbNative.TableOptionsCreate(), static (_, value) => RocksDbNative.TableOptionsDestroy(value), count);
-        RocksDbNative.TableBlockCache(_table.Value, _cache.Value);
-        RocksDbNative.TableFilter(_table.Value, RocksDbNative.FilterCreateBloom(BloomBitsPerKey));
-        Handle = new(RocksDbNative.OptionsCreate(), static (_, value) => RocksDbNative.OptionsDestroy(value), count);
-        Fill(Handle.Value, options);
-        RocksDbNative.OptionsTable(Handle.Value, _table.Value);
-    }
-
-    internal NativeHandle Handle { get; }
-
-    /// <summary>Turns compression off, for a library built without LZ4.</summary>
-    internal void TurnOffCompression() => RocksDbNative.OptionsCompression(Handle.Value, NoCompression);
-
-    public void Dispose()
-    {
-        Handle.Dispose();
-        _table.Dispose();
-        _cache.Dispose();
-    }
-
-    private static unsafe void Fill(nint native, RocksDbOptions options)
-    {
         // The write-ahead log also contains all data that is in memory when a database is closed.
-        byte* error = null;
-        RocksDbNative.OptionsFromString(native, "avoid_flush_during_shutdown=true", native, &error);
-        if (RocksDbError.Take(error) is { } text)
-        {
-            throw new StorageUnavailableException($"This version of RocksDB cannot be used: {text}");
-        }
+        "avoid_flush_during_shutdown=true",
 
-        RocksDbNative.OptionsCreateIfMissing(native, 1);
-        RocksDbNative.OptionsParanoidChecks(native, 1);
         // Recovery stops at a torn record and drops everything after it, even in later logs. This is the prefix that the contract promises.
         // Absolute consistency would refuse to open the store after every power failure. SyncedMark checks that no synced batch is dropped
         // this way.
-        RocksDbNative.OptionsWalRecoveryMode(native, PointInTimeRecovery);
-        RocksDbNative.OptionsParallelism(native, options.BackgroundThreads);
+        "wal_recovery_mode=kPointInTimeRecovery",
+
         // The engine closes a full write buffer itself, after syncing its log. RocksDB must not do it earlier.
-        RocksDbNative.OptionsWriteBuffer(native, (nuint)options.WriteBufferBytes * 4);
-        RocksDbNative.OptionsWriteBuffers(native, 3);
-        RocksDbNative.OptionsDynamicLevels(native, 1);
-        RocksDbNative.OptionsCompression(native, Lz4Compression);
-        RocksDbNative.OptionsMaxOpenFiles(native, options.OpenFilesMax);
-        RocksDbNative.OptionsBytesPerSync(native, 1 << 20);
-        RocksDbNative.OptionsKeepInfoLogs(native, 2);
-        RocksDbNative.OptionsInfoLogBytes(native, 1 << 20);
-        RocksDbNative.OptionsInfoLogLevel(native, WarnLevel);
-        RocksDbNative.OptionsStatsDumpSeconds(native, 0);
-        RocksDbNative.OptionsStatsPersistSeconds(native, 0);
-        RocksDbNative.OptionsMemtableBloomRatio(native, 0.02);
-        RocksDbNative.OptionsMemtableWholeKeys(native, 1);
-    }
+        $"write_buffer_size={WriteBufferBytes * 4}",
+        "max_write_buffer_number=3",
+        "memtable_prefix_bloom_size_ratio=0.02",
+        "memtable_whole_key_filtering=true",
+        "level_compaction_dynamic_level_bytes=true",
+        $"compression={compression}",
+        $"block_based_table_factory={{block_cache={{capacity={BlockCacheBytes}}};filter_policy=bloomfilter:10}}",
+        $"max_open_files={OpenFilesMax.ToString(CultureInfo.InvariantCulture)}",
+        "bytes_per_sync=1M",
+        "keep_log_file_num=2",
+        "max_log_file_size=1M",
+        "info_log_level=WARN_LEVEL",
+        "stats_dump_period_sec=0",
+        "stats_persist_period_sec=0");
 }
