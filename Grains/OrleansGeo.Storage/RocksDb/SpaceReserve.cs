@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace OrleansGeo.Storage.RocksDb;
 
 /// <summary>
@@ -10,7 +8,7 @@ namespace OrleansGeo.Storage.RocksDb;
 /// there is no reserve.
 /// </para>
 /// </summary>
-internal sealed partial class SpaceReserve
+internal sealed class SpaceReserve
 {
     private const long StepBytes = 32L << 20;
 
@@ -98,10 +96,7 @@ internal sealed partial class SpaceReserve
     private void Grow(long step)
     {
         using var file = File.OpenHandle(_path, FileMode.OpenOrCreate, FileAccess.ReadWrite);
-        _ = PosixFAllocate((int)file.DangerousGetHandle(), HeldBytes, step);
+        _ = WalSegment.PosixFAllocate(file, HeldBytes, step);
         HeldBytes = RandomAccess.GetLength(file);
     }
-
-    [LibraryImport("libc", EntryPoint = "posix_fallocate")]
-    private static partial int PosixFAllocate(int descriptor, long offset, long bytes);
 }

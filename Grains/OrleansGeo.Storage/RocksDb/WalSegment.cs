@@ -155,24 +155,12 @@ internal sealed partial class WalSegment : IDisposable
             return;
         }
 
-        var added = false;
-        try
+        if (FDataSync(_file) != 0)
         {
-            _file.DangerousAddRef(ref added);
-            if (FDataSync((int)_file.DangerousGetHandle()) != 0)
-            {
-                throw new IOException($"{Path} cannot be synced (error {Marshal.GetLastPInvokeError()})");
-            }
+            throw new IOException($"{Path} cannot be synced (error {Marshal.GetLastPInvokeError()})");
+        }
 
-            _synced?.Invoke(Path);
-        }
-        finally
-        {
-            if (added)
-            {
-                _file.DangerousRelease();
-            }
-        }
+        _synced?.Invoke(Path);
     }
 
     public void Dispose() => _file.Dispose();
@@ -185,7 +173,7 @@ internal sealed partial class WalSegment : IDisposable
             int error;
             do
             {
-                error = PosixFAllocate((int)_file.DangerousGetHandle(), 0, bytes);
+                error = PosixFAllocate(_file, 0, bytes);
             }
             while (error == Interrupted);
 
@@ -237,8 +225,8 @@ internal sealed partial class WalSegment : IDisposable
         Crc32C.Append(Crc32C.Append(uint.MaxValue, record[..4]), record[8..]);
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-    private static partial int FDataSync(int descriptor);
+    private static partial int FDataSync(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
-    private static partial int PosixFAllocate(int descriptor, long offset, long bytes);
+    internal static partial int PosixFAllocate(SafeFileHandle file, long offset, long bytes);
 }
