@@ -163,7 +163,7 @@ public sealed class MemoryDisk
         }
     }
 
-    internal void ThrowIfCorrupt(byte[] key, byte[] value)
+    internal void ThrowIfCorrupt(ReadOnlySpan<byte> key, byte[] value)
     {
         if (_corrupt.Count == 0)
         {
@@ -176,14 +176,6 @@ public sealed class MemoryDisk
             {
                 throw new StorageCorruptException($"The checksum of the pair at {Convert.ToHexStringLower(key)} does not match.");
             }
-        }
-    }
-
-    internal void ThrowIfCorrupt(ReadOnlySpan<byte> key, byte[] value)
-    {
-        if (_corrupt.Count != 0)
-        {
-            ThrowIfCorrupt(key.ToArray(), value);
         }
     }
 

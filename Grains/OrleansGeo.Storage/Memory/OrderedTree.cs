@@ -63,7 +63,7 @@ internal sealed class OrderedTree
         }
 
         var slot = node.LowerBound(key);
-        return slot < node.Count && node.Keys[slot].AsSpan().SequenceEqual(key) ? node.Values![slot] : null;
+        return node.HasKeyAt(slot, key) ? node.Values![slot] : null;
     }
 
     /// <summary>Sets a key. Returns the stored key and its previous value, which is all that an undo needs.</summary>
@@ -192,7 +192,7 @@ internal sealed class OrderedTree
     {
         right = null;
         var slot = leaf.LowerBound(key);
-        if (slot < leaf.Count && leaf.Keys[slot].AsSpan().SequenceEqual(key))
+        if (leaf.HasKeyAt(slot, key))
         {
             change.StoredKey = leaf.Keys[slot];
             change.Previous = leaf.Values![slot];

@@ -60,10 +60,10 @@ internal sealed class TreeNode
         return copy;
     }
 
-    /// <summary>The first slot of a leaf whose key is at or after the given one; <see cref="Count"/> if there is none.</summary>
-    internal int LowerBound(ReadOnlySpan<byte> key)
+    /// <summary>The first slot, from a given one on, whose key is at or after a key; <see cref="Count"/> if there is none.</summary>
+    internal int LowerBound(ReadOnlySpan<byte> key, int from = 0)
     {
-        int low = 0, high = Count;
+        int low = from, high = Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
@@ -83,22 +83,11 @@ internal sealed class TreeNode
     /// <summary>The slot of the child that covers the key, in an inner node.</summary>
     internal int ChildFor(ReadOnlySpan<byte> key)
     {
-        int low = 1, high = Count;
-        while (low < high)
-        {
-            var middle = (low + high) >>> 1;
-            if (Keys[middle].AsSpan().SequenceCompareTo(key) <= 0)
-            {
-                low = middle + 1;
-            }
-            else
-            {
-                high = middle;
-            }
-        }
-
-        return low - 1;
+        var slot = LowerBound(key, from: 1);
+        return HasKeyAt(slot, key) ? slot : slot - 1;
     }
+
+    internal bool HasKeyAt(int slot, ReadOnlySpan<byte> key) => slot < Count && Keys[slot].AsSpan().SequenceEqual(key);
 
     internal void InsertPair(int slot, byte[] key, byte[] value)
     {
