@@ -7,32 +7,23 @@ namespace OrleansGeo.Storage.RocksDb;
 /// next read sorts all range deletes in memory again. A log that is truncated repeatedly from its start makes that quadratic (measured: 29
 /// gets/s after 500 such truncations). So few keys are deleted one by one.
 /// </summary>
-internal sealed unsafe class RangeDeletes
+internal sealed unsafe class RangeDeletes(NativeHandle db, HandleCount count)
 {
     private const int KeysMax = 4096;
 
     // The scan steps over deleted keys that are not compacted yet. Above this number, one range delete is cheaper.
     private const ulong SkippedMax = 16384;
 
-    private readonly NativeHandle _db;
-    private readonly HandleCount _count;
-
-    internal RangeDeletes(NativeHandle db, HandleCount count)
-    {
-        _db = db;
-        _count = count;
-    }
-
     /// <summary>Lists the stored keys from start up to, not including, end; false if there are too many or listing fails.</summary>
     internal bool TryList(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, [NotNullWhen(true)] out List<byte[]>? keys)
     {
-        using var bounds = new NativeBytes(start, end, _count);
+        using var bounds = new NativeBytes(start, end, count);
         using var options = new NativeHandle(
-            RocksDbNative.ReadOptionsCreate(), static (_, value) => RocksDbNative.ReadOptionsDestroy(value), _count, bounds);
+            RocksDbNative.ReadOptionsCreate(), static (_, value) => RocksDbNative.ReadOptionsDestroy(value), count, bounds);
         RocksDbNative.ReadOptionsUpperBound(options.Value, (byte*)bounds.Value + start.Length, (nuint)end.Length);
         RocksDbNative.ReadOptionsMaxSkipped(options.Value, SkippedMax);
         using var iterator = new NativeHandle(
-            RocksDbNative.CreateIterator(_db.Value, options.Value), static (_, value) => RocksDbNative.IteratorDestroy(value), _count, _db);
+            RocksDbNative.CreateIterator(db.Value, options.Value), static (_, value) => RocksDbNative.IteratorDestroy(value), count, db);
         keys = [];
         RocksDbNative.IteratorSeek(iterator.Value, (byte*)bounds.Value, (nuint)start.Length);
         while (RocksDbNative.IteratorValid(iterator.Value) != 0 && keys.Count < KeysMax)

@@ -6,7 +6,7 @@ namespace OrleansGeo.Storage.RocksDb;
 /// Encodes a batch in RocksDB's own format (db/write_batch.cc): a sequence number that the database fills in, a count, then tagged records
 /// with varint lengths. So one native call writes the whole batch, instead of one call per operation.
 /// </summary>
-internal sealed class RocksDbBatchEncoder
+internal sealed class RocksDbBatchEncoder(RangeDeletes ranges)
 {
     private const int HeaderBytes = 12;
     private const int VarintBytesMax = 5;
@@ -14,11 +14,8 @@ internal sealed class RocksDbBatchEncoder
     private const byte TagValue = 0x1;
     private const byte TagRangeDeletion = 0xF;
 
-    private readonly RangeDeletes _ranges;
     private byte[] _buffer = new byte[4096];
     private int _length;
-
-    internal RocksDbBatchEncoder(RangeDeletes ranges) => _ranges = ranges;
 
     /// <summary>The number of operations in the last encoded batch.</summary>
     internal int Count { get; private set; }
@@ -59,7 +56,7 @@ internal sealed class RocksDbBatchEncoder
 
     private void AddRange(WriteBatch batch, WriteBatch.Operation range)
     {
-        if (!_ranges.TryList(range.Key, range.Value, out var keys))
+        if (!ranges.TryList(range.Key, range.Value, out var keys))
         {
             Add(TagRangeDeletion, range.Key);
             Append(range.Value);

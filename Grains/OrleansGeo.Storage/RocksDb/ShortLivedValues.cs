@@ -10,32 +10,24 @@ namespace OrleansGeo.Storage.RocksDb;
 /// <remarks>
 /// It knows every key of the space that RocksDB contains, so it passes on a removal only if RocksDB has something to remove.
 /// </remarks>
-internal sealed class ShortLivedValues
+/// <param name="space">The space of its keys.</param>
+/// <param name="countYoung">Counts values by segment.</param>
+internal sealed class ShortLivedValues(ShortLivedKeySpace space, Action<long, int> countYoung)
 {
-    private readonly ShortLivedKeySpace _space;
-    private readonly Action<long, int> _countYoung;
-    private readonly Dictionary<byte[], ShortLivedValue> _values;
-    private readonly Dictionary<byte[], ShortLivedValue>.AlternateLookup<ReadOnlySpan<byte>> _byKey;
+    private readonly Dictionary<byte[], ShortLivedValue>.AlternateLookup<ReadOnlySpan<byte>> _byKey =
+        new Dictionary<byte[], ShortLivedValue>(ByteArrayComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
     private int _young;
 
-    /// <summary>Creates an empty instance, with a function that counts values by segment.</summary>
-    internal ShortLivedValues(ShortLivedKeySpace space, Action<long, int> countYoung)
-    {
-        (_space, _countYoung) = (space, countYoung);
-        _values = new(ByteArrayComparer.Instance);
-        _byKey = _values.GetAlternateLookup<ReadOnlySpan<byte>>();
-    }
-
     /// <summary>The space of its keys.</summary>
-    internal ShortLivedKeySpace Space => _space;
+    internal ShortLivedKeySpace Space => space;
 
     /// <summary>True if a read of the span from RocksDB may miss a value that is only here.</summary>
-    internal bool MayHold(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => _young > 0 && _space.Overlaps(start, end);
+    internal bool MayHold(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => _young > 0 && space.Overlaps(start, end);
 
     /// <summary>Records that RocksDB contains a value of the key.</summary>
     internal void NoteStored(ReadOnlySpan<byte> key)
     {
-        if (_space.Contains(key))
+        if (space.Contains(key))
         {
             _byKey[key] = new(null, 0, true);
         }
@@ -43,12 +35,12 @@ internal sealed class ShortLivedValues
 
     /// <summary>The value of a key if it is here; null if only RocksDB can have it.</summary>
     internal byte[]? Find(ReadOnlySpan<byte> key) =>
-        _young > 0 && _space.Contains(key) && _byKey.TryGetValue(key, out var found) ? found.Value : null;
+        _young > 0 && space.Contains(key) && _byKey.TryGetValue(key, out var found) ? found.Value : null;
 
     /// <summary>Adds a value that a segment contains; false if the key does not belong to the space.</summary>
     internal bool TakePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long segment)
     {
-        if (!_space.Contains(key))
+        if (!space.Contains(key))
         {
             return false;
         }
@@ -75,17 +67,17 @@ internal sealed class ShortLivedValues
     /// <summary>Removes the values of a span. RocksDB must remove the span as well.</summary>
     internal void DeleteRange(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
-        if (!_space.Overlaps(start, end))
+        if (!space.Overlaps(start, end))
         {
             return;
         }
 
-        foreach (var (key, value) in _values)
+        foreach (var (key, value) in _byKey.Dictionary)
         {
             if (IsWithin(key, start, end))
             {
                 Count(value, -1);
-                _values.Remove(key);
+                _byKey.Dictionary.Remove(key);
             }
         }
     }
@@ -93,7 +85,7 @@ internal sealed class ShortLivedValues
     /// <summary>Moves the values of a span to a batch for RocksDB, and calls back with the segment of each.</summary>
     internal void Move(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, WriteBatch to, Action<long> from)
     {
-        foreach (var (key, value) in _values)
+        foreach (var (key, value) in _byKey.Dictionary)
         {
             if (value.Value is not null && IsWithin(key, start, end))
             {
@@ -106,7 +98,7 @@ internal sealed class ShortLivedValues
     /// <summary>Moves the values of a segment to a batch for RocksDB.</summary>
     internal void Move(long segment, WriteBatch to)
     {
-        foreach (var (key, value) in _values)
+        foreach (var (key, value) in _byKey.Dictionary)
         {
             if (value.Segment == segment)
             {
@@ -120,14 +112,14 @@ internal sealed class ShortLivedValues
     {
         to.Put(key, value.Value);
         Count(value, -1);
-        _values[key] = new(null, 0, true);
+        _byKey.Dictionary[key] = new(null, 0, true);
     }
 
     private void Count(in ShortLivedValue value, int by)
     {
         if (value.Value is not null)
         {
-            _countYoung(value.Segment, by);
+            countYoung(value.Segment, by);
             _young += by;
         }
     }

@@ -13,26 +13,16 @@ namespace OrleansGeo.Storage.RocksDb;
 /// </para>
 /// Only one thread may use it at a time, except for <see cref="Sync"/>.
 /// </summary>
-internal sealed class WriteAheadLog : IDisposable
+internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDisposable
 {
     private const string Extension = ".wal";
 
     private readonly Lock _gate = new();
-    private readonly string _folder;
-    private readonly long _segmentBytes;
-    private readonly Action<string>? _synced;
     private readonly List<WalSegment> _all = [];
     private readonly List<WalSegment> _free = [];
     private readonly List<WalSegment> _used = [];
     private byte[] _buffer = new byte[4096];
     private WalSegment? _active;
-
-    private WriteAheadLog(string folder, RocksDbOptions options)
-    {
-        _folder = folder;
-        _segmentBytes = options.SegmentBytes;
-        _synced = options.Synced;
-    }
 
     /// <summary>The sequence of the last batch.</summary>
     internal long Sequence { get; private set; }
@@ -44,19 +34,7 @@ internal sealed class WriteAheadLog : IDisposable
     internal int UsedCount => _used.Count;
 
     /// <summary>The number of bytes written in these segments.</summary>
-    internal long UsedBytes
-    {
-        get
-        {
-            var bytes = 0L;
-            foreach (var segment in _used)
-            {
-                bytes += segment.Written;
-            }
-
-            return bytes;
-        }
-    }
+    internal long UsedBytes => _used.Sum(static segment => segment.Written);
 
     /// <summary>The segment that is freed next.</summary>
     internal WalSegment Oldest => _used[0];
@@ -100,7 +78,7 @@ internal sealed class WriteAheadLog : IDisposable
         if (_used.Count > 0 && _used[0].Number != _used[^1].OldestNeeded)
         {
             throw new StorageCorruptException(
-                $"The store in {_folder} is damaged: it lost writes that were durable. Segment {_used[^1].OldestNeeded} of the "
+                $"The store in {folder} is damaged: it lost writes that were durable. Segment {_used[^1].OldestNeeded} of the "
                 + $"write-ahead log is missing; {_used[0].Path} is segment {_used[0].Number}.");
         }
 
@@ -110,7 +88,7 @@ internal sealed class WriteAheadLog : IDisposable
             if (i > 0 && segment.FirstSequence != Sequence + 1)
             {
                 throw new StorageCorruptException(
-                    $"The store in {_folder} is damaged: it lost writes that were durable. The write-ahead log ends at batch "
+                    $"The store in {folder} is damaged: it lost writes that were durable. The write-ahead log ends at batch "
                     + $"{Sequence}, but {segment.Path} begins at batch {segment.FirstSequence}.");
             }
 
@@ -225,7 +203,7 @@ internal sealed class WriteAheadLog : IDisposable
 
     private void Begin(long number, long batchBytes)
     {
-        var room = Math.Max(_segmentBytes, WalSegment.HeaderBytes + WalSegment.RecordHeaderBytes + batchBytes);
+        var room = Math.Max(options.SegmentBytes, WalSegment.HeaderBytes + WalSegment.RecordHeaderBytes + batchBytes);
         var segment = TakeFree();
         segment.Begin(number, Sequence + 1, _used.Count > 0 ? _used[0].Number : number, room);
         _used.Add(segment);
@@ -252,10 +230,10 @@ internal sealed class WriteAheadLog : IDisposable
             return oldest;
         }
 
-        var path = Path.Combine(_folder, (_all.Count + 1).ToString("D4", CultureInfo.InvariantCulture) + Extension);
-        var segment = WalSegment.Open(path, _synced);
+        var path = Path.Combine(folder, (_all.Count + 1).ToString("D4", CultureInfo.InvariantCulture) + Extension);
+        var segment = WalSegment.Open(path, options.Synced);
         _all.Add(segment);
-        DurableFolder.SyncEntries(_folder);
+        DurableFolder.SyncEntries(folder);
         return segment;
     }
 

@@ -5,50 +5,38 @@ namespace OrleansGeo.Storage.RocksDb;
 /// memtable, no tombstone and no space in a table. This class only knows the segment of each entry. To read one, the engine first moves all
 /// of them to RocksDB; that happens when a store is opened, and rarely later.
 /// </summary>
-internal sealed class YoungLogs
+/// <param name="space">The keys of the logs.</param>
+/// <param name="highestStored">Finds the highest index of a log in RocksDB.</param>
+/// <param name="countYoung">Counts entries by segment.</param>
+internal sealed class YoungLogs(LogKeySpace space, Func<byte[], ulong?> highestStored, Action<long, int> countYoung)
 {
-    private readonly LogKeySpace _space;
-    private readonly Func<byte[], ulong?> _highestStored;
-    private readonly Action<long, int> _countYoung;
-    private readonly Dictionary<byte[], YoungLog> _logs;
-    private readonly Dictionary<byte[], YoungLog>.AlternateLookup<ReadOnlySpan<byte>> _byName;
-
-    /// <summary>
-    /// Creates an empty instance. The functions find the highest index of a log in RocksDB, and count entries by segment.
-    /// </summary>
-    internal YoungLogs(LogKeySpace space, Func<byte[], ulong?> highestStored, Action<long, int> countYoung)
-    {
-        _space = space;
-        _highestStored = highestStored;
-        _countYoung = countYoung;
-        _logs = new(ByteArrayComparer.Instance);
-        _byName = _logs.GetAlternateLookup<ReadOnlySpan<byte>>();
-    }
+    private readonly Dictionary<byte[], YoungLog>.AlternateLookup<ReadOnlySpan<byte>> _byName =
+        new Dictionary<byte[], YoungLog>(ByteArrayComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
 
     /// <summary>The number of entries that are only in the write-ahead log.</summary>
     internal long Count { get; private set; }
 
     /// <summary>True if a read of the span from RocksDB may miss an entry.</summary>
-    internal bool MayHold(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => Count > 0 && _space.Overlaps(start, end);
+    internal bool MayHold(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => Count > 0 && space.Overlaps(start, end);
 
     /// <summary>True if a read of the key from RocksDB would miss its entry.</summary>
     internal bool Holds(ReadOnlySpan<byte> key) =>
-        Count > 0 && _space.Contains(key)
-        && _byName.TryGetValue(_space.NameOf(key), out var log) && log.SegmentOf(_space.IndexOf(key)) != 0;
+        Count > 0 && space.Contains(key)
+        && _byName.TryGetValue(space.NameOf(key), out var log) && log.SegmentOf(space.IndexOf(key)) != 0;
 
     /// <summary>True if the key is that of a log entry.</summary>
-    internal bool IsLogKey(ReadOnlySpan<byte> key) => _space.Contains(key);
+    internal bool IsLogKey(ReadOnlySpan<byte> key) => space.Contains(key);
 
     /// <summary>Adds an entry that a segment contains; false if RocksDB must store it, like any other key.</summary>
     internal bool TakePut(ReadOnlySpan<byte> key, long segment)
     {
-        if (!_space.Contains(key))
+        if (!space.Contains(key))
         {
             return false;
         }
 
-        var log = LogOf(_space.NameOf(key));
-        var index = _space.IndexOf(key);
+        var log = LogOf(space.NameOf(key));
+        var index = space.IndexOf(key);
         var before = log.SegmentOf(index);
         if (!log.TryPut(index, segment))
         {
@@ -58,11 +46,11 @@ internal sealed class YoungLogs
 
         if (before != 0)
         {
-            _countYoung(before, -1);
+            countYoung(before, -1);
             Count--;
         }
 
-        _countYoung(segment, 1);
+        countYoung(segment, 1);
         Count++;
         return true;
     }
@@ -70,13 +58,13 @@ internal sealed class YoungLogs
     /// <summary>Removes an entry; false if RocksDB must remove the key as well.</summary>
     internal bool TakeDelete(ReadOnlySpan<byte> key)
     {
-        if (!_space.Contains(key))
+        if (!space.Contains(key))
         {
             return false;
         }
 
-        var log = LogOf(_space.NameOf(key));
-        var index = _space.IndexOf(key);
+        var log = LogOf(space.NameOf(key));
+        var index = space.IndexOf(key);
         Forget(log, index);
         return !log.MayBeStored(index);
     }
@@ -89,10 +77,10 @@ internal sealed class YoungLogs
             return;
         }
 
-        foreach (var (name, log) in _logs)
+        foreach (var (name, log) in _byName.Dictionary)
         {
-            if (log.Count == 0 || _space.KeyOf(name, log.Last).AsSpan().SequenceCompareTo(start) < 0
-                || _space.KeyOf(name, log.First).AsSpan().SequenceCompareTo(end) >= 0)
+            if (log.Count == 0 || space.KeyOf(name, log.Last).AsSpan().SequenceCompareTo(start) < 0
+                || space.KeyOf(name, log.First).AsSpan().SequenceCompareTo(end) >= 0)
             {
                 continue;
             }
@@ -101,7 +89,7 @@ internal sealed class YoungLogs
             for (var i = 0; i < count; i++)
             {
                 var index = first + (ulong)i;
-                var key = _space.KeyOf(name, index).AsSpan();
+                var key = space.KeyOf(name, index).AsSpan();
                 if (key.SequenceCompareTo(start) >= 0 && key.SequenceCompareTo(end) < 0)
                 {
                     Forget(log, index);
@@ -115,14 +103,14 @@ internal sealed class YoungLogs
     {
         foreach (var operation in from)
         {
-            if (operation.Kind != WriteKind.Put || !_space.Contains(operation.Key)
-                || !_byName.TryGetValue(_space.NameOf(operation.Key), out var log))
+            if (operation.Kind != WriteKind.Put || !space.Contains(operation.Key)
+                || !_byName.TryGetValue(space.NameOf(operation.Key), out var log))
             {
                 continue;
             }
 
             // An entry written twice in one segment is copied twice; the later one also wins in RocksDB.
-            var index = _space.IndexOf(operation.Key);
+            var index = space.IndexOf(operation.Key);
             if (log.SegmentOf(index) == segment)
             {
                 to.Put(operation.Key, operation.Value);
@@ -133,7 +121,7 @@ internal sealed class YoungLogs
     /// <summary>Removes all entries of a segment, because RocksDB now contains them.</summary>
     internal void ForgetSegment(long segment)
     {
-        foreach (var log in _logs.Values)
+        foreach (var log in _byName.Dictionary.Values)
         {
             var (first, count) = (log.First, log.Count);
             for (var i = 0; i < count; i++)
@@ -154,7 +142,7 @@ internal sealed class YoungLogs
         if (segment != 0)
         {
             log.Remove(index);
-            _countYoung(segment, -1);
+            countYoung(segment, -1);
             Count--;
         }
     }
@@ -164,8 +152,8 @@ internal sealed class YoungLogs
         if (!_byName.TryGetValue(name, out var log))
         {
             var copy = name.ToArray();
-            log = new(_highestStored(copy));
-            _logs.Add(copy, log);
+            log = new(highestStored(copy));
+            _byName.Dictionary.Add(copy, log);
         }
 
         return log;

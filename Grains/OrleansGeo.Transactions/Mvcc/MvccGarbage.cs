@@ -47,42 +47,29 @@ internal static class MvccGarbage
         return new Walk(cursor, threshold, resume).Run(resume?.StorageKey ?? bounds.Start, workMax);
     }
 
-    private sealed class Walk
+    private sealed class Walk(IOrderedCursor cursor, HlcTimestamp threshold, MvccGarbagePoint? resume)
     {
-        private readonly IOrderedCursor _cursor;
-        private readonly HlcTimestamp _threshold;
         private readonly CodecWriter _key = new();
         private readonly CodecWriter _target = new();
         private readonly List<byte[]> _found = [];
-        private bool _covered;
-        private byte[]? _tombstone;
+        private bool _covered = resume?.Covered ?? false;
+        private byte[]? _tombstone = resume?.Tombstone;
         private int _stepsAbove;
         private HlcTimestamp _newest;
 
-        public Walk(IOrderedCursor cursor, HlcTimestamp threshold, MvccGarbagePoint? resume)
-        {
-            _cursor = cursor;
-            _threshold = threshold;
-            _covered = resume?.Covered ?? false;
-            _tombstone = resume?.Tombstone;
-            if (resume is not null)
-            {
-                _key.WriteRaw(MvccKey.PrefixOf(resume.StorageKey));
-            }
-        }
-
         public MvccGarbagePage Run(byte[] start, int workMax)
         {
-            _cursor.SeekAtOrAfter(start);
+            _key.WriteRaw(resume is null ? [] : MvccKey.PrefixOf(resume.StorageKey));
+            cursor.SeekAtOrAfter(start);
             var checkedCount = 0;
-            for (var work = 0; _cursor.IsValid; checkedCount++)
+            for (var work = 0; cursor.IsValid; checkedCount++)
             {
                 if (work >= workMax)
                 {
                     return new(_found, Stop(), checkedCount, _newest);
                 }
 
-                work += 1 + ((_cursor.Key.Length + _cursor.Value.Length) / BytesOfWork);
+                work += 1 + ((cursor.Key.Length + cursor.Value.Length) / BytesOfWork);
                 Run();
             }
 
@@ -94,15 +81,15 @@ internal static class MvccGarbage
         private MvccGarbagePoint Stop()
         {
             EnterKey();
-            return new(_cursor.Key.ToArray(), _covered, _tombstone);
+            return new(cursor.Key.ToArray(), _covered, _tombstone);
         }
 
         private void Run()
         {
             EnterKey();
-            var timestamp = MvccKey.TimestampOf(_cursor.Key);
+            var timestamp = MvccKey.TimestampOf(cursor.Key);
             _newest = HlcTimestamp.Later(_newest, timestamp);
-            if (timestamp > _threshold)
+            if (timestamp > threshold)
             {
                 StepTowardsThreshold();
                 return;
@@ -110,32 +97,32 @@ internal static class MvccGarbage
 
             if (_covered)
             {
-                _found.Add(_cursor.Key.ToArray());
+                _found.Add(cursor.Key.ToArray());
             }
             else
             {
                 _covered = true;
-                _tombstone = MvccValue.IsStoredTombstone(_cursor.Value) ? _cursor.Key.ToArray() : null;
+                _tombstone = MvccValue.IsStoredTombstone(cursor.Value) ? cursor.Key.ToArray() : null;
                 if (_tombstone is not null && PlantedBug.Is(BugTombstoneFirst))
                 {
                     (_covered, _tombstone) = (false, null);
-                    _found.Add(_cursor.Key.ToArray());
+                    _found.Add(cursor.Key.ToArray());
                 }
             }
 
-            _cursor.MoveNext();
+            cursor.MoveNext();
         }
 
         private void EnterKey()
         {
-            if (_cursor.Key.Length == _key.Length + MvccKey.TimestampLength && _cursor.Key.StartsWith(_key.Written))
+            if (cursor.Key.Length == _key.Length + MvccKey.TimestampLength && cursor.Key.StartsWith(_key.Written))
             {
                 return;
             }
 
             LeaveKey();
             _key.Clear();
-            _key.WriteRaw(MvccKey.PrefixOf(_cursor.Key));
+            _key.WriteRaw(MvccKey.PrefixOf(cursor.Key));
         }
 
         private void LeaveKey()
@@ -154,14 +141,14 @@ internal static class MvccGarbage
         {
             if (_stepsAbove++ < StepsBeforeSeek)
             {
-                _cursor.MoveNext();
+                cursor.MoveNext();
                 return;
             }
 
             _target.Clear();
             _target.WriteRaw(_key.Written);
-            _target.WriteFixed64(~_threshold.Value);
-            _cursor.SeekAtOrAfter(_target.Written);
+            _target.WriteFixed64(~threshold.Value);
+            cursor.SeekAtOrAfter(_target.Written);
         }
     }
 }
