@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using OrleansGeo.Ranges;
 using OrleansGeo.Storage;
@@ -13,27 +14,15 @@ namespace OrleansGeo.Hosting;
 /// <param name="rocksDb">Settings of RocksDB; null for the defaults.</param>
 internal sealed class EmbeddedMachines(string? folder, RocksDbOptions? rocksDb = null)
 {
-    private readonly Dictionary<NodeId, MovableClock> _clocks = [];
-    private readonly Dictionary<NodeId, MemoryDisk> _disks = [];
+    private readonly ConcurrentDictionary<NodeId, MovableClock> _clocks = [];
+    private readonly ConcurrentDictionary<NodeId, MemoryDisk> _disks = [];
     private readonly Dictionary<NodeId, IStorageEngine> _open = [];
     private readonly Prng _prng = new(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
     private readonly Lock _lock = new();
 
-    public TimeProvider TimeOf(NodeId node)
-    {
-        lock (_lock)
-        {
-            return ClockOf(node);
-        }
-    }
+    public TimeProvider TimeOf(NodeId node) => ClockOf(node);
 
-    public void JumpClock(NodeId node, TimeSpan by)
-    {
-        lock (_lock)
-        {
-            ClockOf(node).Jump(by);
-        }
-    }
+    public void JumpClock(NodeId node, TimeSpan by) => ClockOf(node).Jump(by);
 
     /// <summary>Opens the existing storage of a node.</summary>
     public IStorageEngine OpenStorage(NodeId node)
@@ -86,25 +75,9 @@ internal sealed class EmbeddedMachines(string? folder, RocksDbOptions? rocksDb =
         }
     }
 
-    private MovableClock ClockOf(NodeId node)
-    {
-        if (!_clocks.TryGetValue(node, out var clock))
-        {
-            _clocks[node] = clock = new();
-        }
+    private MovableClock ClockOf(NodeId node) => _clocks.GetOrAdd(node, static _ => new());
 
-        return clock;
-    }
-
-    private MemoryDisk DiskOf(NodeId node)
-    {
-        if (!_disks.TryGetValue(node, out var disk))
-        {
-            _disks[node] = disk = new();
-        }
-
-        return disk;
-    }
+    private MemoryDisk DiskOf(NodeId node) => _disks.GetOrAdd(node, static _ => new());
 
     // Tests can set the wall clock wrong. Elapsed time and timers are those of the machine.
     private sealed class MovableClock : TimeProvider

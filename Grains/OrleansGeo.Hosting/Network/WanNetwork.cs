@@ -227,18 +227,8 @@ public sealed class WanNetwork
         return pipe;
     }
 
-    private sealed class WanRoute(WanNode from, WanNode to, bool crossesRegions, long oneWayMicros, WanPipe? pipe)
+    private sealed record WanRoute(WanNode From, WanNode To, bool CrossesRegions, long OneWayMicros, WanPipe? Pipe)
     {
-        public WanNode From { get; } = from;
-
-        public WanNode To { get; } = to;
-
-        public bool CrossesRegions { get; } = crossesRegions;
-
-        public long OneWayMicros { get; } = oneWayMicros;
-
-        public WanPipe? Pipe { get; } = pipe;
-
         public MonoTime[] Last { get; } = [MonoTime.Never, MonoTime.Never, MonoTime.Never, MonoTime.Never];
 
         public int Version { get; set; }

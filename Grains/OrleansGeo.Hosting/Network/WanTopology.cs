@@ -47,18 +47,8 @@ public sealed record WanTopology(ImmutableArray<WanNode> Nodes, ImmutableArray<W
         JitterFraction = 0.02,
     };
 
-    public WanLink? LinkBetween(string one, string other)
-    {
-        foreach (var link in Links)
-        {
-            if ((link.A == one && link.B == other) || (link.A == other && link.B == one))
-            {
-                return link;
-            }
-        }
-
-        return null;
-    }
+    public WanLink? LinkBetween(string one, string other) =>
+        Links.FirstOrDefault(link => (link.A == one && link.B == other) || (link.A == other && link.B == one));
 
     /// <summary>Returns the round-trip time between two nodes in milliseconds; 0 from a node to itself.</summary>
     public double RttMsBetween(WanNode one, WanNode other)

@@ -104,11 +104,4 @@ internal sealed unsafe partial class PollSleeper : PreciseSleeper
         public short Events;
         public short Returned;
     }
-
-    [StructLayout(LayoutKind.Sequential)]
-    private struct TimeSpec
-    {
-        public long Seconds;
-        public long Nanos;
-    }
 }

@@ -32,18 +32,6 @@ internal sealed class PreciseTimers : IDisposable
 #pragma warning restore RS0030
     }
 
-    /// <summary>The number of callbacks that are not due yet.</summary>
-    public int Pending
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _pending.Count;
-            }
-        }
-    }
-
     /// <summary>Now, in microseconds of the provider's timestamps.</summary>
     public long NowMicros => (long)((Int128)_time.GetTimestamp() * 1000 / _ticksPerMilli);
 
