@@ -25,36 +25,22 @@ internal static class SiloProcess
             await app.RunAsync();
             return Environment.ExitCode;
         }
-        catch (NodeRefusedException refused)
-        {
-            await Console.Error.WriteLineAsync(ExitCodes.LinesOf(refused));
-            return ExitCodes.Usage;
-        }
-        catch (MembershipUnavailableException none)
-        {
-            await Console.Error.WriteLineAsync($"geo-silo: {none.Message} For a new cluster, prepare the databases with 'geo-silo init'.");
-            return ExitCodes.Failed;
-        }
-        catch (Exception failure) when (failure.GetBaseException() is JoinRefusedException refused)
-        {
-            await Console.Error.WriteLineAsync($"geo-silo: The cluster rejected this node: {refused.Message}.");
-            return ExitCodes.Usage;
-        }
-        catch (Exception failure) when (failure.GetBaseException() is UnusableFileException unusable)
-        {
-            await Console.Error.WriteLineAsync($"geo-silo: {unusable.Message}");
-            return ExitCodes.Usage;
-        }
-        catch (Exception failure) when (failure.GetBaseException() is StorageFailedException storage)
-        {
-            // For example, the disk has no space left.
-            await Console.Error.WriteLineAsync($"geo-silo: {storage.Message}");
-            return ExitCodes.Failed;
-        }
         catch (Exception failure)
         {
-            await Console.Error.WriteLineAsync($"geo-silo: the node could not run: {failure.GetBaseException().Message}\n{failure}");
-            return ExitCodes.Failed;
+            var (code, message) = (failure, failure.GetBaseException()) switch
+            {
+                (NodeRefusedException refused, _) => (ExitCodes.Usage, ExitCodes.LinesOf(refused)),
+                (MembershipUnavailableException none, _) =>
+                    (ExitCodes.Failed, $"geo-silo: {none.Message} For a new cluster, prepare the databases with 'geo-silo init'."),
+                (_, JoinRefusedException refused) => (ExitCodes.Usage, $"geo-silo: The cluster rejected this node: {refused.Message}."),
+                (_, UnusableFileException unusable) => (ExitCodes.Usage, $"geo-silo: {unusable.Message}"),
+
+                // For example, the disk has no space left.
+                (_, StorageFailedException storage) => (ExitCodes.Failed, $"geo-silo: {storage.Message}"),
+                (_, var cause) => (ExitCodes.Failed, $"geo-silo: the node could not run: {cause.Message}\n{failure}"),
+            };
+            await Console.Error.WriteLineAsync(message);
+            return code;
         }
     }
 
