@@ -6,7 +6,7 @@ using YamlDotNet.RepresentationModel;
 namespace OrleansGeo.Silo.Deploy;
 
 /// <summary>Reads and checks the description of a cluster.</summary>
-internal sealed partial class DescriptionReader
+internal sealed class DescriptionReader
 {
     // Kubernetes adds 11 characters to the name of a StatefulSet for a label, which may have 63.
     private const int SuffixCharsMax = 63 - 11 - 9;
@@ -15,17 +15,19 @@ internal sealed partial class DescriptionReader
 
     private static readonly string[] s_nodeFields = ["nodes", "cpu", "memory", "storage", "storageClass"];
 
-    private static readonly ValueRule s_label = new("lower-case letters, digits and '-'", static text => Label().IsMatch(text));
-    private static readonly ValueRule s_host = new("a host name such as geo.example", static text => Host().IsMatch(text));
-    private static readonly ValueRule s_name = new("letters, digits, '_' and '-'", static text => Name().IsMatch(text));
-    private static readonly ValueRule s_size = new("a size in Gi or Ti, such as 100Gi", static text => Size().IsMatch(text));
-    private static readonly ValueRule s_memory = new("a size of at least 2Gi", static text => Size().IsMatch(text) && text != "1Gi");
-    private static readonly ValueRule s_cpu = new("a number of CPUs such as 2 or 500m", static text => Cpu().IsMatch(text));
+    private static readonly ValueRule s_label = Matching("lower-case letters, digits and '-'", "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\\z");
+    private static readonly ValueRule s_host = Matching(
+        "a host name such as geo.example", "^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?\\z");
+    private static readonly ValueRule s_name = Matching("letters, digits, '_' and '-'", "^[A-Za-z_][A-Za-z0-9_-]{0,62}\\z");
+    private static readonly ValueRule s_size = Matching("a size in Gi or Ti, such as 100Gi", "^[1-9][0-9]{0,5}[GT]i\\z");
+    private static readonly ValueRule s_memory = new("a size of at least 2Gi", static text => s_size.IsValid(text) && text != "1Gi");
+    private static readonly ValueRule s_cpu = Matching("a number of CPUs such as 2 or 500m", "^[1-9][0-9]{0,4}m?\\z");
     private static readonly ValueRule s_nodes = new($"a number from 1 to {NodesMax}", static text => IsNumber(text, NodesMax));
     private static readonly ValueRule s_port = new("a port from 1 to 65535", static text => IsNumber(text, IPEndPoint.MaxPort));
 
-    private static readonly ValueRule s_image = new(
-        "an image with a version or digest, such as registry.example/orleansgeo:0.1.0", static text => Image().IsMatch(text));
+    private static readonly ValueRule s_image = Matching(
+        "an image with a version or digest, such as registry.example/orleansgeo:0.1.0",
+        "^[a-z0-9][a-zA-Z0-9./_:-]*(:(?!latest\\z)[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}|@sha256:[0-9a-f]{64})\\z");
 
     private static readonly ValueRule s_pods = new(
         "the address range of the region's pods, such as 10.1.0.0/16, or a list of ranges", static text => IPNetwork.TryParse(text, out _));
@@ -33,15 +35,15 @@ internal sealed partial class DescriptionReader
     private static readonly ValueRule s_authority = new(
         "the path of a file with a certificate in PEM", static text => !string.IsNullOrWhiteSpace(text));
 
-    private static readonly ValueRule s_endpoint = new(
-        "a URL without a path, such as https://s3.example",
-        static text => Endpoint().IsMatch(text) && Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Port > 0);
+    private static readonly ValueRule s_endpoint = Matching(
+        "a URL without a path, such as https://s3.example", "^https?://[A-Za-z0-9.-]{1,253}(:[0-9]{1,5})?/?\\z",
+        static text => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Port > 0);
 
-    private static readonly ValueRule s_bucket = new(
-        "3 to 63 lower-case letters, digits, '.' and '-'", static text => Bucket().IsMatch(text) && !text.Contains(".."));
+    private static readonly ValueRule s_bucket = Matching(
+        "3 to 63 lower-case letters, digits, '.' and '-'", "^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]\\z", static text => !text.Contains(".."));
 
-    private static readonly ValueRule s_prefix = new(
-        "a folder such as backups/geo, with letters, digits, '_' and '-'", static text => Prefix().IsMatch(text));
+    private static readonly ValueRule s_prefix = Matching(
+        "a folder such as backups/geo, with letters, digits, '_' and '-'", "^[A-Za-z0-9_-][A-Za-z0-9_/-]{0,255}\\z");
 
     private readonly Dictionary<string, BackupDescription> _backups = new(StringComparer.Ordinal);
     private readonly string _folder;
@@ -204,33 +206,9 @@ internal sealed partial class DescriptionReader
         }
     }
 
+    private static ValueRule Matching(string accepted, string pattern, Func<string, bool>? also = null) =>
+        new(accepted, text => Regex.IsMatch(text, pattern) && (also is null || also(text)));
+
     private static bool IsNumber(string text, int most) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= most;
-
-    [GeneratedRegex("^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\\z")]
-    private static partial Regex Label();
-
-    [GeneratedRegex("^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?\\z")]
-    private static partial Regex Host();
-
-    [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_-]{0,62}\\z")]
-    private static partial Regex Name();
-
-    [GeneratedRegex("^https?://[A-Za-z0-9.-]{1,253}(:[0-9]{1,5})?/?\\z")]
-    private static partial Regex Endpoint();
-
-    [GeneratedRegex("^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]\\z")]
-    private static partial Regex Bucket();
-
-    [GeneratedRegex("^[A-Za-z0-9_-][A-Za-z0-9_/-]{0,255}\\z")]
-    private static partial Regex Prefix();
-
-    [GeneratedRegex("^[1-9][0-9]{0,5}[GT]i\\z")]
-    private static partial Regex Size();
-
-    [GeneratedRegex("^[1-9][0-9]{0,4}m?\\z")]
-    private static partial Regex Cpu();
-
-    [GeneratedRegex("^[a-z0-9][a-zA-Z0-9./_:-]*(:(?!latest\\z)[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}|@sha256:[0-9a-f]{64})\\z")]
-    private static partial Regex Image();
 }
