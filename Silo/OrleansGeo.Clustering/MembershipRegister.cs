@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using OrleansGeo.Membership;
@@ -84,12 +83,7 @@ public sealed partial class MembershipRegister : IAsyncDisposable
     }
 
     // The seed must be truly random: two instances of a proposer with the same identity could mistake each other's ballots for their own.
-    private static ulong RandomSeed()
-    {
-        Span<byte> seed = stackalloc byte[sizeof(ulong)];
-        RandomNumberGenerator.Fill(seed);
-        return BinaryPrimitives.ReadUInt64LittleEndian(seed);
-    }
+    private static ulong RandomSeed() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
     private static MembershipTable TableOf(TableOutcome read) => read is TableOutcome.Done done ? done.Table : throw Failed(read);
 

@@ -26,11 +26,7 @@ public static class RegisterSeats
         Func<ImmutableArray<AcceptorIdentity>, IReadOnlyList<AcceptorReply?>, SeatingPlan> plan,
         CancellationToken cancellation)
     {
-        var replies = new List<AcceptorReply?>();
-        foreach (var reply in acceptors.Select(acceptor => Inspect(acceptor, 0, cancellation)).ToList())
-        {
-            replies.Add(await reply);
-        }
+        var replies = await Task.WhenAll(acceptors.Select(acceptor => Inspect(acceptor, 0, cancellation)));
 
         // An acceptor that lost writes may not have been detected yet. Inspect it again with the highest count that the others know.
         for (var i = 0; i < acceptors.Length; i++)

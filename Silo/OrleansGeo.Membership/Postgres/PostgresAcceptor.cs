@@ -1,5 +1,4 @@
 using Npgsql;
-using NpgsqlTypes;
 
 namespace OrleansGeo.Membership;
 
@@ -11,7 +10,6 @@ namespace OrleansGeo.Membership;
 public sealed class PostgresAcceptor : IAcceptor, IAsyncDisposable
 {
     private const int RunningMax = 16;
-    private const string UndefinedTable = "42P01";
     private const int SchemaTimeoutSeconds = 30;
 
     private readonly string _settings;
@@ -127,7 +125,7 @@ public sealed class PostgresAcceptor : IAcceptor, IAsyncDisposable
 
             return refused;
         }
-        catch (PostgresException missing) when (missing.SqlState == UndefinedTable)
+        catch (PostgresException missing) when (missing.SqlState == PostgresErrorCodes.UndefinedTable)
         {
             return Unseated();
         }
@@ -178,21 +176,11 @@ public sealed class PostgresAcceptor : IAcceptor, IAsyncDisposable
         var command = new NpgsqlCommand(text, connection);
         foreach (var value in values)
         {
-            command.Parameters.Add(value switch
-            {
-                string one => Typed(one, NpgsqlDbType.Text),
-                long one => Typed(one, NpgsqlDbType.Bigint),
-                byte[] one => Typed(one, NpgsqlDbType.Bytea),
-                string[] many => Typed(many, NpgsqlDbType.Array | NpgsqlDbType.Text),
-                long[] many => Typed(many, NpgsqlDbType.Array | NpgsqlDbType.Bigint),
-                _ => throw new ArgumentException($"no database type for {value.GetType()}", nameof(values)),
-            });
+            command.Parameters.AddWithValue(value);
         }
 
         return command;
     }
-
-    private static NpgsqlParameter<T> Typed<T>(T value, NpgsqlDbType type) => new() { TypedValue = value, NpgsqlDbType = type };
 
     private async Task<(bool IsDone, Row? Row)> Query(NpgsqlCommand command)
     {

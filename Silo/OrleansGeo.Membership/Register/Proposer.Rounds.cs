@@ -217,23 +217,20 @@ public sealed partial class Proposer
 
     private void SendPrepare(int i)
     {
-        Send(i, new AcceptorRequest.Prepare(_known[i], _ballot, [.. _known]), SlotState.Asked);
+        Send(i, new AcceptorRequest.Prepare(_known[i], _ballot, [.. _known]));
         _slots[i].IsPreparing = true;
     }
 
     private void SendAccept(int i, long writesAtPromise)
     {
-        Send(
-            i,
-            new AcceptorRequest.Accept(_known[i], _ballot, _ballot.Next, writesAtPromise, _proposed, [.. _known]),
-            SlotState.Asked);
+        Send(i, new AcceptorRequest.Accept(_known[i], _ballot, _ballot.Next, writesAtPromise, _proposed, [.. _known]));
         _slots[i].IsPreparing = false;
         _slots[i].ExpectedWrites = writesAtPromise;
     }
 
-    private void Send(int i, AcceptorRequest request, SlotState state)
+    private void Send(int i, AcceptorRequest request)
     {
-        _slots[i].State = state;
+        _slots[i].State = SlotState.Asked;
         _slots[i].Report = null;
         _slots[i].Token = ++_lastToken;
         _effects.Add(new RegisterEffect.Send(i, _lastToken, request));

@@ -93,7 +93,7 @@ public sealed partial class Proposer
         _phase = Phase.Reading;
         for (var i = 0; i < _slots.Length; i++)
         {
-            Send(i, new AcceptorRequest.Inspect(_known[i]), SlotState.Asked);
+            Send(i, new AcceptorRequest.Inspect(_known[i]));
         }
 
         return Take();
@@ -240,11 +240,6 @@ public sealed partial class Proposer
 
     private RegisterEffect[] Take()
     {
-        if (_effects.Count == 0)
-        {
-            return [];
-        }
-
         RegisterEffect[] taken = [.. _effects];
         _effects.Clear();
         return taken;

@@ -84,12 +84,7 @@ public sealed record MembershipTable(int Version, ImmutableSortedDictionary<stri
         var writer = new CodecWriter(256 + (Rows.Count * 160));
         writer.WriteByte(FormatNewest);
         writer.WriteInt32(Version);
-        writer.WriteUInt64((ulong)Rows.Count);
-        foreach (var row in Rows.Values)
-        {
-            Write(writer, row);
-        }
-
+        writer.WriteList(Rows, static (writer, row) => Write(writer, row.Value));
         return writer.ToArray();
     }
 
@@ -127,12 +122,11 @@ public sealed record MembershipTable(int Version, ImmutableSortedDictionary<stri
     {
         writer.WriteString(row.Silo);
         writer.WriteInt32(row.Status);
-        writer.WriteUInt64((ulong)row.Suspicions.Length);
-        foreach (var suspicion in row.Suspicions)
+        writer.WriteList(row.Suspicions, static (writer, suspicion) =>
         {
             writer.WriteString(suspicion.Silo);
             writer.WriteInt64(suspicion.AtTicks);
-        }
+        });
 
         writer.WriteInt32(row.ProxyPort);
         writer.WriteString(row.HostName);
@@ -143,21 +137,10 @@ public sealed record MembershipTable(int Version, ImmutableSortedDictionary<stri
         writer.WriteInt32(row.Tag);
     }
 
-    private static MemberRow Read(ref CodecReader reader)
-    {
-        var silo = reader.ReadString();
-        var status = reader.ReadInt32();
-        var count = reader.ReadCount();
-        var suspicions = ImmutableArray.CreateBuilder<Suspicion>(count);
-        for (var i = 0; i < count; i++)
-        {
-            suspicions.Add(new(reader.ReadString(), reader.ReadInt64()));
-        }
-
-        return new(
-            silo, status, suspicions.MoveToImmutable(), reader.ReadInt32(), reader.ReadString(), reader.ReadString(), reader.ReadString(),
-            reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt32());
-    }
+    private static MemberRow Read(ref CodecReader reader) => new(
+        reader.ReadString(), reader.ReadInt32(), reader.ReadList(static (ref r) => new Suspicion(r.ReadString(), r.ReadInt64())),
+        reader.ReadInt32(), reader.ReadString(), reader.ReadString(), reader.ReadString(),
+        reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt32());
 
     /// <inheritdoc />
     public bool Equals(MembershipTable? other) =>
