@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.Problems;
@@ -16,7 +15,7 @@ internal sealed class FaultInjector(DemoCluster cluster)
     public const string Path = "/v1/demo/faults";
 
     private readonly Lock _lock = new();
-    private readonly List<(Fault.Partition Fault, int Rule)> _partitions = [];
+    private readonly List<Fault.Partition> _partitions = [];
     private readonly SortedDictionary<int, TimeSpan> _jumps = [];
     private readonly List<Sleep> _sleeps = [];
     private DateTimeOffset? _since;
@@ -32,7 +31,7 @@ internal sealed class FaultInjector(DemoCluster cluster)
                 return new(
                     [.. cluster.Nodes.Where(static node => node.IsCrashed).Select(static node => node.Record.Name)],
                     [.. _sleeps.Select(static sleep => sleep.Node.Record.Name)],
-                    [.. _partitions.SelectMany(static cut => cut.Fault.Regions).Distinct(StringComparer.Ordinal)],
+                    [.. _partitions.SelectMany(static cut => cut.Regions).Distinct(StringComparer.Ordinal)],
                     [.. _jumps.Where(static jump => jump.Value != TimeSpan.Zero).Select(jump => cluster.Nodes[jump.Key - 1].Record.Name)],
                     _since,
                     _healed);
@@ -177,8 +176,8 @@ internal sealed class FaultInjector(DemoCluster cluster)
     {
         lock (_lock)
         {
-            cluster.ChangeNetwork(network =>
-                _partitions.Add((partition, network.Partition(WanSide.Regions([.. partition.Regions]), partition.Direction))));
+            _partitions.Add(partition);
+            cluster.ChangeNetwork(network => network.Partition(WanSide.Regions([.. partition.Regions]), partition.Direction));
         }
     }
 
@@ -228,51 +227,19 @@ internal sealed class FaultInjector(DemoCluster cluster)
     {
         lock (_lock)
         {
-            writer.WriteStartObject();
-            writer.WriteStartArray("crashed");
-            foreach (var node in cluster.Nodes.Where(static node => node.IsCrashed))
+            JsonSerializer.Serialize(writer, new
             {
-                writer.WriteStringValue(node.Record.Name);
-            }
-
-            writer.WriteEndArray();
-            writer.WriteStartArray("paused");
-            foreach (var node in _sleeps.Select(static sleep => sleep.Node.Record.Name).Distinct(StringComparer.Ordinal))
-            {
-                writer.WriteStringValue(node);
-            }
-
-            writer.WriteEndArray();
-            WritePartitions(writer);
-            writer.WriteStartObject("clocks");
-            foreach (var (node, jump) in _jumps.Where(static jump => jump.Value != TimeSpan.Zero))
-            {
-                writer.WriteNumber(string.Create(CultureInfo.InvariantCulture, $"n{node}"), (long)jump.TotalMilliseconds);
-            }
-
-            writer.WriteEndObject();
-            writer.WriteEndObject();
+                crashed = cluster.Nodes.Where(static node => node.IsCrashed).Select(static node => node.Record.Name),
+                paused = _sleeps.Select(static sleep => sleep.Node.Record.Name).Distinct(StringComparer.Ordinal),
+                partitions = _partitions.Select(static cut => new
+                {
+                    regions = cut.Regions,
+                    direction = cut.Direction switch { CutDirection.In => "in", CutDirection.Out => "out", _ => "both" },
+                }),
+                clocks = _jumps.Where(static jump => jump.Value != TimeSpan.Zero)
+                    .ToDictionary(static jump => $"n{jump.Key}", static jump => (long)jump.Value.TotalMilliseconds),
+            });
         }
-    }
-
-    private void WritePartitions(Utf8JsonWriter writer)
-    {
-        writer.WriteStartArray("partitions");
-        foreach (var (fault, _) in _partitions)
-        {
-            writer.WriteStartObject();
-            writer.WriteStartArray("regions");
-            foreach (var region in fault.Regions)
-            {
-                writer.WriteStringValue(region);
-            }
-
-            writer.WriteEndArray();
-            writer.WriteString("direction", fault.Direction switch { CutDirection.In => "in", CutDirection.Out => "out", _ => "both" });
-            writer.WriteEndObject();
-        }
-
-        writer.WriteEndArray();
     }
 
     private sealed record Sleep(DemoNode Node, TimeSpan For, ManualResetEventSlim End, TaskCompletionSource Begun)
