@@ -80,9 +80,6 @@ internal sealed class DemoCluster : ISiloEvents, IAsyncDisposable
     /// <summary>The names of the regions, in the order of the nodes.</summary>
     public ImmutableArray<string> Regions => [.. Nodes.Select(node => node.Record.Region).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>The names of the zones, in the order of the nodes.</summary>
-    public ImmutableArray<string> Zones => [.. Nodes.Select(node => node.Record.Zone).Distinct(StringComparer.Ordinal)];
-
     /// <summary>Returns a node by name, or null.</summary>
     public DemoNode? Find(string name) => Nodes.FirstOrDefault(node => node.Record.Name == name);
 

@@ -5,23 +5,15 @@ using OrleansGeo.Api.Observability;
 namespace OrleansGeo.Demo;
 
 /// <summary>The whole demo: the cluster, its ports and the load balancer.</summary>
-internal sealed class DemoHost : IAsyncDisposable
+internal sealed class DemoHost(DemoCluster cluster, Uri url, OtlpExport? export) : IAsyncDisposable
 {
-    private readonly OtlpExport? _export;
     private DemoLoadBalancer? _loadBalancer;
 
-    private DemoHost(DemoCluster cluster, Uri url, OtlpExport? export)
-    {
-        _export = export;
-        Cluster = cluster;
-        Url = url;
-    }
-
     /// <summary>The cluster.</summary>
-    public DemoCluster Cluster { get; }
+    public DemoCluster Cluster => cluster;
 
     /// <summary>The address of the load balancer.</summary>
-    public Uri Url { get; }
+    public Uri Url => url;
 
     /// <summary>The address of the load balancer as text, without a slash at the end.</summary>
     public string UrlText => Url.GetLeftPart(UriPartial.Authority);
@@ -82,7 +74,7 @@ internal sealed class DemoHost : IAsyncDisposable
         }
 
         // The metrics of nodes end with the nodes, so export the rest first.
-        _export?.Dispose();
+        export?.Dispose();
         await Cluster.DisposeAsync();
     }
 }

@@ -6,25 +6,13 @@ namespace OrleansGeo.Demo;
 /// <summary>
 /// The body of a forwarded request. It is buffered if it is small and the request may be sent twice; otherwise it is streamed once.
 /// </summary>
-public sealed class ForwardedBody
+public sealed class ForwardedBody(HttpRequest request, byte[]? buffer, bool hasContent, bool mayRepeat)
 {
     // Rows are at most 1 MiB. Larger bodies are streamed and sent only once.
     private const int BufferedBytesMax = 1024 * 1024;
 
-    private readonly HttpRequest _request;
-    private readonly byte[]? _buffer;
-    private readonly bool _hasContent;
-
-    private ForwardedBody(HttpRequest request, byte[]? kept, bool hasContent, bool mayRepeat)
-    {
-        _request = request;
-        _buffer = kept;
-        _hasContent = hasContent;
-        MayRepeat = mayRepeat;
-    }
-
     /// <summary>True if the request can be sent again even though it may have been executed.</summary>
-    public bool MayRepeat { get; }
+    public bool MayRepeat => mayRepeat;
 
     /// <summary>True once a part of the body was sent.</summary>
     public bool IsStarted { get; private set; }
@@ -51,7 +39,7 @@ public sealed class ForwardedBody
     }
 
     /// <summary>Returns the content of one attempt.</summary>
-    public HttpContent? ToContent() => _hasContent ? new Content(this) : null;
+    public HttpContent? ToContent() => hasContent ? new Content(this, request, buffer) : null;
 
     // A condition that was true before the first attempt may be false afterwards. So a conditional write is repeated only with an
     // idempotency key.
@@ -61,24 +49,24 @@ public sealed class ForwardedBody
         || ((HttpMethods.IsPut(request.Method) || HttpMethods.IsDelete(request.Method))
             && !request.Headers.ContainsKey(HeaderNames.IfMatch) && !request.Headers.ContainsKey(HeaderNames.IfNoneMatch));
 
-    private sealed class Content(ForwardedBody body) : HttpContent
+    private sealed class Content(ForwardedBody body, HttpRequest request, byte[]? buffer) : HttpContent
     {
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
         {
             body.IsStarted = true;
-            if (body._buffer is not null)
+            if (buffer is not null)
             {
-                await stream.WriteAsync(body._buffer);
+                await stream.WriteAsync(buffer);
             }
             else
             {
-                await body._request.Body.CopyToAsync(stream);
+                await request.Body.CopyToAsync(stream);
             }
         }
 
         protected override bool TryComputeLength(out long length)
         {
-            length = body._buffer?.Length ?? body._request.ContentLength ?? -1;
+            length = buffer?.Length ?? request.ContentLength ?? -1;
             return length >= 0;
         }
     }

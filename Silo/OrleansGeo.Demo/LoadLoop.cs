@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
@@ -26,7 +25,6 @@ public sealed class LoadLoop(DemoClient client, Uri node, string table, LoadKind
     // Eighteen loops share the machine with nine nodes. The loops measure outages, not throughput.
     private static readonly TimeSpan s_pace = TimeSpan.FromMilliseconds(10);
 
-    private int _acknowledged;
     private int _failed;
     private int _unknown;
     private int _missed;
@@ -39,9 +37,6 @@ public sealed class LoadLoop(DemoClient client, Uri node, string table, LoadKind
 
     /// <summary>Measures the outages of this loop.</summary>
     public OutageMeter Meter { get; } = new();
-
-    /// <summary>The number of requests that were executed.</summary>
-    public int Acknowledged => Volatile.Read(ref _acknowledged);
 
     /// <summary>The number of requests that were certainly not executed.</summary>
     public int Failed => Volatile.Read(ref _failed);
@@ -94,8 +89,7 @@ public sealed class LoadLoop(DemoClient client, Uri node, string table, LoadKind
         switch (reply.Kind)
         {
             case ReplyKind.Acknowledged:
-                Interlocked.Increment(ref _acknowledged);
-                Meter.Acknowledged(log.Now);
+                Meter.Acknowledged(OutageMeter.Now);
                 if (kind == LoadKind.Write)
                 {
                     log.Acknowledge(number);
@@ -122,7 +116,6 @@ public sealed class LoadLoop(DemoClient client, Uri node, string table, LoadKind
 /// <summary>Records the acknowledged writes of one region to one table.</summary>
 public sealed class LoadLog(string run, string region, string table)
 {
-    private static readonly long s_began = Stopwatch.GetTimestamp();
     private readonly ConcurrentDictionary<long, byte> _acknowledged = [];
     private long _last;
 
@@ -134,9 +127,6 @@ public sealed class LoadLog(string run, string region, string table)
 
     /// <summary>The region of the writer.</summary>
     public string Region => region;
-
-    /// <summary>The current time of a clock that all logs share.</summary>
-    public TimeSpan Now => Stopwatch.GetElapsedTime(s_began);
 
     /// <summary>The number of the last acknowledged row. Row 0 exists from the start.</summary>
     public long LastAcknowledged => Interlocked.Read(ref _last);

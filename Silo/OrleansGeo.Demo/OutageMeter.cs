@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace OrleansGeo.Demo;
 
 /// <summary>
@@ -6,10 +8,15 @@ namespace OrleansGeo.Demo;
 /// </summary>
 public sealed class OutageMeter
 {
+    private static readonly long s_began = Stopwatch.GetTimestamp();
+
     private readonly Lock _lock = new();
     private TimeSpan? _last;
     private TimeSpan? _watchedFrom;
     private TimeSpan _longest;
+
+    /// <summary>The current time of a clock that all scripts share.</summary>
+    public static TimeSpan Now => Stopwatch.GetElapsedTime(s_began);
 
     /// <summary>True once a request was acknowledged.</summary>
     public bool HasAcknowledged

@@ -15,7 +15,6 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
     private static readonly TimeSpan s_warmUp = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_faultTime = TimeSpan.FromSeconds(8);
 
-    private readonly LoadLog _clock = new("", "", "");
     private readonly string _run = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4));
 
     private IReadOnlyList<string> Regions { get; } = [.. stage.Nodes.Select(node => node.Region).Distinct(StringComparer.Ordinal)];
@@ -34,7 +33,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
         output.Line($"Now {plan.What}.");
         foreach (var loop in clients.SelectMany(each => each.Loops))
         {
-            loop.Meter.Watch(_clock.Now);
+            loop.Meter.Watch(OutageMeter.Now);
         }
 
         foreach (var fault in plan.Faults(scene))
@@ -45,12 +44,12 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
         await Task.Delay(s_faultTime, stop);
 
         // On a busy machine the recovery can take longer. The report shows how long.
-        for (var from = _clock.Now; clients.Any(IsAnyStuck) && _clock.Now - from < stage.RecoveryTimeout;)
+        for (var from = OutageMeter.Now; clients.Any(IsAnyStuck) && OutageMeter.Now - from < stage.RecoveryTimeout;)
         {
             await Task.Delay(20, stop);
         }
 
-        var outages = clients.Select(each => each.Loops.Select(loop => loop.Meter.Read(_clock.Now)).ToArray()).ToArray();
+        var outages = clients.Select(each => each.Loops.Select(loop => loop.Meter.Read(OutageMeter.Now)).ToArray()).ToArray();
         var healed = await HealAsync(clients, stop);
         await ending.CancelAsync();
         await Task.WhenAll(running);
@@ -143,13 +142,13 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
     private async Task<TimeSpan> HealAsync(ImmutableArray<OutageClient> clients, CancellationToken stop)
     {
         output.Line("Now everything is repaired.");
-        var from = _clock.Now;
+        var from = OutageMeter.Now;
         await stage.RepairAsync(stop);
         await UntilAsync(
             () => clients.All(each => each.Loops.All(loop => loop.Meter.HasAcknowledgedSince(from))),
             "Some clients were not served again",
             stop);
-        var healed = _clock.Now - from;
+        var healed = OutageMeter.Now - from;
         await UntilAsync(
             () => clients.All(each => each.Loops.All(loop => loop.Meter.HasAcknowledgedSince(from + healed))),
             "Some clients were no longer served",
@@ -224,7 +223,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
         return complaints.Count == 0;
     }
 
-    private bool IsAnyStuck(OutageClient client) => client.Loops.Any(loop => IsStuck(client, loop, loop.Meter.Read(_clock.Now)));
+    private bool IsAnyStuck(OutageClient client) => client.Loops.Any(loop => IsStuck(client, loop, loop.Meter.Read(OutageMeter.Now)));
 
     private bool IsStuck(OutageClient client, LoadLoop loop, (TimeSpan Longest, bool IsOpen) outage) =>
         outage.IsOpen && outage.Longest > s_faultTime / 2 && plan.MustServe(loop.Kind, client.View);
@@ -234,9 +233,9 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
 
     private async Task UntilAsync(Func<bool> condition, string failure, CancellationToken stop)
     {
-        for (var from = _clock.Now; !condition(); await Task.Delay(20, stop))
+        for (var from = OutageMeter.Now; !condition(); await Task.Delay(20, stop))
         {
-            if (_clock.Now - from > stage.RecoveryTimeout)
+            if (OutageMeter.Now - from > stage.RecoveryTimeout)
             {
                 throw new DemoFailedException($"{failure} within {stage.RecoveryTimeout.TotalSeconds:F0} s.");
             }

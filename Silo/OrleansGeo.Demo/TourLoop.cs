@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
@@ -9,13 +8,9 @@ namespace OrleansGeo.Demo;
 /// </summary>
 public sealed class TourLoop(DemoClient client, OutageNode node, TourStep step, long from)
 {
-    private static readonly long s_began = Stopwatch.GetTimestamp();
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pace = TimeSpan.FromMilliseconds(50);
     private readonly ConcurrentDictionary<string, TourRequest> _written = [];
-
-    /// <summary>The current time of a clock that all loops share.</summary>
-    public static TimeSpan Now => Stopwatch.GetElapsedTime(s_began);
 
     /// <summary>The request that is repeated.</summary>
     public TourStep Step => step;
@@ -37,7 +32,7 @@ public sealed class TourLoop(DemoClient client, OutageNode node, TourStep step, 
                 var reply = await request.SendAsync(client, node.Address, s_timeout, stop);
                 if (reply.Kind == ReplyKind.Acknowledged)
                 {
-                    Meter.Acknowledged(Now);
+                    Meter.Acknowledged(OutageMeter.Now);
                     if (request.Column is not null)
                     {
                         _written[request.RowOf(reply)] = request;

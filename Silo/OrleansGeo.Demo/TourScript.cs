@@ -54,12 +54,12 @@ public sealed class TourScript(IOutageStage stage, DemoClient client, DemoOutput
         var running = loops.Select(loop => loop.RunAsync(ending.Token)).ToArray();
         await UntilAsync(() => loops.All(static loop => loop.Meter.HasAcknowledged), stop);
         output.Line($"Now {home} crashes, which led most of the ranges.");
-        Array.ForEach(loops, static loop => loop.Meter.Watch(TourLoop.Now));
+        Array.ForEach(loops, static loop => loop.Meter.Watch(OutageMeter.Now));
         await stage.BreakAsync(new(OutageFaultKind.CrashRegion, home), stop);
-        var died = TourLoop.Now;
+        var died = OutageMeter.Now;
         await UntilAsync(() => loops.All(loop => loop.Meter.HasAcknowledgedSince(died)), stop);
         await Task.Delay(s_settleTime, stop);
-        var outages = loops.ToDictionary(static loop => (loop.Step, loop.Region), static loop => loop.Meter.Read(TourLoop.Now));
+        var outages = loops.ToDictionary(static loop => (loop.Step, loop.Region), static loop => loop.Meter.Read(OutageMeter.Now));
         await ending.CancelAsync();
         await Task.WhenAll(running);
 
@@ -114,7 +114,7 @@ public sealed class TourScript(IOutageStage stage, DemoClient client, DemoOutput
     private async Task<(RestReply Reply, double Ms)> MeasureOneAsync(
         TourStep step, OutageNode node, Func<TourRequest, Task<RestReply>> send, CancellationToken stop)
     {
-        for (var first = TourLoop.Now; ; await Task.Delay(LoadLoop.RetryAfter, stop))
+        for (var first = OutageMeter.Now; ; await Task.Delay(LoadLoop.RetryAfter, stop))
         {
             var began = Stopwatch.GetTimestamp();
             var reply = await send(step.Make(node.Region, Next(1)));
@@ -123,7 +123,7 @@ public sealed class TourScript(IOutageStage stage, DemoClient client, DemoOutput
                 return (reply, Stopwatch.GetElapsedTime(began).TotalMilliseconds);
             }
 
-            if (TourLoop.Now - first > s_retryTime)
+            if (OutageMeter.Now - first > s_retryTime)
             {
                 throw new DemoFailedException($"{step.What}, {step.Table}, in {node.Region} returns {reply.Status}: {reply.Body}");
             }
@@ -132,7 +132,7 @@ public sealed class TourScript(IOutageStage stage, DemoClient client, DemoOutput
 
     private static async Task UntilAsync(Func<bool> condition, CancellationToken stop)
     {
-        for (var from = TourLoop.Now; !condition() && TourLoop.Now - from < s_retryTime;)
+        for (var from = OutageMeter.Now; !condition() && OutageMeter.Now - from < s_retryTime;)
         {
             await Task.Delay(LoadLoop.RetryAfter, stop);
         }

@@ -9,23 +9,15 @@ namespace OrleansGeo.Demo.Silos;
 /// The membership of the silos, with one database per region, as in production. Here the databases are in memory. A region that is cut off
 /// reaches only its own database.
 /// </summary>
-public sealed class MembershipStore
+/// <param name="links">The network between the databases and the silos.</param>
+/// <param name="clusterId">The id of the cluster.</param>
+/// <param name="neighbours">For each region, the id of the network node that represents its database.</param>
+public sealed class MembershipStore(WanLinks links, string clusterId, IReadOnlyDictionary<string, NodeId> neighbours)
 {
     private const int Dead = (int)Orleans.Runtime.SiloStatus.Dead;
 
-    private readonly WanLinks _links;
-    private readonly ImmutableArray<Database> _databases;
-
-    /// <summary>Creates empty databases.</summary>
-    /// <param name="links">The network between them and the silos.</param>
-    /// <param name="clusterId">The id of the cluster.</param>
-    /// <param name="neighbours">For each region, the id of the network node that represents its database.</param>
-    public MembershipStore(WanLinks links, string clusterId, IReadOnlyDictionary<string, NodeId> neighbours)
-    {
-        _links = links;
-        _databases = [.. AcceptorIdentity.SetOf(clusterId, neighbours.Keys)
-            .Select(identity => new Database(identity, neighbours[identity.Acceptor]))];
-    }
+    private readonly ImmutableArray<Database> _databases =
+        [.. AcceptorIdentity.SetOf(clusterId, neighbours.Keys).Select(identity => new Database(identity, neighbours[identity.Acceptor]))];
 
     /// <summary>Prepares the databases for the first silo.</summary>
     public Task FoundAsync() =>
@@ -52,7 +44,7 @@ public sealed class MembershipStore
     /// Returns the membership as a node reaches it over the network. After its silo has ended, the node reaches it despite network cuts.
     /// </summary>
     public MembershipRegister For(NodeId node, CancellationToken ended) =>
-        Register(database => new Link(database, _links, node, ended));
+        Register(database => new Link(database, links, node, ended));
 
     private MembershipRegister Register(Func<Database, IAcceptor> reach) => new(
         [.. _databases.Select(reach)],

@@ -8,23 +8,17 @@ namespace OrleansGeo.Demo.Silos;
 /// The simulated wide-area network between the silos, in real time. Bytes arrive late but in order. Bytes that meet a network cut wait
 /// until it is repaired, because TCP would send them again.
 /// </summary>
-public sealed class WanLinks : IDisposable
+/// <param name="network">The network model, of which it takes ownership.</param>
+/// <param name="unhandled">Receives unhandled exceptions.</param>
+public sealed class WanLinks(WanNetwork network, Action<Exception> unhandled) : IDisposable
 {
     // Loopback and Orleans together take about as long as the network between two zones.
     private const long NegligibleMicros = 1_000;
 
     private readonly Lock _gate = new();
-    private readonly WanNetwork _network;
-    private readonly PreciseTimers _timers;
+    private readonly PreciseTimers _timers = new(BootTimeProvider.Instance, unhandled);
     private readonly Prng _prng = new(1);
     private TaskCompletionSource _changed = NewSignal();
-
-    /// <summary>Takes ownership of the network model. The callback receives unhandled exceptions.</summary>
-    public WanLinks(WanNetwork network, Action<Exception> unhandled)
-    {
-        _network = network;
-        _timers = new(BootTimeProvider.Instance, unhandled);
-    }
 
     /// <summary>The current time, in microseconds of the clock of <see cref="At"/>.</summary>
     public long NowMicros => _timers.NowMicros;
@@ -35,7 +29,7 @@ public sealed class WanLinks : IDisposable
         TaskCompletionSource changed;
         lock (_gate)
         {
-            change(_network);
+            change(network);
             (changed, _changed) = (_changed, NewSignal());
         }
 
@@ -51,7 +45,7 @@ public sealed class WanLinks : IDisposable
         lock (_gate)
         {
             var now = _timers.NowMicros;
-            var delivery = _network.Decide(from, to, Lane.Normal, bytes, new(now), _prng);
+            var delivery = network.Decide(from, to, Lane.Normal, bytes, new(now), _prng);
             return delivery.IsLost ? null : delivery.At.Micros - now < NegligibleMicros ? 0 : delivery.At.Micros;
         }
     }
@@ -65,7 +59,7 @@ public sealed class WanLinks : IDisposable
         lock (_gate)
         {
             changed = _changed.Task;
-            return _network.IsCut(from, to);
+            return network.IsCut(from, to);
         }
     }
 
