@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Requests;
 
 namespace OrleansGeo.Api.Answers;
 
@@ -22,6 +23,24 @@ internal sealed class JsonAnswer<T>(int status, T value, JsonTypeInfo<T> type, R
     }
 }
 
+/// <summary>A JSON object with values of rows or keys. Their int64 values have the form that the request asks for.</summary>
+internal abstract class ValuesAnswer(ResponseMeta meta) : IResult
+{
+    public virtual Task ExecuteAsync(HttpContext httpContext)
+    {
+        MetaHeaders.Write(httpContext.Response, meta);
+        var all = (Answer: this, Strings: Int64Header.WantsStrings(httpContext));
+        return JsonBuffer.SendAsync(httpContext.Response, "application/json", all, static (writer, state) =>
+        {
+            writer.WriteStartObject();
+            state.Answer.WriteMembers(writer, state.Strings);
+            writer.WriteEndObject();
+        });
+    }
+
+    protected abstract void WriteMembers(Utf8JsonWriter writer, bool int64AsString);
+}
+
 /// <summary>Converts results of the store to HTTP responses.</summary>
 internal static class Answer
 {
@@ -39,7 +58,7 @@ internal static class Answer
         result.IsOk ? new DoneAnswer(result.Meta) : new GeoProblem(result.Error, result.Meta);
 
     /// <summary>Returns the problem of a body that could not be read.</summary>
-    public static IResult Unreadable(Requests.JsonBody body) =>
+    public static IResult Unreadable(JsonBody body) =>
         body.Status == StatusCodes.Status415UnsupportedMediaType
             ? new GeoProblem(ProblemKinds.OfStatus(body.Status), body.Error!)
             : new GeoProblem(body.Error!);

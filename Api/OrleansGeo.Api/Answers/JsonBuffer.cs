@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using OrleansGeo.Api.Requests;
+using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Answers;
 
@@ -58,6 +59,18 @@ internal static class JsonBuffer
         }
 
         return FlushAsync(response);
+    }
+
+    /// <summary>Returns the JSON that <paramref name="write"/> writes as an element, which can be a member of a view.</summary>
+    public static JsonElement ToElement(Action<Utf8JsonWriter> write)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(buffer, WriterOptions))
+        {
+            write(writer);
+        }
+
+        return JsonElement.Parse(buffer.WrittenSpan, new() { MaxDepth = DatumJson.DepthMax + 1 });
     }
 
     private static Task SendIndentedAsync<TState>(

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Net.Http.Headers;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Primitives;
@@ -34,31 +35,28 @@ internal sealed class RowAnswer(
 }
 
 /// <summary>A page of rows, with the requested columns or all columns.</summary>
-internal sealed class PageAnswer(TableInfo table, ImmutableArray<string> columns, ScanPage page, ResponseMeta meta) : IResult
+internal sealed class PageAnswer(TableInfo table, ImmutableArray<string> columns, ScanPage page, ResponseMeta meta) : ValuesAnswer(meta)
 {
-    public Task ExecuteAsync(HttpContext httpContext)
+    public override Task ExecuteAsync(HttpContext httpContext)
     {
-        MetaHeaders.Write(httpContext.Response, meta);
         Int64Header.Vary(httpContext.Response);
-        var all = (table, columns, page, Strings: Int64Header.WantsStrings(httpContext));
-        return JsonBuffer.SendAsync(httpContext.Response, "application/json", all, static (writer, state) =>
+        return base.ExecuteAsync(httpContext);
+    }
+
+    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString)
+    {
+        writer.WriteStartArray("rows");
+        foreach (var row in page.Rows)
         {
             writer.WriteStartObject();
-            writer.WriteStartArray("rows");
-            foreach (var row in state.page.Rows)
-            {
-                writer.WriteStartObject();
-                writer.WritePropertyName("key");
-                RowJson.WriteKey(writer, row.Key, state.Strings);
-                writer.WriteString("version", RowJson.VersionOf(row));
-                writer.WritePropertyName("row");
-                RowJson.Write(writer, state.table, row.Row, state.Strings, state.columns);
-                writer.WriteEndObject();
-            }
-
-            writer.WriteEndArray();
-            writer.WriteString("next", state.page.Next);
+            RowJson.WriteKey(writer, row.Key, int64AsString);
+            writer.WriteString("version", RowJson.VersionOf(row));
+            writer.WritePropertyName("row");
+            RowJson.Write(writer, table, row.Row, int64AsString, columns);
             writer.WriteEndObject();
-        });
+        }
+
+        writer.WriteEndArray();
+        writer.WriteString("next", page.Next);
     }
 }

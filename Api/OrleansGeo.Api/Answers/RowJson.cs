@@ -50,6 +50,25 @@ internal static class RowJson
         writer.WriteEndObject();
     }
 
+    /// <summary>Writes a member with the values that a row has, whatever columns its table has now. The row may be null.</summary>
+    public static void WriteMember(Utf8JsonWriter writer, string name, Row? row, bool int64AsString)
+    {
+        if (row is null)
+        {
+            writer.WriteNull(name);
+            return;
+        }
+
+        writer.WriteStartObject(name);
+        foreach (var (column, value) in row.Values)
+        {
+            writer.WritePropertyName(column);
+            WriteValue(writer, value, int64AsString);
+        }
+
+        writer.WriteEndObject();
+    }
+
     /// <summary>Writes a value, which may be null.</summary>
     public static void WriteValue(Utf8JsonWriter writer, Datum value, bool int64AsString)
     {
@@ -63,10 +82,10 @@ internal static class RowJson
         }
     }
 
-    /// <summary>Writes a key as a JSON array.</summary>
+    /// <summary>Writes a key as the member <c>key</c>, a JSON array.</summary>
     public static void WriteKey(Utf8JsonWriter writer, ImmutableArray<Datum> key, bool int64AsString)
     {
-        writer.WriteStartArray();
+        writer.WriteStartArray("key");
         foreach (var value in key)
         {
             WriteValue(writer, value, int64AsString);

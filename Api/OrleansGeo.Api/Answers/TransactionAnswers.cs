@@ -1,88 +1,54 @@
 using System.Text.Json;
-using OrleansGeo.Api.Requests;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Answers;
 
 /// <summary>The response to a one-shot transaction: the rows that it read and wrote.</summary>
 internal sealed class TransactionMadeAnswer(
-    TransactionRequest transaction, IReadOnlyDictionary<string, TableInfo> tables, TransactionResult result, ResponseMeta meta) : IResult
+    TransactionRequest transaction, IReadOnlyDictionary<string, TableInfo> tables, TransactionResult result, ResponseMeta meta)
+    : ValuesAnswer(meta)
 {
-    public Task ExecuteAsync(HttpContext httpContext)
+    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString)
     {
-        MetaHeaders.Write(httpContext.Response, meta);
-        return JsonBuffer.SendAsync(
-            httpContext.Response, "application/json", (Answer: this, Strings: Int64Header.WantsStrings(httpContext)),
-            static (writer, state) => state.Answer.Write(writer, state.Strings));
-    }
-
-    private void Write(Utf8JsonWriter writer, bool int64AsString)
-    {
-        writer.WriteStartObject();
         writer.WriteString("commitTimestamp", result.CommitTimestamp.ToString());
         TransactionJson.WriteReads(writer, transaction.Reads, tables, result.Reads, int64AsString);
         TransactionJson.WriteWritten(writer, result.Writes, int64AsString);
-        writer.WriteEndObject();
     }
 }
 
 /// <summary>The response with the rows that an open transaction reads.</summary>
 internal sealed class TransactionReadsAnswer(
     ImmutableArray<TransactionRead> reads, IReadOnlyDictionary<string, TableInfo> tables, ImmutableArray<VersionedRow?> rows,
-    ResponseMeta meta) : IResult
+    ResponseMeta meta) : ValuesAnswer(meta)
 {
-    public Task ExecuteAsync(HttpContext httpContext)
-    {
-        MetaHeaders.Write(httpContext.Response, meta);
-        var all = (reads, tables, rows, Strings: Int64Header.WantsStrings(httpContext));
-        return JsonBuffer.SendAsync(httpContext.Response, "application/json", all, static (writer, state) =>
-        {
-            writer.WriteStartObject();
-            TransactionJson.WriteReads(writer, state.reads, state.tables, state.rows, state.Strings);
-            writer.WriteEndObject();
-        });
-    }
+    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString) =>
+        TransactionJson.WriteReads(writer, reads, tables, rows, int64AsString);
 }
 
 /// <summary>The response with the keys of the rows that a step writes.</summary>
-internal sealed class TransactionKeysAnswer(ImmutableArray<ImmutableArray<Datum>> keys, ResponseMeta meta) : IResult
+internal sealed class TransactionKeysAnswer(ImmutableArray<ImmutableArray<Datum>> keys, ResponseMeta meta) : ValuesAnswer(meta)
 {
-    public Task ExecuteAsync(HttpContext httpContext)
+    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString)
     {
-        MetaHeaders.Write(httpContext.Response, meta);
-        var all = (keys, Strings: Int64Header.WantsStrings(httpContext));
-        return JsonBuffer.SendAsync(httpContext.Response, "application/json", all, static (writer, state) =>
+        writer.WriteStartArray("writes");
+        foreach (var key in keys)
         {
             writer.WriteStartObject();
-            writer.WriteStartArray("writes");
-            foreach (var key in state.keys)
-            {
-                writer.WriteStartObject();
-                writer.WritePropertyName("key");
-                RowJson.WriteKey(writer, key, state.Strings);
-                writer.WriteEndObject();
-            }
-
-            writer.WriteEndArray();
+            RowJson.WriteKey(writer, key, int64AsString);
             writer.WriteEndObject();
-        });
+        }
+
+        writer.WriteEndArray();
     }
 }
 
 /// <summary>The response to the commit of an open transaction.</summary>
-internal sealed class TransactionCommittedAnswer(TransactionResult result, ResponseMeta meta) : IResult
+internal sealed class TransactionCommittedAnswer(TransactionResult result, ResponseMeta meta) : ValuesAnswer(meta)
 {
-    public Task ExecuteAsync(HttpContext httpContext)
+    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString)
     {
-        MetaHeaders.Write(httpContext.Response, meta);
-        var all = (result, Strings: Int64Header.WantsStrings(httpContext));
-        return JsonBuffer.SendAsync(httpContext.Response, "application/json", all, static (writer, state) =>
-        {
-            writer.WriteStartObject();
-            writer.WriteString("commitTimestamp", state.result.CommitTimestamp.ToString());
-            TransactionJson.WriteWritten(writer, state.result.Writes, state.Strings);
-            writer.WriteEndObject();
-        });
+        writer.WriteString("commitTimestamp", result.CommitTimestamp.ToString());
+        TransactionJson.WriteWritten(writer, result.Writes, int64AsString);
     }
 }
 
@@ -98,7 +64,6 @@ internal static class TransactionJson
         {
             writer.WriteStartObject();
             writer.WriteString("table", reads[i].Table);
-            writer.WritePropertyName("key");
             RowJson.WriteKey(writer, reads[i].Key, int64AsString);
             writer.WritePropertyName("row");
             if (rows[i] is { } row)
@@ -123,7 +88,6 @@ internal static class TransactionJson
         foreach (var written in writes)
         {
             writer.WriteStartObject();
-            writer.WritePropertyName("key");
             RowJson.WriteKey(writer, written.Key, int64AsString);
             writer.WriteString("version", written.Version.ToString());
             writer.WriteBoolean("created", written.Created);

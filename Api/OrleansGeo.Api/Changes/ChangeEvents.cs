@@ -66,13 +66,12 @@ internal readonly record struct ChangeEvents(bool AsLines, bool Int64AsString, b
             }
 
             json.WriteString("operation", NameOf(change.Kind));
-            json.WritePropertyName("key");
             RowJson.WriteKey(json, change.Key, Int64AsString);
             WriteVersion(json, change.Version);
-            WriteRow(json, "row", change.Row);
+            RowJson.WriteMember(json, "row", change.Row, Int64AsString);
             if (WithBefore)
             {
-                WriteRow(json, "before", change.Before);
+                RowJson.WriteMember(json, "before", change.Before, Int64AsString);
             }
 
             End(output, json, change.Cursor);
@@ -109,24 +108,6 @@ internal readonly record struct ChangeEvents(bool AsLines, bool Int64AsString, b
     {
         json.WriteString("version", version.ToString());
         json.WriteString("timestamp", OperationView.TimeOf(version));
-    }
-
-    private void WriteRow(Utf8JsonWriter json, string name, Row? row)
-    {
-        if (row is null)
-        {
-            json.WriteNull(name);
-            return;
-        }
-
-        json.WriteStartObject(name);
-        foreach (var (column, value) in row.Values)
-        {
-            json.WritePropertyName(column);
-            RowJson.WriteValue(json, value, Int64AsString);
-        }
-
-        json.WriteEndObject();
     }
 
     private void Begin(IBufferWriter<byte> output, Utf8JsonWriter json, string name, string cursor)

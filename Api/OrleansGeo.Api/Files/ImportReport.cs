@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.Problems;
@@ -75,7 +74,7 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
             }
             else if (_checked++ < PreviewRowsMax && bytes < PreviewBytesMax)
             {
-                preview.Add(ToJson(writer => WriteRow(writer, row)));
+                preview.Add(JsonBuffer.ToElement(writer => WriteRow(writer, row)));
                 bytes += preview[^1].GetRawText().Length;
             }
 
@@ -120,19 +119,8 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
             return problem;
         }
 
-        await SendAsync(new(Problem: ToJson(writer => problem.Write(writer, trace: null))));
+        await SendAsync(new(Problem: JsonBuffer.ToElement(writer => problem.Write(writer, trace: null))));
         return Results.Empty;
-    }
-
-    private static JsonElement ToJson(Action<Utf8JsonWriter> write)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer, JsonBuffer.WriterOptions))
-        {
-            write(writer);
-        }
-
-        return JsonElement.Parse(buffer.WrittenSpan, new() { MaxDepth = DatumJson.DepthMax + 1 });
     }
 
     private void WriteRow(Utf8JsonWriter writer, FileRow row)

@@ -89,24 +89,17 @@ internal static class BatchEndpoints
 }
 
 /// <summary>The response with the outcomes of a batch.</summary>
-internal sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, ResponseMeta meta) : IResult
+internal sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, ResponseMeta meta) : ValuesAnswer(meta)
 {
-    public Task ExecuteAsync(HttpContext httpContext)
+    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString)
     {
-        MetaHeaders.Write(httpContext.Response, meta);
-        var all = (results, Strings: Int64Header.WantsStrings(httpContext));
-        return JsonBuffer.SendAsync(httpContext.Response, "application/json", all, static (writer, state) =>
+        writer.WriteStartArray("results");
+        foreach (var result in results.Items)
         {
-            writer.WriteStartObject();
-            writer.WriteStartArray("results");
-            foreach (var result in state.results.Items)
-            {
-                WriteResult(writer, result, state.Strings);
-            }
+            WriteResult(writer, result, int64AsString);
+        }
 
-            writer.WriteEndArray();
-            writer.WriteEndObject();
-        });
+        writer.WriteEndArray();
     }
 
     private static void WriteResult(Utf8JsonWriter writer, GeoResult<WriteResult> result, bool int64AsString)
@@ -115,7 +108,6 @@ internal sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, Respo
         if (result.IsOk)
         {
             writer.WriteNumber("status", BatchEndpoints.StatusOf(result.Value));
-            writer.WritePropertyName("key");
             RowJson.WriteKey(writer, result.Value.Key, int64AsString);
             writer.WriteString("version", result.Value.Version.ToString());
         }

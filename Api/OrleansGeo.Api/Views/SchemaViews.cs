@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using OrleansGeo.Api.Answers;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Views;
@@ -60,16 +61,7 @@ internal sealed record ColumnView(string Name, string Type, bool Nullable, JsonE
         return value.IsNull ? null : Json(value);
     }
 
-    internal static JsonElement Json(Datum value)
-    {
-        var buffer = new System.Buffers.ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer))
-        {
-            DatumJson.Write(writer, value);
-        }
-
-        return JsonElement.Parse(buffer.WrittenSpan);
-    }
+    internal static JsonElement Json(Datum value) => JsonBuffer.ToElement(writer => DatumJson.Write(writer, value));
 }
 
 /// <summary>A region, and the conditions for a row to be in it: the columns that must have a value, or one of several values.</summary>
