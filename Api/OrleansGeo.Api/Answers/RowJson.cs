@@ -96,17 +96,16 @@ internal static class RowJson
 
     /// <summary>
     /// Reads a row. If <paramref name="key"/> is given, key columns are optional in the body, and must be equal to it. Otherwise missing
-    /// key columns are null, and the store generates them.
+    /// key columns are null, and the store generates them. Returns an error if the row is invalid.
     /// </summary>
-    public static bool TryRead(
+    public static GeoError? Read(
         JsonElement body, TableInfo table, string path, ref ImmutableArray<Datum> key,
-        out ImmutableArray<KeyValuePair<string, Datum>> values, out GeoError? error)
+        out ImmutableArray<KeyValuePair<string, Datum>> values)
     {
         values = [];
         if (body.ValueKind != JsonValueKind.Object)
         {
-            error = JsonMembers.WrongType(path.Length == 0 ? "body" : path, "an object with the columns of the row", body);
-            return false;
+            return JsonMembers.WrongType(path.Length == 0 ? "body" : path, "an object with the columns of the row", body);
         }
 
         var columns = table.Spec.Columns;
@@ -115,10 +114,9 @@ internal static class RowJson
         var fromBody = key.IsDefault ? new Datum[table.Spec.PrimaryKey.Length] : null;
         foreach (var member in body.EnumerateObject())
         {
-            error = TryReadMember(member, table, path, seen, out var name, out var column, out var value);
-            if (error is not null)
+            if (ReadMember(member, table, path, seen, out var name, out var column, out var value) is { } error)
             {
-                return false;
+                return error;
             }
 
             var keyAt = table.Spec.PrimaryKey.IndexOf(column!, StringComparer.Ordinal);
@@ -132,38 +130,33 @@ internal static class RowJson
             }
             else if ((fromBody?[keyAt] ?? key[keyAt]) is var expected && value != expected)
             {
-                error = Refusal.Wrong(
+                return Refusal.Wrong(
                     Under(path, column!), "key-mismatch",
                     $"The key column {column} is {Show(value)} in the body and {Show(expected)} in the key.");
-                return false;
             }
         }
 
         key = fromBody is null ? key : ImmutableArray.Create(fromBody);
         values = read.DrainToImmutable();
-        error = null;
-        return true;
+        return null;
     }
 
-    /// <summary>Reads a key from a JSON array, with all key columns or only the first ones.</summary>
-    public static bool TryReadKey(
-        JsonElement list, TableInfo table, string path, bool whole, out ImmutableArray<Datum> key, out GeoError? error)
+    /// <summary>Reads a key from a JSON array, with all key columns or only the first ones. Returns an error if it is invalid.</summary>
+    public static GeoError? ReadKey(JsonElement list, TableInfo table, string path, bool whole, out ImmutableArray<Datum> key)
     {
         key = default;
         var columns = table.Spec.PrimaryKey;
         if (list.ValueKind != JsonValueKind.Array)
         {
-            error = JsonMembers.WrongType(path, "a list of key values", list);
-            return false;
+            return JsonMembers.WrongType(path, "a list of key values", list);
         }
 
         var count = list.GetArrayLength();
         if (count == 0 || count > columns.Length || (whole && count != columns.Length))
         {
-            error = Refusal.Wrong(
+            return Refusal.Wrong(
                 path, "wrong-key-length",
                 $"The key of {table.Spec.Name} is {string.Join(", ", columns)}; '{path}' has {count} of {columns.Length} values.");
-            return false;
         }
 
         var values = ImmutableArray.CreateBuilder<Datum>(count);
@@ -173,19 +166,17 @@ internal static class RowJson
             if (!DatumJson.TryRead(column.Type, element, out var value, out var why) || value.IsNull)
             {
                 why = why.Length == 0 ? "a key column is never null" : why;
-                error = Refusal.Wrong($"{path}[{values.Count}]", "wrong-type", $"The key column {column.Name}: {why}.");
-                return false;
+                return Refusal.Wrong($"{path}[{values.Count}]", "wrong-type", $"The key column {column.Name}: {why}.");
             }
 
             values.Add(value);
         }
 
         key = values.MoveToImmutable();
-        error = null;
-        return true;
+        return null;
     }
 
-    private static GeoError? TryReadMember(
+    private static GeoError? ReadMember(
         JsonProperty member, TableInfo table, string path, bool[] seen, out string name, out string? column, out Datum value)
     {
         value = default;

@@ -60,8 +60,8 @@ internal sealed class GeoRequest
         }
 
         if (!QueryParameters.TryRead(http.Request.QueryString.Value, shape.Query, out var query, out var error)
-            || !TryHeaders(http.Request.Headers, shape, out var options, out var bound, out error)
-            || !TryPreconditions(http.Request.Headers, shape, out var precondition, out error))
+            || (error = ReadHeaders(http.Request.Headers, shape, out var options, out var bound)) is not null
+            || (error = ReadPreconditions(http.Request.Headers, shape, out var precondition)) is not null)
         {
             problem = new(error);
             return false;
@@ -87,13 +87,10 @@ internal sealed class GeoRequest
         return Refusal.Malformed(name, "header-not-applicable", $"{name} is allowed only in requests for a single row.");
     }
 
-    private static bool TryHeaders(
-        IHeaderDictionary headers, RequestShape shape, out RequestOptions options, out ReadBound bound,
-        [NotNullWhen(false)] out GeoError? error)
+    private static GeoError? ReadHeaders(IHeaderDictionary headers, RequestShape shape, out RequestOptions options, out ReadBound bound)
     {
         options = RequestOptions.Default;
         bound = ReadBound.Strong;
-        error = null;
         foreach (var (name, values) in headers)
         {
             var isOurs = name.StartsWith("Geo-", StringComparison.OrdinalIgnoreCase);
@@ -102,16 +99,16 @@ internal sealed class GeoRequest
                 continue;
             }
 
-            error = values.Count != 1 || values[0] is not { } value
+            var error = values.Count != 1 || values[0] is not { } value
                 ? Refusal.Malformed(name, "repeated-header", $"The header {name} is given {values.Count} times.")
                 : ReadHeader(name, value, shape, ref options, ref bound);
             if (error is not null)
             {
-                return false;
+                return error;
             }
         }
 
-        return true;
+        return null;
     }
 
     private static GeoError? ReadHeader(string name, string value, RequestShape shape, ref RequestOptions options, ref ReadBound bound)
@@ -214,53 +211,42 @@ internal sealed class GeoRequest
 
     private static bool IsVisible(string text) => !text.AsSpan().ContainsAnyExceptInRange('!', '~');
 
-    private static bool TryPreconditions(
-        IHeaderDictionary headers, RequestShape shape, out Precondition precondition, [NotNullWhen(false)] out GeoError? error)
+    private static GeoError? ReadPreconditions(IHeaderDictionary headers, RequestShape shape, out Precondition precondition)
     {
         precondition = Precondition.None;
-        error = null;
         var (match, noneMatch) = (headers.IfMatch, headers.IfNoneMatch);
         var isRead = shape.Headers.HasFlag(TakenHeaders.Consistency);
         if (!isRead && headers.ContainsKey(HeaderNames.IfUnmodifiedSince))
         {
-            error = Refusal.Malformed(
+            return Refusal.Malformed(
                 HeaderNames.IfUnmodifiedSince, "header-not-applicable", "Rows have versions instead of dates: use If-Match with the ETag.");
-            return false;
         }
 
         if (match.Count == 0 && noneMatch.Count == 0)
         {
-            return true;
+            return null;
         }
 
         if (!shape.Headers.HasFlag(TakenHeaders.Preconditions))
         {
-            error = NoPreconditions(headers);
-            return false;
+            return NoPreconditions(headers);
         }
 
-        return TryTags(match, HeaderNames.IfMatch, out var exists, out var matches, out error)
-            && TryTags(noneMatch, HeaderNames.IfNoneMatch, out var absent, out var noneMatches, out error)
-            && Assign(new(matches, exists, absent, noneMatches), out precondition);
+        var matchError = ReadTags(match, HeaderNames.IfMatch, out var exists, out var matches);
+        var noneMatchError = ReadTags(noneMatch, HeaderNames.IfNoneMatch, out var absent, out var noneMatches);
+        precondition = new(matches, exists, absent, noneMatches);
+        return matchError ?? noneMatchError;
     }
 
-    private static bool TryTags(
-        StringValues values, string name, out bool any, out ImmutableArray<HlcTimestamp> versions, [NotNullWhen(false)] out GeoError? error)
+    private static GeoError? ReadTags(StringValues values, string name, out bool any, out ImmutableArray<HlcTimestamp> versions)
     {
-        (any, versions, error) = (false, [], null);
+        (any, versions) = (false, []);
         if (values.Count == 0 || EntityTags.TryParse(values.ToString(), name == HeaderNames.IfMatch, out any, out versions))
         {
-            return true;
+            return null;
         }
 
-        error = Refusal.Malformed(
+        return Refusal.Malformed(
             name, "bad-header", $"{name} must be * or a list of entity tags in double quotes, not {DatumText.Quote(values.ToString())}.");
-        return false;
-    }
-
-    private static bool Assign(Precondition read, out Precondition precondition)
-    {
-        precondition = read;
-        return true;
     }
 }

@@ -60,7 +60,7 @@ internal sealed class QueryParameters
         foreach (var range in query.AsSpan(1).Split('&'))
         {
             var part = query.AsSpan(1)[range];
-            if (!part.IsEmpty && !part.SequenceEqual(Pretty) && !parameters.TryAdd(part, expected, out error))
+            if (!part.IsEmpty && !part.SequenceEqual(Pretty) && (error = parameters.Add(part, expected)) is not null)
             {
                 parameters = null;
                 return false;
@@ -70,7 +70,7 @@ internal sealed class QueryParameters
         return true;
     }
 
-    private bool TryAdd(ReadOnlySpan<char> part, ImmutableArray<string> expected, [NotNullWhen(false)] out GeoError? error)
+    private GeoError? Add(ReadOnlySpan<char> part, ImmutableArray<string> expected)
     {
         var equals = part.IndexOf('=');
         var rawName = equals < 0 ? part : part[..equals];
@@ -78,31 +78,26 @@ internal sealed class QueryParameters
         {
             var known = expected.IsEmpty ? "this request accepts none" : $"this request accepts {string.Join(", ", expected)}";
             var shown = name.Length == 0 ? rawName.ToString() : name;
-            error = Refusal.Malformed(shown, "unknown-parameter", $"The query parameter '{shown}' is unknown: {known}.");
-            return false;
+            return Refusal.Malformed(shown, "unknown-parameter", $"The query parameter '{shown}' is unknown: {known}.");
         }
 
         if (this[name] is not null)
         {
-            error = Refusal.Malformed(name, "repeated-parameter", $"The query parameter '{name}' is given twice.");
-            return false;
+            return Refusal.Malformed(name, "repeated-parameter", $"The query parameter '{name}' is given twice.");
         }
 
         if (equals < 0 || equals + 1 == part.Length)
         {
-            error = Refusal.Malformed(
+            return Refusal.Malformed(
                 name, "empty-parameter", $"The query parameter '{name}' has no value; leave it out, or write '' for an empty string.");
-            return false;
         }
 
         if (!PercentText.TryDecode(part[(equals + 1)..], plusIsSpace: true, out var value))
         {
-            error = Refusal.Malformed(name, "bad-escape", $"The query parameter '{name}' is not percent-encoded UTF-8.");
-            return false;
+            return Refusal.Malformed(name, "bad-escape", $"The query parameter '{name}' is not percent-encoded UTF-8.");
         }
 
         _values.Add(new(name, value));
-        error = null;
-        return true;
+        return null;
     }
 }

@@ -15,24 +15,22 @@ internal static class RowPath
     /// <summary>Returns whether a key follows <c>/rows/</c>. The key may be the empty string.</summary>
     public static bool HasKey(HttpContext http) => TryKeyText(http, out _);
 
-    /// <summary>Reads the key of the request, according to the types of the table's key columns.</summary>
-    public static bool TryReadKey(HttpContext http, TableInfo table, out ImmutableArray<Datum> key, out GeoError? error)
+    /// <summary>Reads the key of the request, according to the types of the table's key columns. Returns an error if it is invalid.</summary>
+    public static GeoError? ReadKey(HttpContext http, TableInfo table, out ImmutableArray<Datum> key)
     {
         key = default;
         var columns = table.Spec.PrimaryKey;
         if (!TryKeyText(http, out var text))
         {
-            error = Refusal.Malformed("key", "key-expected", "The path of a row is /rows/ followed by its key.");
-            return false;
+            return Refusal.Malformed("key", "key-expected", "The path of a row is /rows/ followed by its key.");
         }
 
         var count = text.Count('/') + 1;
         if (count != columns.Length)
         {
-            error = Refusal.Wrong(
+            return Refusal.Wrong(
                 "key", "wrong-key-length",
                 $"The key of {table.Spec.Name} is {string.Join('/', columns)}; the path has {count} of {columns.Length} segments.");
-            return false;
         }
 
         var values = ImmutableArray.CreateBuilder<Datum>(columns.Length);
@@ -41,22 +39,19 @@ internal static class RowPath
             var column = table.Spec.Columns[table.IndexOf(columns[values.Count])];
             if (!PercentText.TryDecode(text[range], plusIsSpace: false, out var literal))
             {
-                error = Refusal.Malformed(column.Name, "bad-escape", $"The path segment of {column.Name} is not percent-encoded UTF-8.");
-                return false;
+                return Refusal.Malformed(column.Name, "bad-escape", $"The path segment of {column.Name} is not percent-encoded UTF-8.");
             }
 
             if (!DatumText.TryParse(column.Type, literal, out var value, out var why))
             {
-                error = Refusal.Wrong(column.Name, "wrong-type", $"The key column {column.Name}: {why}.");
-                return false;
+                return Refusal.Wrong(column.Name, "wrong-type", $"The key column {column.Name}: {why}.");
             }
 
             values.Add(value);
         }
 
         key = values.MoveToImmutable();
-        error = null;
-        return true;
+        return null;
     }
 
     /// <summary>Returns the path of a row as the caller of a request can use it.</summary>

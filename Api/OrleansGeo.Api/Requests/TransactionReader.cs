@@ -1,5 +1,4 @@
 using System.Text.Json;
-using OrleansGeo.Api.Answers;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Requests;
@@ -71,7 +70,8 @@ internal sealed class TransactionReader
     /// <summary>Reads the steps with the given tables. Returns null and the first error if a step is invalid.</summary>
     public TransactionRequest? Read(IReadOnlyDictionary<string, TableInfo> tables, out GeoError? error)
     {
-        var reads = ReadAll(_reads, tables, static (step, table) => new TransactionRead(step.Table, ReadKey(step.Members, table)));
+        var reads = ReadAll(
+            _reads, tables, static (step, table) => new TransactionRead(step.Table, WriteReader.ReadKey(step.Members, table)));
         var conditions = ReadAll(_conditions, tables, ReadCondition);
         var writes = ReadAll(
             _writes, tables, static (step, table) => new TransactionWrite(step.Table, WriteReader.Read(step.Members, table)));
@@ -122,26 +122,10 @@ internal sealed class TransactionReader
         return all.DrainToImmutable();
     }
 
-    private static ImmutableArray<Datum> ReadKey(JsonMembers step, TableInfo table)
-    {
-        if (step.Element("key", required: true) is not { } list)
-        {
-            return [];
-        }
-
-        if (RowJson.TryReadKey(list, table, step.PathOf("key"), whole: true, out var key, out var error))
-        {
-            return key;
-        }
-
-        step.Refuse(error);
-        return [];
-    }
-
     private static TransactionCondition ReadCondition(Step step, TableInfo table)
     {
         var (members, name) = (step.Members, step.Table);
-        var key = ReadKey(members, table);
+        var key = WriteReader.ReadKey(members, table);
         var exists = members.Flag("exists");
         var version = members.Text("version");
         var field = members.Has("field");

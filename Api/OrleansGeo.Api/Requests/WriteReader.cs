@@ -19,12 +19,7 @@ internal static class WriteReader
     {
         write.Element("op", required: true);
         var kind = write.Choice("op", s_operations) ?? WriteKind.Put;
-        ImmutableArray<Datum> key = default;
-        if (write.Element("key") is { } list && !RowJson.TryReadKey(list, table, write.PathOf("key"), whole: true, out key, out var error))
-        {
-            write.Refuse(error);
-        }
-
+        var key = ReadKey(write, table, required: false);
         var values = kind == WriteKind.Increment ? ReadIncrement(write, table) : ReadRow(write, table, kind, ref key);
         var precondition = ReadPrecondition(write);
         if (write.Error is null && kind != WriteKind.Insert)
@@ -33,6 +28,18 @@ internal static class WriteReader
         }
 
         return new(kind, key.IsDefault ? [] : key, values, precondition);
+    }
+
+    /// <summary>Reads the member <c>key</c>. The result is default if the member is missing or invalid.</summary>
+    public static ImmutableArray<Datum> ReadKey(JsonMembers members, TableInfo table, bool required = true)
+    {
+        ImmutableArray<Datum> key = default;
+        if (members.Element("key", required) is { } list)
+        {
+            members.Refuse(RowJson.ReadKey(list, table, members.PathOf("key"), whole: true, out key));
+        }
+
+        return key;
     }
 
     private static ImmutableArray<KeyValuePair<string, Datum>> ReadRow(
@@ -44,9 +51,9 @@ internal static class WriteReader
         {
             write.Refuse(Refusal.Wrong(write.PathOf("row"), "unknown-member", $"'{write.PathOf("row")}': a delete has no row."));
         }
-        else if (row is { } columns && !RowJson.TryRead(columns, table, write.PathOf("row"), ref key, out values, out var error))
+        else if (row is { } columns)
         {
-            write.Refuse(error);
+            write.Refuse(RowJson.Read(columns, table, write.PathOf("row"), ref key, out values));
         }
 
         return values;
@@ -120,7 +127,7 @@ internal static class WriteReader
     {
         if (write.Text(name) is not { } text)
         {
-            return default((bool, ImmutableArray<HlcTimestamp>)) with { Item2 = [] };
+            return (false, []);
         }
 
         if (HlcTimestamp.TryParse(text, out var version))

@@ -102,7 +102,7 @@ internal static class ExplainEndpoints
         var keys = ImmutableArray.CreateBuilder<ImmutableArray<Datum>>(lists.Count);
         foreach (var (list, path) in lists)
         {
-            members.Refuse(RowJson.TryReadKey(list, table, path, whole: true, out var key, out var error) ? null : error);
+            members.Refuse(RowJson.ReadKey(list, table, path, whole: true, out var key));
             keys.Add(key);
         }
 

@@ -134,9 +134,9 @@ internal static class RangeEndpoints
             return (null, new(table.Error, table.Meta));
         }
 
-        return RowJson.TryReadKey(at, table.Value, "at", whole: false, out var key, out var error)
-            ? (key, null)
-            : (null, new(error!, table.Meta));
+        return RowJson.ReadKey(at, table.Value, "at", whole: false, out var key) is { } error
+            ? (null, new(error, table.Meta))
+            : (key, null);
     }
 
     private static bool TryId(string text, out long id, [System.Diagnostics.CodeAnalysis.NotNullWhen(false)] out GeoProblem? problem)

@@ -46,9 +46,9 @@ internal static class RowEndpoints
             return new GeoProblem(found.Error, found.Meta);
         }
 
-        if (!RowPath.TryReadKey(http, found.Value, out var key, out var error))
+        if (RowPath.ReadKey(http, found.Value, out var key) is { } error)
         {
-            return new GeoProblem(error!, found.Meta);
+            return new GeoProblem(error, found.Meta);
         }
 
         var read = await store.ReadRowAsync(new(db, table), key, request.Bound, request.Options, http.RequestAborted);
@@ -107,9 +107,9 @@ internal static class RowEndpoints
         }
 
         ImmutableArray<Datum> key = default;
-        if (kind != WriteKind.Insert && !RowPath.TryReadKey(http, found.Value, out key, out var error))
+        if (kind != WriteKind.Insert && RowPath.ReadKey(http, found.Value, out key) is { } wrongKey)
         {
-            return new GeoProblem(error!, found.Meta);
+            return new GeoProblem(wrongKey, found.Meta);
         }
 
         ImmutableArray<KeyValuePair<string, Datum>> values = [];
@@ -121,9 +121,9 @@ internal static class RowEndpoints
                 return Answer.Unreadable(body);
             }
 
-            if (!RowJson.TryRead(body.Root, found.Value, "", ref key, out values, out error))
+            if (RowJson.Read(body.Root, found.Value, "", ref key, out values) is { } error)
             {
-                return new GeoProblem(error!, found.Meta);
+                return new GeoProblem(error, found.Meta);
             }
         }
 
