@@ -204,7 +204,7 @@ internal sealed class FaultInjector(DemoCluster cluster)
         using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
         if (!body.IsOk)
         {
-            return Answer.Unreadable(body);
+            return body.Problem;
         }
 
         if (Fault.Read(body.Root, cluster, out var error) is not { } fault)

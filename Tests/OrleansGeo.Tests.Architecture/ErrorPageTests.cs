@@ -30,6 +30,6 @@ public sealed partial class ErrorPageTests
     private static partial Regex Literal();
 
     // The code follows the kind of the error, or is an argument of a method that makes one.
-    [GeneratedRegex("""(GeoErrorKind\.\w+,|\bRefusal\(|\b(Wrong|Malformed|Error)\(([^,;]*,)?)\s*"(?<code>[a-z]+(-[a-z0-9]+)+)",""")]
+    [GeneratedRegex("""(GeoErrorKind\.\w+,|\bRefusal\(|\b(Wrong|Malformed|Error|Refuse)\(([^,;]*,)?)\s*"(?<code>[a-z]+(-[a-z0-9]+)+)",""")]
     private static partial Regex Created();
 }

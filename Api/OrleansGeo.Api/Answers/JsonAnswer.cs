@@ -1,12 +1,12 @@
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
+using OrleansGeo.Api.Views;
 
 namespace OrleansGeo.Api.Answers;
 
-/// <summary>A JSON response with a value whose type is listed in <see cref="Views.GeoJsonContext"/>.</summary>
-internal sealed class JsonAnswer<T>(int status, T value, JsonTypeInfo<T> type, ResponseMeta meta, string? location = null) : IResult
+/// <summary>A JSON response with a value whose type is listed in <see cref="GeoJsonContext"/>.</summary>
+internal sealed class JsonAnswer<T>(int status, T value, ResponseMeta meta, string? location = null) : IResult
 {
     public Task ExecuteAsync(HttpContext httpContext)
     {
@@ -18,8 +18,8 @@ internal sealed class JsonAnswer<T>(int status, T value, JsonTypeInfo<T> type, R
         }
 
         return JsonBuffer.SendAsync(
-            httpContext.Response, "application/json", (value, type), static (writer, state) =>
-                JsonSerializer.Serialize(writer, state.value, state.type));
+            httpContext.Response, "application/json", value, static (writer, value) =>
+                JsonSerializer.Serialize(writer, value, typeof(T), GeoJsonContext.Default));
     }
 }
 
@@ -46,10 +46,10 @@ internal static class Answer
 {
     /// <summary>Returns the value, converted to a view, or the problem.</summary>
     public static IResult Of<T, TView>(
-        GeoResult<T> result, Func<T, TView> view, JsonTypeInfo<TView> type, int status = StatusCodes.Status200OK, string? location = null)
+        GeoResult<T> result, Func<T, TView> view, int status = StatusCodes.Status200OK, string? location = null)
         where T : class =>
         result.IsOk
-            ? new JsonAnswer<TView>(status, view(result.Value), type, result.Meta, location)
+            ? new JsonAnswer<TView>(status, view(result.Value), result.Meta, location)
             : new GeoProblem(result.Error, result.Meta);
 
     /// <summary>Returns a response without content, or the problem.</summary>
@@ -57,11 +57,9 @@ internal static class Answer
         where T : class =>
         result.IsOk ? new DoneAnswer(result.Meta) : new GeoProblem(result.Error, result.Meta);
 
-    /// <summary>Returns the problem of a body that could not be read.</summary>
-    public static IResult Unreadable(JsonBody body) =>
-        body.Status == StatusCodes.Status415UnsupportedMediaType
-            ? new GeoProblem(ProblemKinds.OfStatus(body.Status), body.Error!)
-            : new GeoProblem(body.Error!);
+    /// <summary>Returns 202 with the operation and its address, or the problem.</summary>
+    public static IResult Accepted(HttpContext http, GeoResult<OperationInfo> begun) =>
+        Of(begun, OperationView.Of, StatusCodes.Status202Accepted, $"{http.Request.PathBase}/v1/operations/{begun.Value?.Id}");
 }
 
 /// <summary>A response with status 204.</summary>

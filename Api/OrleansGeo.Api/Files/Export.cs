@@ -46,22 +46,11 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
                 Refusal.Malformed(wrong.Name, "bad-parameter", $"'{wrong.Name}' must be one of {string.Join(", ", wrong.Words)}."));
         }
 
-        var found = await store.FindTableAsync(name, _request.Bound, _request.Options, http.RequestAborted);
-        if (!found.IsOk)
-        {
-            return new GeoProblem(found.Error, found.Meta);
-        }
+        return await ScanEndpoints.WithScanAsync(name, http, store, RunAsync);
+    }
 
-        if (ScanEndpoints.Read(query, found.Value, out var error) is not { } scan)
-        {
-            return new GeoProblem(error!, found.Meta);
-        }
-
-        if (ConditionParser.CheckAmbiguity(query["where"], found.Value, "where") is { } ambiguous)
-        {
-            return new GeoProblem(ambiguous, found.Meta);
-        }
-
+    private async Task<IResult> RunAsync(GeoResult<TableInfo> found, ScanRequest scan)
+    {
         scan = scan with { Limit = PageRows };
         var first = await store.ScanAsync(name, scan, _request.Bound, _request.Options, http.RequestAborted);
         if (!first.IsOk)
@@ -70,7 +59,7 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
         }
 
         MetaHeaders.Write(http.Response, MetaHeaders.Then(found.Meta, first.Meta));
-        if (await SendAsync(found.Value, scan, first.Value) is { } failure)
+        if (await SendAsync(found.Value!, scan, first.Value) is { } failure)
         {
             if (!http.Response.HasStarted)
             {

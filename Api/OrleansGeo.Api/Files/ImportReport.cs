@@ -107,7 +107,7 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
         await SendAsync(new(Report: view));
         return _isStream
             ? Results.Empty
-            : new JsonAnswer<ImportView>(StatusCodes.Status200OK, view, GeoJsonContext.Default.ImportView, _meta);
+            : new JsonAnswer<ImportView>(StatusCodes.Status200OK, view, _meta);
     }
 
     /// <summary>Returns the response to an import that has stopped.</summary>

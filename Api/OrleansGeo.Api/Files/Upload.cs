@@ -5,7 +5,6 @@ using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Files;
-using OrleansGeo.Primitives;
 using ZstdSharp;
 
 namespace OrleansGeo.Api.Files;
@@ -37,9 +36,8 @@ internal sealed class Upload(HttpContext http) : IAsyncDisposable
     {
         if (http.Request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) == true)
         {
-            return Unsupported(
-                "Content-Type", "unsupported-media-type",
-                "The body must be the file itself, not a form. With curl, use --data-binary @FILE.");
+            return GeoProblem.OfStatus(
+                415, "The body must be the file itself, not a form. With curl, use --data-binary @FILE.", "Content-Type");
         }
 
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
@@ -56,21 +54,15 @@ internal sealed class Upload(HttpContext http) : IAsyncDisposable
         await using var plain = http.RequestServices.GetRequiredService<IRequestDecompressionProvider>().GetDecompressionStream(http);
         try
         {
-            return plain is not null ? await CopyAsync(plain) : Unsupported(
-                "Content-Encoding", "unsupported-encoding",
-                $"The body has the unsupported encoding {DatumText.Quote(encoding)}; send it without an encoding, or "
-                + $"use {JsonBody.Encodings}.");
+            return plain is not null ? await CopyAsync(plain) : JsonBody.UnsupportedEncoding(encoding);
         }
         catch (Exception why) when (why is InvalidDataException or InvalidOperationException or ZstdException or EndOfStreamException)
         {
-            return new(Refusal.Malformed("body", "bad-encoding", $"The body cannot be decoded as {encoding}, its Content-Encoding."));
+            return new(Refusal.BadEncoding(encoding));
         }
     }
 
     public ValueTask DisposeAsync() => Content.DisposeAsync();
-
-    private static GeoProblem Unsupported(string header, string code, string detail) =>
-        new(ProblemKinds.OfStatus(StatusCodes.Status415UnsupportedMediaType), Refusal.Malformed(header, code, detail));
 
     private async Task<GeoProblem?> CopyAsync(Stream body)
     {

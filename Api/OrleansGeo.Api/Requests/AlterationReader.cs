@@ -36,12 +36,10 @@ internal static class AlterationReader
     }
 
     /// <summary>Reads a new name of a table; null if the body has none.</summary>
-    public static string? TableName(JsonElement body, bool required, out GeoError? error)
+    public static string? TableName(JsonMembers members, bool required)
     {
-        var members = new JsonMembers(body);
         var name = members.Text("name", required);
         members.Refuse(SpecReader.WrongName(name, "name", upperCase: false));
-        error = members.Finish();
         return name;
     }
 }

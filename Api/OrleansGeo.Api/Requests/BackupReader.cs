@@ -7,7 +7,7 @@ namespace OrleansGeo.Api.Requests;
 internal static class BackupReader
 {
     public static BackupSpec Backup(string location, JsonMembers members) =>
-        new(new(location, Required(members, "name")), Source(members))
+        new(new(location, members.RequiredText("name")), Source(members))
         {
             At = Moment(members),
             Base = members.Text("base"),
@@ -15,7 +15,7 @@ internal static class BackupReader
 
     public static RestoreSpec Restore(BackupRef backup, JsonMembers members)
     {
-        var spec = new RestoreSpec(backup, Required(members, "database"))
+        var spec = new RestoreSpec(backup, members.RequiredText("database"))
         {
             Tables = Names(members, "tables"),
             Regions = Names(members, "regions"),
@@ -24,15 +24,15 @@ internal static class BackupReader
         return spec;
     }
 
-    public static (string Name, HlcTimestamp? At) Copy(JsonMembers members) => (Required(members, "name"), Moment(members));
+    public static (string Name, HlcTimestamp? At) Copy(JsonMembers members) => (members.RequiredText("name"), Moment(members));
 
     public static BackupSchedule Schedule(string name, JsonMembers members) => new(
-        name, Required(members, "cron"), Required(members, "location"), Source(members),
+        name, members.RequiredText("cron"), members.RequiredText("location"), Source(members),
         Number(members, "keep", required: true) ?? 0, Number(members, "fullEvery", required: false) ?? 1);
 
     private static BackupSource Source(JsonMembers members)
     {
-        var database = Required(members, "database");
+        var database = members.RequiredText("database");
         var source = new BackupSource(database) { Tables = members.Texts("tables"), RegionLocations = Names(members, "regionLocations") };
         RefuseNoTables(members, source.Tables.IsEmpty);
         return source;
@@ -41,8 +41,6 @@ internal static class BackupReader
     // For the store, no tables means all tables. A script that sends an empty list means something else.
     private static void RefuseNoTables(JsonMembers members, bool isEmpty) => members.Refuse(
         isEmpty && members.Has("tables") ? Refusal.Wrong("tables", "empty-list", "'tables' is empty; leave it out for all tables.") : null);
-
-    private static string Required(JsonMembers members, string name) => members.Text(name, required: true) ?? "";
 
     private static HlcTimestamp? Moment(JsonMembers members)
     {
@@ -69,21 +67,6 @@ internal static class BackupReader
         return number;
     }
 
-    private static ImmutableSortedDictionary<string, string> Names(JsonMembers members, string name)
-    {
-        var names = ImmutableSortedDictionary<string, string>.Empty;
-        if (members.Element(name) is not { } value)
-        {
-            return names;
-        }
-
-        var pairs = new JsonMembers(value, name);
-        foreach (var key in pairs.Error is null ? value.EnumerateObject().Select(static pair => pair.Name) : [])
-        {
-            names = names.SetItem(key, Required(pairs, key));
-        }
-
-        members.Refuse(pairs.Finish());
-        return names;
-    }
+    private static ImmutableSortedDictionary<string, string> Names(JsonMembers members, string name) =>
+        ImmutableSortedDictionary<string, string>.Empty.SetItems(members.Object(name, static pairs => pairs.AllTexts()) ?? []);
 }

@@ -250,3 +250,10 @@ internal sealed class GeoRequest
             name, "bad-header", $"{name} must be * or a list of entity tags in double quotes, not {DatumText.Quote(values.ToString())}.");
     }
 }
+
+/// <summary>Gives endpoints the part of a <see cref="GeoRequest"/> that most of them need.</summary>
+internal static class GeoRequestOptions
+{
+    /// <summary>Returns the options for the store.</summary>
+    public static RequestOptions Options(this HttpContext http) => GeoRequest.Of(http).Options;
+}

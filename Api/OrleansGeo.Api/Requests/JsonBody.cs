@@ -4,13 +4,14 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Microsoft.AspNetCore.RequestDecompression;
 using Microsoft.Net.Http.Headers;
+using OrleansGeo.Api.Problems;
 using OrleansGeo.Primitives;
 using ZstdSharp;
 
 namespace OrleansGeo.Api.Requests;
 
 /// <summary>The JSON body of a request, decompressed if necessary. Dispose it after its values have been read.</summary>
-internal sealed class JsonBody : IDisposable
+internal sealed class JsonBody(JsonDocument? document, GeoProblem? problem = null) : IDisposable
 {
     /// <summary>The limit for a row: 1 MiB, where each byte may be written as an escape of six bytes.</summary>
     public const long RowBytesMax = (6 * GeoLimits.RowBytesMax) + 65_536;
@@ -25,34 +26,35 @@ internal sealed class JsonBody : IDisposable
 
     // A JSON column may have 64 levels. In a batch, further levels enclose it: writes, write, row.
     private static readonly JsonDocumentOptions s_options = new() { MaxDepth = 72 };
+    private static readonly JsonElement s_noMembers = JsonElement.Parse("{}");
 
     // The encodings that AddGeoApi registers.
-    internal const string Encodings = "gzip, br, zstd, deflate";
+    private const string Encodings = "gzip, br, zstd, deflate";
 
-    private readonly JsonDocument? _document;
-
-    private JsonBody(JsonDocument? document, GeoError? error, int status)
-    {
-        _document = document;
-        Error = error;
-        Status = status;
-    }
-
-    /// <summary>The error if there is no document.</summary>
-    public GeoError? Error { get; }
-
-    /// <summary>415 for an unsupported media type or encoding, otherwise 0.</summary>
-    public int Status { get; }
-
-    /// <summary>True if the body was empty and may be.</summary>
-    public bool IsEmpty => _document is null && Error is null;
+    /// <summary>The response if the body cannot be read.</summary>
+    public GeoProblem? Problem => problem;
 
     /// <summary>True if the body was read, or was empty and may be.</summary>
-    [MemberNotNullWhen(false, nameof(Error))]
-    public bool IsOk => Error is null;
+    [MemberNotNullWhen(false, nameof(Problem))]
+    public bool IsOk => Problem is null;
 
-    /// <summary>The root of the document.</summary>
-    public JsonElement Root => _document!.RootElement;
+    /// <summary>The root of the document. A body that was empty and may be is an object without members.</summary>
+    public JsonElement Root => document?.RootElement ?? s_noMembers;
+
+    /// <summary>Reads the members of a body without rows, and executes the request if they are valid.</summary>
+    public static async Task<IResult> ExecuteAsync<T>(
+        HttpContext http, Func<JsonMembers, T> read, Func<T, Task<IResult>> execute, bool allowEmpty = false, bool allowPatch = false)
+    {
+        using var body = await ReadAsync(http, SpecBytesMax, allowEmpty, allowPatch);
+        if (!body.IsOk)
+        {
+            return body.Problem;
+        }
+
+        var members = new JsonMembers(body.Root);
+        var request = read(members);
+        return members.Finish() is { } error ? new GeoProblem(error) : await execute(request);
+    }
 
     /// <summary>Reads the body. The size limit applies to the bytes as sent and to the decompressed bytes.</summary>
     public static async ValueTask<JsonBody> ReadAsync(HttpContext http, long bytesMax, bool allowEmpty = false, bool allowPatch = false)
@@ -60,10 +62,7 @@ internal sealed class JsonBody : IDisposable
         if (http.Request.ContentType is { } type && !IsJson(type, allowPatch))
         {
             var allowed = allowPatch ? "application/merge-patch+json or application/json" : "application/json";
-            return new(
-                null,
-                Refusal.Malformed("Content-Type", "unsupported-media-type", $"The body must be {allowed} in UTF-8, not {type}."),
-                415);
+            return new(null, GeoProblem.OfStatus(415, $"The body must be {allowed} in UTF-8, not {type}.", "Content-Type"));
         }
 
         return await DecodeAsync(http, bytesMax, allowEmpty);
@@ -76,14 +75,19 @@ internal sealed class JsonBody : IDisposable
     internal static async ValueTask<bool> HasContentAsync(HttpContext http)
     {
         using var body = await DecodeAsync(http, NoContentBytesMax, allowEmpty: true);
-        return !body.IsEmpty && (!body.IsOk || body.Root.ValueKind switch
+        return !body.IsOk || body.Root.ValueKind switch
         {
             JsonValueKind.Null => false,
             JsonValueKind.Object => body.Root.GetPropertyCount() > 0,
             JsonValueKind.Array => body.Root.GetArrayLength() > 0,
             _ => body.Root.GetRawText() != "\"\"",
-        });
+        };
     }
+
+    /// <summary>Returns the response to a body with an encoding that cannot be decompressed.</summary>
+    internal static GeoProblem UnsupportedEncoding(string encoding) => new(ProblemKinds.OfStatus(415), Refusal.Malformed(
+        "Content-Encoding", "unsupported-encoding",
+        $"The body has the unsupported encoding {DatumText.Quote(encoding)}; send it without an encoding, or use {Encodings}."));
 
     private static async ValueTask<JsonBody> DecodeAsync(HttpContext http, long bytesMax, bool allowEmpty)
     {
@@ -96,12 +100,7 @@ internal sealed class JsonBody : IDisposable
         if (http.RequestServices.GetRequiredService<IRequestDecompressionProvider>().GetDecompressionStream(http) is not { } plain)
         {
             http.Response.Headers.AcceptEncoding = Encodings;
-            return new(
-                null,
-                Refusal.Malformed(
-                    "Content-Encoding", "unsupported-encoding",
-                    $"The body has the unsupported encoding {DatumText.Quote(encoding)}; send it without an encoding, or use {Encodings}."),
-                415);
+            return new(null, UnsupportedEncoding(encoding));
         }
 
         // Replace the body, so that the caller's limits count the decompressed bytes.
@@ -113,10 +112,7 @@ internal sealed class JsonBody : IDisposable
         }
         catch (Exception why) when (why is InvalidDataException or InvalidOperationException or ZstdException)
         {
-            return new(
-                null,
-                Refusal.Malformed("body", "bad-encoding", $"The body cannot be decoded as {encoding}, its Content-Encoding."),
-                0);
+            return Refused(Refusal.BadEncoding(encoding));
         }
     }
 
@@ -153,9 +149,11 @@ internal sealed class JsonBody : IDisposable
     private static async ValueTask<JsonBody> ReadAsync(HttpContext http, long bytesMax, bool allowEmpty) =>
         await ReadBytesAsync(http, bytesMax) is { } bytes
             ? Parse(bytes, allowEmpty)
-            : new(null, Refusal.BodyTooLarge(bytesMax), 0);
+            : Refused(Refusal.BodyTooLarge(bytesMax));
 
-    public void Dispose() => _document?.Dispose();
+    public void Dispose() => document?.Dispose();
+
+    private static JsonBody Refused(GeoError error) => new(null, new(error));
 
     private static JsonBody Parse(ReadOnlyMemory<byte> bytes, bool allowEmpty)
     {
@@ -163,23 +161,22 @@ internal sealed class JsonBody : IDisposable
         {
             if (bytes.IsEmpty || (allowEmpty && !bytes.Span.ContainsAnyExcept(" \t\r\n"u8)))
             {
-                return new(
-                    null, allowEmpty ? null : Refusal.Malformed("body", "body-expected", "The request needs a JSON body."), 0);
+                return allowEmpty ? new(null) : Refused(Refusal.Malformed("body", "body-expected", "The request needs a JSON body."));
             }
 
             if (!Utf8.IsValid(bytes.Span))
             {
                 var isUtf16 = bytes.Span is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..];
                 var detail = isUtf16 ? "The body is UTF-16, not UTF-8." : "The body is not UTF-8.";
-                return new(null, Refusal.Malformed("body", "not-utf8", detail), 0);
+                return Refused(Refusal.Malformed("body", "not-utf8", detail));
             }
 
             // Some Windows programs put a byte order mark before UTF-8 text. A parser may skip it (RFC 8259 §8.1).
-            return new(JsonDocument.Parse(bytes[(bytes.Span.StartsWith("\uFEFF"u8) ? 3 : 0)..], s_options), null, 0);
+            return new(JsonDocument.Parse(bytes[(bytes.Span.StartsWith("\uFEFF"u8) ? 3 : 0)..], s_options));
         }
         catch (JsonException why)
         {
-            return new(null, Refusal.NotJson(why), 0);
+            return Refused(Refusal.NotJson(why));
         }
     }
 

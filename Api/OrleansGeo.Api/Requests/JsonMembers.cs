@@ -50,7 +50,7 @@ internal sealed class JsonMembers
             }
             else if (IndexOf(name) >= 0)
             {
-                Refuse(Refusal.Wrong(PathOf(name), "duplicate-member", $"'{PathOf(name)}' is given twice."));
+                Refuse(name, "duplicate-member", "is given twice.");
             }
             else
             {
@@ -70,6 +70,9 @@ internal sealed class JsonMembers
 
     /// <summary>Records an error, unless there is an earlier one.</summary>
     public void Refuse(GeoError? error) => Error ??= error;
+
+    /// <summary>Records that a member is invalid. The fault continues a sentence that begins with the member's path.</summary>
+    public void Refuse(string name, string code, string fault) => Refuse(Refusal.Wrong(PathOf(name), code, $"'{PathOf(name)}' {fault}"));
 
     /// <summary>Reads the name of a member. Returns false if it is not valid Unicode text.</summary>
     public static bool TryName(JsonProperty property, out string name)
@@ -102,7 +105,7 @@ internal sealed class JsonMembers
 
         if (required)
         {
-            Refuse(Refusal.Wrong(PathOf(name), "missing-member", $"'{PathOf(name)}' is missing."));
+            Refuse(name, "missing-member", "is missing.");
         }
 
         return null;
@@ -114,8 +117,23 @@ internal sealed class JsonMembers
     /// <summary>Returns whether a member exists, even if it is null.</summary>
     public bool IsGiven(string name) => IndexOf(name) >= 0;
 
+    /// <summary>Returns all members, which must be texts.</summary>
+    public KeyValuePair<string, string>[] AllTexts() =>
+        Array.ConvertAll(_members.ToArray(), member => KeyValuePair.Create(member.Name, RequiredText(member.Name)));
+
     /// <summary>Returns a text member; null if it is missing or null.</summary>
     public string? Text(string name, bool required = false) => Element(name, required) is { } value ? ToText(value, PathOf(name)) : null;
+
+    /// <summary>Returns a text member that must be given; empty after an error.</summary>
+    public string RequiredText(string name) => Text(name, required: true) ?? "";
+
+    /// <summary>Reads a member that is an object; null if it is missing or null.</summary>
+    public T? Object<T>(string name, Func<JsonMembers, T> read)
+        where T : class => Element(name) is { } value ? ReadObject(value, PathOf(name), read) : null;
+
+    /// <summary>Reads the elements of an array as objects. Reading stops at the first error.</summary>
+    public ImmutableArray<T> Objects<T>(IEnumerable<(JsonElement Value, string Path)> items, Func<JsonMembers, T> read) =>
+        [.. items.TakeWhile(_ => Error is null).Select(item => ReadObject(item.Value, item.Path, read))];
 
     /// <summary>Rejects a member that is known but not supported.</summary>
     public void NotSupported(string name, string detail)
@@ -160,7 +178,7 @@ internal sealed class JsonMembers
         }
 
         var words = string.Join(", ", choices.Select(static choice => choice.Word));
-        Refuse(Refusal.Wrong(PathOf(name), "unknown-value", $"'{PathOf(name)}' must be one of {words}, not {DatumText.Quote(text)}."));
+        Refuse(name, "unknown-value", $"must be one of {words}, not {DatumText.Quote(text)}.");
         return null;
     }
 
@@ -180,7 +198,7 @@ internal sealed class JsonMembers
 
         if (list.GetArrayLength() > countMax)
         {
-            Refuse(Refusal.Wrong(PathOf(name), "too-many-items", $"'{PathOf(name)}' has more than {countMax} items."));
+            Refuse(name, "too-many-items", $"has more than {countMax} items.");
             return [];
         }
 
@@ -198,7 +216,7 @@ internal sealed class JsonMembers
         {
             if (!taken)
             {
-                Refuse(Refusal.Wrong(PathOf(name), "unknown-member", $"'{PathOf(name)}' is unknown."));
+                Refuse(name, "unknown-member", "is unknown.");
             }
         }
 
@@ -208,6 +226,14 @@ internal sealed class JsonMembers
     /// <summary>Returns the error for a value of the wrong JSON type.</summary>
     public static GeoError WrongType(string path, string expected, JsonElement got) =>
         Refusal.Wrong(path, "wrong-type", $"'{path}': expected {expected}, got {KindName(got.ValueKind)}.");
+
+    private T ReadObject<T>(JsonElement value, string path, Func<JsonMembers, T> read)
+    {
+        var members = new JsonMembers(value, path);
+        var result = read(members);
+        Refuse(members.Finish());
+        return result;
+    }
 
     private string? ToText(JsonElement value, string path)
     {

@@ -13,32 +13,23 @@ internal static class LocalityReader
 {
     private const string RegionColumn = "region";
 
-    /// <summary>Reads a locality. Errors are reported on the members of the table.</summary>
-    /// <param name="body">The locality in JSON.</param>
+    /// <summary>Reads the member <c>locality</c> of a table; null if there is none.</summary>
     /// <param name="table">The members of the table.</param>
     /// <param name="columns">The columns of a new table; null for an existing table.</param>
-    public static TableLocality Read(JsonElement body, JsonMembers table, ImmutableArray<ColumnSpec>? columns)
-    {
-        var members = new JsonMembers(body, table.PathOf("locality"));
-        var type = members.Text("type", required: true);
-        TableLocality locality = type switch
+    public static TableLocality? Read(JsonMembers table, ImmutableArray<ColumnSpec>? columns) =>
+        table.Object<TableLocality>("locality", members => members.Text("type", required: true) switch
         {
             "regional-by-row" => ByRow(members, columns),
             "global" => Global(members),
-            _ => Regional(members, type),
-        };
-        table.Refuse(members.Finish());
-        return locality;
-    }
+            var type => Regional(members, type),
+        });
 
     private static TableLocality.Regional Regional(JsonMembers members, string? type)
     {
         var region = members.Text("region");
         if (type is not (null or "regional"))
         {
-            members.Refuse(Refusal.Wrong(
-                members.PathOf("type"), "unknown-value",
-                $"'{members.PathOf("type")}' must be regional, regional-by-row or global, not {DatumText.Quote(type)}."));
+            members.Refuse("type", "unknown-value", $"must be regional, regional-by-row or global, not {DatumText.Quote(type)}.");
         }
 
         return new(region is "primary" ? null : region);
@@ -64,20 +55,19 @@ internal static class LocalityReader
         var columns = given ?? [];
         var column = members.Text("column") ?? RegionColumn;
         members.Refuse(SpecReader.WrongName(column, members.PathOf("column"), upperCase: true));
-        var cases = members.Items("as").Select(one => Case(one.Value, one.Path, members, columns)).ToImmutableArray();
+        var cases = members.Objects(members.Items("as"), one => Case(one, columns));
         if (members.Has("as") && cases.IsEmpty)
         {
-            members.Refuse(Refusal.Wrong(members.PathOf("as"), "empty-list", $"'{members.PathOf("as")}' has no case."));
+            members.Refuse("as", "empty-list", "has no case.");
         }
 
         var rehome = members.Choice("rehome", SchemaWords.RehomePolicies) ?? RehomePolicy.Never;
         return new(column, cases.IsEmpty ? null : new(cases), rehome);
     }
 
-    private static RegionCase Case(JsonElement body, string path, JsonMembers locality, ImmutableArray<ColumnSpec> columns)
+    private static RegionCase Case(JsonMembers members, ImmutableArray<ColumnSpec> columns)
     {
-        var members = new JsonMembers(body, path);
-        var region = members.Text("region", required: true);
+        var region = members.RequiredText("region");
         var tests = ImmutableArray.CreateBuilder<RegionTest>();
         if (members.Element("when") is { } when)
         {
@@ -94,17 +84,14 @@ internal static class LocalityReader
             }
         }
 
-        locality.Refuse(members.Finish());
-        return new(region ?? "", tests.ToImmutable());
+        return new(region, tests.ToImmutable());
     }
 
     private static RegionTest Test(JsonProperty test, JsonMembers members, ImmutableArray<ColumnSpec> columns)
     {
-        var path = members.PathOf("when");
         if (!JsonMembers.TryName(test, out var name) || columns.FirstOrDefault(column => column.Name == name) is not { } column)
         {
-            members.Refuse(Refusal.Wrong(
-                path, "unknown-column", $"'{path}' names {DatumText.Quote(name)}, which is not a column of the table."));
+            members.Refuse("when", "unknown-column", $"names {DatumText.Quote(name)}, which is not a column of the table.");
             return new(name, []);
         }
 
@@ -113,7 +100,7 @@ internal static class LocalityReader
         {
             if (column.Type == DatumType.None || !DatumJson.TryRead(column.Type, given, out var value, out var why))
             {
-                members.Refuse(Refusal.Wrong($"{path}.{name}", "wrong-type", $"'{path}.{name}' does not have the type of the column."));
+                members.Refuse($"when.{name}", "wrong-type", "does not have the type of the column.");
                 continue;
             }
 

@@ -9,17 +9,9 @@ internal static class OpenTransactionReader
     private static readonly (string Word, TransactionIsolation Value)[] s_isolations =
         [("serializable", TransactionIsolation.Serializable), ("strict", TransactionIsolation.Strict)];
 
-    /// <summary>Reads the body. Returns null and an error if it is invalid.</summary>
-    public static TransactionBegin? Begin(JsonElement body, out GeoError? error)
-    {
-        var members = new JsonMembers(body);
-        var isolation = Isolation(members);
-        var readOnly = members.Flag("readOnly") ?? false;
-        var asOf = AsOf(members);
-        var idle = IdleTimeout(members);
-        error = members.Finish();
-        return error is null ? new(isolation, readOnly, asOf, idle) : null;
-    }
+    /// <summary>Reads the body.</summary>
+    public static TransactionBegin Begin(JsonMembers members) =>
+        new(Isolation(members), members.Flag("readOnly") ?? false, AsOf(members), IdleTimeout(members));
 
     /// <summary>Returns the isolation level that a body requests.</summary>
     public static TransactionIsolation Isolation(JsonMembers members) =>
@@ -34,8 +26,7 @@ internal static class OpenTransactionReader
 
         if (!HlcTimestamp.TryParse(text, out var timestamp))
         {
-            members.Refuse(Refusal.Wrong(
-                "asOf", "bad-timestamp", $"'asOf' must be a timestamp from an earlier response, not {DatumText.Quote(text)}."));
+            members.Refuse("asOf", "bad-timestamp", $"must be a timestamp from an earlier response, not {DatumText.Quote(text)}.");
         }
 
         return timestamp;
@@ -54,9 +45,9 @@ internal static class OpenTransactionReader
             return TimeSpan.FromMilliseconds(millis);
         }
 
-        members.Refuse(Refusal.Wrong(
+        members.Refuse(
             "idleTimeoutMs", "bad-idle-timeout",
-            $"'idleTimeoutMs' must be a whole number between 1 and {(long)GeoLimits.IdleTimeoutMax.TotalMilliseconds}."));
+            $"must be a whole number between 1 and {(long)GeoLimits.IdleTimeoutMax.TotalMilliseconds}.");
         return null;
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using OrleansGeo.Api.Views;
 
 namespace OrleansGeo.Api.Requests;
@@ -12,44 +11,35 @@ internal static class PlacementReader
     private static readonly string[] s_tableMembers = ["locality", "survive", "failover"];
 
     /// <summary>Reads a change of a database.</summary>
-    public static DatabaseChange.Set? Database(JsonElement body, out GeoError? error)
+    public static DatabaseChange.Set Database(JsonMembers members)
     {
-        var members = new JsonMembers(body);
         members.NotSupported("regions", "Add and drop regions one at a time, with PUT and DELETE …/regions/{region}.");
         members.NotSupported("name", "A database cannot be renamed.");
-        var change = new DatabaseChange.Set(
+        return new(
             members.Text("primaryRegion"),
             members.Choice("survive", SchemaWords.Goals),
             members.Choice("placement", SchemaWords.Placements),
             members.IsGiven("secondaryRegion") ? new(members.Text("secondaryRegion")) : null,
             members.IsGiven("witnessRegion") ? new(members.Text("witnessRegion")) : null);
-        error = members.Finish();
-        return error is null ? change : null;
     }
 
     /// <summary>Returns whether a change of a table concerns its placement.</summary>
-    public static bool IsOfPlacement(JsonElement body) =>
-        body.ValueKind == JsonValueKind.Object && s_tableMembers.Any(name => body.TryGetProperty(name, out _));
+    public static bool IsOfPlacement(JsonMembers members) => s_tableMembers.Any(members.IsGiven);
 
     /// <summary>Reads a change of the placement of a table.</summary>
-    public static TableMove? Table(JsonElement body, out GeoError? error)
+    public static TableMove Table(JsonMembers members)
     {
-        var members = new JsonMembers(body);
         members.NotSupported("addColumns", "Add columns in a separate request.");
-        var locality = members.Element("locality") is { } given ? LocalityReader.Read(given, members, null) : null;
+        var locality = LocalityReader.Read(members, null);
         var survive = members.IsGiven("survive") ? new OwnGoal(members.Choice("survive", SchemaWords.Goals)) : null;
-        var move = new TableMove(locality, survive, members.IsGiven("failover") ? members.Texts("failover") : null);
-        error = members.Finish();
-        return error is null ? move : null;
+        return new(locality, survive, members.IsGiven("failover") ? members.Texts("failover") : null);
     }
 
     /// <summary>Reads the regions of a super region.</summary>
-    public static DatabaseChange.SetSuperRegion? SuperRegion(string name, JsonElement body, out GeoError? error)
+    public static DatabaseChange.SetSuperRegion SuperRegion(string name, JsonMembers members)
     {
-        var members = new JsonMembers(body);
         var regions = members.Texts("regions", required: true);
         members.Refuse(SpecReader.WrongName(name, "superRegion", upperCase: false));
-        error = members.Finish();
-        return error is null ? new(new(name, regions)) : null;
+        return new(new(name, regions));
     }
 }

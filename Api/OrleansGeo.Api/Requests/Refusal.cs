@@ -19,6 +19,10 @@ internal static class Refusal
     public static GeoError BodyTooLarge(long bytesMax) =>
         new(GeoErrorKind.TooLarge, "body-too-large", $"The body exceeds {bytesMax.ToString(CultureInfo.InvariantCulture)} bytes.", "body");
 
+    /// <summary>400: the body cannot be decompressed.</summary>
+    public static GeoError BadEncoding(string encoding) =>
+        Malformed("body", "bad-encoding", $"The body cannot be decoded as {encoding}, its Content-Encoding.");
+
     /// <summary>400: the body is not JSON. The error gives the position.</summary>
     public static GeoError NotJson(JsonException why)
     {

@@ -15,7 +15,7 @@ internal static class RowPath
     /// <summary>Returns whether a key follows <c>/rows/</c>. The key may be the empty string.</summary>
     public static bool HasKey(HttpContext http) => TryKeyText(http, out _);
 
-    /// <summary>Reads the key of the request, according to the types of the table's key columns. Returns an error if it is invalid.</summary>
+    /// <summary>Reads the key of the request, according to the types of the table's key columns, or returns an error.</summary>
     public static GeoError? ReadKey(HttpContext http, TableInfo table, out ImmutableArray<Datum> key)
     {
         key = default;

@@ -13,66 +13,57 @@ internal static class SpecReader
     private const string UuidFunction = "gen_random_uuid()";
 
     /// <summary>Reads a database to create.</summary>
-    public static DatabaseSpec? Database(JsonElement body, out GeoError? error)
+    public static DatabaseSpec Database(JsonMembers members)
     {
-        var members = new JsonMembers(body);
-        var name = members.Text("name", required: true);
-        var primary = members.Text("primaryRegion", required: true);
+        var name = members.RequiredText("name");
+        var primary = members.RequiredText("primaryRegion");
         var regions = members.Texts("regions", required: true);
         var survive = members.Choice("survive", SchemaWords.Goals) ?? SurvivalGoal.Zone;
         var placement = members.Choice("placement", SchemaWords.Placements) ?? PlacementPolicy.Default;
         var secondary = members.Text("secondaryRegion");
         var witness = members.Text("witnessRegion");
         members.Refuse(WrongName(name, "name", upperCase: false));
-        error = members.Finish();
-        return error is null ? new(name!, primary!, regions, survive, placement, secondary, witness) : null;
+        return new(name, primary, regions, survive, placement, secondary, witness);
     }
 
     /// <summary>Reads a table to create.</summary>
-    public static TableSpec? Table(JsonElement body, out GeoError? error)
+    public static TableSpec Table(JsonMembers members)
     {
-        var members = new JsonMembers(body);
-        var name = members.Text("name", required: true);
+        var name = members.RequiredText("name");
         var columns = members.Items("columns", required: true, GeoLimits.ColumnsMax);
         var primaryKey = members.Texts("primaryKey", required: true);
         var survive = members.Choice("survive", SchemaWords.Goals);
-        var indexes = members.Items("indexes", countMax: GeoLimits.IndexesMax)
-            .Select(index => Index(index.Value, index.Path, members)).ToImmutableArray();
+        var indexes = members.Objects(members.Items("indexes", countMax: GeoLimits.IndexesMax), Index);
         var failover = members.Texts("failover");
         members.Refuse(WrongName(name, "name", upperCase: false));
-        var specs = columns.Select(column => Column(column.Value, column.Path, members, primaryKey)).ToImmutableArray();
-        var locality = members.Element("locality") is { } given
-            ? LocalityReader.Read(given, members, specs)
-            : new TableLocality.Regional();
-        var expiry = ExpiryReader.Read(members);
-        error = members.Finish();
-        return error is null
-            ? new(name!, specs, primaryKey, locality, survive) { Failover = failover, Indexes = indexes, Expiry = expiry }
-            : null;
+        var specs = members.Objects(columns, column => Column(column, primaryKey));
+        var locality = LocalityReader.Read(members, specs) ?? new TableLocality.Regional();
+        var expiry = members.Object("expiry", ExpiryReader.Read);
+        return new(name, specs, primaryKey, locality, survive) { Failover = failover, Indexes = indexes, Expiry = expiry };
     }
 
     /// <summary>Reads the columns to add to a table.</summary>
-    public static TableChange? Change(JsonElement body, out GeoError? error)
+    public static TableChange Change(JsonMembers members)
     {
-        var members = new JsonMembers(body);
         var columns = members.Items("addColumns", required: true, GeoLimits.ColumnsMax);
-        var specs = columns.Select(column => Column(column.Value, column.Path, members, [])).ToImmutableArray();
+        var specs = members.Objects(columns, static column => Column(column, []));
         if (specs.IsEmpty)
         {
-            members.Refuse(Refusal.Wrong("addColumns", "empty-list", "'addColumns' is empty."));
+            members.Refuse("addColumns", "empty-list", "is empty.");
         }
 
-        error = members.Finish();
-        return error is null ? new(specs) : null;
+        return new(specs);
     }
 
-    /// <summary>Reads an index to add.</summary>
-    public static IndexSpec? Index(JsonElement body, out GeoError? error)
+    /// <summary>Reads an index.</summary>
+    public static IndexSpec Index(JsonMembers members)
     {
-        var members = new JsonMembers(body);
-        var index = Index(members);
-        error = members.Finish();
-        return error is null ? index : null;
+        var name = members.RequiredText("name");
+        members.Refuse(WrongName(name, members.PathOf("name"), upperCase: true));
+        return new(name, members.Texts("columns", required: true), members.Flag("unique") ?? false)
+        {
+            Storing = members.Texts("storing"),
+        };
     }
 
     /// <summary>Returns an error if a name is invalid. Returns null if it is valid or missing; the caller reports a missing name.</summary>
@@ -90,32 +81,13 @@ internal static class SpecReader
                 + $"it is {DatumText.Quote(name)}.");
     }
 
-    private static IndexSpec Index(JsonElement body, string path, JsonMembers table)
+    private static ColumnSpec Column(JsonMembers members, ImmutableArray<string> primaryKey)
     {
-        var members = new JsonMembers(body, path);
-        var index = Index(members);
-        table.Refuse(members.Finish());
-        return index;
-    }
-
-    private static IndexSpec Index(JsonMembers members)
-    {
-        var name = members.Text("name", required: true);
-        members.Refuse(WrongName(name, members.PathOf("name"), upperCase: true));
-        return new(name ?? "", members.Texts("columns", required: true), members.Flag("unique") ?? false)
-        {
-            Storing = members.Texts("storing"),
-        };
-    }
-
-    private static ColumnSpec Column(JsonElement body, string path, JsonMembers table, ImmutableArray<string> primaryKey)
-    {
-        var members = new JsonMembers(body, path);
-        var name = members.Text("name", required: true);
+        var name = members.RequiredText("name");
         members.Refuse(WrongName(name, members.PathOf("name"), upperCase: true));
         members.Element("type", required: true);
         var type = members.Choice("type", SchemaWords.Types) ?? DatumType.None;
-        var isKey = name is not null && primaryKey.Contains(name, StringComparer.Ordinal);
+        var isKey = primaryKey.Contains(name, StringComparer.Ordinal);
         var nullable = members.Flag("nullable");
         if (isKey && nullable is true)
         {
@@ -124,8 +96,7 @@ internal static class SpecReader
         }
 
         var (value, function) = members.Element("default") is { } given && type != DatumType.None ? Default(given, type, members) : default;
-        table.Refuse(members.Finish());
-        return new(name ?? "", type, nullable ?? !isKey, value, function);
+        return new(name, type, nullable ?? !isKey, value, function);
     }
 
     /// <summary>Reads the default of a column: a value, or a function.</summary>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Requests;
@@ -40,12 +39,6 @@ internal sealed class TransactionReader
     private readonly List<Step> _writes;
 
     /// <summary>Reads the names of the tables. <see cref="Error"/> is set if the body is invalid.</summary>
-    public TransactionReader(JsonElement body, TransactionParts parts = TransactionParts.All)
-        : this(new JsonMembers(body), parts)
-    {
-    }
-
-    /// <summary>Reads the names of the tables from a body of which other members were read before.</summary>
     public TransactionReader(JsonMembers body, TransactionParts parts = TransactionParts.All)
     {
         _body = body;
@@ -98,7 +91,7 @@ internal sealed class TransactionReader
             }
 
             var members = new JsonMembers(item, path);
-            steps.Add(new(members, members.Text("table", required: true) ?? ""));
+            steps.Add(new(members, members.RequiredText("table")));
             _body.Refuse(members.Error);
         }
 
@@ -146,9 +139,7 @@ internal sealed class TransactionReader
         {
             if (!HlcTimestamp.TryParse(version, out var timestamp))
             {
-                members.Refuse(Refusal.Wrong(
-                    members.PathOf("version"), "bad-version",
-                    $"'{members.PathOf("version")}' must be a version from an earlier response, not {DatumText.Quote(version)}."));
+                members.Refuse("version", "bad-version", $"must be a version from an earlier response, not {DatumText.Quote(version)}.");
             }
 
             return new TransactionCondition.VersionIs(name, key, timestamp);

@@ -140,8 +140,7 @@ internal static class WriteReader
             return (any, versions);
         }
 
-        write.Refuse(Refusal.Wrong(
-            write.PathOf(name), "bad-tag", $"'{write.PathOf(name)}' must be a version, *, or a list of entity tags."));
+        write.Refuse(name, "bad-tag", "must be a version, *, or a list of entity tags.");
         return (false, []);
     }
 }

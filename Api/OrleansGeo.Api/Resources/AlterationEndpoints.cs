@@ -39,14 +39,13 @@ internal static class AlterationEndpoints
 
     private static async Task<IResult> ChangeColumn(string db, string table, string column, HttpContext http, IGeoStore store)
     {
-        var request = GeoRequest.Of(http);
         using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax, allowPatch: true);
         if (!body.IsOk)
         {
-            return Answer.Unreadable(body);
+            return body.Problem;
         }
 
-        var found = await store.FindTableAsync(new(db, table), ReadBound.Strong, request.Options, http.RequestAborted);
+        var found = await store.FindTableAsync(new(db, table), ReadBound.Strong, http.Options(), http.RequestAborted);
         if (!found.IsOk)
         {
             return new GeoProblem(found.Error, found.Meta);
@@ -59,7 +58,7 @@ internal static class AlterationEndpoints
 
         return error is not null
             ? new GeoProblem(error, found.Meta)
-            : PlacementEndpoints.Accepted(http, await store.ForbidNullAsync(new(db, table), column, request.Options, http.RequestAborted));
+            : Answer.Accepted(http, await store.ForbidNullAsync(new(db, table), column, http.Options(), http.RequestAborted));
     }
 
     private static Task<IResult> DropColumn(string db, string table, string column, HttpContext http, IGeoStore store) =>
@@ -74,20 +73,10 @@ internal static class AlterationEndpoints
     private static Task<IResult> DropFormerName(string db, string table, string name, HttpContext http, IGeoStore store) =>
         AlterAsync(new(db, table), new TableAlteration.DropFormerName(name), http, store);
 
-    private static async Task<IResult> Rename(string db, string table, HttpContext http, IGeoStore store)
-    {
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        var name = AlterationReader.TableName(body.Root, required: true, out var error);
-        return error is not null ? new GeoProblem(error) : await AlterAsync(new(db, table), new TableAlteration.Rename(name!), http, store);
-    }
+    private static Task<IResult> Rename(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
+        http, static members => AlterationReader.TableName(members, required: true),
+        name => AlterAsync(new(db, table), new TableAlteration.Rename(name!), http, store));
 
     private static async Task<IResult> AlterAsync(TableRef table, TableAlteration alteration, HttpContext http, IGeoStore store) =>
-        Answer.Of(
-            await store.AlterTableAsync(table, alteration, GeoRequest.Of(http).Options, http.RequestAborted),
-            TableView.Of, GeoJsonContext.Default.TableView);
+        Answer.Of(await store.AlterTableAsync(table, alteration, http.Options(), http.RequestAborted), TableView.Of);
 }

@@ -1,7 +1,6 @@
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
-using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
 
@@ -46,55 +45,37 @@ internal static class BackupEndpoints
             .Needs(EndpointRight.AdminAll).Produces(StatusCodes.Status204NoContent);
     }
 
-    private static Task<IResult> Create(string location, HttpContext http, IGeoStore store) => WithBodyAsync(
+    private static Task<IResult> Create(string location, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
         http, members => BackupReader.Backup(location, members),
-        spec => BeginAsync(http, store.BackUpAsync(spec, OptionsOf(http), http.RequestAborted)));
+        spec => BeginAsync(http, store.BackUpAsync(spec, http.Options(), http.RequestAborted)));
 
-    private static async Task<IResult> List(string location, HttpContext http, IGeoStore store) => Answer.Of(
-        await store.ListBackupsAsync(location, OptionsOf(http), http.RequestAborted), BackupsView.Of, GeoJsonContext.Default.BackupsView);
+    private static async Task<IResult> List(string location, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.ListBackupsAsync(location, http.Options(), http.RequestAborted), BackupsView.Of);
 
     private static Task<IResult> Verify(string location, string backup, HttpContext http, IGeoStore store) =>
-        BeginAsync(http, store.VerifyBackupAsync(new(location, backup), OptionsOf(http), http.RequestAborted));
+        BeginAsync(http, store.VerifyBackupAsync(new(location, backup), http.Options(), http.RequestAborted));
 
-    private static Task<IResult> Restore(string location, string backup, HttpContext http, IGeoStore store) => WithBodyAsync(
+    private static Task<IResult> Restore(string location, string backup, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
         http, members => BackupReader.Restore(new(location, backup), members),
-        spec => BeginAsync(http, store.RestoreBackupAsync(spec, OptionsOf(http), http.RequestAborted)));
+        spec => BeginAsync(http, store.RestoreBackupAsync(spec, http.Options(), http.RequestAborted)));
 
     private static Task<IResult> Delete(string location, string backup, HttpContext http, IGeoStore store) =>
-        BeginAsync(http, store.DeleteBackupAsync(new(location, backup), OptionsOf(http), http.RequestAborted));
+        BeginAsync(http, store.DeleteBackupAsync(new(location, backup), http.Options(), http.RequestAborted));
 
-    private static Task<IResult> Copy(string db, string table, HttpContext http, IGeoStore store) => WithBodyAsync(
+    private static Task<IResult> Copy(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
         http, BackupReader.Copy,
-        copy => BeginAsync(http, store.CopyTableAsync(new(db, table), copy.Name, copy.At, OptionsOf(http), http.RequestAborted)));
+        copy => BeginAsync(http, store.CopyTableAsync(new(db, table), copy.Name, copy.At, http.Options(), http.RequestAborted)));
 
-    private static async Task<IResult> ListSchedules(HttpContext http, IGeoStore store) => Answer.Of(
-        await store.ListBackupSchedulesAsync(OptionsOf(http), http.RequestAborted), BackupSchedulesView.Of,
-        GeoJsonContext.Default.BackupSchedulesView);
+    private static async Task<IResult> ListSchedules(HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.ListBackupSchedulesAsync(http.Options(), http.RequestAborted), BackupSchedulesView.Of);
 
-    private static Task<IResult> SetSchedule(string schedule, HttpContext http, IGeoStore store) => WithBodyAsync(
+    private static Task<IResult> SetSchedule(string schedule, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
         http, members => BackupReader.Schedule(schedule, members),
-        async wanted => Answer.Of(
-            await store.SetBackupScheduleAsync(wanted, OptionsOf(http), http.RequestAborted), BackupScheduleView.Of,
-            GeoJsonContext.Default.BackupScheduleView));
+        async wanted => Answer.Of(await store.SetBackupScheduleAsync(wanted, http.Options(), http.RequestAborted), BackupScheduleView.Of));
 
     private static async Task<IResult> DropSchedule(string schedule, HttpContext http, IGeoStore store) =>
-        Answer.Done(await store.DropBackupScheduleAsync(schedule, OptionsOf(http), http.RequestAborted));
-
-    private static RequestOptions OptionsOf(HttpContext http) => GeoRequest.Of(http).Options;
+        Answer.Done(await store.DropBackupScheduleAsync(schedule, http.Options(), http.RequestAborted));
 
     private static async Task<IResult> BeginAsync(HttpContext http, Task<GeoResult<OperationInfo>> begun) =>
-        PlacementEndpoints.Accepted(http, await begun);
-
-    private static async Task<IResult> WithBodyAsync<T>(HttpContext http, Func<JsonMembers, T> read, Func<T, Task<IResult>> execute)
-    {
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        var members = new JsonMembers(body.Root);
-        var request = read(members);
-        return members.Finish() is { } error ? new GeoProblem(error) : await execute(request);
-    }
+        Answer.Accepted(http, await begun);
 }

@@ -40,7 +40,7 @@ internal static class BatchEndpoints
         using var body = await JsonBody.ReadAsync(http, JsonBody.BatchBytesMax);
         if (!body.IsOk)
         {
-            return Answer.Unreadable(body);
+            return body.Problem;
         }
 
         var members = new JsonMembers(body.Root);
@@ -68,7 +68,7 @@ internal static class BatchEndpoints
 
         if (items.Count == 0)
         {
-            members.Refuse(Refusal.Wrong("writes", "empty-list", "'writes' is empty."));
+            members.Refuse("writes", "empty-list", "is empty.");
         }
 
         var writes = ImmutableArray.CreateBuilder<RowWrite>(items.Count);

@@ -27,18 +27,18 @@ internal static class ClusterEndpoints
         group.MapGet("/nodes", ListNodes)
             .Describe("listNodes", "Lists all nodes, with their liveness and measured round-trip times", RequestShape.Plain)
             .Needs(EndpointRight.Observe).Produces<NodesView>();
-        group.MapPost("/nodes/{node}/drain", Drain)
+        group.MapPost("/nodes/{node}/drain", Change(NodeLifecycleAction.Drain, isWanted: true))
             .Describe("drainNode", "Moves the leadership of all ranges away from a node, so that it can stop", RequestShape.Write)
             .Needs(EndpointRight.AdminAll).Produces<NodeInfo>();
-        group.MapDelete("/nodes/{node}/drain", EndDrain)
+        group.MapDelete("/nodes/{node}/drain", Change(NodeLifecycleAction.Drain, isWanted: false))
             .Describe("undrainNode", "Lets a node lead ranges again; a restart of the node does the same", RequestShape.Write)
             .Needs(EndpointRight.AdminAll).Produces<NodeInfo>();
-        group.MapPost("/nodes/{node}/decommission", Decommission)
+        group.MapPost("/nodes/{node}/decommission", Change(NodeLifecycleAction.Leave, isWanted: true))
             .Describe(
                 "decommissionNode", "Moves all replicas of a node to other nodes, so that it can be stopped permanently",
                 RequestShape.Write)
             .Needs(EndpointRight.AdminAll).Produces<NodeInfo>();
-        group.MapDelete("/nodes/{node}/decommission", Recommission)
+        group.MapDelete("/nodes/{node}/decommission", Change(NodeLifecycleAction.Leave, isWanted: false))
             .Describe("recommissionNode", "Cancels the decommissioning of a node", RequestShape.Write)
             .Needs(EndpointRight.AdminAll).Produces<NodeInfo>();
         group.MapGet("/latencies", ListLatencies)
@@ -46,50 +46,23 @@ internal static class ClusterEndpoints
             .Needs(EndpointRight.Observe).Produces<LatenciesView>();
     }
 
-    private static async Task<IResult> GetCluster(HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        return Answer.Of(
-            await store.GetClusterAsync(request.Options, http.RequestAborted), ClusterView.Of, GeoJsonContext.Default.ClusterView);
-    }
+    private static async Task<IResult> GetCluster(HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.GetClusterAsync(http.Options(), http.RequestAborted), ClusterView.Of);
 
     private static async Task<IResult> GetHealth(HttpContext http, IGeoStore store) =>
-        HealthEndpoints.Answer(http, await HealthChecks.CheckClusterAsync(store, GeoRequest.Of(http).Options, http.RequestAborted));
+        HealthEndpoints.Answer(http, await HealthChecks.CheckClusterAsync(store, http.Options(), http.RequestAborted));
 
     private static async Task<IResult> ListNodes(HttpContext http, IGeoStore store)
     {
-        var request = GeoRequest.Of(http);
-        var cluster = await store.GetClusterAsync(request.Options, http.RequestAborted);
+        var cluster = await store.GetClusterAsync(http.Options(), http.RequestAborted);
         return cluster.IsOk
-            ? Answer.Of(
-                await store.ListNodesAsync(request.Options, http.RequestAborted), nodes => NodesView.Of(nodes, cluster.Value),
-                GeoJsonContext.Default.NodesView)
+            ? Answer.Of(await store.ListNodesAsync(http.Options(), http.RequestAborted), nodes => NodesView.Of(nodes, cluster.Value))
             : new GeoProblem(cluster.Error, cluster.Meta);
     }
 
-    private static Task<IResult> Drain(string node, HttpContext http, IGeoStore store) =>
-        Change(node, NodeLifecycleAction.Drain, true, http, store);
+    private static Delegate Change(NodeLifecycleAction action, bool isWanted) => async (string node, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.ChangeNodeAsync(node, action, isWanted, http.Options(), http.RequestAborted), static info => info);
 
-    private static Task<IResult> EndDrain(string node, HttpContext http, IGeoStore store) =>
-        Change(node, NodeLifecycleAction.Drain, false, http, store);
-
-    private static Task<IResult> Decommission(string node, HttpContext http, IGeoStore store) =>
-        Change(node, NodeLifecycleAction.Leave, true, http, store);
-
-    private static Task<IResult> Recommission(string node, HttpContext http, IGeoStore store) =>
-        Change(node, NodeLifecycleAction.Leave, false, http, store);
-
-    private static async Task<IResult> Change(string node, NodeLifecycleAction action, bool isWanted, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var changed = await store.ChangeNodeAsync(node, action, isWanted, request.Options, http.RequestAborted);
-        return Answer.Of(changed, static info => info, GeoJsonContext.Default.NodeInfo);
-    }
-
-    private static async Task<IResult> ListLatencies(HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var latencies = await store.ListLatenciesAsync(request.Options, http.RequestAborted);
-        return Answer.Of(latencies, LatenciesView.Of, GeoJsonContext.Default.LatenciesView);
-    }
+    private static async Task<IResult> ListLatencies(HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.ListLatenciesAsync(http.Options(), http.RequestAborted), LatenciesView.Of);
 }

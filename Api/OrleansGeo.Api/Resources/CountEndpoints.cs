@@ -1,7 +1,6 @@
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
-using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
 
@@ -26,35 +25,18 @@ internal static class CountEndpoints
     }
 
     private static Task<IResult> Count(string db, string table, HttpContext http, IGeoStore store) =>
-        WithScanAsync(new(db, table), http, store, async (request, scan, lookup) =>
+        ScanEndpoints.WithScanAsync(new(db, table), http, store, async (found, scan) =>
         {
-            var count = await store.CountRowsAsync(
-                new(db, table), scan with { Limit = GeoLimits.PageRowsMax }, request.Bound, request.Options, http.RequestAborted);
-            return Answer.Of(count with { Meta = MetaHeaders.Then(lookup, count.Meta) }, CountView.Of, GeoJsonContext.Default.CountView);
+            var page = scan with { Limit = GeoLimits.PageRowsMax };
+            var count = await store.CountRowsAsync(new(db, table), page, GeoRequest.Of(http).Bound, http.Options(), http.RequestAborted);
+            return Answer.Of(count with { Meta = MetaHeaders.Then(found.Meta, count.Meta) }, CountView.Of);
         });
 
     private static Task<IResult> Estimate(string db, string table, HttpContext http, IGeoStore store) =>
-        WithScanAsync(new(db, table), http, store, async (request, scan, lookup) =>
+        ScanEndpoints.WithScanAsync(new(db, table), http, store, async (found, scan) =>
         {
-            var estimate = await store.EstimateRowsAsync(new(db, table), scan, request.Options, http.RequestAborted);
+            var estimate = await store.EstimateRowsAsync(new(db, table), scan, http.Options(), http.RequestAborted);
             return Answer.Of(
-                estimate with { Meta = MetaHeaders.Then(lookup, estimate.Meta) }, static value => new EstimateView(value.Rows),
-                GeoJsonContext.Default.EstimateView);
+                estimate with { Meta = MetaHeaders.Then(found.Meta, estimate.Meta) }, static value => new EstimateView(value.Rows));
         });
-
-    private static async Task<IResult> WithScanAsync(
-        TableRef table, HttpContext http, IGeoStore store, Func<GeoRequest, ScanRequest, ResponseMeta, Task<IResult>> answer)
-    {
-        var request = GeoRequest.Of(http);
-        var found = await store.FindTableAsync(table, request.Bound, request.Options, http.RequestAborted);
-        if (!found.IsOk)
-        {
-            return new GeoProblem(found.Error, found.Meta);
-        }
-
-        var scan = ScanEndpoints.Read(request.Query, found.Value, out var error);
-        return (error ?? ConditionParser.CheckAmbiguity(request.Query["where"], found.Value, "where")) is { } invalid
-            ? new GeoProblem(invalid, found.Meta)
-            : await answer(request, scan!, found.Meta);
-    }
 }

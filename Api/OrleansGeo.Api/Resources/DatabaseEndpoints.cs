@@ -1,7 +1,6 @@
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
-using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
 
@@ -25,43 +24,17 @@ internal static class DatabaseEndpoints
             .Needs(EndpointRight.AdminAll).Produces(StatusCodes.Status204NoContent);
     }
 
-    private static async Task<IResult> List(HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var databases = await store.ListDatabasesAsync(request.Options, http.RequestAborted);
-        return Answer.Of(databases, DatabasesView.Of, GeoJsonContext.Default.DatabasesView);
-    }
+    private static async Task<IResult> List(HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.ListDatabasesAsync(http.Options(), http.RequestAborted), DatabasesView.Of);
 
-    private static async Task<IResult> Create(HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
+    private static Task<IResult> Create(HttpContext http, IGeoStore store) =>
+        JsonBody.ExecuteAsync(http, SpecReader.Database, async spec => Answer.Of(
+            await store.CreateDatabaseAsync(spec, http.Options(), http.RequestAborted), DatabaseView.Of, StatusCodes.Status201Created,
+            $"{http.Request.PathBase}/v1/databases/{spec.Name}"));
 
-        if (SpecReader.Database(body.Root, out var error) is not { } spec)
-        {
-            return new GeoProblem(error!);
-        }
+    private static async Task<IResult> Get(string db, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.GetDatabaseAsync(db, http.Options(), http.RequestAborted), DatabaseView.Of);
 
-        var created = await store.CreateDatabaseAsync(spec, request.Options, http.RequestAborted);
-        return Answer.Of(
-            created, DatabaseView.Of, GeoJsonContext.Default.DatabaseView, StatusCodes.Status201Created,
-            $"{http.Request.PathBase}/v1/databases/{spec.Name}");
-    }
-
-    private static async Task<IResult> Get(string db, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var database = await store.GetDatabaseAsync(db, request.Options, http.RequestAborted);
-        return Answer.Of(database, DatabaseView.Of, GeoJsonContext.Default.DatabaseView);
-    }
-
-    private static async Task<IResult> Drop(string db, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        return Answer.Done(await store.DropDatabaseAsync(db, request.Options, http.RequestAborted));
-    }
+    private static async Task<IResult> Drop(string db, HttpContext http, IGeoStore store) =>
+        Answer.Done(await store.DropDatabaseAsync(db, http.Options(), http.RequestAborted));
 }

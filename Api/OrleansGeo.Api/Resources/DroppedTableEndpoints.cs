@@ -1,7 +1,6 @@
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
-using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
 
@@ -27,27 +26,14 @@ internal static class DroppedTableEndpoints
             .Needs(EndpointRight.Admin).Produces(StatusCodes.Status204NoContent);
     }
 
-    private static async Task<IResult> List(string db, HttpContext http, IGeoStore store)
-    {
-        var tables = await store.ListDroppedTablesAsync(db, GeoRequest.Of(http).Options, http.RequestAborted);
-        return Answer.Of(tables, DroppedTablesView.Of, GeoJsonContext.Default.DroppedTablesView);
-    }
+    private static async Task<IResult> List(string db, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.ListDroppedTablesAsync(db, http.Options(), http.RequestAborted), DroppedTablesView.Of);
 
-    private static async Task<IResult> Undrop(string db, string table, HttpContext http, IGeoStore store)
-    {
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax, allowEmpty: true);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        GeoError? error = null;
-        var name = body.IsEmpty ? null : AlterationReader.TableName(body.Root, required: false, out error);
-        return error is not null ? new GeoProblem(error) : Answer.Of(
-            await store.UndropTableAsync(new(db, table), name, GeoRequest.Of(http).Options, http.RequestAborted),
-            TableView.Of, GeoJsonContext.Default.TableView);
-    }
+    private static Task<IResult> Undrop(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
+        http, static members => AlterationReader.TableName(members, required: false),
+        async name => Answer.Of(await store.UndropTableAsync(new(db, table), name, http.Options(), http.RequestAborted), TableView.Of),
+        allowEmpty: true);
 
     private static async Task<IResult> Purge(string db, string table, HttpContext http, IGeoStore store) =>
-        Answer.Done(await store.PurgeTableAsync(new(db, table), GeoRequest.Of(http).Options, http.RequestAborted));
+        Answer.Done(await store.PurgeTableAsync(new(db, table), http.Options(), http.RequestAborted));
 }

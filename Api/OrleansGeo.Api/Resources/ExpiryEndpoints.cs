@@ -31,27 +31,15 @@ internal static class ExpiryEndpoints
             .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
     }
 
-    private static async Task<IResult> Get(string db, string table, HttpContext http, IGeoStore store) => Answer.Of(
-        await store.GetExpiryAsync(new(db, table), GeoRequest.Of(http).Options, http.RequestAborted), ExpiryView.Of,
-        GeoJsonContext.Default.ExpiryView);
+    private static async Task<IResult> Get(string db, string table, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.GetExpiryAsync(new(db, table), http.Options(), http.RequestAborted), ExpiryView.Of);
 
-    private static async Task<IResult> Set(string db, string table, HttpContext http, IGeoStore store)
-    {
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        return ExpiryReader.Read(body.Root, "", out var error) is not { } expiry
-            ? new GeoProblem(error!)
-            : Answer.Of(
-                await store.SetExpiryAsync(new(db, table), expiry, GeoRequest.Of(http).Options, http.RequestAborted), ExpiryView.Of,
-                GeoJsonContext.Default.ExpiryView);
-    }
+    private static Task<IResult> Set(string db, string table, HttpContext http, IGeoStore store) =>
+        JsonBody.ExecuteAsync(http, ExpiryReader.Read, async expiry =>
+            Answer.Of(await store.SetExpiryAsync(new(db, table), expiry, http.Options(), http.RequestAborted), ExpiryView.Of));
 
     private static async Task<IResult> Remove(string db, string table, HttpContext http, IGeoStore store) =>
-        Answer.Done(await store.SetExpiryAsync(new(db, table), null, GeoRequest.Of(http).Options, http.RequestAborted));
+        Answer.Done(await store.SetExpiryAsync(new(db, table), null, http.Options(), http.RequestAborted));
 
     private static async Task<IResult> DeleteRows(string db, string table, HttpContext http, IGeoStore store)
     {
@@ -61,23 +49,10 @@ internal static class ExpiryEndpoints
             return new GeoProblem(Refusal.Malformed("all", "bad-parameter", "'all' must be true or false."));
         }
 
-        var found = await store.FindTableAsync(new(db, table), ReadBound.Strong, request.Options, http.RequestAborted);
-        if (!found.IsOk)
+        return await ScanEndpoints.WithScanAsync(new(db, table), http, store, async (_, scan) =>
         {
-            return new GeoProblem(found.Error, found.Meta);
-        }
-
-        if (ScanEndpoints.Read(request.Query, found.Value, out var error) is not { } scan)
-        {
-            return new GeoProblem(error!, found.Meta);
-        }
-
-        if (ConditionParser.CheckAmbiguity(request.Query["where"], found.Value, "where") is { } ambiguous)
-        {
-            return new GeoProblem(ambiguous, found.Meta);
-        }
-
-        var rows = new RowSelection(scan.Prefix, scan.Where) { AllRows = request.Query["all"] == "true" };
-        return PlacementEndpoints.Accepted(http, await store.DeleteRowsAsync(new(db, table), rows, request.Options, http.RequestAborted));
+            var rows = new RowSelection(scan.Prefix, scan.Where) { AllRows = request.Query["all"] == "true" };
+            return Answer.Accepted(http, await store.DeleteRowsAsync(new(db, table), rows, request.Options, http.RequestAborted));
+        });
     }
 }

@@ -31,11 +31,10 @@ internal static class ExplainEndpoints
 
     private static async Task<IResult> Explain(HttpContext http, IGeoStore store)
     {
-        var request = GeoRequest.Of(http);
         using var body = await JsonBody.ReadAsync(http, JsonBody.BatchBytesMax);
         if (!body.IsOk)
         {
-            return Answer.Unreadable(body);
+            return body.Problem;
         }
 
         var members = new JsonMembers(body.Root);
@@ -45,13 +44,13 @@ internal static class ExplainEndpoints
             ("transaction", Operation.Transaction));
         var database = members.Text("database", required: true);
         var steps = members.Error is null && operation == Operation.Transaction ? new TransactionReader(members) : null;
-        var named = steps is not null ? steps.Tables() : [(members.Text("table", required: true) ?? "", "table")];
+        var named = steps is not null ? steps.Tables() : [(members.RequiredText("table"), "table")];
         if (members.Error is { } malformed)
         {
             return new GeoProblem(malformed);
         }
 
-        var (tables, meta, missing) = await TransactionEndpoints.TablesAsync(database!, named, request, http, store);
+        var (tables, meta, missing) = await TransactionEndpoints.TablesAsync(database!, named, http, store);
         if (missing is not null)
         {
             return missing;
@@ -65,11 +64,8 @@ internal static class ExplainEndpoints
             return new GeoProblem(error, meta);
         }
 
-        var explained = await store.ExplainAsync(asked!, request.Options, http.RequestAborted);
-        return explained.IsOk
-            ? new JsonAnswer<Explanation>(
-                StatusCodes.Status200OK, explained.Value, GeoJsonContext.Default.Explanation, MetaHeaders.Then(meta, explained.Meta))
-            : new GeoProblem(explained.Error, MetaHeaders.Then(meta, explained.Meta));
+        var explained = await store.ExplainAsync(asked!, http.Options(), http.RequestAborted);
+        return Answer.Of(explained with { Meta = MetaHeaders.Then(meta, explained.Meta) }, static plan => plan);
     }
 
     private static ExplainRequest? Read(JsonMembers members, Operation operation, TableInfo table)
@@ -114,8 +110,7 @@ internal static class ExplainEndpoints
         var bound = ReadBound.Strong;
         if (members.Text("consistency") is { } text && !ConsistencyHeader.TryParse(text, out bound))
         {
-            members.Refuse(Refusal.Wrong(
-                "consistency", "unknown-value", $"'consistency' must be {ConsistencyHeader.Expected}, not {DatumText.Quote(text)}."));
+            members.Refuse("consistency", "unknown-value", $"must be {ConsistencyHeader.Expected}, not {DatumText.Quote(text)}.");
         }
 
         return bound;

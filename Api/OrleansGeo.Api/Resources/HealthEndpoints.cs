@@ -49,7 +49,7 @@ internal static class HealthEndpoints
         http.Response.Headers.CacheControl = "no-store";
         return new JsonAnswer<ReadinessView>(
             readiness.Ready ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, new(readiness.Ready, readiness.Reasons),
-            GeoJsonContext.Default.ReadinessView, ResponseMeta.Local());
+            ResponseMeta.Local());
     }
 
     private static IResult Metrics(MetricsCollector collector) =>

@@ -1,7 +1,6 @@
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
-using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
 
@@ -24,20 +23,8 @@ internal static class IndexEndpoints
             .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
     }
 
-    private static async Task<IResult> Add(string db, string table, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        return SpecReader.Index(body.Root, out var error) is not { } index
-            ? new GeoProblem(error!)
-            : PlacementEndpoints.Accepted(http, await store.WorkOnIndexAsync(
-                new(db, table), new IndexWork.Add(index), request.Options, http.RequestAborted));
-    }
+    private static Task<IResult> Add(string db, string table, HttpContext http, IGeoStore store) =>
+        JsonBody.ExecuteAsync(http, SpecReader.Index, index => WorkAsync(new(db, table), new IndexWork.Add(index), http, store));
 
     private static Task<IResult> Drop(string db, string table, string index, HttpContext http, IGeoStore store) =>
         WorkAsync(new(db, table), new IndexWork.Drop(index), http, store);
@@ -46,5 +33,5 @@ internal static class IndexEndpoints
         WorkAsync(new(db, table), new IndexWork.Verify(index), http, store);
 
     private static async Task<IResult> WorkAsync(TableRef table, IndexWork work, HttpContext http, IGeoStore store) =>
-        PlacementEndpoints.Accepted(http, await store.WorkOnIndexAsync(table, work, GeoRequest.Of(http).Options, http.RequestAborted));
+        Answer.Accepted(http, await store.WorkOnIndexAsync(table, work, http.Options(), http.RequestAborted));
 }

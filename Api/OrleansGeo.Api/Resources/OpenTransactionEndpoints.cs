@@ -1,4 +1,3 @@
-using System.Text.Json;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Answers;
@@ -6,7 +5,6 @@ using OrleansGeo.Api.OpenApi;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
-using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Resources;
 
@@ -59,26 +57,13 @@ internal static class OpenTransactionEndpoints
             .Needs(EndpointRight.Read).Produces<TransactionCommittedView>();
     }
 
-    private static async Task<IResult> Begin(string db, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax, allowEmpty: true);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        GeoError? error = null;
-        var begin = body.IsEmpty ? new() : OpenTransactionReader.Begin(body.Root, out error);
-        return begin is null
-            ? new GeoProblem(error!)
-            : Answer.Of(
-                await store.BeginTransactionAsync(
-                    db, WithCaller(begin, http), request.Options, http.RequestAborted),
-                static begun => new TransactionBegunView(begun.Id, begun.Node, (long)begun.IdleTimeout.TotalMilliseconds),
-                GeoJsonContext.Default.TransactionBegunView,
-                StatusCodes.Status201Created);
-    }
+    private static Task<IResult> Begin(string db, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
+        http, OpenTransactionReader.Begin,
+        async begin => Answer.Of(
+            await store.BeginTransactionAsync(db, WithCaller(begin, http), http.Options(), http.RequestAborted),
+            static begun => new TransactionBegunView(begun.Id, begun.Node, (long)begun.IdleTimeout.TotalMilliseconds),
+            StatusCodes.Status201Created),
+        allowEmpty: true);
 
     /// <summary>Adds the caller whose limits of open transactions apply, unless this host limits no caller.</summary>
     internal static TransactionBegin WithCaller(TransactionBegin begin, HttpContext http) =>
@@ -91,10 +76,10 @@ internal static class OpenTransactionEndpoints
             };
 
     private static Task<IResult> Read(string db, string id, HttpContext http, IGeoStore store) =>
-        TransactionEndpoints.WithStepsAsync(db, http, store, TransactionParts.Reads, async (request, steps, tables, meta) =>
+        TransactionEndpoints.WithStepsAsync(db, http, store, TransactionParts.Reads, async (steps, tables, meta) =>
         {
             var answer = await store.StepTransactionAsync(
-                db, id, new TransactionStep.Read(steps.Reads), request.Options, http.RequestAborted);
+                db, id, new TransactionStep.Read(steps.Reads), http.Options(), http.RequestAborted);
             meta = MetaHeaders.Then(meta, answer.Meta);
             return answer.Value is TransactionAnswer.Rows rows
                 ? new TransactionReadsAnswer(steps.Reads, tables, rows.Items, meta)
@@ -102,10 +87,10 @@ internal static class OpenTransactionEndpoints
         });
 
     private static Task<IResult> Write(string db, string id, HttpContext http, IGeoStore store) =>
-        TransactionEndpoints.WithStepsAsync(db, http, store, TransactionParts.Writes, async (request, steps, _, meta) =>
+        TransactionEndpoints.WithStepsAsync(db, http, store, TransactionParts.Writes, async (steps, _, meta) =>
         {
             var answer = await store.StepTransactionAsync(
-                db, id, new TransactionStep.Write(steps.Writes), request.Options, http.RequestAborted);
+                db, id, new TransactionStep.Write(steps.Writes), http.Options(), http.RequestAborted);
             meta = MetaHeaders.Then(meta, answer.Meta);
             return answer.Value is TransactionAnswer.Written written
                 ? new TransactionKeysAnswer(written.Keys, meta)
@@ -142,36 +127,18 @@ internal static class OpenTransactionEndpoints
             static name => name is null ? new TransactionStep.Rollback() : new TransactionStep.RollbackTo(name));
 
     // Executes a step whose only parameter is a name. The function returns null if the step requires the name.
-    private static async Task<IResult> NamedAsync(
-        string db, string id, HttpContext http, IGeoStore store, string member, Func<string?, TransactionStep?> toStep)
-    {
-        var request = GeoRequest.Of(http);
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax, allowEmpty: true);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        string? name = null;
-        if (!body.IsEmpty)
-        {
-            var members = new JsonMembers(body.Root);
-            name = members.Text(member);
-            if (members.Finish() is { } error)
-            {
-                return new GeoProblem(error);
-            }
-        }
-
-        return toStep(name) is { } step
-            ? Answer.Done(await store.StepTransactionAsync(db, id, step, request.Options, http.RequestAborted))
-            : new GeoProblem(Refusal.Wrong(member, "missing-member", $"'{member}' is missing."));
-    }
+    private static Task<IResult> NamedAsync(
+        string db, string id, HttpContext http, IGeoStore store, string member, Func<string?, TransactionStep?> toStep) =>
+        JsonBody.ExecuteAsync(
+            http, members => toStep(members.Text(member)),
+            async step => step is null
+                ? new GeoProblem(Refusal.Wrong(member, "missing-member", $"'{member}' is missing."))
+                : Answer.Done(await store.StepTransactionAsync(db, id, step, http.Options(), http.RequestAborted)),
+            allowEmpty: true);
 
     private static async Task<IResult> Commit(string db, string id, HttpContext http, IGeoStore store)
     {
-        var request = GeoRequest.Of(http);
-        var answer = await store.StepTransactionAsync(db, id, new TransactionStep.Commit(), request.Options, http.RequestAborted);
+        var answer = await store.StepTransactionAsync(db, id, new TransactionStep.Commit(), http.Options(), http.RequestAborted);
         return answer.Value is TransactionAnswer.Committed committed
             ? new TransactionCommittedAnswer(committed.Result, answer.Meta)
             : new GeoProblem(answer.Error!, answer.Meta);

@@ -20,14 +20,15 @@ internal static class OperationEndpoints
             .Needs(EndpointRight.Observe).Produces<OperationsView>();
         group.MapGet("/{operation}", Get).Describe("getOperation", "Returns an operation and its progress", RequestShape.Plain)
             .Needs(EndpointRight.Observe).Produces<OperationView>();
-        group.MapPost("/{operation}/pause", Pause)
+        group.MapPost("/{operation}/pause", Steer(OperationCommand.Pause))
             .Describe(
                 "pauseOperation", "Pauses an operation. Data is then moved only where its survival goal requires it",
                 RequestShape.Write)
             .Needs(EndpointRight.AdminAll).Produces<OperationView>();
-        group.MapPost("/{operation}/resume", Resume).Describe("resumeOperation", "Resumes a paused operation", RequestShape.Write)
+        group.MapPost("/{operation}/resume", Steer(OperationCommand.Resume))
+            .Describe("resumeOperation", "Resumes a paused operation", RequestShape.Write)
             .Needs(EndpointRight.AdminAll).Produces<OperationView>();
-        group.MapPost("/{operation}/cancel", Cancel)
+        group.MapPost("/{operation}/cancel", Steer(OperationCommand.Cancel))
             .Describe("cancelOperation", "Reverts the change of an operation. The data is moved back in the background", RequestShape.Write)
             .Needs(EndpointRight.AdminAll).Produces<OperationView>(StatusCodes.Status202Accepted);
         group.MapGet("/{operation}/left-behind", ListLeftBehind)
@@ -43,22 +44,12 @@ internal static class OperationEndpoints
             .Needs(EndpointRight.Observe).Produces<SurvivalInfo>();
     }
 
-    private static async Task<IResult> List(HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var operations = await store.ListOperationsAsync(request.Options, http.RequestAborted);
-        return Answer.Of(
-            operations,
-            listing => new OperationsView([.. listing.Items.Select(info => Show(http, info))]),
-            GeoJsonContext.Default.OperationsView);
-    }
+    private static async Task<IResult> List(HttpContext http, IGeoStore store) => Answer.Of(
+        await store.ListOperationsAsync(http.Options(), http.RequestAborted),
+        listing => new OperationsView([.. listing.Items.Select(info => Show(http, info))]));
 
-    private static async Task<IResult> Get(string operation, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var found = await store.GetOperationAsync(operation, request.Options, http.RequestAborted);
-        return Answer.Of(found, info => Show(http, info), GeoJsonContext.Default.OperationView);
-    }
+    private static async Task<IResult> Get(string operation, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.GetOperationAsync(operation, http.Options(), http.RequestAborted), info => Show(http, info));
 
     /// <summary>
     /// Returns an operation as the caller may see it. Findings and failures contain keys of rows, so only callers that may read all rows
@@ -81,28 +72,12 @@ internal static class OperationEndpoints
         return page.IsOk ? new LeftBehindAnswer(page.Value, page.Meta) : new GeoProblem(page.Error, page.Meta);
     }
 
-    private static Task<IResult> Pause(string operation, HttpContext http, IGeoStore store) =>
-        SteerAsync(operation, OperationCommand.Pause, http, store);
-
-    private static Task<IResult> Resume(string operation, HttpContext http, IGeoStore store) =>
-        SteerAsync(operation, OperationCommand.Resume, http, store);
-
-    private static Task<IResult> Cancel(string operation, HttpContext http, IGeoStore store) =>
-        SteerAsync(operation, OperationCommand.Cancel, http, store);
-
-    private static async Task<IResult> SteerAsync(string operation, OperationCommand command, HttpContext http, IGeoStore store)
+    private static Delegate Steer(OperationCommand command) => async (string operation, HttpContext http, IGeoStore store) =>
     {
-        var request = GeoRequest.Of(http);
-        var steered = await store.SteerOperationAsync(operation, command, request.Options, http.RequestAborted);
-        return command == OperationCommand.Cancel
-            ? PlacementEndpoints.Accepted(http, steered)
-            : Answer.Of(steered, OperationView.Of, GeoJsonContext.Default.OperationView);
-    }
+        var steered = await store.SteerOperationAsync(operation, command, http.Options(), http.RequestAborted);
+        return command == OperationCommand.Cancel ? Answer.Accepted(http, steered) : Answer.Of(steered, OperationView.Of);
+    };
 
-    private static async Task<IResult> GetSurvival(HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var survival = await store.GetSurvivalAsync(request.Options, http.RequestAborted);
-        return Answer.Of(survival, static info => info, GeoJsonContext.Default.SurvivalInfo);
-    }
+    private static async Task<IResult> GetSurvival(HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.GetSurvivalAsync(http.Options(), http.RequestAborted), static info => info);
 }

@@ -52,24 +52,8 @@ internal static class PlacementEndpoints
             .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
     }
 
-    /// <summary>Returns 202 with the operation and its address, or the problem.</summary>
-    public static IResult Accepted(HttpContext http, GeoResult<OperationInfo> begun) => Answer.Of(
-        begun, OperationView.Of, GeoJsonContext.Default.OperationView, StatusCodes.Status202Accepted,
-        $"{http.Request.PathBase}/v1/operations/{begun.Value?.Id}");
-
-    private static async Task<IResult> Change(string db, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax, allowPatch: true);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        return PlacementReader.Database(body.Root, out var error) is not { } change
-            ? new GeoProblem(error!)
-            : Accepted(http, await store.ChangeDatabaseAsync(db, change, request.Options, http.RequestAborted));
-    }
+    private static Task<IResult> Change(string db, HttpContext http, IGeoStore store) =>
+        JsonBody.ExecuteAsync(http, PlacementReader.Database, change => ChangeAsync(db, change, http, store), allowPatch: true);
 
     private static Task<IResult> AddRegion(string db, string region, HttpContext http, IGeoStore store) =>
         ChangeAsync(db, new DatabaseChange.AddRegion(region), http, store);
@@ -78,7 +62,7 @@ internal static class PlacementEndpoints
         ChangeAsync(db, new DatabaseChange.DropSuperRegion(superRegion), http, store);
 
     private static async Task<IResult> ChangeAsync(string db, DatabaseChange change, HttpContext http, IGeoStore store) =>
-        Accepted(http, await store.ChangeDatabaseAsync(db, change, GeoRequest.Of(http).Options, http.RequestAborted));
+        Answer.Accepted(http, await store.ChangeDatabaseAsync(db, change, http.Options(), http.RequestAborted));
 
     private static Task<IResult> DropRegion(string db, string region, HttpContext http, IGeoStore store) =>
         ChangeAsync(db, "force", value => new DatabaseChange.DropRegion(region, value), http, store);
@@ -89,24 +73,13 @@ internal static class PlacementEndpoints
     private static async Task<IResult> ChangeAsync(
         string db, string flag, Func<bool, DatabaseChange> change, HttpContext http, IGeoStore store)
     {
-        var request = GeoRequest.Of(http);
-        var value = request.Query[flag];
+        var value = GeoRequest.Of(http).Query[flag];
         return value is null or "true" or "false"
-            ? Accepted(http, await store.ChangeDatabaseAsync(db, change(value == "true"), request.Options, http.RequestAborted))
+            ? await ChangeAsync(db, change(value == "true"), http, store)
             : new GeoProblem(Refusal.Malformed(flag, "bad-parameter", $"The parameter {flag} must be true or false."));
     }
 
-    private static async Task<IResult> SetSuperRegion(string db, string superRegion, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        return PlacementReader.SuperRegion(superRegion, body.Root, out var error) is not { } change
-            ? new GeoProblem(error!)
-            : Accepted(http, await store.ChangeDatabaseAsync(db, change, request.Options, http.RequestAborted));
-    }
+    private static Task<IResult> SetSuperRegion(string db, string superRegion, HttpContext http, IGeoStore store) =>
+        JsonBody.ExecuteAsync(
+            http, members => PlacementReader.SuperRegion(superRegion, members), change => ChangeAsync(db, change, http, store));
 }

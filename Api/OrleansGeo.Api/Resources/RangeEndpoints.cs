@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
@@ -27,116 +28,55 @@ internal static class RangeEndpoints
 
     private static async Task<IResult> List(HttpContext http, IGeoStore store)
     {
-        var request = GeoRequest.Of(http);
-        TableRef? table = null;
-        if (request.Query["table"] is { } text)
-        {
-            table = ToTable(text);
-            if (table is null)
-            {
-                return new GeoProblem(
-                    Refusal.Malformed(
-                        "table", "bad-parameter", "The parameter table must have the form DATABASE.TABLE."));
-            }
-        }
-
-        var ranges = await store.ListRangesAsync(table, request.Options, http.RequestAborted);
-        return Answer.Of(ranges, RangesView.Of, GeoJsonContext.Default.RangesView);
+        var text = GeoRequest.Of(http).Query["table"];
+        var table = text is null ? null : ToTable(text);
+        return text is not null && table is null
+            ? new GeoProblem(Refusal.Malformed("table", "bad-parameter", "The parameter table must have the form DATABASE.TABLE."))
+            : Answer.Of(await store.ListRangesAsync(table, http.Options(), http.RequestAborted), RangesView.Of);
     }
 
-    private static async Task<IResult> Split(string id, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        if (!TryId(id, out var range, out var problem))
-        {
-            return problem;
-        }
+    private static async Task<IResult> Split(string id, HttpContext http, IGeoStore store) =>
+        !TryId(id, out var range, out var problem) ? problem : await JsonBody.ExecuteAsync(
+            http, static members => members.Element("at"),
+            at => at is { } key ? SplitAtAsync(range, key, http, store) : SplitAsync(range, null, http, store), allowEmpty: true);
 
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax, allowEmpty: true);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
+    private static async Task<IResult> TransferLeader(string id, HttpContext http, IGeoStore store) =>
+        !TryId(id, out var range, out var problem) ? problem : await JsonBody.ExecuteAsync(
+            http, static members => members.RequiredText("node"),
+            async node => Answer.Of(await store.TransferLeaderAsync(range, node, http.Options(), http.RequestAborted), RangeView.Of));
 
-        ImmutableArray<Datum>? at = null;
-        if (!body.IsEmpty)
-        {
-            var members = new JsonMembers(body.Root);
-            var list = members.Element("at");
-            if (members.Finish() is { } error)
-            {
-                return new GeoProblem(error);
-            }
-
-            if (list is { } key)
-            {
-                (at, problem) = await KeyInAsync(store, range, key, request.Options, http.RequestAborted);
-                if (problem is not null)
-                {
-                    return problem;
-                }
-            }
-        }
-
-        var split = await store.SplitRangeAsync(range, at, request.Options, http.RequestAborted);
-        return Answer.Of(split, RangeView.Of, GeoJsonContext.Default.RangeView);
-    }
-
-    private static async Task<IResult> TransferLeader(string id, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        if (!TryId(id, out var range, out var problem))
-        {
-            return problem;
-        }
-
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        var members = new JsonMembers(body.Root);
-        var node = members.Text("node", required: true);
-        if (members.Finish() is { } error)
-        {
-            return new GeoProblem(error);
-        }
-
-        var moved = await store.TransferLeaderAsync(range, node!, request.Options, http.RequestAborted);
-        return Answer.Of(moved, RangeView.Of, GeoJsonContext.Default.RangeView);
-    }
+    private static async Task<IResult> SplitAsync(long range, ImmutableArray<Datum>? at, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.SplitRangeAsync(range, at, http.Options(), http.RequestAborted), RangeView.Of);
 
     // The types of key columns depend on the table, which only the range knows.
-    private static async Task<(ImmutableArray<Datum>? Key, GeoProblem? Problem)> KeyInAsync(
-        IGeoStore store, long range, System.Text.Json.JsonElement at, RequestOptions options, CancellationToken cancellation)
+    private static async Task<IResult> SplitAtAsync(long range, JsonElement at, HttpContext http, IGeoStore store)
     {
-        var ranges = await store.ListRangesAsync(null, options, cancellation);
+        var ranges = await store.ListRangesAsync(null, http.Options(), http.RequestAborted);
         if (!ranges.IsOk)
         {
-            return (null, new(ranges.Error, ranges.Meta));
+            return new GeoProblem(ranges.Error, ranges.Meta);
         }
 
         if (ranges.Value.Items.FirstOrDefault(info => info.Id == range) is not { } found)
         {
             var detail = $"There is no range {range.ToString(CultureInfo.InvariantCulture)}.";
-            return (null, new(new(GeoErrorKind.NotFound, "unknown-range", detail, "id"), ranges.Meta));
+            return new GeoProblem(new(GeoErrorKind.NotFound, "unknown-range", detail, "id"), ranges.Meta);
         }
 
         if (RangeOwnerView.Of(found.Table).TableInUse() is not { } name)
         {
-            return (null, new(Refusal.NotSupported("at", $"Ranges of {found.Table} cannot be split at a key."), ranges.Meta));
+            return new GeoProblem(Refusal.NotSupported("at", $"Ranges of {found.Table} cannot be split at a key."), ranges.Meta);
         }
 
-        var table = await store.FindTableAsync(name, ReadBound.Strong, options, cancellation);
+        var table = await store.FindTableAsync(name, ReadBound.Strong, http.Options(), http.RequestAborted);
         if (!table.IsOk)
         {
-            return (null, new(table.Error, table.Meta));
+            return new GeoProblem(table.Error, table.Meta);
         }
 
         return RowJson.ReadKey(at, table.Value, "at", whole: false, out var key) is { } error
-            ? (null, new(error, table.Meta))
-            : (key, null);
+            ? new GeoProblem(error, table.Meta)
+            : await SplitAsync(range, key, http, store);
     }
 
     private static bool TryId(string text, out long id, [System.Diagnostics.CodeAnalysis.NotNullWhen(false)] out GeoProblem? problem)

@@ -21,18 +21,19 @@ internal static class RowEndpoints
         var group = routes.MapGroup("/v1/databases/{db}/tables/{table}/rows").WithTags("Rows");
         group.MapGet(KeyPattern, Get).Describe("getRow", "Returns a row", RequestShape.RowRead)
             .Needs(EndpointRight.Read).Produces<JsonObject>().Produces(StatusCodes.Status304NotModified);
-        group.MapPut(KeyPattern, Put).Describe("putRow", "Creates a row, or replaces all its columns", RequestShape.RowWrite)
-            .Needs(EndpointRight.Write)
+        group.MapPut(KeyPattern, Write(WriteKind.Put))
+            .Describe("putRow", "Creates a row, or replaces all its columns", RequestShape.RowWrite).Needs(EndpointRight.Write)
             .Accepts<JsonObject>("application/json").Produces<JsonObject>().Produces<JsonObject>(StatusCodes.Status201Created);
-        group.MapPatch(KeyPattern, Patch)
+        group.MapPatch(KeyPattern, Write(WriteKind.Merge))
             .Describe(
                 "patchRow",
                 "Changes the given columns (JSON merge patch). A null clears a column, and an object is merged into a json column",
                 RequestShape.RowWrite)
             .Needs(EndpointRight.Write).Accepts<JsonObject>("application/merge-patch+json", "application/json").Produces<JsonObject>();
-        group.MapDelete(KeyPattern, Delete).Describe("deleteRow", "Deletes a row", RequestShape.RowWrite)
+        group.MapDelete(KeyPattern, Write(WriteKind.Delete)).Describe("deleteRow", "Deletes a row", RequestShape.RowWrite)
             .Needs(EndpointRight.Write).Produces(StatusCodes.Status204NoContent);
-        group.MapPost("", Insert).Describe("insertRow", "Creates a row. The status is 409 if its key exists", RequestShape.Write)
+        group.MapPost("", Write(WriteKind.Insert))
+            .Describe("insertRow", "Creates a row. The status is 409 if its key exists", RequestShape.Write)
             .Needs(EndpointRight.Write).Accepts<JsonObject>("application/json").Produces<JsonObject>(StatusCodes.Status201Created);
     }
 
@@ -79,17 +80,8 @@ internal static class RowEndpoints
 
     private static GeoError NoMatch(string detail) => new(GeoErrorKind.PreconditionFailed, "precondition-failed", detail, "If-Match");
 
-    private static Task<IResult> Put(string db, string table, HttpContext http, IGeoStore store) =>
-        WriteAsync(db, table, WriteKind.Put, http, store);
-
-    private static Task<IResult> Patch(string db, string table, HttpContext http, IGeoStore store) =>
-        WriteAsync(db, table, WriteKind.Merge, http, store);
-
-    private static Task<IResult> Delete(string db, string table, HttpContext http, IGeoStore store) =>
-        WriteAsync(db, table, WriteKind.Delete, http, store);
-
-    private static Task<IResult> Insert(string db, string table, HttpContext http, IGeoStore store) =>
-        WriteAsync(db, table, WriteKind.Insert, http, store);
+    private static Delegate Write(WriteKind kind) => (string db, string table, HttpContext http, IGeoStore store) =>
+        WriteAsync(db, table, kind, http, store);
 
     private static async Task<IResult> WriteAsync(string db, string table, WriteKind kind, HttpContext http, IGeoStore store)
     {
@@ -118,7 +110,7 @@ internal static class RowEndpoints
             using var body = await JsonBody.ReadAsync(http, JsonBody.RowBytesMax, allowPatch: kind == WriteKind.Merge);
             if (!body.IsOk)
             {
-                return Answer.Unreadable(body);
+                return body.Problem;
             }
 
             if (RowJson.Read(body.Root, found.Value, "", ref key, out values) is { } error)

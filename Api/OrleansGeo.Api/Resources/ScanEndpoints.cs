@@ -12,9 +12,6 @@ namespace OrleansGeo.Api.Resources;
 /// <summary>Endpoint that returns rows in pages.</summary>
 internal static class ScanEndpoints
 {
-    /// <summary>The maximum number of conditions of a scan. Each one is evaluated for each row.</summary>
-    public const int ConditionsMax = ScanCondition.ComparisonsMax;
-
     /// <summary>The maximum number of rows in a page, unless the request sets it.</summary>
     internal const int LimitDefault = 1_000;
 
@@ -64,6 +61,26 @@ internal static class ScanEndpoints
         var page = await store.ScanAsync(new(db, table), scan, request.Bound, request.Options, http.RequestAborted);
         var meta = MetaHeaders.Then(found.Meta, page.Meta);
         return page.IsOk ? new PageAnswer(found.Value, scan.Columns, page.Value, meta) : new GeoProblem(page.Error, meta);
+    }
+
+    /// <summary>
+    /// Finds a table and reads the query parameters of a scan, for a request that refuses ambiguous conditions. Calls a function with the
+    /// lookup of the table and the scan.
+    /// </summary>
+    internal static async Task<IResult> WithScanAsync(
+        TableRef table, HttpContext http, IGeoStore store, Func<GeoResult<TableInfo>, ScanRequest, Task<IResult>> then)
+    {
+        var request = GeoRequest.Of(http);
+        var found = await store.FindTableAsync(table, request.Bound, request.Options, http.RequestAborted);
+        if (!found.IsOk)
+        {
+            return new GeoProblem(found.Error, found.Meta);
+        }
+
+        var scan = Read(request.Query, found.Value, out var error);
+        return (error ?? ConditionParser.CheckAmbiguity(request.Query["where"], found.Value, "where")) is { } invalid
+            ? new GeoProblem(invalid, found.Meta)
+            : await then(found, scan!);
     }
 
     /// <summary>Reads the query parameters of a scan. Returns null and an error if they are invalid.</summary>

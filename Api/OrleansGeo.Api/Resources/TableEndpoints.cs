@@ -1,7 +1,6 @@
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
-using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
 
@@ -30,68 +29,24 @@ internal static class TableEndpoints
             .Needs(EndpointRight.Admin).Produces(StatusCodes.Status204NoContent);
     }
 
-    private static async Task<IResult> List(string db, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var tables = await store.ListTablesAsync(db, request.Options, http.RequestAborted);
-        return Answer.Of(tables, TablesView.Of, GeoJsonContext.Default.TablesView);
-    }
+    private static async Task<IResult> List(string db, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.ListTablesAsync(db, http.Options(), http.RequestAborted), TablesView.Of);
 
-    private static async Task<IResult> Create(string db, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
+    private static Task<IResult> Create(string db, HttpContext http, IGeoStore store) =>
+        JsonBody.ExecuteAsync(http, SpecReader.Table, async spec => Answer.Of(
+            await store.CreateTableAsync(db, spec, http.Options(), http.RequestAborted), TableView.Of, StatusCodes.Status201Created,
+            $"{http.Request.PathBase}/v1/databases/{Uri.EscapeDataString(db)}/tables/{spec.Name}"));
 
-        if (SpecReader.Table(body.Root, out var error) is not { } spec)
-        {
-            return new GeoProblem(error!);
-        }
+    private static async Task<IResult> Get(string db, string table, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.GetTableAsync(new(db, table), GeoRequest.Of(http).Bound, http.Options(), http.RequestAborted), TableView.Of);
 
-        var created = await store.CreateTableAsync(db, spec, request.Options, http.RequestAborted);
-        return Answer.Of(
-            created, TableView.Of, GeoJsonContext.Default.TableView, StatusCodes.Status201Created,
-            $"{http.Request.PathBase}/v1/databases/{Uri.EscapeDataString(db)}/tables/{spec.Name}");
-    }
+    private static Task<IResult> Change(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync<object>(
+        http, static members => PlacementReader.IsOfPlacement(members) ? PlacementReader.Table(members) : SpecReader.Change(members),
+        async change => change is TableChange columns
+            ? Answer.Of(await store.ChangeTableAsync(new(db, table), columns, http.Options(), http.RequestAborted), TableView.Of)
+            : Answer.Accepted(http, await store.MoveTableAsync(new(db, table), (TableMove)change, http.Options(), http.RequestAborted)),
+        allowPatch: true);
 
-    private static async Task<IResult> Get(string db, string table, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        var found = await store.GetTableAsync(new(db, table), request.Bound, request.Options, http.RequestAborted);
-        return Answer.Of(found, TableView.Of, GeoJsonContext.Default.TableView);
-    }
-
-    private static async Task<IResult> Change(string db, string table, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        using var body = await JsonBody.ReadAsync(http, JsonBody.SpecBytesMax, allowPatch: true);
-        if (!body.IsOk)
-        {
-            return Answer.Unreadable(body);
-        }
-
-        if (PlacementReader.IsOfPlacement(body.Root))
-        {
-            return PlacementReader.Table(body.Root, out var wrong) is not { } move
-                ? new GeoProblem(wrong!)
-                : PlacementEndpoints.Accepted(http, await store.MoveTableAsync(new(db, table), move, request.Options, http.RequestAborted));
-        }
-
-        if (SpecReader.Change(body.Root, out var error) is not { } change)
-        {
-            return new GeoProblem(error!);
-        }
-
-        var changed = await store.ChangeTableAsync(new(db, table), change, request.Options, http.RequestAborted);
-        return Answer.Of(changed, TableView.Of, GeoJsonContext.Default.TableView);
-    }
-
-    private static async Task<IResult> Drop(string db, string table, HttpContext http, IGeoStore store)
-    {
-        var request = GeoRequest.Of(http);
-        return Answer.Done(await store.DropTableAsync(new(db, table), request.Options, http.RequestAborted));
-    }
+    private static async Task<IResult> Drop(string db, string table, HttpContext http, IGeoStore store) =>
+        Answer.Done(await store.DropTableAsync(new(db, table), http.Options(), http.RequestAborted));
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
@@ -25,9 +24,9 @@ internal static class TransactionEndpoints
             .Needs(EndpointRight.Read).Accepts<TransactionBody>("application/json").Produces<TransactionView>();
 
     private static Task<IResult> Transact(string db, HttpContext http, IGeoStore store) =>
-        WithStepsAsync(db, http, store, TransactionParts.All, async (request, transaction, tables, meta) =>
+        WithStepsAsync(db, http, store, TransactionParts.All, async (transaction, tables, meta) =>
         {
-            var done = await store.TransactAsync(db, transaction, request.Options, http.RequestAborted);
+            var done = await store.TransactAsync(db, transaction, http.Options(), http.RequestAborted);
             meta = MetaHeaders.Then(meta, done.Meta);
             return done.IsOk ? new TransactionMadeAnswer(transaction, tables, done.Value, meta) : new GeoProblem(done.Error, meta);
         });
@@ -35,16 +34,15 @@ internal static class TransactionEndpoints
     /// <summary>Reads the steps in a body, with the tables that it names, and calls a function with them.</summary>
     internal static async Task<IResult> WithStepsAsync(
         string db, HttpContext http, IGeoStore store, TransactionParts parts,
-        Func<GeoRequest, TransactionRequest, IReadOnlyDictionary<string, TableInfo>, ResponseMeta, Task<IResult>> then)
+        Func<TransactionRequest, IReadOnlyDictionary<string, TableInfo>, ResponseMeta, Task<IResult>> then)
     {
-        var request = GeoRequest.Of(http);
         using var body = await JsonBody.ReadAsync(http, JsonBody.BatchBytesMax);
         if (!body.IsOk)
         {
-            return Answer.Unreadable(body);
+            return body.Problem;
         }
 
-        var reader = new TransactionReader(body.Root, parts);
+        var reader = new TransactionReader(new(body.Root), parts);
         if (reader.Error is { } unreadable)
         {
             return new GeoProblem(unreadable);
@@ -55,14 +53,14 @@ internal static class TransactionEndpoints
             return forbidden;
         }
 
-        var (tables, meta, missing) = await TablesAsync(db, reader.Tables(), request, http, store);
+        var (tables, meta, missing) = await TablesAsync(db, reader.Tables(), http, store);
         if (missing is not null)
         {
             return missing;
         }
 
         return reader.Read(tables, out var error) is { } transaction
-            ? await then(request, transaction, tables, meta)
+            ? await then(transaction, tables, meta)
             : new GeoProblem(error!, meta);
     }
 
@@ -70,12 +68,12 @@ internal static class TransactionEndpoints
     /// Returns the tables that a body names, or the problem if one does not exist. The path is where the body names the table.
     /// </summary>
     internal static async Task<(Dictionary<string, TableInfo> Tables, ResponseMeta Meta, GeoProblem? Missing)> TablesAsync(
-        string db, IEnumerable<(string Table, string Path)> named, GeoRequest request, HttpContext http, IGeoStore store)
+        string db, IEnumerable<(string Table, string Path)> named, HttpContext http, IGeoStore store)
     {
         var (tables, meta) = (new Dictionary<string, TableInfo>(StringComparer.Ordinal), ResponseMeta.Local());
         foreach (var (table, path) in named)
         {
-            var found = await store.FindTableAsync(new(db, table), ReadBound.Strong, request.Options, http.RequestAborted);
+            var found = await store.FindTableAsync(new(db, table), ReadBound.Strong, http.Options(), http.RequestAborted);
             meta = MetaHeaders.Then(meta, found.Meta);
             if (!found.IsOk)
             {

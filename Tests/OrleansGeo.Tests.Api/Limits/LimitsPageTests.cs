@@ -61,7 +61,7 @@ public sealed class LimitsPageTests
         IsInPage("any other body", Bytes(JsonBody.SpecBytesMax));
         IsInPage("members of an object that is not a row or a `json` value", Show(JsonMembers.MembersMax));
         IsInPage("time that a request may take", Show(GeoRequest.TimeoutMsMax));
-        IsInPage("conditions in `where`", Show(ScanEndpoints.ConditionsMax));
+        IsInPage("conditions in `where`", Show(ScanCondition.ComparisonsMax));
         IsInPage("levels of parentheses, and of alternating `or` and `and`, in `where`", Show(ScanCondition.DepthMax));
         IsInPage("levels of a `json` value", Show(DatumJson.DepthMax));
         IsInPage("digits of a number in a `json` value", Show(DatumNumber.DigitsMax));
