@@ -71,8 +71,7 @@ public sealed class ChangeFeed<TRow> : IAsyncEnumerable<RowChange<TRow>>
                 // With a cursor, the table may have been dropped, and its last changes are still to be read.
                 await (request.Start is ChangeStart.After ? Task.CompletedTask : _table.CheckAsync(cancellation));
                 var read = await _client.Requests.RunAsync(
-                    (store, options, token) => store.ReadChangesAsync(request, options, token),
-                    new(_client.Options.Timeout, null, null), cancellation);
+                    (store, options, token) => store.ReadChangesAsync(request, options, token), null, null, cancellation);
                 return read.IsOk ? (read.Value, read.Meta) : throw GeoException.Of(read.Error, read.Meta, null);
             }
             catch (GeoUnavailableException)

@@ -7,18 +7,16 @@ public static class GeoAlterations
     /// <exception cref="GeoException">The change was rejected, and the message says why; or its outcome is unknown.</exception>
     public static Task<TableInfo> AlterTableAsync(
         this GeoDatabase database, string table, TableAlteration alteration, CancellationToken cancellation = default) =>
-        ChangeAsync(
-            database, (store, options, token) => store.AlterTableAsync(new(database.Name, table), alteration, options, token),
-            cancellation);
+        database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.AlterTableAsync(new(database.Name, table), alteration, options, token), cancellation);
 
     /// <summary>Makes a column not nullable, and waits until all rows are checked.</summary>
     /// <exception cref="GeoException">A row has no value in the column, which then stays nullable; or the outcome is unknown.</exception>
     public static async Task ForbidNullAsync(
         this GeoDatabase database, string table, string column, CancellationToken cancellation = default)
     {
-        var begun = await GeoPlacement.AskAsync(
-            database.Client, (store, options, token) => store.ForbidNullAsync(new(database.Name, table), column, options, token),
-            cancellation);
+        var begun = await database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.ForbidNullAsync(new(database.Name, table), column, options, token), cancellation);
         if (await database.Client.AwaitAsync(begun, cancellation) is { State: not OperationState.Done } ended)
         {
             var why = ended.Failure ?? "the check of the rows was cancelled";
@@ -29,17 +27,17 @@ public static class GeoAlterations
     /// <summary>Drops a table. It can be read and brought back for as long as old versions of rows are kept.</summary>
     /// <exception cref="GeoException">The table does not exist, or the outcome is unknown.</exception>
     public static Task DropTableAsync(this GeoDatabase database, string table, CancellationToken cancellation = default) =>
-        ChangeAsync(database, (store, options, token) => store.DropTableAsync(new(database.Name, table), options, token), cancellation);
+        database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.DropTableAsync(new(database.Name, table), options, token), cancellation);
 
     /// <summary>Returns the dropped tables that can still be read and brought back, the latest drop first.</summary>
     /// <exception cref="GeoException">The database does not exist, or could not be read.</exception>
     public static async Task<ImmutableArray<DroppedTable>> ListDroppedTablesAsync(
         this GeoDatabase database, CancellationToken cancellation = default)
     {
-        var result = await database.Client.Requests.RunAsync(
-            (store, options, token) => store.ListDroppedTablesAsync(database.Name, options, token),
-            new(database.Client.Options.Timeout, null, null), cancellation);
-        return result.Error is { } error ? throw GeoException.Of(error, result.Meta, null) : result.Value!.Items;
+        var dropped = await database.Client.Requests.ReadAsync(
+            (store, options, token) => store.ListDroppedTablesAsync(database.Name, options, token), cancellation);
+        return dropped.Items;
     }
 
     /// <summary>Brings a dropped table back, and returns it.</summary>
@@ -50,19 +48,12 @@ public static class GeoAlterations
     /// <exception cref="GeoException">The table is not kept, its name is taken, or the outcome is unknown.</exception>
     public static Task<TableInfo> UndropTableAsync(
         this GeoDatabase database, string table, string? name = null, CancellationToken cancellation = default) =>
-        ChangeAsync(
-            database, (store, options, token) => store.UndropTableAsync(new(database.Name, table), name, options, token), cancellation);
+        database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.UndropTableAsync(new(database.Name, table), name, options, token), cancellation);
 
     /// <summary>Removes a table, or a dropped table, with its rows permanently.</summary>
     /// <exception cref="GeoException">The table does not exist, or the outcome is unknown.</exception>
     public static Task PurgeTableAsync(this GeoDatabase database, string table, CancellationToken cancellation = default) =>
-        ChangeAsync(database, (store, options, token) => store.PurgeTableAsync(new(database.Name, table), options, token), cancellation);
-
-    private static async Task<TableInfo> ChangeAsync(
-        GeoDatabase database, RequestAttempt<TableInfo> attempt, CancellationToken cancellation)
-    {
-        var requestId = WriteOptions.NewRequestId();
-        var result = await database.Client.Requests.RunAsync(attempt, new(database.Client.Options.Timeout, requestId, null), cancellation);
-        return result.Error is { } error ? throw GeoException.Of(error, result.Meta, requestId) : result.Value!;
-    }
+        database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.PurgeTableAsync(new(database.Name, table), options, token), cancellation);
 }

@@ -88,20 +88,13 @@ public sealed class GeoClient : IDisposable
     {
         // Check this first: an existing database can be used even if a new one could not be created now.
         var found = await Requests.RunAsync(
-            (store, options, token) => store.GetDatabaseAsync(spec.Name, options, token), new(Options.Timeout, null, null), cancellation);
-        if (found.IsOk)
+            (store, options, token) => store.GetDatabaseAsync(spec.Name, options, token), null, null, cancellation);
+        if (!found.IsOk)
         {
-            return Database(spec.Name);
+            await Requests.EnsureAsync((store, options, token) => store.CreateDatabaseAsync(spec, options, token), cancellation);
         }
 
-        var requestId = WriteOptions.NewRequestId();
-        var result = await Requests.RunAsync(
-            (store, options, token) => store.CreateDatabaseAsync(spec, options, token),
-            new(Options.Timeout, requestId, null),
-            cancellation);
-        return result.Error is { Kind: not GeoErrorKind.AlreadyExists } error
-            ? throw GeoException.Of(error, result.Meta, requestId)
-            : Database(spec.Name);
+        return Database(spec.Name);
     }
 
     /// <summary>Executes a call, with or without a session. Afterwards the session includes what the call read or wrote.</summary>
@@ -111,7 +104,7 @@ public sealed class GeoClient : IDisposable
         where TResult : class
     {
         var sent = session?.Current ?? default;
-        var result = await Requests.RunAsync(attempt, new(Options.Timeout, requestId, sent.Token), cancellation);
+        var result = await Requests.RunAsync(attempt, requestId, sent.Token, cancellation);
         var seen = writtenAt is not null && result.IsOk ? writtenAt(result.Value) : result.Meta.ReadTimestamp;
         session?.Advance(sent.Seen, result.Meta.Session, seen ?? HlcTimestamp.Zero);
         return result;
@@ -168,15 +161,7 @@ public sealed class GeoDatabase
             {
                 Indexes = indexes.IsDefault ? [] : indexes,
             };
-            var requestId = WriteOptions.NewRequestId();
-            var result = await _client.Requests.RunAsync(
-                (store, options, token) => store.CreateTableAsync(Name, spec, options, token),
-                new(_client.Options.Timeout, requestId, null),
-                cancellation);
-            if (result.Error is { Kind: not GeoErrorKind.AlreadyExists } error)
-            {
-                throw GeoException.Of(error, result.Meta, requestId);
-            }
+            await _client.Requests.EnsureAsync((store, options, token) => store.CreateTableAsync(Name, spec, options, token), cancellation);
         }
 
         await table.CheckAsync(cancellation);

@@ -9,10 +9,9 @@ public static class GeoExpiry
     /// <exception cref="GeoException">The table does not exist, or could not be read.</exception>
     public static async Task<TableExpiry?> GetExpiryAsync(this GeoDatabase database, string table, CancellationToken cancellation = default)
     {
-        var result = await database.Client.Requests.RunAsync(
-            (store, options, token) => store.GetExpiryAsync(new(database.Name, table), options, token),
-            new(database.Client.Options.Timeout, null, null), cancellation);
-        return result.Error is { } error ? throw GeoException.Of(error, result.Meta, null) : result.Value!.Rule;
+        var expiry = await database.Client.Requests.ReadAsync(
+            (store, options, token) => store.GetExpiryAsync(new(database.Name, table), options, token), cancellation);
+        return expiry.Rule;
     }
 
     /// <summary>
@@ -20,17 +19,9 @@ public static class GeoExpiry
     /// </summary>
     /// <exception cref="GeoException">The rule is invalid, or the outcome is unknown.</exception>
     public static async Task SetExpiryAsync(
-        this GeoDatabase database, string table, TableExpiry? expiry, CancellationToken cancellation = default)
-    {
-        var requestId = WriteOptions.NewRequestId();
-        var result = await database.Client.Requests.RunAsync(
-            (store, options, token) => store.SetExpiryAsync(new(database.Name, table), expiry, options, token),
-            new(database.Client.Options.Timeout, requestId, null), cancellation);
-        if (result.Error is { } error)
-        {
-            throw GeoException.Of(error, result.Meta, requestId);
-        }
-    }
+        this GeoDatabase database, string table, TableExpiry? expiry, CancellationToken cancellation = default) =>
+        await database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.SetExpiryAsync(new(database.Name, table), expiry, options, token), cancellation);
 
     /// <summary>Starts deleting the rows that a scan would return.</summary>
     /// <param name="database">The database.</param>
@@ -52,7 +43,6 @@ public static class GeoExpiry
         DeleteAsync(database, table, RowSelection.All, cancellation);
 
     private static Task<OperationInfo> DeleteAsync(GeoDatabase database, string table, RowSelection rows, CancellationToken cancellation) =>
-        GeoPlacement.AskAsync(
-            database.Client, (store, options, token) => store.DeleteRowsAsync(new(database.Name, table), rows, options, token),
-            cancellation);
+        database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.DeleteRowsAsync(new(database.Name, table), rows, options, token), cancellation);
 }

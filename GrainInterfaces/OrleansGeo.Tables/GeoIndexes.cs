@@ -37,8 +37,7 @@ public static class GeoIndexes
         for (var attempts = 1; ; attempts++)
         {
             var found = await requests.RunAsync(
-                (store, options, token) => store.GetTableAsync(name, ReadBound.Strong, options, token),
-                new(database.Client.Options.Timeout, null, null), cancellation);
+                (store, options, token) => store.GetTableAsync(name, ReadBound.Strong, options, token), null, null, cancellation);
             if (found.Error is { } unread)
             {
                 throw GeoException.Of(unread, found.Meta, null);
@@ -76,7 +75,6 @@ public static class GeoIndexes
     }
 
     private static Task<OperationInfo> WorkAsync(GeoDatabase database, string table, IndexWork work, CancellationToken cancellation) =>
-        GeoPlacement.AskAsync(
-            database.Client, (store, options, token) => store.WorkOnIndexAsync(new(database.Name, table), work, options, token),
-            cancellation);
+        database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.WorkOnIndexAsync(new(database.Name, table), work, options, token), cancellation);
 }

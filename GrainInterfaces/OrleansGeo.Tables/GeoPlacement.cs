@@ -10,22 +10,22 @@ public static class GeoPlacement
     /// <exception cref="GeoException">The change was rejected, and the message gives an alternative; or its outcome is unknown.</exception>
     public static Task<OperationInfo> ChangeAsync(
         this GeoDatabase database, DatabaseChange change, CancellationToken cancellation = default) =>
-        AskAsync(
-            database.Client, (store, options, token) => store.ChangeDatabaseAsync(database.Name, change, options, token), cancellation);
+        database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.ChangeDatabaseAsync(database.Name, change, options, token), cancellation);
 
     /// <summary>Changes the locality or survival goal of a table.</summary>
     /// <exception cref="GeoException">The change was rejected, and the message gives an alternative; or its outcome is unknown.</exception>
     public static Task<OperationInfo> MoveTableAsync(
         this GeoDatabase database, string table, TableMove move, CancellationToken cancellation = default) =>
-        AskAsync(
-            database.Client, (store, options, token) => store.MoveTableAsync(new(database.Name, table), move, options, token),
-            cancellation);
+        database.Client.Requests.ChangeAsync(
+            (store, options, token) => store.MoveTableAsync(new(database.Name, table), move, options, token), cancellation);
 
     /// <summary>Pauses, resumes or cancels an operation.</summary>
     /// <exception cref="GeoException">The operation has ended or cannot be cancelled, or the outcome is unknown.</exception>
     public static Task<OperationInfo> SteerAsync(
         this GeoClient client, OperationInfo operation, OperationCommand command, CancellationToken cancellation = default) =>
-        AskAsync(client, (store, options, token) => store.SteerOperationAsync(operation.Id, command, options, token), cancellation);
+        client.Requests.ChangeAsync(
+            (store, options, token) => store.SteerOperationAsync(operation.Id, command, options, token), cancellation);
 
     /// <summary>Waits until an operation has ended and all data is in its place.</summary>
     /// <exception cref="GeoException">The state of the operation could not be read within the timeout of a call.</exception>
@@ -35,18 +35,10 @@ public static class GeoPlacement
         for (var attempts = 1; operation.Ended is null; attempts++)
         {
             await client.Requests.Policy.PauseAsync(attempts, cancellation);
-            operation = await AskAsync(
-                client, (store, options, token) => store.GetOperationAsync(operation.Id, options, token), cancellation);
+            operation = await client.Requests.ChangeAsync(
+                (store, options, token) => store.GetOperationAsync(operation.Id, options, token), cancellation);
         }
 
         return operation;
-    }
-
-    internal static async Task<OperationInfo> AskAsync(
-        GeoClient client, RequestAttempt<OperationInfo> attempt, CancellationToken cancellation)
-    {
-        var requestId = WriteOptions.NewRequestId();
-        var result = await client.Requests.RunAsync(attempt, new(client.Options.Timeout, requestId, null), cancellation);
-        return result.Error is { } error ? throw GeoException.Of(error, result.Meta, requestId) : result.Value!;
     }
 }

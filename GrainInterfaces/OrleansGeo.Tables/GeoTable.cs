@@ -35,12 +35,9 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
         var result = await RunAsync<VersionedRow>(
             (store, options, token) => store.ReadRowAsync(Reference, key.Values, bound ?? ReadBound.Strong, options, token),
             null, null, cancellation);
-        return result.Error switch
-        {
-            null => ToRead(result.Value!, result.Meta),
-            { } error when GeoException.IsAbsentRow(error) => new(null, HlcTimestamp.Zero, result.Meta),
-            { } error => throw Refused(error, result.Meta, null),
-        };
+        return result.Error is { } error && !GeoException.IsAbsentRow(error)
+            ? throw Refused(error, result.Meta, null)
+            : ToRead(result.Value, result.Meta);
     }
 
     /// <summary>Reads many rows by their keys at one timestamp. The results are in the order of the keys.</summary>
@@ -55,7 +52,7 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
             null, null, cancellation);
         return result.Error is { } error
             ? throw Refused(error, result.Meta, null)
-            : [.. result.Value!.Items.Select(row => row is null ? new(null, HlcTimestamp.Zero, result.Meta) : ToRead(row, result.Meta))];
+            : [.. result.Value!.Items.Select(row => ToRead(row, result.Meta))];
     }
 
     /// <summary>
@@ -151,7 +148,8 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
         return page.Error is { } error ? throw Refused(error, page.Meta, null) : page;
     }
 
-    internal RowRead<TRow> ToRead(VersionedRow row, ResponseMeta meta) => new(_map.Read(row.Row), row.Version, meta);
+    internal RowRead<TRow> ToRead(VersionedRow? row, ResponseMeta meta) =>
+        row is null ? new(null, HlcTimestamp.Zero, meta) : new(_map.Read(row.Row), row.Version, meta);
 
     internal RowChange<TRow> ToChange(CommittedChange change) => new(
         change.Kind, RowKey.OfValues(change.Key), change.Version, change.Row is { } row ? _map.Read(row) : null,
@@ -194,9 +192,7 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
         if (result.Value is { MinSchemaVersion: > 0 } changed && !TableFit<TRow>.HasColumns(_map, changed))
         {
             var history = await _client.Requests.RunAsync(
-                (store, options, token) => store.GetTableHistoryAsync(Reference, s_known, options, token),
-                new(_client.Options.Timeout, null, null),
-                cancellation);
+                (store, options, token) => store.GetTableHistoryAsync(Reference, s_known, options, token), null, null, cancellation);
             result = history.IsOk ? history : result;
         }
 
@@ -206,9 +202,7 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
     }
 
     private Task<GeoResult<TableInfo>> LookUpAsync(ReadBound bound, CancellationToken cancellation) => _client.Requests.RunAsync(
-        (store, options, token) => store.GetTableAsync(Reference, bound, options, token),
-        new(_client.Options.Timeout, null, null),
-        cancellation);
+        (store, options, token) => store.GetTableAsync(Reference, bound, options, token), null, null, cancellation);
 
     // After an invalid request, the definition of the table is read again: it may have been dropped and created again with other columns.
     private GeoException Refused(GeoError error, ResponseMeta meta, string? requestId)

@@ -33,7 +33,7 @@ public sealed class GeoTransaction : IAsyncDisposable
             await BuildAsync(steps => steps.Read(table, key), static request => new TransactionStep.Read(request.Reads), cancellation),
             null,
             cancellation);
-        return answer.Items[0] is { } row ? table.ToRead(row, meta) : new(null, HlcTimestamp.Zero, meta);
+        return table.ToRead(answer.Items[0], meta);
     }
 
     /// <summary>Reads rows in key order, including the transaction's own writes.</summary>

@@ -2,9 +2,6 @@ using OrleansGeo.Requests;
 
 namespace OrleansGeo.Tables;
 
-/// <summary>The parameters that all attempts of a call share.</summary>
-internal readonly record struct RequestTerms(TimeSpan Timeout, string? RequestId, string? Session);
-
 /// <summary>Sends one request to the store.</summary>
 internal delegate Task<GeoResult<TResult>> RequestAttempt<TResult>(
     IGeoStore store, RequestOptions options, CancellationToken cancellation)
@@ -21,13 +18,36 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
     public RetryPolicy Policy { get; } =
         new(options.Timeout, options.Time) { PauseMin = options.PauseMin, PauseMax = options.PauseMax, Chance = options.Chance };
 
+    /// <summary>Reads something that needs no session, and throws if that fails.</summary>
+    public async Task<TResult> ReadAsync<TResult>(RequestAttempt<TResult> attempt, CancellationToken cancellation)
+        where TResult : class => ValueOf(await RunAsync(attempt, null, null, cancellation), null);
+
+    /// <summary>Makes a change with a new request id, and throws if that fails.</summary>
+    public async Task<TResult> ChangeAsync<TResult>(RequestAttempt<TResult> attempt, CancellationToken cancellation)
+        where TResult : class
+    {
+        var requestId = WriteOptions.NewRequestId();
+        return ValueOf(await RunAsync(attempt, requestId, null, cancellation), requestId);
+    }
+
+    /// <summary>Creates something with a new request id, and throws if that fails, unless it exists already.</summary>
+    public async Task EnsureAsync<TResult>(RequestAttempt<TResult> attempt, CancellationToken cancellation)
+        where TResult : class
+    {
+        var requestId = WriteOptions.NewRequestId();
+        if (await RunAsync(attempt, requestId, null, cancellation) is { Error: { Kind: not GeoErrorKind.AlreadyExists } error } result)
+        {
+            throw GeoException.Of(error, result.Meta, requestId);
+        }
+    }
+
     public async Task<GeoResult<TResult>> RunAsync<TResult>(
-        RequestAttempt<TResult> attempt, RequestTerms terms, CancellationToken cancellation)
+        RequestAttempt<TResult> attempt, string? requestId, string? session, CancellationToken cancellation)
         where TResult : class
     {
         var started = options.Time.GetTimestamp();
         ResponseMeta? total = null;
-        var result = await (Policy with { Limit = terms.Timeout }).RunAsync(AttemptAsync, static result => result.Error, cancellation);
+        var result = await Policy.RunAsync(AttemptAsync, static result => result.Error, cancellation);
         var error = result.Error is { Kind: GeoErrorKind.IdempotencyInFlight } running
             ? running with { Kind = GeoErrorKind.OutcomeUnknown, Code = "commit-outcome-unknown" }
             : result.Error;
@@ -39,7 +59,7 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
             var timeout = left < options.AttemptTimeout ? left : options.AttemptTimeout;
             using var deadline = new CancellationTokenSource(timeout + s_grace, options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
-            var last = await attempt(store, new(timeout, terms.RequestId, terms.Session) { Region = options.Region }, either.Token);
+            var last = await attempt(store, new(timeout, requestId, session) { Region = options.Region }, either.Token);
             total = last.Meta with
             {
                 RoundTrips = (total?.RoundTrips ?? 0) + last.Meta.RoundTrips,
@@ -48,4 +68,7 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
             return last;
         }
     }
+
+    private static TResult ValueOf<TResult>(GeoResult<TResult> result, string? requestId)
+        where TResult : class => result.IsOk ? result.Value : throw GeoException.Of(result.Error, result.Meta, requestId);
 }

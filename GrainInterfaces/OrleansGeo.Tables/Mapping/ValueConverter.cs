@@ -38,7 +38,7 @@ internal static class ValueConverters
             DatumType.Timestamp, Instants.ToDatum, datum => Instants.FromDatum(datum).UtcDateTime),
         [typeof(DateOnly)] = new ValueConverter<DateOnly>(DatumType.Date, Datum.FromDate, datum => datum.AsDate()),
         [typeof(byte[])] = new ValueConverter<byte[]>(DatumType.Bytes, Datum.FromBytes, datum => datum.AsBytes()),
-        [typeof(JsonElement)] = new ValueConverter<JsonElement>(DatumType.Json, ElementToDatum, ParseElement),
+        [typeof(JsonElement)] = new ValueConverter<JsonElement>(DatumType.Json, ElementToDatum, datum => JsonElement.Parse(datum.AsJson())),
         [typeof(JsonNode)] = new ValueConverter<JsonNode>(
             DatumType.Json,
             node => ElementToDatum(JsonSerializer.SerializeToElement(node)),
@@ -83,12 +83,6 @@ internal static class ValueConverters
     private static Datum ElementToDatum(JsonElement element) => element.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null
         ? Datum.Null
         : Datum.FromJson(DatumJson.Canonicalise(element));
-
-    private static JsonElement ParseElement(Datum datum)
-    {
-        using var document = JsonDocument.Parse(datum.AsJson());
-        return document.RootElement.Clone();
-    }
 
     private static float ToSingle(Datum datum) => (float)datum.AsFloat64() is var single && float.IsFinite(single)
         ? single
