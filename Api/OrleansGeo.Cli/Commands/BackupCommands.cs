@@ -170,29 +170,12 @@ internal static class BackupCommands
         body.WriteEndObject();
     }
 
-    private static void PrintBackups(TextWriter output, JsonElement root)
-    {
-        var table = new TextTable("name", "database", "time", "state", "rows", "bytes", "needs");
-        foreach (var backup in root.Items("backups"))
-        {
-            table.Add(
-                backup.Text("name"), backup.Text("database"), backup.Text("time"), backup.IsTrue("complete") ? "complete" : "incomplete",
-                backup.Text("rows"), backup.Text("bytes"), backup.Text("needs"));
-        }
+    private static void PrintBackups(TextWriter output, JsonElement root) => TextTable.WriteItems(output, root.Items("backups"),
+    [
+        "name", "database", "time", new("state", static one => one.IsTrue("complete") ? "complete" : "incomplete"),
+        "rows", "bytes", "needs",
+    ]);
 
-        table.WriteTo(output);
-    }
-
-    private static void PrintSchedules(TextWriter output, IEnumerable<JsonElement> schedules)
-    {
-        var table = new TextTable("name", "database", "location", "cron", "keep", "next", "last backup", "failure");
-        foreach (var one in schedules)
-        {
-            table.Add(
-                one.Text("name"), one.Text("database"), one.Text("location"), one.Text("cron"), one.Text("keep"), one.Text("next"),
-                one.Text("lastBackup"), one.Text("failure"));
-        }
-
-        table.WriteTo(output);
-    }
+    private static void PrintSchedules(TextWriter output, IEnumerable<JsonElement> schedules) => TextTable.WriteItems(
+        output, schedules, ["name", "database", "location", "cron", "keep", "next", new("last backup", "lastBackup"), "failure"]);
 }

@@ -92,65 +92,36 @@ internal static class ClusterCommands
             new(method, RestPath.Of("nodes", session.Get(node), action)), root => PrintNodes(session.Output, [root])), node);
     }
 
-    private static void PrintNodes(TextWriter output, IEnumerable<JsonElement> nodes)
-    {
-        var table = new TextTable("node", "region", "zone", "status", "replicas", "leaseholders", "rtt ms", "address");
-        foreach (var node in nodes)
-        {
-            var rtt = node.Has("rttMs") ? $"{node.GetProperty("rttMs").GetDouble():F1}" : "";
-            table.Add(
-                node.Text("name"), node.Text("region"), node.Text("zone"), node.Text("standing"), node.Text("replicas"),
-                node.Text("leaseholders"), rtt, node.Text("httpAddress"));
-        }
+    private static void PrintNodes(TextWriter output, IEnumerable<JsonElement> nodes) => TextTable.WriteItems(output, nodes,
+    [
+        new("node", "name"), "region", "zone", new("status", "standing"), "replicas", "leaseholders",
+        new("rtt ms", static node => node.Has("rttMs") ? $"{node.GetProperty("rttMs").GetDouble():F1}" : ""),
+        new("address", "httpAddress"),
+    ]);
 
-        table.WriteTo(output);
-    }
+    private static void PrintRanges(TextWriter output, IEnumerable<JsonElement> ranges) => TextTable.WriteItems(output, ranges,
+    [
+        new("range", "id"), "table", "start", "leaseholder", new("replicas", DescribeReplicas), "goal",
+        new("problem", static range => range.Has("shortfall") ? range.Text("shortfall") : range.Text("misplaced")),
+    ]);
 
-    private static void PrintRanges(TextWriter output, IEnumerable<JsonElement> ranges)
-    {
-        var table = new TextTable("range", "table", "start", "leaseholder", "replicas", "goal", "problem");
-        foreach (var range in ranges)
-        {
-            var replicas = range.Items("replicas")
-                .Select(static replica => replica.Text("node") + (replica.IsTrue("live") ? "" : " (silent)"));
-            var problem = range.Has("shortfall") ? range.Text("shortfall") : range.Text("misplaced");
-            table.Add(
-                range.Text("id"), range.Text("table"), range.Text("start"), range.Text("leaseholder"), string.Join(", ", replicas),
-                range.Text("goal"), problem);
-        }
-
-        table.WriteTo(output);
-    }
+    private static string DescribeReplicas(JsonElement range) => string.Join(
+        ", ", range.Items("replicas").Select(static replica => replica.Text("node") + (replica.IsTrue("live") ? "" : " (silent)")));
 
     private static void PrintSurvival(TextWriter output, JsonElement root)
     {
-        var reports = new[] { root.GetProperty("cluster"), root.GetProperty("system") }.Concat(root.Items("databases")).ToArray();
-        var table = new TextTable("what", "any node", "any zone", "any region", "goals met");
-        foreach (var report in reports)
-        {
-            table.Add(
-                report.Text("name"), Answer(report, "anyNode"), Answer(report, "anyZone"),
-                report.IsTrue("anyRegion") || !report.Items("regions").Any()
-                    ? Answer(report, "anyRegion")
-                    : $"only {report.Text("regions")}",
-                Answer(report, "goalsMet"));
-        }
-
-        table.WriteTo(output);
-        var shortfalls = root.GetProperty("cluster").Items("shortfalls").ToArray();
-        if (shortfalls.Length > 0)
-        {
-            output.WriteLine();
-            var losses = new TextTable("not survived", "ranges that stop", "such as", "because");
-            foreach (var loss in shortfalls)
-            {
-                losses.Add(
-                    loss.Text("loss"), loss.Text("ranges"), $"{loss.Text("table")}, range {loss.Text("range")}", loss.Text("reason"));
-            }
-
-            losses.WriteTo(output);
-        }
+        TextTable.WriteItems(output, [root.GetProperty("cluster"), root.GetProperty("system"), .. root.Items("databases")],
+        [
+            new("what", "name"), TextColumn.YesOrNo("any node", "anyNode"), TextColumn.YesOrNo("any zone", "anyZone"),
+            new("any region", DescribeRegions), TextColumn.YesOrNo("goals met", "goalsMet"),
+        ]);
+        TextTable.AppendItems(output, root.GetProperty("cluster").Items("shortfalls"),
+        [
+            new("not survived", "loss"), new("ranges that stop", "ranges"),
+            new("such as", static loss => $"{loss.Text("table")}, range {loss.Text("range")}"), new("because", "reason"),
+        ]);
     }
 
-    private static string Answer(JsonElement report, string member) => report.IsTrue(member) ? "yes" : "no";
+    private static string DescribeRegions(JsonElement report) =>
+        report.IsTrue("anyRegion") ? "yes" : report.Items("regions").Any() ? $"only {report.Text("regions")}" : "no";
 }

@@ -178,18 +178,8 @@ internal static class DatabaseCommands
         HelpName = "REGION",
     };
 
-    private static void PrintList(TextWriter output, JsonElement root)
-    {
-        var table = new TextTable("name", "primary", "regions", "survive", "tables");
-        foreach (var database in root.Items("databases"))
-        {
-            table.Add(
-                database.Text("name"), database.Text("primaryRegion"), database.Text("regions"), database.Text("survive"),
-                database.Text("tables"));
-        }
-
-        table.WriteTo(output);
-    }
+    private static void PrintList(TextWriter output, JsonElement root) =>
+        TextTable.WriteItems(output, root.Items("databases"), ["name", new("primary", "primaryRegion"), "regions", "survive", "tables"]);
 
     private static void Print(TextWriter output, JsonElement database) => TextTable.WritePairs(output, new[]
     {

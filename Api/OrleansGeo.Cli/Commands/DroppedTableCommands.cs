@@ -31,14 +31,6 @@ internal static class DroppedTableCommands
         ];
     }
 
-    private static void PrintList(TextWriter output, JsonElement root)
-    {
-        var table = new TextTable("name", "read as", "dropped", "kept until");
-        foreach (var one in root.Items("tables"))
-        {
-            table.Add(one.Text("name"), one.Text("readAs"), one.Text("droppedAt"), one.Text("keptUntil"));
-        }
-
-        table.WriteTo(output);
-    }
+    private static void PrintList(TextWriter output, JsonElement root) => TextTable.WriteItems(
+        output, root.Items("tables"), ["name", new("read as", "readAs"), new("dropped", "droppedAt"), new("kept until", "keptUntil")]);
 }

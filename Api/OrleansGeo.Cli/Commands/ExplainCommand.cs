@@ -26,18 +26,9 @@ internal static class ExplainCommand
             ("round trips", explained.Text("roundTrips")), ("time", explained.Has("ms") ? $"{Millis(explained)} ms" : "not measured yet"),
             ("why", explained.Text("why")), ("refused", explained.Text("obstacle")),
         }.Where(static pair => pair.Item2.Length > 0));
-        if (explained.Items("steps").Any())
-        {
-            output.WriteLine();
-            var steps = new TextTable("step", "range", "from", "to", "round trips", "ms");
-            foreach (var step in explained.Items("steps"))
-            {
-                steps.Add(
-                    step.Text("what"), step.Text("range"), step.Text("from"), step.Text("to"), step.Text("roundTrips"), Millis(step));
-            }
-
-            steps.WriteTo(output);
-        }
+        TextTable.AppendItems(
+            output, explained.Items("steps"),
+            [new("step", "what"), "range", "from", "to", new("round trips", "roundTrips"), new("ms", Millis)]);
     }
 
     private static string Millis(JsonElement item) => item.Has("ms") ? $"{item.GetProperty("ms").GetDouble():0.#}" : "?";

@@ -83,7 +83,7 @@ internal static class OpenTransactionCommands
         var (database, id) = (cli.Database(), Id());
         return cli.New("commit", "commit an open transaction: all of its writes take effect, or none", session => session.AnswerAsync(
             RestRequest.Post(PathOf(session.Get(database), session.Get(id), "commit")),
-            root => TransactionCommand.Print(session, root)), database, id);
+            root => TransactionCommand.Print(session.Output, root)), database, id);
     }
 
     private static Argument<string> Id() => new("ID") { Description = "id of the transaction, which 'geo txn begin' has printed" };

@@ -16,7 +16,7 @@ internal static class OperationCommands
         var id = new Argument<string>("ID") { Description = "id of the operation, as 'geo ops list' shows it" };
         return CommandFactory.Group("ops", "operations, which move data or build indexes in the background",
             cli.New("list", "list the operations that run or ended within a day", static session => session.AnswerAsync(
-                RestRequest.Get(RestPath.Of("operations")), root => PrintList(session, root))),
+                RestRequest.Get(RestPath.Of("operations")), root => PrintList(session.Output, root))),
             cli.New("show", "show an operation and its progress", session => session.AnswerAsync(
                 RestRequest.Get(PathOf(session.Get(id))), root => Print(session.Output, root)), id),
             Steer(cli, "pause", "pause an operation; data still moves where a survival goal requires it"),
@@ -101,34 +101,18 @@ internal static class OperationCommands
         {
             var isFirst = page is null;
             var request = RestRequest.Get(RestPath.WithQuery(PathOf(id, "left-behind"), ("page", page)));
-            var reply = await session.AnswerAsync(request, root =>
-            {
-                var table = new TextTable("table", "key", "node", "version", "row");
-                foreach (var row in root.Items("rows"))
-                {
-                    table.Add(
-                        row.Text("table"), row.Text("key"), row.Text("node"), row.Text("version"),
-                        row.Has("row") ? row.Text("row") : "deleted");
-                }
-
-                table.WriteTo(session.Output, hasHeader: isFirst);
-            });
+            var reply = await session.AnswerAsync(request, root => PrintLeftBehind(session.Output, root, isFirst));
             page = reply is not null && reply.Json.Has("next") ? reply.Json.Text("next") : null;
         }
         while (page is not null);
     }
 
-    private static void PrintList(CliSession session, JsonElement root)
-    {
-        var table = new TextTable("id", "state", "begun", "progress", "what");
-        foreach (var operation in root.Items("operations"))
-        {
-            table.Add(
-                operation.Text("id"), operation.Text("state"), operation.Text("begun"), Progress(operation), operation.Text("what"));
-        }
+    private static void PrintLeftBehind(TextWriter output, JsonElement page, bool isFirst) => TextTable.WriteItems(
+        output, page.Items("rows"),
+        ["table", "key", "node", "version", new("row", static row => row.Has("row") ? row.Text("row") : "deleted")], hasHeader: isFirst);
 
-        table.WriteTo(session.Output);
-    }
+    private static void PrintList(TextWriter output, JsonElement root) =>
+        TextTable.WriteItems(output, root.Items("operations"), ["id", "state", "begun", new("progress", Progress), "what"]);
 
     private static void Print(TextWriter output, JsonElement operation)
     {

@@ -142,18 +142,12 @@ internal static class TableCommands
         body.WriteEndArray();
     }
 
-    private static void PrintList(TextWriter output, JsonElement root)
-    {
-        var table = new TextTable("name", "key", "locality", "survive", "home", "indexes");
-        foreach (var one in root.Items("tables"))
-        {
-            table.Add(
-                one.Text("name"), one.Text("primaryKey"), PlacementOptions.Describe(one), one.Text("effectiveSurvive"),
-                one.Text("homeRegion"), string.Join(", ", one.Items("indexes").Select(static index => index.Text("name"))));
-        }
-
-        table.WriteTo(output);
-    }
+    private static void PrintList(TextWriter output, JsonElement root) => TextTable.WriteItems(output, root.Items("tables"),
+    [
+        "name", new("key", "primaryKey"), new("locality", PlacementOptions.Describe), new("survive", "effectiveSurvive"),
+        new("home", "homeRegion"),
+        new("indexes", static table => string.Join(", ", table.Items("indexes").Select(static index => index.Text("name")))),
+    ]);
 
     /// <summary>Prints a table with its columns and indexes.</summary>
     public static void Print(TextWriter output, JsonElement table)
@@ -165,29 +159,13 @@ internal static class TableCommands
             ("failover", table.Text("failover")), ("former names", table.Text("formerNames")),
             ("rows expire", ExpiryOptions.Describe(table)),
         }.Where(static pair => pair.Item2.Length > 0));
-        output.WriteLine();
-        var columns = new TextTable("column", "type", "null", "default");
-        foreach (var column in table.Items("columns"))
-        {
-            columns.Add(
-                WithFormer(column, "name", "formerNames"), WithFormer(column, "type", "formerType"),
-                column.IsTrue("nullable") ? "yes" : "no", column.Text("default"));
-        }
-
-        columns.WriteTo(output);
-        if (table.Items("indexes").Any())
-        {
-            output.WriteLine();
-            var indexes = new TextTable("index", "columns", "unique", "storing", "state");
-            foreach (var index in table.Items("indexes"))
-            {
-                indexes.Add(
-                    index.Text("name"), index.Text("columns"), index.IsTrue("unique") ? "yes" : "no", index.Text("storing"),
-                    index.Text("state"));
-            }
-
-            indexes.WriteTo(output);
-        }
+        TextTable.AppendItems(output, table.Items("columns"),
+        [
+            new("column", static column => WithFormer(column, "name", "formerNames")),
+            new("type", static column => WithFormer(column, "type", "formerType")), TextColumn.YesOrNo("null", "nullable"), "default",
+        ]);
+        TextTable.AppendItems(
+            output, table.Items("indexes"), [new("index", "name"), "columns", TextColumn.YesOrNo("unique", "unique"), "storing", "state"]);
     }
 
     private static string WithFormer(JsonElement column, string member, string former) =>

@@ -32,7 +32,7 @@ internal static class TransactionCommand
             }
 
             var request = RestRequest.Post(RestPath.Of("databases", name, "transactions"), json).With("Idempotency-Key", session.Get(key));
-            await session.AnswerAsync(request, root => Print(session, root));
+            await session.AnswerAsync(request, root => Print(session.Output, root));
         }, [database, file, key, .. explains ? [] : OpenTransactionCommands.Make(cli)]);
     }
 
@@ -69,32 +69,12 @@ internal static class TransactionCommand
     });
 
     /// <summary>Prints the result of a committed transaction.</summary>
-    public static void Print(CliSession session, JsonElement done)
+    public static void Print(TextWriter output, JsonElement done)
     {
-        TextTable.WritePairs(session.Output, [("committed", done.Text("commitTimestamp"))]);
-        if (done.Items("reads").Any())
-        {
-            session.Output.WriteLine();
-            var reads = new TextTable("read", "key", "version", "row");
-            foreach (var read in done.Items("reads"))
-            {
-                var row = read.Has("row") ? read.Text("row") : "does not exist";
-                reads.Add(read.Text("table"), read.Text("key"), read.Text("version"), row);
-            }
-
-            reads.WriteTo(session.Output);
-        }
-
-        if (done.Items("writes").Any())
-        {
-            session.Output.WriteLine();
-            var writes = new TextTable("written", "version", "new");
-            foreach (var write in done.Items("writes"))
-            {
-                writes.Add(write.Text("key"), write.Text("version"), write.IsTrue("created") ? "yes" : "no");
-            }
-
-            writes.WriteTo(session.Output);
-        }
+        TextTable.WritePairs(output, [("committed", done.Text("commitTimestamp"))]);
+        TextTable.AppendItems(
+            output, done.Items("reads"),
+            [new("read", "table"), "key", "version", new("row", static read => read.Has("row") ? read.Text("row") : "does not exist")]);
+        TextTable.AppendItems(output, done.Items("writes"), [new("written", "key"), "version", TextColumn.YesOrNo("new", "created")]);
     }
 }

@@ -1,4 +1,22 @@
+using System.Text.Json;
+
 namespace OrleansGeo.Cli.Printing;
+
+/// <summary>A column of a table that has a row for each JSON object of a list.</summary>
+internal sealed record TextColumn(string Heading, Func<JsonElement, string> TextOf)
+{
+    /// <summary>Creates a column that shows a member.</summary>
+    public TextColumn(string heading, string member)
+        : this(heading, item => item.Text(member))
+    {
+    }
+
+    /// <summary>Creates a column that shows a member under its own name.</summary>
+    public static implicit operator TextColumn(string member) => new(member, member);
+
+    /// <summary>Creates a column that shows a Boolean member as yes or no.</summary>
+    public static TextColumn YesOrNo(string heading, string member) => new(heading, item => item.IsTrue(member) ? "yes" : "no");
+}
 
 /// <summary>A table of plain text with aligned columns, which people can read and other programs can split.</summary>
 internal sealed class TextTable(params string[] columns)
@@ -11,6 +29,24 @@ internal sealed class TextTable(params string[] columns)
 
     /// <summary>Prints the column names and all rows. Further parts of one table have no header.</summary>
     public void WriteTo(TextWriter output, bool hasHeader = true) => Write(output, hasHeader ? [columns, .. _rows] : [.. _rows]);
+
+    /// <summary>Prints a table with a row for each item.</summary>
+    public static void WriteItems(TextWriter output, IEnumerable<JsonElement> items, TextColumn[] columns, bool hasHeader = true)
+    {
+        var table = new TextTable([.. columns.Select(static column => column.Heading)]);
+        table._rows.AddRange(items.Select(item => Array.ConvertAll(columns, column => column.TextOf(item))));
+        table.WriteTo(output, hasHeader);
+    }
+
+    /// <summary>Prints such a table after an empty line, or nothing if there are no items.</summary>
+    public static void AppendItems(TextWriter output, IEnumerable<JsonElement> items, TextColumn[] columns)
+    {
+        if (items.Any())
+        {
+            output.WriteLine();
+            WriteItems(output, items, columns);
+        }
+    }
 
     /// <summary>Prints names and their values, without a header.</summary>
     public static void WritePairs(TextWriter output, IEnumerable<(string Name, string Value)> pairs) =>
