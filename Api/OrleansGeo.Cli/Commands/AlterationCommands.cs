@@ -15,7 +15,7 @@ internal static class AlterationCommands
         WithName(cli, "drop-column", "drop a column", "COLUMN", "name of the column", static (table, column) =>
             RestRequest.Delete(table.Path("columns", column))),
         WithName(cli, "rename", "rename a table; the former name stays usable", "NAME", "the new name", static (table, name) =>
-            RestRequest.Post(table.Path("rename"), JsonText.Object(body => body.WriteString("name", name)))),
+            RestRequest.Post(table.Path("rename"), JsonText.Object(("name", name)))),
         WithName(cli, "drop-former-name", "remove a former name of a table", "NAME", "the former name", static (table, name) =>
             RestRequest.Delete(table.Path("former-names", name))),
         WithName(cli, "drop-former-column-name", "remove a former name of a column", "NAME", "the former name", static (table, name) =>
@@ -55,22 +55,13 @@ internal static class AlterationCommands
                 throw CommandFailedException.Usage("give exactly one of --name, --type, --default, --no-default, --nullable, --required");
             }
 
-            var chosen = session.Get(value) is { } text
-                ? await DefaultAsync(session, session.Get(table), session.Get(column), text) : Datum.Null;
-            var change = RestRequest.Patch(session.Get(table).Path("columns", session.Get(column)), JsonText.Object(body =>
-            {
-                body.Optional("name", session.Get(name));
-                body.Optional("type", session.Get(type));
-                if (session.Get(nullable) || session.Get(required))
-                {
-                    body.WriteBoolean("nullable", session.Get(nullable));
-                }
-                else if (session.Get(none) || session.Get(value) is not null)
-                {
-                    body.WritePropertyName("default");
-                    DatumJson.Write(body, chosen);
-                }
-            }));
+            Datum? chosen = session.Get(value) is { } text ? await DefaultAsync(session, session.Get(table), session.Get(column), text)
+                : session.Get(none) ? Datum.Null
+                : null;
+            var json = JsonText.Object(
+                ("name", session.Get(name)), ("type", session.Get(type)), ("default", chosen),
+                ("nullable", session.Get(nullable) || session.Get(required) ? session.Get(nullable) : null));
+            var change = RestRequest.Patch(session.Get(table).Path("columns", session.Get(column)), json);
             await (session.Get(required)
                 ? OperationCommands.BeginAsync(session, change, wait)
                 : session.AnswerAsync(change, root => TableCommands.Print(session.Output, root)));

@@ -34,11 +34,7 @@ internal static class BackupCommands
         var name = new Argument<string>("NAME") { Description = "name of the new table, in the same database" };
         return cli.New("copy", "copy a table, as it was at a moment, into a new table", session =>
         {
-            var json = JsonText.Object(body =>
-            {
-                body.WriteString("name", session.Get(name));
-                body.Optional("at", session.Get(at));
-            });
+            var json = JsonText.Object(("name", session.Get(name)), ("at", session.Get(at)));
             return BeginAsync(session, RestRequest.Post(session.Get(table).Path("copy"), json), wait);
         }, table, name, at, wait);
     }
@@ -50,15 +46,9 @@ internal static class BackupCommands
         var based = new Option<string?>("--base") { Description = "write only the changes since this backup", HelpName = "NAME" };
         return cli.New("create", "write a backup of a database as of one moment", session =>
         {
-            var json = JsonText.Object(body =>
-            {
-                body.WriteString("database", session.Get(database));
-                body.WriteString("name", session.Get(backup)[1]);
-                body.Optional("tables", session.Get(tables));
-                body.Optional("at", session.Get(at));
-                body.Optional("base", session.Get(based));
-                WritePairs(body, "regionLocations", session, regions);
-            });
+            var json = JsonText.Object(
+                ("database", session.Get(database)), ("name", session.Get(backup)[1]), ("tables", JsonText.Optional(session.Get(tables))),
+                ("at", session.Get(at)), ("base", session.Get(based)), ("regionLocations", Pairs(session, regions)));
             return BeginAsync(session, RestRequest.Post(RestPath.Of("backups", session.Get(backup)[0]), json), wait);
         }, database, backup, tables, at, based, regions, wait);
     }
@@ -70,12 +60,9 @@ internal static class BackupCommands
         var regions = Several("--region", "replace a region of the backup by another", "OLD=NEW");
         return cli.New("restore", "restore a backup as a new database, or as new tables of a database", session =>
         {
-            var json = JsonText.Object(body =>
-            {
-                body.WriteString("database", session.Get(database));
-                WritePairs(body, "tables", session, tables, isValueOptional: true);
-                WritePairs(body, "regions", session, regions);
-            });
+            var json = JsonText.Object(
+                ("database", session.Get(database)), ("tables", Pairs(session, tables, isValueOptional: true)),
+                ("regions", Pairs(session, regions)));
             return BeginAsync(session, RestRequest.Post(RestPath.Of(["backups", .. session.Get(backup), "restore"]), json), wait);
         }, backup, database, tables, regions, wait);
     }
@@ -99,16 +86,10 @@ internal static class BackupCommands
         return CommandFactory.Group("schedule", "schedules, which write backups and delete old ones",
             cli.New("set", "create or replace a schedule", session =>
             {
-                var json = JsonText.Object(body =>
-                {
-                    body.WriteString("cron", session.Get(cron));
-                    body.WriteString("database", session.Get(database));
-                    body.WriteString("location", session.Get(location));
-                    body.WriteNumber("keep", session.Get(keep)!.Value);
-                    body.WriteNumber("fullEvery", session.Get(fullEvery) ?? 1);
-                    body.Optional("tables", session.Get(tables));
-                    WritePairs(body, "regionLocations", session, regions);
-                });
+                var json = JsonText.Object(
+                    ("cron", session.Get(cron)), ("database", session.Get(database)), ("location", session.Get(location)),
+                    ("keep", session.Get(keep)), ("fullEvery", session.Get(fullEvery) ?? 1),
+                    ("tables", JsonText.Optional(session.Get(tables))), ("regionLocations", Pairs(session, regions)));
                 return session.AnswerAsync(
                     RestRequest.Put(RestPath.Of("backup-schedules", session.Get(name)), json).Within(s_timeout),
                     root => PrintSchedules(session.Output, [root]));
@@ -152,22 +133,13 @@ internal static class BackupCommands
     private static Option<string[]> Several(string name, string description, string form) =>
         new(name) { Description = $"{description}; can be given several times", HelpName = form };
 
-    private static void WritePairs(
-        Utf8JsonWriter body, string member, CliSession session, Option<string[]> option, bool isValueOptional = false)
+    private static JsonText? Pairs(CliSession session, Option<string[]> option, bool isValueOptional = false)
     {
-        if (session.Get(option) is not [_, ..] pairs)
-        {
-            return;
-        }
+        return session.Get(option) is [_, ..] pairs ? JsonText.Object(Array.ConvertAll(pairs, Split)) : null;
 
-        body.WriteStartObject(member);
-        foreach (var parts in pairs.Select(static pair => pair.Split('=', 2)))
-        {
-            body.WriteString(parts[0], parts.Length == 2 || isValueOptional
-                ? parts[^1] : throw CommandFailedException.Usage($"{option.Name} must have the form {option.HelpName}, not '{parts[0]}'"));
-        }
-
-        body.WriteEndObject();
+        (string, object?) Split(string pair) => pair.Split('=', 2) is var parts && (parts.Length == 2 || isValueOptional)
+            ? (parts[0], parts[^1])
+            : throw CommandFailedException.Usage($"{option.Name} must have the form {option.HelpName}, not '{pair}'");
     }
 
     private static void PrintBackups(TextWriter output, JsonElement root) => TextTable.WriteItems(output, root.Items("backups"),

@@ -55,16 +55,7 @@ internal static class ClusterCommands
         var schema = ranges.FirstOrDefault(range => range.Text("id") == id).Text("table").Split('.') is [var database, var table]
             ? await TableSchema.ReadAsync(session, new(database, table))
             : throw CommandFailedException.Usage($"no table has a range {id}", "geo ranges");
-        return JsonText.Object(body =>
-        {
-            body.WriteStartArray("at");
-            foreach (var value in schema.ReadKey(words))
-            {
-                DatumJson.Write(body, value);
-            }
-
-            body.WriteEndArray();
-        });
+        return JsonText.Object(("at", schema.ReadKey(words)));
     }
 
     private static Command MoveLeader(CommandFactory cli)
@@ -72,9 +63,7 @@ internal static class ClusterCommands
         var id = RangeId();
         var node = new Argument<string>("NODE") { Description = "a node with a voting replica of the range" };
         return cli.New("move-leader", "let another node lead a range", session => session.AnswerAsync(
-            RestRequest.Post(
-                RestPath.Of("ranges", session.Get(id), "transfer-leader"),
-                JsonText.Object(body => body.WriteString("node", session.Get(node)))),
+            RestRequest.Post(RestPath.Of("ranges", session.Get(id), "transfer-leader"), JsonText.Object(("node", session.Get(node)))),
             root => PrintRanges(session.Output, [root])), id, node);
     }
 

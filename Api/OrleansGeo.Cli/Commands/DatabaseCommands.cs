@@ -49,16 +49,10 @@ internal static class DatabaseCommands
         return cli.New("create", "create a database", session =>
         {
             var all = session.Get(regions);
-            var json = JsonText.Object(body =>
-            {
-                body.WriteString("name", session.Get(name));
-                body.WriteString("primaryRegion", all[0]);
-                body.Strings("regions", all);
-                body.Optional("survive", session.Get(survive));
-                body.Optional("placement", session.Get(placement));
-                body.Optional("secondaryRegion", session.Get(secondary));
-                body.Optional("witnessRegion", session.Get(witness));
-            });
+            var json = JsonText.Object(
+                ("name", session.Get(name)), ("primaryRegion", all[0]), ("regions", all),
+                ("survive", session.Get(survive)), ("placement", session.Get(placement)),
+                ("secondaryRegion", session.Get(secondary)), ("witnessRegion", session.Get(witness)));
             return session.CreateAsync(RestRequest.Post(RestPath.Of("databases"), json), root => Print(session.Output, root));
         }, name, regions, survive, placement, secondary, witness);
     }
@@ -71,14 +65,10 @@ internal static class DatabaseCommands
         var wait = OperationCommands.Wait();
         return cli.New("change", "change the roles of regions, the survival goal or the placement of a database", session =>
         {
-            var json = JsonText.Object(body =>
-            {
-                body.Optional("primaryRegion", session.Get(primary));
-                body.Optional("survive", session.Get(survive));
-                body.Optional("placement", session.Get(placement));
-                body.OptionalOr("secondaryRegion", session.Get(secondary), "none");
-                body.OptionalOr("witnessRegion", session.Get(witness), "none");
-            });
+            var json = JsonText.Object(
+                ("primaryRegion", session.Get(primary)), ("survive", session.Get(survive)), ("placement", session.Get(placement)),
+                ("secondaryRegion", JsonText.NullIf(session.Get(secondary), "none")),
+                ("witnessRegion", JsonText.NullIf(session.Get(witness), "none")));
             return OperationCommands.BeginAsync(session, RestRequest.Patch(PathOf(session.Get(database)), json), wait);
         }, database, primary, survive, placement, secondary, witness, wait);
     }
@@ -117,7 +107,7 @@ internal static class DatabaseCommands
                 session,
                 RestRequest.Put(
                     PathOf(session.Get(database), "superRegions", session.Get(name)),
-                    JsonText.Object(body => body.Strings("regions", session.Get(regions)))),
+                    JsonText.Object(("regions", session.Get(regions)))),
                 wait), database, name, regions, wait);
     }
 

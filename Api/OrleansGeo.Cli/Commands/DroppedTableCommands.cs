@@ -19,7 +19,7 @@ internal static class DroppedTableCommands
                 RestRequest.Get(RestPath.Of("databases", session.Get(database), "dropped-tables")),
                 root => PrintList(session.Output, root)), database),
             cli.New("undrop", "bring a dropped table back", session => session.AnswerAsync(
-                RestRequest.Post(session.Get(returning).Path("undrop"), JsonText.Object(body => body.Optional("name", session.Get(name)))),
+                RestRequest.Post(session.Get(returning).Path("undrop"), JsonText.Object(("name", session.Get(name)))),
                 root => TableCommands.Print(session.Output, root)), returning, name),
             cli.New("purge", "remove a table, or a dropped table, permanently", async session =>
             {

@@ -50,29 +50,10 @@ internal sealed class ExpiryOptions(string prefix)
         return seconds == "0" ? $"at {start}" : $"{seconds} {(seconds == "1" ? "second" : "seconds")} after {start}";
     }
 
-    /// <summary>True if one of the options is given.</summary>
-    public bool AreGiven(CliSession session) => session.Get(_column) is not null || session.Get(_after) is not null;
-
-    /// <summary>Writes the members of the rule.</summary>
-    public void Write(Utf8JsonWriter body, CliSession session)
-    {
-        body.Optional("column", session.Get(_column));
-        if (session.Get(_after) is { } seconds)
-        {
-            body.WriteNumber("afterSeconds", seconds);
-        }
-    }
-
-    /// <summary>Writes the rule as a member of a table, if it is given.</summary>
-    public void WriteMember(Utf8JsonWriter body, CliSession session)
-    {
-        if (AreGiven(session))
-        {
-            body.WriteStartObject("expiry");
-            Write(body, session);
-            body.WriteEndObject();
-        }
-    }
+    /// <summary>Returns the rule; null if none of the options is given.</summary>
+    public JsonText? RuleOf(CliSession session) => session.Get(_column) is null && session.Get(_after) is null
+        ? null
+        : JsonText.Object(("column", session.Get(_column)), ("afterSeconds", session.Get(_after)));
 }
 
 /// <summary>Commands for the expiry of rows, and for deleting many rows.</summary>
@@ -86,10 +67,10 @@ internal static class ExpiryCommands
         return cli.New("expiry", "show or set when the rows of a table expire", session =>
         {
             var path = session.Get(table).Path("expiry");
-            var request = (rule.AreGiven(session), session.Get(never)) switch
+            var request = (rule.RuleOf(session), session.Get(never)) switch
             {
-                (true, true) => throw CommandFailedException.Usage("--never excludes --column and --after"),
-                (true, _) => RestRequest.Put(path, JsonText.Object(body => rule.Write(body, session))),
+                (not null, true) => throw CommandFailedException.Usage("--never excludes --column and --after"),
+                ({ } json, _) => RestRequest.Put(path, json),
                 (_, true) => RestRequest.Delete(path),
                 _ => RestRequest.Get(path),
             };

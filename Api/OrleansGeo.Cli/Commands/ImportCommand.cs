@@ -89,19 +89,10 @@ internal static class ImportCommand
     // Returns null if the request was only printed.
     private static async Task<TableSchema?> CreateAsync(CliSession session, TableName name, FileTable table)
     {
-        var json = JsonText.Object(body =>
-        {
-            body.WriteString("name", name.Table);
-            body.Strings("primaryKey", [.. table.Key.Select(at => table.Columns[at].Name)]);
-            body.WriteStartArray("columns");
-            foreach (var column in table.Columns)
-            {
-                var generated = column.HasDefault ? $"={ColumnText.RandomUuid}" : "";
-                ColumnText.Write(body, $"{column.Name}:{ColumnType.NameOf(column.Type)}{generated}");
-            }
-
-            body.WriteEndArray();
-        });
+        var columns = table.Columns.Select(static column => ColumnText.ToJson(
+            $"{column.Name}:{ColumnType.NameOf(column.Type)}{(column.HasDefault ? $"={ColumnText.RandomUuid}" : "")}"));
+        var json = JsonText.Object(
+            ("name", name.Table), ("primaryKey", table.Key.Select(at => table.Columns[at].Name)), ("columns", columns));
         var request = RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json);
         if (session.PrintsCurl(request))
         {

@@ -38,20 +38,9 @@ internal static class OpenTransactionCommands
         var idle = CommandFactory.Number("--idle-timeout-ms", "roll back after N milliseconds without a command; 30,000 unless given");
         return cli.New("begin", "begin a transaction over several commands, and print its id for their option --txn", session =>
         {
-            var json = JsonText.Object(body =>
-            {
-                body.Optional("isolation", session.Get(isolation));
-                body.Optional("asOf", session.Get(at));
-                if (session.Get(readOnly))
-                {
-                    body.WriteBoolean("readOnly", true);
-                }
-
-                if (session.Get(idle) is { } milliseconds)
-                {
-                    body.WriteNumber("idleTimeoutMs", milliseconds);
-                }
-            });
+            var json = JsonText.Object(
+                ("isolation", session.Get(isolation)), ("asOf", session.Get(at)), ("readOnly", session.Get(readOnly) ? true : null),
+                ("idleTimeoutMs", session.Get(idle)));
             return session.AnswerAsync(
                 RestRequest.Post(PathOf(session.Get(database), "begin"), json), root => session.Output.WriteLine(root.Text("id")));
         }, database, isolation, readOnly, at, idle);
@@ -62,9 +51,7 @@ internal static class OpenTransactionCommands
         var (database, id) = (cli.Database(), Id());
         var name = new Argument<string>("NAME") { Description = "name of the savepoint" };
         return cli.New("savepoint", "set a savepoint, to which an open transaction can be rolled back", session => session.AnswerAsync(
-            RestRequest.Post(
-                PathOf(session.Get(database), session.Get(id), "savepoint"),
-                JsonText.Object(body => body.WriteString("name", session.Get(name)))),
+            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "savepoint"), JsonText.Object(("name", session.Get(name)))),
             static _ => { }), database, id, name);
     }
 
@@ -73,8 +60,7 @@ internal static class OpenTransactionCommands
         var (database, id) = (cli.Database(), Id());
         var to = new Option<string?>("--to") { Description = "undo only what was written after this savepoint", HelpName = "NAME" };
         return cli.New("rollback", "end an open transaction without its writes", session => session.AnswerAsync(
-            RestRequest.Post(
-                PathOf(session.Get(database), session.Get(id), "rollback"), JsonText.Object(body => body.Optional("to", session.Get(to)))),
+            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "rollback"), JsonText.Object(("to", session.Get(to)))),
             static _ => { }), database, id, to);
     }
 

@@ -39,18 +39,12 @@ internal sealed class PlacementOptions
     /// <summary>All options, to add to a command.</summary>
     public IEnumerable<Symbol> All => [_locality, _home, _survive, _failover];
 
-    /// <summary>Writes the members of the options that are given.</summary>
-    public void Write(Utf8JsonWriter body, CliSession session)
-    {
-        var (locality, home) = (session.Get(_locality), session.Get(_home));
-        if (locality is not null || home is not null)
-        {
-            WriteLocality(body, locality ?? Regional, home);
-        }
-
-        body.OptionalOr("survive", session.Get(_survive), "default");
-        body.Optional("failover", session.Get(_failover));
-    }
+    /// <summary>Returns the members of the options that are given.</summary>
+    public (string, object?)[] MembersOf(CliSession session) =>
+    [
+        ("locality", LocalityOf(session.Get(_locality), session.Get(_home))),
+        ("survive", JsonText.NullIf(session.Get(_survive), "default")), ("failover", JsonText.Optional(session.Get(_failover))),
+    ];
 
     /// <summary>Describes the locality of a table.</summary>
     public static string Describe(JsonElement table)
@@ -66,27 +60,21 @@ internal sealed class PlacementOptions
         };
     }
 
-    private static void WriteLocality(Utf8JsonWriter body, string locality, string? home)
+    private static object? LocalityOf(string? locality, string? home)
     {
-        if (home is not null && locality != Regional)
+        if (home is not null && locality is not (null or Regional))
         {
             throw CommandFailedException.Usage("--home is for regional tables only");
         }
 
-        body.WritePropertyName("locality");
-        if (!locality.StartsWith('{'))
+        if (locality is not ['{', ..])
         {
-            body.WriteStartObject();
-            body.WriteString("type", locality);
-            body.Optional("region", home);
-            body.WriteEndObject();
-            return;
+            return locality is null && home is null ? null : JsonText.Object(("type", locality ?? Regional), ("region", home));
         }
 
         try
         {
-            using var parsed = JsonDocument.Parse(locality);
-            parsed.RootElement.WriteTo(body);
+            return JsonElement.Parse(locality);
         }
         catch (JsonException wrong)
         {

@@ -71,14 +71,8 @@ internal static class ScanCommand
 
     private static RestRequest Explain(TableName name, string query, string? consistency) => RestRequest.Post(
         RestPath.Of("explain"),
-        JsonText.Object(body =>
-        {
-            body.WriteString("operation", "scan");
-            body.WriteString("database", name.Database);
-            body.WriteString("table", name.Table);
-            body.WriteString("query", query);
-            body.Optional("consistency", consistency);
-        }));
+        JsonText.Object(
+            ("operation", "scan"), ("database", name.Database), ("table", name.Table), ("query", query), ("consistency", consistency)));
 
     private static void Print(TextWriter output, JsonElement page, bool isFirst)
     {

@@ -48,14 +48,11 @@ internal static class TableCommands
         return cli.New("create", "create a table", session =>
         {
             var (name, all) = (session.Get(table), session.Get(columns));
-            var json = JsonText.Object(body =>
-            {
-                body.WriteString("name", name.Table);
-                body.Strings("primaryKey", session.Get(key) is { Length: > 0 } named ? named : [ColumnText.NameOf(all[0])]);
-                WriteColumns(body, "columns", all);
-                expiry.WriteMember(body, session);
-                placement.Write(body, session);
-            });
+            var json = JsonText.Object(
+            [
+                ("name", name.Table), ("primaryKey", JsonText.Optional(session.Get(key)) ?? [ColumnText.NameOf(all[0])]),
+                ("columns", Array.ConvertAll(all, ColumnText.ToJson)), ("expiry", expiry.RuleOf(session)), .. placement.MembersOf(session),
+            ]);
             return session.CreateAsync(
                 RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json), root => Print(session.Output, root));
         }, [table, columns, key, .. placement.All, .. expiry.All]);
@@ -71,16 +68,8 @@ internal static class TableCommands
         };
         return cli.New("change", "add columns to a table, or change where its rows live", session =>
         {
-            var added = session.Get(columns) ?? [];
-            var json = JsonText.Object(body =>
-            {
-                if (added.Length > 0)
-                {
-                    WriteColumns(body, "addColumns", added);
-                }
-
-                placement.Write(body, session);
-            });
+            var added = Array.ConvertAll(session.Get(columns) ?? [], ColumnText.ToJson);
+            var json = JsonText.Object([("addColumns", JsonText.Optional(added)), .. placement.MembersOf(session)]);
             var change = RestRequest.Patch(session.Get(table).Path(), json);
             return added.Length > 0
                 ? session.AnswerAsync(change, root => Print(session.Output, root))
@@ -101,16 +90,9 @@ internal static class TableCommands
         var storing = List("--storing", "further columns that scans by the index can return without reading the rows", "COLUMNS");
         return cli.New("add-index", "add an index to a table, which stays in use", session =>
         {
-            var json = JsonText.Object(body =>
-            {
-                body.WriteString("name", session.Get(name));
-                body.Strings("columns", session.Get(columns));
-                body.Optional("storing", session.Get(storing));
-                if (session.Get(unique))
-                {
-                    body.WriteBoolean("unique", true);
-                }
-            });
+            var json = JsonText.Object(
+                ("name", session.Get(name)), ("columns", session.Get(columns)), ("storing", JsonText.Optional(session.Get(storing))),
+                ("unique", session.Get(unique) ? true : null));
             return OperationCommands.BeginAsync(session, RestRequest.Post(session.Get(table).Path("indexes"), json), wait);
         }, table, name, columns, unique, storing, wait);
     }
@@ -129,17 +111,6 @@ internal static class TableCommands
         var name = new Argument<string>("NAME") { Description = "name of the index" };
         return cli.New("verify-index", "compare all entries of an index with the rows", session => OperationCommands.BeginAsync(
             session, RestRequest.Post(session.Get(table).Path("indexes", session.Get(name), "verify")), wait), table, name, wait);
-    }
-
-    private static void WriteColumns(Utf8JsonWriter body, string name, IEnumerable<string> columns)
-    {
-        body.WriteStartArray(name);
-        foreach (var column in columns)
-        {
-            ColumnText.Write(body, column);
-        }
-
-        body.WriteEndArray();
     }
 
     private static void PrintList(TextWriter output, JsonElement root) => TextTable.WriteItems(output, root.Items("tables"),

@@ -57,16 +57,11 @@ internal static class TransactionCommand
         }
     }
 
-    private static string ToExplain(string database, string json) => JsonText.Object(body =>
-    {
-        body.WriteString("operation", "transaction");
-        body.WriteString("database", database);
-        using var parsed = JsonDocument.Parse(json);
-        foreach (var member in parsed.RootElement.EnumerateObject())
-        {
-            member.WriteTo(body);
-        }
-    });
+    private static string ToExplain(string database, string json) => JsonText.Object(
+    [
+        ("operation", "transaction"), ("database", database),
+        .. JsonElement.Parse(json).EnumerateObject().Select(static member => (member.Name, member.Value)),
+    ]);
 
     /// <summary>Prints the result of a committed transaction.</summary>
     public static void Print(TextWriter output, JsonElement done)

@@ -65,21 +65,8 @@ internal sealed class ProfileFile
 
     private void Write(string? current, ImmutableArray<Profile> profiles)
     {
-        var json = JsonText.Object(body =>
-        {
-            body.Optional("current", current);
-            body.WriteStartArray("profiles");
-            foreach (var profile in profiles)
-            {
-                body.WriteStartObject();
-                body.WriteString("name", profile.Name);
-                body.Strings("urls", profile.Urls);
-                body.Optional("keyFile", profile.KeyFile);
-                body.WriteEndObject();
-            }
-
-            body.WriteEndArray();
-        });
+        var listed = profiles.Select(static one => JsonText.Object(("name", one.Name), ("urls", one.Urls), ("keyFile", one.KeyFile)));
+        string json = JsonText.Object(("current", current), ("profiles", listed));
         try
         {
             Directory.CreateDirectory(Path.GetDirectoryName(_path)!);

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using OrleansGeo.Cli.Requests;
 
 namespace OrleansGeo.Cli.Rows;
 
@@ -9,25 +9,13 @@ internal static class ColumnText
 
     public const string RandomUuid = "gen_random_uuid()";
 
-    /// <summary>Writes the column as JSON for a request. The text must be valid.</summary>
-    public static void Write(Utf8JsonWriter writer, string text)
+    /// <summary>Returns the column as JSON for a request. The text must be valid.</summary>
+    public static JsonText ToJson(string text)
     {
         var (name, type, isRequired, value) = Parse(text);
-        writer.WriteStartObject();
-        writer.WriteString("name", name);
-        writer.WriteString("type", ColumnType.NameOf(type));
-        if (isRequired)
-        {
-            writer.WriteBoolean("nullable", false);
-        }
-
-        if (value is not null)
-        {
-            writer.WritePropertyName("default");
-            DatumJson.Write(writer, DefaultOf(name, type, value));
-        }
-
-        writer.WriteEndObject();
+        return JsonText.Object(
+            ("name", name), ("type", ColumnType.NameOf(type)), ("nullable", isRequired ? false : null),
+            ("default", value is null ? null : DefaultOf(name, type, value)));
     }
 
     /// <summary>Returns the name of the column.</summary>

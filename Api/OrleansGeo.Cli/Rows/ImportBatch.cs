@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using OrleansGeo.Cli.Requests;
 using OrleansGeo.Files;
 
@@ -79,27 +78,15 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         return new Key(KeyEncoding.EncodeTuple(values));
     }
 
-    private static string ToWrite(ColumnValue[] row, TableSchema schema, string operation) => JsonText.Object(body =>
+    private static string ToWrite(ColumnValue[] row, TableSchema schema, string operation)
     {
-        body.WriteString("op", operation);
         if (operation != "increment")
         {
-            body.WriteStartObject("row");
-            RowRequest.WriteValues(body, row);
-            body.WriteEndObject();
-            return;
+            return JsonText.Object(("op", operation), ("row", RowRequest.RowOf(row)));
         }
 
-        body.WriteStartArray("key");
-        foreach (var column in schema.Key)
-        {
-            DatumJson.Write(body, row.First(value => value.Column == column).Value);
-        }
-
-        body.WriteEndArray();
+        var key = schema.Key.Select(column => row.First(value => value.Column == column).Value);
         var (counter, by) = row.First(value => !schema.Key.Contains(value.Column));
-        body.WriteString("field", counter.Name);
-        body.WritePropertyName("by");
-        DatumJson.Write(body, by);
-    });
+        return JsonText.Object(("op", operation), ("key", key), ("field", counter.Name), ("by", by));
+    }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using OrleansGeo.Cli.Commands;
 using OrleansGeo.Cli.Requests;
 
@@ -35,17 +34,10 @@ internal sealed record RowRequest(string Operation, TableName Table, ImmutableAr
         var request = Operation switch
         {
             "read" => RestRequest.Get(path),
-            "put" => RestRequest.Put(path, JsonText.Object(body => WriteValues(body, Values))),
-            "merge" => RestRequest.Patch(path, JsonText.Object(body => WriteValues(body, Values))),
+            "put" => RestRequest.Put(path, RowOf(Values)),
+            "merge" => RestRequest.Patch(path, RowOf(Values)),
             "delete" => RestRequest.Delete(path),
-            _ => RestRequest.Post(Table.Path("rows:batch"), JsonText.Object(body =>
-            {
-                body.WriteStartArray("writes");
-                body.WriteStartObject();
-                WriteMembers(body);
-                body.WriteEndObject();
-                body.WriteEndArray();
-            })),
+            _ => RestRequest.Post(Table.Path("rows:batch"), JsonText.Object(("writes", new[] { JsonText.Object(MembersOfWrite()) }))),
         };
         var isBatch = Operation == "increment";
         return request.With("Geo-Consistency", Consistency).With("Idempotency-Key", IdempotencyKey)
@@ -54,88 +46,38 @@ internal sealed record RowRequest(string Operation, TableName Table, ImmutableAr
     }
 
     /// <summary>Returns the request that predicts what it costs.</summary>
-    public RestRequest ToExplain() => RestRequest.Post(RestPath.Of("explain"), JsonText.Object(body =>
+    public RestRequest ToExplain()
     {
-        body.WriteString("operation", Operation == "read" ? "read" : "write");
-        body.WriteString("database", Table.Database);
-        body.WriteString("table", Table.Table);
-        if (Operation == "read")
-        {
-            WriteKey(body);
-            body.Optional("consistency", Consistency);
-        }
-        else
-        {
-            WriteMembers(body);
-        }
-    })).With("Idempotency-Key", IdempotencyKey);
+        var isRead = Operation == "read";
+        var json = JsonText.Object(
+        [
+            ("operation", isRead ? "read" : "write"), ("database", Table.Database), ("table", Table.Table),
+            .. isRead ? [("key", Key), ("consistency", Consistency)] : MembersOfWrite(),
+        ]);
+        return RestRequest.Post(RestPath.Of("explain"), json).With("Idempotency-Key", IdempotencyKey);
+    }
 
     private RestRequest ToRequest(string transaction)
     {
         var isRead = Operation == "read";
-        var json = JsonText.Object(body =>
-        {
-            body.WriteStartArray(isRead ? "reads" : "writes");
-            body.WriteStartObject();
-            body.WriteString("table", Table.Table);
-            if (isRead)
-            {
-                WriteKey(body);
-            }
-            else
-            {
-                WriteMembers(body);
-            }
-
-            body.WriteEndObject();
-            body.WriteEndArray();
-        });
+        var step = JsonText.Object([("table", Table.Table), .. isRead ? [("key", Key)] : MembersOfWrite()]);
+        var json = JsonText.Object((isRead ? "reads" : "writes", new[] { step }));
         return RestRequest.Post(OpenTransactionCommands.PathOf(Table.Database, transaction, isRead ? "read" : "write"), json)
             .With("Idempotency-Key", IdempotencyKey);
     }
 
-    /// <summary>Writes columns as members of an object.</summary>
-    public static void WriteValues(Utf8JsonWriter body, IEnumerable<ColumnValue> values)
+    /// <summary>Returns an object with columns as its members.</summary>
+    public static JsonText RowOf(IEnumerable<ColumnValue> values) =>
+        JsonText.Object([.. values.Select(static one => (one.Column.Name, one.Value))]);
+
+    private (string, object?)[] MembersOfWrite()
     {
-        foreach (var (column, value) in values)
+        (string, object?)[] change = Operation switch
         {
-            body.WritePropertyName(column.Name);
-            DatumJson.Write(body, value);
-        }
-    }
-
-    private void WriteMembers(Utf8JsonWriter body)
-    {
-        body.WriteString("op", Operation);
-        WriteKey(body);
-        switch (Operation)
-        {
-            case "delete":
-                break;
-            case "increment":
-                body.WriteString("field", Values[0].Column.Name);
-                body.WritePropertyName("by");
-                DatumJson.Write(body, Values[0].Value);
-                break;
-            default:
-                body.WriteStartObject("row");
-                WriteValues(body, Values);
-                body.WriteEndObject();
-                break;
-        }
-
-        body.Optional("ifMatch", IfVersion);
-        body.Optional("ifNoneMatch", IfAbsent ? "*" : null);
-    }
-
-    private void WriteKey(Utf8JsonWriter body)
-    {
-        body.WriteStartArray("key");
-        foreach (var value in Key)
-        {
-            DatumJson.Write(body, value);
-        }
-
-        body.WriteEndArray();
+            "delete" => [],
+            "increment" => [("field", Values[0].Column.Name), ("by", Values[0].Value)],
+            _ => [("row", RowOf(Values))],
+        };
+        return [("op", Operation), ("key", Key), .. change, ("ifMatch", IfVersion), ("ifNoneMatch", IfAbsent ? "*" : null)];
     }
 }
