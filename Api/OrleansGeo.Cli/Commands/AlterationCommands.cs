@@ -30,7 +30,7 @@ internal static class AlterationCommands
     {
         var (table, name) = (cli.Table(), new Argument<string>(argument) { Description = help });
         return cli.New(verb, description, session => session.AnswerAsync(
-            request(session.Get(table), session.Get(name)), root => TableCommands.Print(session.Output, root)), table, name);
+            request(session.Get(table), session.Get(name)), TableCommands.Print), table, name);
     }
 
     private static Command ChangeColumn(CommandFactory cli)
@@ -64,7 +64,7 @@ internal static class AlterationCommands
             var change = RestRequest.Patch(session.Get(table).Path("columns", session.Get(column)), json);
             await (session.Get(required)
                 ? OperationCommands.BeginAsync(session, change, wait)
-                : session.AnswerAsync(change, root => TableCommands.Print(session.Output, root)));
+                : session.AnswerAsync(change, TableCommands.Print));
         }, table, column, name, type, value, none, nullable, required, wait);
     }
 

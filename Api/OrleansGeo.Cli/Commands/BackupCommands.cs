@@ -19,7 +19,7 @@ internal static class BackupCommands
             Create(cli),
             cli.New("list", "list the backups in a location, newest first", session => session.AnswerAsync(
                 RestRequest.Get(RestPath.Of("backups", session.Get(location))).Within(s_timeout),
-                root => PrintBackups(session.Output, root)), location),
+                PrintBackups), location),
             OnBackup(
                 cli, "verify", "read all files of a backup and compare their checksums", static path => RestRequest.Post($"{path}/verify")),
             Restore(cli),
@@ -92,12 +92,12 @@ internal static class BackupCommands
                     ("tables", JsonText.Optional(session.Get(tables))), ("regionLocations", Pairs(session, regions)));
                 return session.AnswerAsync(
                     RestRequest.Put(RestPath.Of("backup-schedules", session.Get(name)), json).Within(s_timeout),
-                    root => PrintSchedules(session.Output, [root]));
+                    static (output, root) => PrintSchedules(output, [root]));
             }, name, database, location, cron, keep, fullEvery, tables, regions),
             cli.New("list", "list the schedules and their last results", static session => session.AnswerAsync(
-                RestRequest.Get(RestPath.Of("backup-schedules")), root => PrintSchedules(session.Output, root.Items("schedules")))),
+                RestRequest.Get(RestPath.Of("backup-schedules")), static (output, root) => PrintSchedules(output, root.Items("schedules")))),
             cli.New("drop", "remove a schedule; its backups stay", session => session.AnswerAsync(
-                RestRequest.Delete(RestPath.Of("backup-schedules", session.Get(dropped))), static _ => { }), dropped));
+                RestRequest.Delete(RestPath.Of("backup-schedules", session.Get(dropped)))), dropped));
     }
 
     private static Task BeginAsync(CliSession session, RestRequest request, Option<bool> wait) =>

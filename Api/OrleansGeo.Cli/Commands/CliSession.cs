@@ -77,9 +77,9 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
 
     /// <summary>
     /// Executes the request of a command: prints it with <c>--curl</c>; otherwise sends it and shows the response. Returns the response, or
-    /// null if the request was only printed. With <paramref name="isQuiet"/>, the response is not shown.
+    /// null if the request was only printed.
     /// </summary>
-    public async Task<RestReply?> AnswerAsync(RestRequest request, Action<JsonElement> show, bool isQuiet = false)
+    public async Task<RestReply?> AnswerAsync(RestRequest request, Action<TextWriter, JsonElement>? print = null)
     {
         if (PrintsCurl(request))
         {
@@ -87,20 +87,25 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
         }
 
         var reply = await SendAsync(request);
-        if (!isQuiet)
-        {
-            Show(reply, show);
-        }
-
+        Show(reply, print);
         return reply;
     }
 
+    /// <summary>Does the same for a request whose response has no content, and then prints a message.</summary>
+    public async Task AnswerAsync(RestRequest request, string message)
+    {
+        if (await AnswerAsync(request) is not null)
+        {
+            WriteMessage(message);
+        }
+    }
+
     /// <summary>Does the same for a request that creates something, and repeats it while its outcome is unknown.</summary>
-    public async Task CreateAsync(RestRequest request, Action<JsonElement> show)
+    public async Task CreateAsync(RestRequest request, Action<TextWriter, JsonElement> print)
     {
         if (!PrintsCurl(request))
         {
-            Show(await SendOnceAsync(request), show);
+            Show(await SendOnceAsync(request), print);
         }
     }
 
@@ -117,11 +122,11 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     }
 
     /// <summary>Prints a response: unchanged with <c>-o json</c>, otherwise as text.</summary>
-    public void Show(RestReply reply, Action<JsonElement> show)
+    public void Show(RestReply reply, Action<TextWriter, JsonElement>? print)
     {
         if (!IsJson)
         {
-            show(reply.Json);
+            print?.Invoke(Output, reply.Json);
         }
         else if (reply.Body.Length > 0)
         {

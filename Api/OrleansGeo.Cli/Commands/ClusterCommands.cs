@@ -13,7 +13,7 @@ internal static class ClusterCommands
     public static Command Nodes(CommandFactory cli) => cli.New(
         "nodes", "list the nodes, or drain and decommission them",
         static session => session.AnswerAsync(
-            RestRequest.Get(RestPath.Of("nodes")), root => PrintNodes(session.Output, root.Items("nodes"))),
+            RestRequest.Get(RestPath.Of("nodes")), static (output, root) => PrintNodes(output, root.Items("nodes"))),
         Change(cli, "drain", "move the leadership of all ranges away from a node, so that it can be stopped", HttpMethod.Post, "drain"),
         Change(cli, "undrain", "let a drained node lead ranges again", HttpMethod.Delete, "drain"),
         Change(
@@ -29,7 +29,7 @@ internal static class ClusterCommands
         return cli.New("ranges", "list the ranges with their leaseholder and replicas, or split one", session => session.AnswerAsync(
             RestRequest.Get(RestPath.WithQuery(
                 RestPath.Of("ranges"), ("table", session.Get(table) is { Table: not null } name ? name.ToString() : null))),
-            root => PrintRanges(session.Output, root.Items("ranges"))), table, Split(cli), MoveLeader(cli));
+            static (output, root) => PrintRanges(output, root.Items("ranges"))), table, Split(cli), MoveLeader(cli));
     }
 
     private static Command Split(CommandFactory cli)
@@ -44,7 +44,7 @@ internal static class ClusterCommands
         {
             var json = session.Get(key) is { Length: > 0 } words ? await KeyAsync(session, session.Get(id), words) : null;
             await session.AnswerAsync(
-                RestRequest.Post(RestPath.Of("ranges", session.Get(id), "split"), json), root => PrintRanges(session.Output, [root]));
+                RestRequest.Post(RestPath.Of("ranges", session.Get(id), "split"), json), static (output, root) => PrintRanges(output, [root]));
         }, id, key);
     }
 
@@ -64,7 +64,7 @@ internal static class ClusterCommands
         var node = new Argument<string>("NODE") { Description = "a node with a voting replica of the range" };
         return cli.New("move-leader", "let another node lead a range", session => session.AnswerAsync(
             RestRequest.Post(RestPath.Of("ranges", session.Get(id), "transfer-leader"), JsonText.Object(("node", session.Get(node)))),
-            root => PrintRanges(session.Output, [root])), id, node);
+            static (output, root) => PrintRanges(output, [root])), id, node);
     }
 
     private static Argument<string> RangeId() => new("RANGE") { Description = "id of the range, as 'geo ranges' shows it" };
@@ -72,13 +72,13 @@ internal static class ClusterCommands
     /// <summary>Creates <c>geo survival</c>.</summary>
     public static Command Survival(CommandFactory cli) => cli.New(
         "survival", "show which failures the cluster and each database survive now, and why not more",
-        static session => session.AnswerAsync(RestRequest.Get(RestPath.Of("survival")), root => PrintSurvival(session.Output, root)));
+        static session => session.AnswerAsync(RestRequest.Get(RestPath.Of("survival")), PrintSurvival));
 
     private static Command Change(CommandFactory cli, string name, string description, HttpMethod method, string action)
     {
         var node = new Argument<string>("NODE") { Description = "name of the node" };
         return cli.New(name, description, session => session.AnswerAsync(
-            new(method, RestPath.Of("nodes", session.Get(node), action)), root => PrintNodes(session.Output, [root])), node);
+            new(method, RestPath.Of("nodes", session.Get(node), action)), static (output, root) => PrintNodes(output, [root])), node);
     }
 
     private static void PrintNodes(TextWriter output, IEnumerable<JsonElement> nodes) => TextTable.WriteItems(output, nodes,

@@ -59,6 +59,14 @@ internal sealed class CommandFactory(CliHost host)
         return command;
     }
 
+    /// <summary>Creates an option whose value is one of some words.</summary>
+    public static Option<string?> Choice(string name, string description, params string[] words)
+    {
+        var option = new Option<string?>(name) { Description = description };
+        option.AcceptOnlyFromAmong(words);
+        return option;
+    }
+
     /// <summary>Creates an option for a whole number.</summary>
     public static Option<int?> Number(string name, string description) => new(name)
     {

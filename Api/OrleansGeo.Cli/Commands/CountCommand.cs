@@ -21,7 +21,7 @@ internal static class CountCommand
             {
                 if (await CountAsync(session, name, parameters, consistency) is { } total)
                 {
-                    session.Show(total, root => session.Output.WriteLine(root.Text("count")));
+                    session.Show(total, static (output, root) => output.WriteLine(root.Text("count")));
                 }
 
                 return;
@@ -34,7 +34,7 @@ internal static class CountCommand
 
             await session.AnswerAsync(
                 RestRequest.Get(RestPath.WithQuery(name.Path("rows") + ":estimate", parameters)),
-                root => session.Output.WriteLine($"about {root.Text("estimate")}"));
+                static (output, root) => output.WriteLine($"about {root.Text("estimate")}"));
         }, [table, .. filters, estimate, .. read.All]);
     }
 

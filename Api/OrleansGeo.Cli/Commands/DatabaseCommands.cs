@@ -16,18 +16,13 @@ internal static class DatabaseCommands
         var (shown, dropped) = (cli.Database(), cli.Database());
         return CommandFactory.Group("db", "databases and their regions",
             cli.New("list", "list all databases", static session => session.AnswerAsync(
-                RestRequest.Get(RestPath.Of("databases")), root => PrintList(session.Output, root))),
+                RestRequest.Get(RestPath.Of("databases")), PrintList)),
             cli.New("show", "show a database", session => session.AnswerAsync(
-                RestRequest.Get(PathOf(session.Get(shown))), root => Print(session.Output, root)), shown),
+                RestRequest.Get(PathOf(session.Get(shown))), Print), shown),
             Create(cli),
             Change(cli),
-            cli.New("drop", "drop a database that has no tables", async session =>
-            {
-                if (await session.AnswerAsync(RestRequest.Delete(PathOf(session.Get(dropped))), static _ => { }) is not null)
-                {
-                    session.WriteMessage($"{session.Get(dropped)} was dropped.");
-                }
-            }, dropped),
+            cli.New("drop", "drop a database that has no tables", session => session.AnswerAsync(
+                RestRequest.Delete(PathOf(session.Get(dropped))), $"{session.Get(dropped)} was dropped."), dropped),
             AddRegion(cli),
             DropRegion(cli),
             AddSuperRegion(cli),
@@ -53,7 +48,7 @@ internal static class DatabaseCommands
                 ("name", session.Get(name)), ("primaryRegion", all[0]), ("regions", all),
                 ("survive", session.Get(survive)), ("placement", session.Get(placement)),
                 ("secondaryRegion", session.Get(secondary)), ("witnessRegion", session.Get(witness)));
-            return session.CreateAsync(RestRequest.Post(RestPath.Of("databases"), json), root => Print(session.Output, root));
+            return session.CreateAsync(RestRequest.Post(RestPath.Of("databases"), json), Print);
         }, name, regions, survive, placement, secondary, witness);
     }
 
@@ -136,25 +131,11 @@ internal static class DatabaseCommands
 
     private static Argument<string> SuperRegion() => new("NAME") { Description = "name of the super region" };
 
-    private static Option<string?> Survive()
-    {
-        var survive = new Option<string?>("--survive")
-        {
-            Description = "what the database survives: the loss of any zone, or of any region",
-        };
-        survive.AcceptOnlyFromAmong("zone", "region");
-        return survive;
-    }
+    private static Option<string?> Survive() =>
+        CommandFactory.Choice("--survive", "what the database survives: the loss of any zone, or of any region", "zone", "region");
 
-    private static Option<string?> Placement()
-    {
-        var placement = new Option<string?>("--placement")
-        {
-            Description = "default: every region has a replica; restricted: the replicas stay in the home region",
-        };
-        placement.AcceptOnlyFromAmong("default", "restricted");
-        return placement;
-    }
+    private static Option<string?> Placement() => CommandFactory.Choice(
+        "--placement", "default: every region has a replica; restricted: the replicas stay in the home region", "default", "restricted");
 
     private static Option<string?> Secondary(string more) => new("--secondary")
     {

@@ -17,17 +17,12 @@ internal static class DroppedTableCommands
         [
             cli.New("dropped", "list the dropped tables that can still be read and brought back", session => session.AnswerAsync(
                 RestRequest.Get(RestPath.Of("databases", session.Get(database), "dropped-tables")),
-                root => PrintList(session.Output, root)), database),
+                PrintList), database),
             cli.New("undrop", "bring a dropped table back", session => session.AnswerAsync(
                 RestRequest.Post(session.Get(returning).Path("undrop"), JsonText.Object(("name", session.Get(name)))),
-                root => TableCommands.Print(session.Output, root)), returning, name),
-            cli.New("purge", "remove a table, or a dropped table, permanently", async session =>
-            {
-                if (await session.AnswerAsync(RestRequest.Post(session.Get(purged).Path("purge")), static _ => { }) is not null)
-                {
-                    session.WriteMessage($"{session.Get(purged)} was removed permanently.");
-                }
-            }, purged),
+                TableCommands.Print), returning, name),
+            cli.New("purge", "remove a table, or a dropped table, permanently", session => session.AnswerAsync(
+                RestRequest.Post(session.Get(purged).Path("purge")), $"{session.Get(purged)} was removed permanently."), purged),
         ];
     }
 

@@ -74,10 +74,10 @@ internal static class ExpiryCommands
                 (_, true) => RestRequest.Delete(path),
                 _ => RestRequest.Get(path),
             };
-            return session.AnswerAsync(request, root =>
+            return session.AnswerAsync(request, (output, root) =>
             {
                 var time = session.Get(never) ? "" : ExpiryOptions.Describe(root);
-                session.Output.WriteLine(time.Length > 0 ? $"Rows expire {time}." : "Rows never expire.");
+                output.WriteLine(time.Length > 0 ? $"Rows expire {time}." : "Rows never expire.");
             });
         }, [table, .. rule.All, never]);
     }

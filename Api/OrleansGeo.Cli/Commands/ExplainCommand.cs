@@ -16,7 +16,7 @@ internal static class ExplainCommand
 
     /// <summary>Sends the request for an explanation, and prints the answer.</summary>
     public static Task RunAsync(CliSession session, RestRequest explain) =>
-        session.AnswerAsync(explain, root => Print(session.Output, root));
+        session.AnswerAsync(explain, Print);
 
     private static void Print(TextWriter output, JsonElement explained)
     {

@@ -18,23 +18,10 @@ internal sealed class FileOptionSet
 
     private static string FlagOf(string name) => $"--{JsonNamingPolicy.KebabCaseLower.ConvertName(name)}";
 
-    private static Option Make(ImportOption option)
+    private static Option Make(ImportOption option) => option switch
     {
-        if (option.IsSwitch)
-        {
-            return new Option<bool>(FlagOf(option.Name)) { Description = option.Description };
-        }
-
-        var made = new Option<string?>(FlagOf(option.Name)) { Description = option.Description };
-        if (option.Words.IsEmpty)
-        {
-            made.HelpName = "TEXT";
-        }
-        else
-        {
-            made.AcceptOnlyFromAmong([.. option.Words]);
-        }
-
-        return made;
-    }
+        { IsSwitch: true } => new Option<bool>(FlagOf(option.Name)) { Description = option.Description },
+        { Words.IsEmpty: true } => new Option<string?>(FlagOf(option.Name)) { Description = option.Description, HelpName = "TEXT" },
+        _ => CommandFactory.Choice(FlagOf(option.Name), option.Description, [.. option.Words]),
+    };
 }

@@ -24,11 +24,9 @@ internal static class OpenTransactionCommands
     private static Command Begin(CommandFactory cli)
     {
         var database = cli.Database();
-        var isolation = new Option<string?>("--isolation")
-        {
-            Description = "serializable, or strict: transactions on different rows are also ordered as they were acknowledged",
-        };
-        isolation.AcceptOnlyFromAmong("serializable", "strict");
+        var isolation = CommandFactory.Choice(
+            "--isolation", "serializable, or strict: transactions on different rows are also ordered as they were acknowledged",
+            "serializable", "strict");
         var readOnly = new Option<bool>("--read-only") { Description = "refuse writes" };
         var at = new Option<string?>("--at")
         {
@@ -42,7 +40,7 @@ internal static class OpenTransactionCommands
                 ("isolation", session.Get(isolation)), ("asOf", session.Get(at)), ("readOnly", session.Get(readOnly) ? true : null),
                 ("idleTimeoutMs", session.Get(idle)));
             return session.AnswerAsync(
-                RestRequest.Post(PathOf(session.Get(database), "begin"), json), root => session.Output.WriteLine(root.Text("id")));
+                RestRequest.Post(PathOf(session.Get(database), "begin"), json), static (output, root) => output.WriteLine(root.Text("id")));
         }, database, isolation, readOnly, at, idle);
     }
 
@@ -51,8 +49,7 @@ internal static class OpenTransactionCommands
         var (database, id) = (cli.Database(), Id());
         var name = new Argument<string>("NAME") { Description = "name of the savepoint" };
         return cli.New("savepoint", "set a savepoint, to which an open transaction can be rolled back", session => session.AnswerAsync(
-            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "savepoint"), JsonText.Object(("name", session.Get(name)))),
-            static _ => { }), database, id, name);
+            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "savepoint"), JsonText.Object(("name", session.Get(name))))), database, id, name);
     }
 
     private static Command Rollback(CommandFactory cli)
@@ -60,8 +57,7 @@ internal static class OpenTransactionCommands
         var (database, id) = (cli.Database(), Id());
         var to = new Option<string?>("--to") { Description = "undo only what was written after this savepoint", HelpName = "NAME" };
         return cli.New("rollback", "end an open transaction without its writes", session => session.AnswerAsync(
-            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "rollback"), JsonText.Object(("to", session.Get(to)))),
-            static _ => { }), database, id, to);
+            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "rollback"), JsonText.Object(("to", session.Get(to))))), database, id, to);
     }
 
     private static Command Commit(CommandFactory cli)
@@ -69,7 +65,7 @@ internal static class OpenTransactionCommands
         var (database, id) = (cli.Database(), Id());
         return cli.New("commit", "commit an open transaction: all of its writes take effect, or none", session => session.AnswerAsync(
             RestRequest.Post(PathOf(session.Get(database), session.Get(id), "commit")),
-            root => TransactionCommand.Print(session.Output, root)), database, id);
+            TransactionCommand.Print), database, id);
     }
 
     private static Argument<string> Id() => new("ID") { Description = "id of the transaction, which 'geo txn begin' has printed" };

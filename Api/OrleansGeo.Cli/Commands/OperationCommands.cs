@@ -16,9 +16,9 @@ internal static class OperationCommands
         var id = new Argument<string>("ID") { Description = "id of the operation, as 'geo ops list' shows it" };
         return CommandFactory.Group("ops", "operations, which move data or build indexes in the background",
             cli.New("list", "list the operations that run or ended within a day", static session => session.AnswerAsync(
-                RestRequest.Get(RestPath.Of("operations")), root => PrintList(session.Output, root))),
+                RestRequest.Get(RestPath.Of("operations")), PrintList)),
             cli.New("show", "show an operation and its progress", session => session.AnswerAsync(
-                RestRequest.Get(PathOf(session.Get(id))), root => Print(session.Output, root)), id),
+                RestRequest.Get(PathOf(session.Get(id))), Print), id),
             Steer(cli, "pause", "pause an operation; data still moves where a survival goal requires it"),
             Steer(cli, "resume", "continue a paused operation"),
             Steer(cli, "cancel", "revert the change of an operation"),
@@ -44,15 +44,15 @@ internal static class OperationCommands
 
         if (!session.Get(wait))
         {
-            var begun = await session.AnswerAsync(change, root => Print(session.Output, root));
+            var begun = await session.AnswerAsync(change, Print);
             if (begun is not null && !session.IsJson && begun.Json.Text("state") == "running")
             {
                 session.WriteMessage($"{hint}: geo ops wait {begun.Json.Text("id")}");
             }
         }
-        else if (await session.AnswerAsync(change, static _ => { }, isQuiet: true) is { } reply)
+        else if (!session.PrintsCurl(change))
         {
-            await FollowAsync(session, await PollAsync(session, reply));
+            await FollowAsync(session, await PollAsync(session, await session.SendAsync(change)));
         }
     }
 
@@ -62,7 +62,7 @@ internal static class OperationCommands
     {
         var id = new Argument<string>("ID") { Description = "id of the operation, as 'geo ops list' shows it" };
         return cli.New(verb, description, session => session.AnswerAsync(
-            RestRequest.Post(PathOf(session.Get(id), verb)), root => Print(session.Output, root)), id);
+            RestRequest.Post(PathOf(session.Get(id), verb)), Print), id);
     }
 
     // The operation continues during an outage, and so does the wait.
@@ -78,7 +78,7 @@ internal static class OperationCommands
             if (operation.Text("state") is "done" or "cancelled" or "failed")
             {
                 progress.Clear();
-                session.Show(reply, root => Print(session.Output, root));
+                session.Show(reply, Print);
                 if (operation.Text("state") == "failed")
                 {
                     var reason = operation.Has("index") ? operation.GetProperty("index").Text("failure") : operation.Text("failure");
@@ -101,7 +101,7 @@ internal static class OperationCommands
         {
             var isFirst = page is null;
             var request = RestRequest.Get(RestPath.WithQuery(PathOf(id, "left-behind"), ("page", page)));
-            var reply = await session.AnswerAsync(request, root => PrintLeftBehind(session.Output, root, isFirst));
+            var reply = await session.AnswerAsync(request, (output, root) => PrintLeftBehind(output, root, isFirst));
             page = reply is not null && reply.Json.Has("next") ? reply.Json.Text("next") : null;
         }
         while (page is not null);

@@ -22,19 +22,13 @@ internal sealed class PlacementOptions
         HelpName = "REGION",
     };
 
-    private readonly Option<string?> _survive = new("--survive")
-    {
-        Description = "what the table survives: the loss of any zone or region; default: as its database",
-    };
+    private readonly Option<string?> _survive = CommandFactory.Choice(
+        "--survive", "what the table survives: the loss of any zone or region; default: as its database", "zone", "region", "default");
 
     private readonly Option<string[]?> _failover =
         TableCommands.List("--failover", "the regions that lead when the home region is lost, in order", "REGIONS");
 
-    public PlacementOptions()
-    {
-        _survive.AcceptOnlyFromAmong("zone", "region", "default");
-        _locality.CompletionSources.Add(Regional, "global", "regional-by-row");
-    }
+    public PlacementOptions() => _locality.CompletionSources.Add(Regional, "global", "regional-by-row");
 
     /// <summary>All options, to add to a command.</summary>
     public IEnumerable<Symbol> All => [_locality, _home, _survive, _failover];

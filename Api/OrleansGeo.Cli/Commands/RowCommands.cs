@@ -102,10 +102,12 @@ internal sealed class RowCommands(CommandFactory cli, bool explains)
         }
 
         var request = row.ToRequest();
-        if (await session.AnswerAsync(request, static _ => { }, isQuiet: true) is not { } reply)
+        if (session.PrintsCurl(request))
         {
             return;
         }
+
+        var reply = await session.SendAsync(request);
 
         // An increment is a batch of one write, which has an outcome of its own.
         var result = reply.Json.Items("results").FirstOrDefault();
@@ -121,14 +123,14 @@ internal sealed class RowCommands(CommandFactory cli, bool explains)
 
         session.Show(reply, row switch
         {
-            { Transaction: not null, Operation: "read" } => root => Print(session, root.Items("reads").First().GetProperty("row")),
-            { Transaction: not null } => _ => session.WriteMessage("The change takes effect when the transaction is committed."),
-            { Operation: "increment" } => _ => session.WriteMessage("The row was changed."),
-            { Operation: "delete" } => _ => session.WriteMessage("The row was deleted."),
-            _ => root => Print(session, root),
+            { Transaction: not null, Operation: "read" } => (output, root) => Print(output, root.Items("reads").First().GetProperty("row")),
+            { Transaction: not null } => (_, _) => session.WriteMessage("The change takes effect when the transaction is committed."),
+            { Operation: "increment" } => (_, _) => session.WriteMessage("The row was changed."),
+            { Operation: "delete" } => (_, _) => session.WriteMessage("The row was deleted."),
+            _ => Print,
         });
     }
 
-    private static void Print(CliSession session, JsonElement row) => TextTable.WritePairs(
-        session.Output, row.EnumerateObject().Select(static column => (column.Name, Cell.Of(column.Value))));
+    private static void Print(TextWriter output, JsonElement row) => TextTable.WritePairs(
+        output, row.EnumerateObject().Select(static column => (column.Name, Cell.Of(column.Value))));
 }

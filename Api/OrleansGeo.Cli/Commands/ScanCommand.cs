@@ -42,7 +42,7 @@ internal static class ScanCommand
                 var isFirst = page is null;
                 var request = RestRequest.Get(RestPath.WithQuery(path, [.. parameters, ("page", page)]))
                     .With("Geo-Consistency", read.Of(session, transaction));
-                var reply = await session.AnswerAsync(request, root => Print(session.Output, root, isFirst));
+                var reply = await session.AnswerAsync(request, (output, root) => Print(output, root, isFirst));
                 page = reply is not null && reply.Json.Has("next") ? reply.Json.Text("next") : null;
             }
             while (isAll && page is not null);

@@ -17,25 +17,20 @@ internal static class TableCommands
         [
             cli.New("list", "list the tables of a database", session => session.AnswerAsync(
                 RestRequest.Get(RestPath.Of("databases", session.Get(database), "tables")),
-                root => PrintList(session.Output, root)), database),
+                PrintList), database),
             cli.New("show", "show the columns, indexes and locality of a table", session => session.AnswerAsync(
-                RestRequest.Get(session.Get(shown).Path()), root => Print(session.Output, root)), shown),
+                RestRequest.Get(session.Get(shown).Path()), Print), shown),
             Create(cli),
             Change(cli),
-            cli.New("drop", "drop a table; 'geo table undrop' can bring it back for a time", async session =>
-            {
-                if (await session.AnswerAsync(RestRequest.Delete(session.Get(dropped).Path()), static _ => { }) is not null)
-                {
-                    session.WriteMessage($"{session.Get(dropped)} was dropped.");
-                }
-            }, dropped),
+            cli.New("drop", "drop a table; 'geo table undrop' can bring it back for a time", session => session.AnswerAsync(
+                RestRequest.Delete(session.Get(dropped).Path()), $"{session.Get(dropped)} was dropped."), dropped),
             .. DroppedTableCommands.Make(cli),
             .. AlterationCommands.Make(cli),
             ExpiryCommands.Expiry(cli),
             ExpiryCommands.DeleteRows(cli),
             AddIndex(cli),
-            DropIndex(cli),
-            VerifyIndex(cli),
+            OnIndex(cli, "drop-index", "drop an index of a table", RestRequest.Delete),
+            OnIndex(cli, "verify-index", "compare all entries of an index with the rows", static path => RestRequest.Post($"{path}/verify")),
             BackupCommands.CopyTable(cli),
         ]);
     }
@@ -54,7 +49,7 @@ internal static class TableCommands
                 ("columns", Array.ConvertAll(all, ColumnText.ToJson)), ("expiry", expiry.RuleOf(session)), .. placement.MembersOf(session),
             ]);
             return session.CreateAsync(
-                RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json), root => Print(session.Output, root));
+                RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json), Print);
         }, [table, columns, key, .. placement.All, .. expiry.All]);
     }
 
@@ -72,7 +67,7 @@ internal static class TableCommands
             var json = JsonText.Object([("addColumns", JsonText.Optional(added)), .. placement.MembersOf(session)]);
             var change = RestRequest.Patch(session.Get(table).Path(), json);
             return added.Length > 0
-                ? session.AnswerAsync(change, root => Print(session.Output, root))
+                ? session.AnswerAsync(change, Print)
                 : OperationCommands.BeginAsync(session, change, wait);
         }, [table, columns, .. placement.All, wait]);
     }
@@ -97,20 +92,12 @@ internal static class TableCommands
         }, table, name, columns, unique, storing, wait);
     }
 
-    private static Command DropIndex(CommandFactory cli)
+    private static Command OnIndex(CommandFactory cli, string verb, string description, Func<string, RestRequest> request)
     {
         var (table, wait) = (cli.Table(), OperationCommands.Wait());
         var name = new Argument<string>("NAME") { Description = "name of the index" };
-        return cli.New("drop-index", "drop an index of a table", session => OperationCommands.BeginAsync(
-            session, RestRequest.Delete(session.Get(table).Path("indexes", session.Get(name))), wait), table, name, wait);
-    }
-
-    private static Command VerifyIndex(CommandFactory cli)
-    {
-        var (table, wait) = (cli.Table(), OperationCommands.Wait());
-        var name = new Argument<string>("NAME") { Description = "name of the index" };
-        return cli.New("verify-index", "compare all entries of an index with the rows", session => OperationCommands.BeginAsync(
-            session, RestRequest.Post(session.Get(table).Path("indexes", session.Get(name), "verify")), wait), table, name, wait);
+        return cli.New(verb, description, session => OperationCommands.BeginAsync(
+            session, request(session.Get(table).Path("indexes", session.Get(name))), wait), table, name, wait);
     }
 
     private static void PrintList(TextWriter output, JsonElement root) => TextTable.WriteItems(output, root.Items("tables"),

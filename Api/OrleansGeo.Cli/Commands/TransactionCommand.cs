@@ -32,7 +32,7 @@ internal static class TransactionCommand
             }
 
             var request = RestRequest.Post(RestPath.Of("databases", name, "transactions"), json).With("Idempotency-Key", session.Get(key));
-            await session.AnswerAsync(request, root => Print(session.Output, root));
+            await session.AnswerAsync(request, Print);
         }, [database, file, key, .. explains ? [] : OpenTransactionCommands.Make(cli)]);
     }
 
