@@ -45,4 +45,24 @@ internal readonly record struct FileValue(int Position, Datum Value);
 /// <param name="Values">The columns that the row has.</param>
 /// <param name="Error">Why the row cannot be read; null if it can.</param>
 /// <param name="Column">The column that caused the error, if a single one did.</param>
-internal readonly record struct FileRow(long Line, ImmutableArray<FileValue> Values, string? Error = null, string? Column = null);
+internal readonly record struct FileRow(long Line, ImmutableArray<FileValue> Values, string? Error = null, string? Column = null)
+{
+    /// <summary>Returns the values of the columns at these positions. A value that the row lacks is null.</summary>
+    public Datum[] ValuesAt(ImmutableArray<int> positions)
+    {
+        var values = new Datum[positions.Length];
+        foreach (var (position, value) in Values)
+        {
+            if (positions.IndexOf(position) is >= 0 and var at)
+            {
+                values[at] = value;
+            }
+        }
+
+        return values;
+    }
+
+    /// <summary>Encodes the values of a key. Returns null if one is missing, because it is generated or the row cannot be read.</summary>
+    public static Key? EncodeKey(Datum[] values) =>
+        Array.Exists(values, static value => value.IsNull) ? null : new Key(KeyEncoding.EncodeTuple(values));
+}

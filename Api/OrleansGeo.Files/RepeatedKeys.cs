@@ -61,21 +61,8 @@ internal readonly record struct RepeatedKeys(long Count, long Line, long Earlier
         $"{(Count == 1 ? "1 line repeats" : $"{Count} lines repeat")} the key ({table.DescribeKey()}) of an earlier line; "
         + $"line {Line} repeats line {EarlierLine}.";
 
-    private static ulong? HashOf(FileRow row, ImmutableArray<int> key)
-    {
-        var values = new Datum[key.Length];
-        foreach (var (position, value) in row.Values)
-        {
-            if (key.IndexOf(position) is >= 0 and var at)
-            {
-                values[at] = value;
-            }
-        }
-
-        return Array.Exists(values, static value => value.IsNull)
-            ? null
-            : BitConverter.ToUInt64(SHA256.HashData(KeyEncoding.EncodeTuple(values)));
-    }
+    private static ulong? HashOf(FileRow row, ImmutableArray<int> key) =>
+        FileRow.EncodeKey(row.ValuesAt(key)) is { } encoded ? BitConverter.ToUInt64(SHA256.HashData(encoded.Span)) : null;
 
     private static IEnumerable<Entry> ReadRun(Stream scratch, long run, CancellationToken cancellation)
     {

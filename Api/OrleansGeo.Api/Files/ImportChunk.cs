@@ -54,15 +54,11 @@ internal sealed class ImportChunk(long number)
             return;
         }
 
-        var key = new Datum[table.Key.Length];
+        var key = row.ValuesAt(table.Key);
         var values = ImmutableArray.CreateBuilder<KeyValuePair<string, Datum>>(row.Values.Length);
         foreach (var (position, value) in row.Values)
         {
-            if (table.Key.IndexOf(position) is >= 0 and var at)
-            {
-                key[at] = value;
-            }
-            else
+            if (!table.Key.Contains(position))
             {
                 values.Add(new(table.Columns[position].Name, value));
             }
@@ -78,9 +74,8 @@ internal sealed class ImportChunk(long number)
 
         // Generated keys are all different.
         var round = 0;
-        if (!Array.Exists(key, static value => value.IsNull))
+        if (FileRow.EncodeKey(key) is { } encoded)
         {
-            var encoded = new Key(KeyEncoding.EncodeTuple(key));
             round = _counts.GetValueOrDefault(encoded);
             _counts[encoded] = round + 1;
         }

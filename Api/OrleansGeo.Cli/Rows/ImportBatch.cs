@@ -29,14 +29,15 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         foreach (var row in rows)
         {
             ColumnValue[] values = [.. row.Values.Select(one => new ColumnValue(schema.Columns[one.Position], one.Value))];
-            if (KeyOf(values, schema) is { } key && !keys.Add(key) && operation != "increment")
+            var keyValues = row.ValuesAt(schema.ForFiles.Key);
+            if (FileRow.EncodeKey(keyValues) is { } key && !keys.Add(key) && operation != "increment")
             {
                 // In one batch, the repetition of a write that had failed could replace a later row with the same key.
                 yield return End();
                 keys.Add(key);
             }
 
-            writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(values, schema, operation));
+            writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(values, keyValues, schema, operation));
             lines.Add(checked((int)row.Line));
             if (lines.Count == WritesMax || writes.Length > CharactersMax)
             {
@@ -61,31 +62,13 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         }
     }
 
-    private static Key? KeyOf(ColumnValue[] row, TableSchema schema)
-    {
-        var values = new Datum[schema.Key.Length];
-        for (var i = 0; i < values.Length; i++)
-        {
-            var given = row.FirstOrDefault(value => value.Column == schema.Key[i]);
-            if (given.Column is null || given.Value.IsNull)
-            {
-                return null;
-            }
-
-            values[i] = given.Value;
-        }
-
-        return new Key(KeyEncoding.EncodeTuple(values));
-    }
-
-    private static string ToWrite(ColumnValue[] row, TableSchema schema, string operation)
+    private static string ToWrite(ColumnValue[] row, Datum[] key, TableSchema schema, string operation)
     {
         if (operation != "increment")
         {
             return JsonText.Object(("op", operation), ("row", RowRequest.RowOf(row)));
         }
 
-        var key = schema.Key.Select(column => row.First(value => value.Column == column).Value);
         var (counter, by) = row.First(value => !schema.Key.Contains(value.Column));
         return JsonText.Object(("op", operation), ("key", key), ("field", counter.Name), ("by", by));
     }

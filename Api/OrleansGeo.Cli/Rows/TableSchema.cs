@@ -6,39 +6,31 @@ using OrleansGeo.Files;
 
 namespace OrleansGeo.Cli.Rows;
 
-/// <summary>A column of a table.</summary>
-internal sealed record Column(string Name, DatumType Type, bool IsNullable);
-
 /// <summary>A value for a column.</summary>
-internal readonly record struct ColumnValue(Column Column, Datum Value);
+internal readonly record struct ColumnValue(FileColumn Column, Datum Value);
 
 /// <summary>The columns of a table, which decide how text is read.</summary>
 internal sealed class TableSchema
 {
-    private readonly Dictionary<string, Column> _byName;
-
     /// <summary>Reads the description of a table, as the cluster answers it.</summary>
     public TableSchema(TableName name, JsonElement table)
     {
         Name = name;
         Id = table.Text("id");
-        Columns = [.. table.Items("columns").Select(static column => new Column(
-            column.Text("name"), ColumnText.TypeOf(column.Text("type")) ?? DatumType.Json, column.IsTrue("nullable")))];
-        _byName = Columns.ToDictionary(static column => column.Name);
-        Key = [.. table.Items("primaryKey").Select(name => _byName[name.GetString()!])];
 
         // The cluster fills in the region of a row, like a default.
         var region = table.Has("locality") ? table.GetProperty("locality").Text("column") : null;
-        ForFiles = new(
-            name.ToString(),
-            [
-                .. Columns.Zip(table.Items("columns"), (column, json) =>
-                    new FileColumn(column.Name, column.Type, column.IsNullable, json.Has("default") || column.Name == region)
-                    {
-                        FormerNames = [.. json.Items("formerNames").Select(static former => former.GetString()!)],
-                    }),
-            ],
-            [.. Key.Select(column => Columns.IndexOf(column))]);
+        Columns =
+        [
+            .. table.Items("columns").Select(column => new FileColumn(
+                column.Text("name"), ColumnText.TypeOf(column.Text("type")) ?? DatumType.Json, column.IsTrue("nullable"),
+                column.Has("default") || column.Text("name") == region)
+            {
+                FormerNames = [.. column.Items("formerNames").Select(static former => former.GetString()!)],
+            }),
+        ];
+        Key = [.. table.Items("primaryKey").Select(name => Columns.First(column => name.ValueEquals(column.Name)))];
+        ForFiles = new(name.ToString(), Columns, [.. Key.Select(column => Columns.IndexOf(column))]);
     }
 
     public TableName Name { get; }
@@ -46,9 +38,9 @@ internal sealed class TableSchema
     /// <summary>The id of the table. A table that is dropped and created again has another one.</summary>
     public string Id { get; }
 
-    public ImmutableArray<Column> Columns { get; }
+    public ImmutableArray<FileColumn> Columns { get; }
 
-    public ImmutableArray<Column> Key { get; }
+    public ImmutableArray<FileColumn> Key { get; }
 
     /// <summary>The table as the reader of files needs it.</summary>
     public FileTable ForFiles { get; }
@@ -58,8 +50,8 @@ internal sealed class TableSchema
         new(name, (await session.SendAsync(RestRequest.Get(name.Path()))).Json);
 
     /// <summary>Returns a column by its name or a former one; null if the table has none.</summary>
-    public Column? Find(string name) => _byName.GetValueOrDefault(name)
-        ?? Columns.Where((_, at) => ForFiles.Columns[at].FormerNames.Contains(name)).FirstOrDefault();
+    public FileColumn? Find(string name) =>
+        Columns.FirstOrDefault(column => column.Name == name) ?? Columns.FirstOrDefault(column => column.FormerNames.Contains(name));
 
     /// <summary>Reads the key at the start of the arguments of a command.</summary>
     public ImmutableArray<Datum> ReadKey(IReadOnlyList<string> words)
@@ -91,10 +83,10 @@ internal sealed class TableSchema
         return new(column, isJson ? ParseJson(column, text) : Parse(column, text));
     }
 
-    private Datum Parse(Column column, string text) =>
+    private Datum Parse(FileColumn column, string text) =>
         DatumText.TryParse(column.Type, text, out var value, out var why) ? value : throw Wrong($"{column.Name}: {why}");
 
-    private Datum ParseJson(Column column, string text)
+    private Datum ParseJson(FileColumn column, string text)
     {
         try
         {
