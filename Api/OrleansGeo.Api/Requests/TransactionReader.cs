@@ -1,5 +1,3 @@
-using System.Text.Json;
-using OrleansGeo.Api.Answers;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Requests;
@@ -41,12 +39,6 @@ internal sealed class TransactionReader
     private readonly List<Step> _writes;
 
     /// <summary>Reads the names of the tables. <see cref="Error"/> is set if the body is invalid.</summary>
-    public TransactionReader(JsonElement body, TransactionParts parts = TransactionParts.All)
-        : this(new JsonMembers(body), parts)
-    {
-    }
-
-    /// <summary>Reads the names of the tables from a body of which other members were read before.</summary>
     public TransactionReader(JsonMembers body, TransactionParts parts = TransactionParts.All)
     {
         _body = body;
@@ -71,7 +63,8 @@ internal sealed class TransactionReader
     /// <summary>Reads the steps with the given tables. Returns null and the first error if a step is invalid.</summary>
     public TransactionRequest? Read(IReadOnlyDictionary<string, TableInfo> tables, out GeoError? error)
     {
-        var reads = ReadAll(_reads, tables, static (step, table) => new TransactionRead(step.Table, ReadKey(step.Members, table)));
+        var reads = ReadAll(
+            _reads, tables, static (step, table) => new TransactionRead(step.Table, WriteReader.ReadKey(step.Members, table)));
         var conditions = ReadAll(_conditions, tables, ReadCondition);
         var writes = ReadAll(
             _writes, tables, static (step, table) => new TransactionWrite(step.Table, WriteReader.Read(step.Members, table)));
@@ -98,7 +91,7 @@ internal sealed class TransactionReader
             }
 
             var members = new JsonMembers(item, path);
-            steps.Add(new(members, members.Text("table", required: true) ?? ""));
+            steps.Add(new(members, members.RequiredText("table")));
             _body.Refuse(members.Error);
         }
 
@@ -122,26 +115,10 @@ internal sealed class TransactionReader
         return all.DrainToImmutable();
     }
 
-    private static ImmutableArray<Datum> ReadKey(JsonMembers step, TableInfo table)
-    {
-        if (step.Element("key", required: true) is not { } list)
-        {
-            return [];
-        }
-
-        if (RowJson.TryReadKey(list, table, step.PathOf("key"), whole: true, out var key, out var error))
-        {
-            return key;
-        }
-
-        step.Refuse(error);
-        return [];
-    }
-
     private static TransactionCondition ReadCondition(Step step, TableInfo table)
     {
         var (members, name) = (step.Members, step.Table);
-        var key = ReadKey(members, table);
+        var key = WriteReader.ReadKey(members, table);
         var exists = members.Flag("exists");
         var version = members.Text("version");
         var field = members.Has("field");
@@ -162,9 +139,7 @@ internal sealed class TransactionReader
         {
             if (!HlcTimestamp.TryParse(version, out var timestamp))
             {
-                members.Refuse(Refusal.Wrong(
-                    members.PathOf("version"), "bad-version",
-                    $"'{members.PathOf("version")}' must be a version from an earlier response, not {DatumText.Quote(version)}."));
+                members.Refuse("version", "bad-version", $"must be a version from an earlier response, not {DatumText.Quote(version)}.");
             }
 
             return new TransactionCondition.VersionIs(name, key, timestamp);

@@ -40,7 +40,7 @@ internal static class BatchEndpoints
         using var body = await JsonBody.ReadAsync(http, JsonBody.BatchBytesMax);
         if (!body.IsOk)
         {
-            return Answer.Unreadable(body);
+            return body.Problem;
         }
 
         var members = new JsonMembers(body.Root);
@@ -68,7 +68,7 @@ internal static class BatchEndpoints
 
         if (items.Count == 0)
         {
-            members.Refuse(Refusal.Wrong("writes", "empty-list", "'writes' is empty."));
+            members.Refuse("writes", "empty-list", "is empty.");
         }
 
         var writes = ImmutableArray.CreateBuilder<RowWrite>(items.Count);
@@ -89,24 +89,17 @@ internal static class BatchEndpoints
 }
 
 /// <summary>The response with the outcomes of a batch.</summary>
-internal sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, ResponseMeta meta) : IResult
+internal sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, ResponseMeta meta) : ValuesAnswer(meta)
 {
-    public Task ExecuteAsync(HttpContext httpContext)
+    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString)
     {
-        MetaHeaders.Write(httpContext.Response, meta);
-        var all = (results, Strings: Int64Header.WantsStrings(httpContext));
-        return JsonBuffer.SendAsync(httpContext.Response, "application/json", all, static (writer, state) =>
+        writer.WriteStartArray("results");
+        foreach (var result in results.Items)
         {
-            writer.WriteStartObject();
-            writer.WriteStartArray("results");
-            foreach (var result in state.results.Items)
-            {
-                WriteResult(writer, result, state.Strings);
-            }
+            WriteResult(writer, result, int64AsString);
+        }
 
-            writer.WriteEndArray();
-            writer.WriteEndObject();
-        });
+        writer.WriteEndArray();
     }
 
     private static void WriteResult(Utf8JsonWriter writer, GeoResult<WriteResult> result, bool int64AsString)
@@ -115,7 +108,6 @@ internal sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, Respo
         if (result.IsOk)
         {
             writer.WriteNumber("status", BatchEndpoints.StatusOf(result.Value));
-            writer.WritePropertyName("key");
             RowJson.WriteKey(writer, result.Value.Key, int64AsString);
             writer.WriteString("version", result.Value.Version.ToString());
         }

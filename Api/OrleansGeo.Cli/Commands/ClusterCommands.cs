@@ -13,7 +13,7 @@ internal static class ClusterCommands
     public static Command Nodes(CommandFactory cli) => cli.New(
         "nodes", "list the nodes, or drain and decommission them",
         static session => session.AnswerAsync(
-            RestRequest.Get(RestPath.Of("nodes")), root => PrintNodes(session.Output, root.Items("nodes"))),
+            RestRequest.Get(RestPath.Of("nodes")), static (output, root) => PrintNodes(output, root.Items("nodes"))),
         Change(cli, "drain", "move the leadership of all ranges away from a node, so that it can be stopped", HttpMethod.Post, "drain"),
         Change(cli, "undrain", "let a drained node lead ranges again", HttpMethod.Delete, "drain"),
         Change(
@@ -29,7 +29,7 @@ internal static class ClusterCommands
         return cli.New("ranges", "list the ranges with their leaseholder and replicas, or split one", session => session.AnswerAsync(
             RestRequest.Get(RestPath.WithQuery(
                 RestPath.Of("ranges"), ("table", session.Get(table) is { Table: not null } name ? name.ToString() : null))),
-            root => PrintRanges(session.Output, root.Items("ranges"))), table, Split(cli), MoveLeader(cli));
+            static (output, root) => PrintRanges(output, root.Items("ranges"))), table, Split(cli), MoveLeader(cli));
     }
 
     private static Command Split(CommandFactory cli)
@@ -44,7 +44,7 @@ internal static class ClusterCommands
         {
             var json = session.Get(key) is { Length: > 0 } words ? await KeyAsync(session, session.Get(id), words) : null;
             await session.AnswerAsync(
-                RestRequest.Post(RestPath.Of("ranges", session.Get(id), "split"), json), root => PrintRanges(session.Output, [root]));
+                RestRequest.Post(RestPath.Of("ranges", session.Get(id), "split"), json), static (output, root) => PrintRanges(output, [root]));
         }, id, key);
     }
 
@@ -55,16 +55,7 @@ internal static class ClusterCommands
         var schema = ranges.FirstOrDefault(range => range.Text("id") == id).Text("table").Split('.') is [var database, var table]
             ? await TableSchema.ReadAsync(session, new(database, table))
             : throw CommandFailedException.Usage($"no table has a range {id}", "geo ranges");
-        return JsonText.Object(body =>
-        {
-            body.WriteStartArray("at");
-            foreach (var value in schema.ReadKey(words))
-            {
-                DatumJson.Write(body, value);
-            }
-
-            body.WriteEndArray();
-        });
+        return JsonText.Object(("at", schema.ReadKey(words)));
     }
 
     private static Command MoveLeader(CommandFactory cli)
@@ -72,10 +63,8 @@ internal static class ClusterCommands
         var id = RangeId();
         var node = new Argument<string>("NODE") { Description = "a node with a voting replica of the range" };
         return cli.New("move-leader", "let another node lead a range", session => session.AnswerAsync(
-            RestRequest.Post(
-                RestPath.Of("ranges", session.Get(id), "transfer-leader"),
-                JsonText.Object(body => body.WriteString("node", session.Get(node)))),
-            root => PrintRanges(session.Output, [root])), id, node);
+            RestRequest.Post(RestPath.Of("ranges", session.Get(id), "transfer-leader"), JsonText.Object(("node", session.Get(node)))),
+            static (output, root) => PrintRanges(output, [root])), id, node);
     }
 
     private static Argument<string> RangeId() => new("RANGE") { Description = "id of the range, as 'geo ranges' shows it" };
@@ -83,74 +72,45 @@ internal static class ClusterCommands
     /// <summary>Creates <c>geo survival</c>.</summary>
     public static Command Survival(CommandFactory cli) => cli.New(
         "survival", "show which failures the cluster and each database survive now, and why not more",
-        static session => session.AnswerAsync(RestRequest.Get(RestPath.Of("survival")), root => PrintSurvival(session.Output, root)));
+        static session => session.AnswerAsync(RestRequest.Get(RestPath.Of("survival")), PrintSurvival));
 
     private static Command Change(CommandFactory cli, string name, string description, HttpMethod method, string action)
     {
         var node = new Argument<string>("NODE") { Description = "name of the node" };
         return cli.New(name, description, session => session.AnswerAsync(
-            new(method, RestPath.Of("nodes", session.Get(node), action)), root => PrintNodes(session.Output, [root])), node);
+            new(method, RestPath.Of("nodes", session.Get(node), action)), static (output, root) => PrintNodes(output, [root])), node);
     }
 
-    private static void PrintNodes(TextWriter output, IEnumerable<JsonElement> nodes)
-    {
-        var table = new TextTable("node", "region", "zone", "status", "replicas", "leaseholders", "rtt ms", "address");
-        foreach (var node in nodes)
-        {
-            var rtt = node.Has("rttMs") ? $"{node.GetProperty("rttMs").GetDouble():F1}" : "";
-            table.Add(
-                node.Text("name"), node.Text("region"), node.Text("zone"), node.Text("standing"), node.Text("replicas"),
-                node.Text("leaseholders"), rtt, node.Text("httpAddress"));
-        }
+    private static void PrintNodes(TextWriter output, IEnumerable<JsonElement> nodes) => TextTable.WriteItems(output, nodes,
+    [
+        new("node", "name"), "region", "zone", new("status", "standing"), "replicas", "leaseholders",
+        new("rtt ms", static node => node.Has("rttMs") ? $"{node.GetProperty("rttMs").GetDouble():F1}" : ""),
+        new("address", "httpAddress"),
+    ]);
 
-        table.WriteTo(output);
-    }
+    private static void PrintRanges(TextWriter output, IEnumerable<JsonElement> ranges) => TextTable.WriteItems(output, ranges,
+    [
+        new("range", "id"), "table", "start", "leaseholder", new("replicas", DescribeReplicas), "goal",
+        new("problem", static range => range.Has("shortfall") ? range.Text("shortfall") : range.Text("misplaced")),
+    ]);
 
-    private static void PrintRanges(TextWriter output, IEnumerable<JsonElement> ranges)
-    {
-        var table = new TextTable("range", "table", "start", "leaseholder", "replicas", "goal", "problem");
-        foreach (var range in ranges)
-        {
-            var replicas = range.Items("replicas")
-                .Select(static replica => replica.Text("node") + (replica.IsTrue("live") ? "" : " (silent)"));
-            var problem = range.Has("shortfall") ? range.Text("shortfall") : range.Text("misplaced");
-            table.Add(
-                range.Text("id"), range.Text("table"), range.Text("start"), range.Text("leaseholder"), string.Join(", ", replicas),
-                range.Text("goal"), problem);
-        }
-
-        table.WriteTo(output);
-    }
+    private static string DescribeReplicas(JsonElement range) => string.Join(
+        ", ", range.Items("replicas").Select(static replica => replica.Text("node") + (replica.IsTrue("live") ? "" : " (silent)")));
 
     private static void PrintSurvival(TextWriter output, JsonElement root)
     {
-        var reports = new[] { root.GetProperty("cluster"), root.GetProperty("system") }.Concat(root.Items("databases")).ToArray();
-        var table = new TextTable("what", "any node", "any zone", "any region", "goals met");
-        foreach (var report in reports)
-        {
-            table.Add(
-                report.Text("name"), Answer(report, "anyNode"), Answer(report, "anyZone"),
-                report.IsTrue("anyRegion") || !report.Items("regions").Any()
-                    ? Answer(report, "anyRegion")
-                    : $"only {report.Text("regions")}",
-                Answer(report, "goalsMet"));
-        }
-
-        table.WriteTo(output);
-        var shortfalls = root.GetProperty("cluster").Items("shortfalls").ToArray();
-        if (shortfalls.Length > 0)
-        {
-            output.WriteLine();
-            var losses = new TextTable("not survived", "ranges that stop", "such as", "because");
-            foreach (var loss in shortfalls)
-            {
-                losses.Add(
-                    loss.Text("loss"), loss.Text("ranges"), $"{loss.Text("table")}, range {loss.Text("range")}", loss.Text("reason"));
-            }
-
-            losses.WriteTo(output);
-        }
+        TextTable.WriteItems(output, [root.GetProperty("cluster"), root.GetProperty("system"), .. root.Items("databases")],
+        [
+            new("what", "name"), TextColumn.YesOrNo("any node", "anyNode"), TextColumn.YesOrNo("any zone", "anyZone"),
+            new("any region", DescribeRegions), TextColumn.YesOrNo("goals met", "goalsMet"),
+        ]);
+        TextTable.AppendItems(output, root.GetProperty("cluster").Items("shortfalls"),
+        [
+            new("not survived", "loss"), new("ranges that stop", "ranges"),
+            new("such as", static loss => $"{loss.Text("table")}, range {loss.Text("range")}"), new("because", "reason"),
+        ]);
     }
 
-    private static string Answer(JsonElement report, string member) => report.IsTrue(member) ? "yes" : "no";
+    private static string DescribeRegions(JsonElement report) =>
+        report.IsTrue("anyRegion") ? "yes" : report.Items("regions").Any() ? $"only {report.Text("regions")}" : "no";
 }

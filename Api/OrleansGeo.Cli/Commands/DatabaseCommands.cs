@@ -16,18 +16,13 @@ internal static class DatabaseCommands
         var (shown, dropped) = (cli.Database(), cli.Database());
         return CommandFactory.Group("db", "databases and their regions",
             cli.New("list", "list all databases", static session => session.AnswerAsync(
-                RestRequest.Get(RestPath.Of("databases")), root => PrintList(session.Output, root))),
+                RestRequest.Get(RestPath.Of("databases")), PrintList)),
             cli.New("show", "show a database", session => session.AnswerAsync(
-                RestRequest.Get(PathOf(session.Get(shown))), root => Print(session.Output, root)), shown),
+                RestRequest.Get(PathOf(session.Get(shown))), Print), shown),
             Create(cli),
             Change(cli),
-            cli.New("drop", "drop a database that has no tables", async session =>
-            {
-                if (await session.AnswerAsync(RestRequest.Delete(PathOf(session.Get(dropped))), static _ => { }) is not null)
-                {
-                    session.WriteMessage($"{session.Get(dropped)} was dropped.");
-                }
-            }, dropped),
+            cli.New("drop", "drop a database that has no tables", session => session.AnswerAsync(
+                RestRequest.Delete(PathOf(session.Get(dropped))), $"{session.Get(dropped)} was dropped."), dropped),
             AddRegion(cli),
             DropRegion(cli),
             AddSuperRegion(cli),
@@ -49,17 +44,11 @@ internal static class DatabaseCommands
         return cli.New("create", "create a database", session =>
         {
             var all = session.Get(regions);
-            var json = JsonText.Object(body =>
-            {
-                body.WriteString("name", session.Get(name));
-                body.WriteString("primaryRegion", all[0]);
-                body.Strings("regions", all);
-                body.Optional("survive", session.Get(survive));
-                body.Optional("placement", session.Get(placement));
-                body.Optional("secondaryRegion", session.Get(secondary));
-                body.Optional("witnessRegion", session.Get(witness));
-            });
-            return session.CreateAsync(RestRequest.Post(RestPath.Of("databases"), json), root => Print(session.Output, root));
+            var json = JsonText.Object(
+                ("name", session.Get(name)), ("primaryRegion", all[0]), ("regions", all),
+                ("survive", session.Get(survive)), ("placement", session.Get(placement)),
+                ("secondaryRegion", session.Get(secondary)), ("witnessRegion", session.Get(witness)));
+            return session.CreateAsync(RestRequest.Post(RestPath.Of("databases"), json), Print);
         }, name, regions, survive, placement, secondary, witness);
     }
 
@@ -71,14 +60,10 @@ internal static class DatabaseCommands
         var wait = OperationCommands.Wait();
         return cli.New("change", "change the roles of regions, the survival goal or the placement of a database", session =>
         {
-            var json = JsonText.Object(body =>
-            {
-                body.Optional("primaryRegion", session.Get(primary));
-                body.Optional("survive", session.Get(survive));
-                body.Optional("placement", session.Get(placement));
-                body.OptionalOr("secondaryRegion", session.Get(secondary), "none");
-                body.OptionalOr("witnessRegion", session.Get(witness), "none");
-            });
+            var json = JsonText.Object(
+                ("primaryRegion", session.Get(primary)), ("survive", session.Get(survive)), ("placement", session.Get(placement)),
+                ("secondaryRegion", JsonText.NullIf(session.Get(secondary), "none")),
+                ("witnessRegion", JsonText.NullIf(session.Get(witness), "none")));
             return OperationCommands.BeginAsync(session, RestRequest.Patch(PathOf(session.Get(database)), json), wait);
         }, database, primary, survive, placement, secondary, witness, wait);
     }
@@ -117,7 +102,7 @@ internal static class DatabaseCommands
                 session,
                 RestRequest.Put(
                     PathOf(session.Get(database), "superRegions", session.Get(name)),
-                    JsonText.Object(body => body.Strings("regions", session.Get(regions)))),
+                    JsonText.Object(("regions", session.Get(regions)))),
                 wait), database, name, regions, wait);
     }
 
@@ -146,25 +131,11 @@ internal static class DatabaseCommands
 
     private static Argument<string> SuperRegion() => new("NAME") { Description = "name of the super region" };
 
-    private static Option<string?> Survive()
-    {
-        var survive = new Option<string?>("--survive")
-        {
-            Description = "what the database survives: the loss of any zone, or of any region",
-        };
-        survive.AcceptOnlyFromAmong("zone", "region");
-        return survive;
-    }
+    private static Option<string?> Survive() =>
+        CommandFactory.Choice("--survive", "what the database survives: the loss of any zone, or of any region", "zone", "region");
 
-    private static Option<string?> Placement()
-    {
-        var placement = new Option<string?>("--placement")
-        {
-            Description = "default: every region has a replica; restricted: the replicas stay in the home region",
-        };
-        placement.AcceptOnlyFromAmong("default", "restricted");
-        return placement;
-    }
+    private static Option<string?> Placement() => CommandFactory.Choice(
+        "--placement", "default: every region has a replica; restricted: the replicas stay in the home region", "default", "restricted");
 
     private static Option<string?> Secondary(string more) => new("--secondary")
     {
@@ -178,18 +149,8 @@ internal static class DatabaseCommands
         HelpName = "REGION",
     };
 
-    private static void PrintList(TextWriter output, JsonElement root)
-    {
-        var table = new TextTable("name", "primary", "regions", "survive", "tables");
-        foreach (var database in root.Items("databases"))
-        {
-            table.Add(
-                database.Text("name"), database.Text("primaryRegion"), database.Text("regions"), database.Text("survive"),
-                database.Text("tables"));
-        }
-
-        table.WriteTo(output);
-    }
+    private static void PrintList(TextWriter output, JsonElement root) =>
+        TextTable.WriteItems(output, root.Items("databases"), ["name", new("primary", "primaryRegion"), "regions", "survive", "tables"]);
 
     private static void Print(TextWriter output, JsonElement database) => TextTable.WritePairs(output, new[]
     {

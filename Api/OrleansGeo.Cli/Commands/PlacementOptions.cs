@@ -22,35 +22,23 @@ internal sealed class PlacementOptions
         HelpName = "REGION",
     };
 
-    private readonly Option<string?> _survive = new("--survive")
-    {
-        Description = "what the table survives: the loss of any zone or region; default: as its database",
-    };
+    private readonly Option<string?> _survive = CommandFactory.Choice(
+        "--survive", "what the table survives: the loss of any zone or region; default: as its database", "zone", "region", "default");
 
     private readonly Option<string[]?> _failover =
         TableCommands.List("--failover", "the regions that lead when the home region is lost, in order", "REGIONS");
 
-    public PlacementOptions()
-    {
-        _survive.AcceptOnlyFromAmong("zone", "region", "default");
-        _locality.CompletionSources.Add(Regional, "global", "regional-by-row");
-    }
+    public PlacementOptions() => _locality.CompletionSources.Add(Regional, "global", "regional-by-row");
 
     /// <summary>All options, to add to a command.</summary>
     public IEnumerable<Symbol> All => [_locality, _home, _survive, _failover];
 
-    /// <summary>Writes the members of the options that are given.</summary>
-    public void Write(Utf8JsonWriter body, CliSession session)
-    {
-        var (locality, home) = (session.Get(_locality), session.Get(_home));
-        if (locality is not null || home is not null)
-        {
-            WriteLocality(body, locality ?? Regional, home);
-        }
-
-        body.OptionalOr("survive", session.Get(_survive), "default");
-        body.Optional("failover", session.Get(_failover));
-    }
+    /// <summary>Returns the members of the options that are given.</summary>
+    public (string, object?)[] MembersOf(CliSession session) =>
+    [
+        ("locality", LocalityOf(session.Get(_locality), session.Get(_home))),
+        ("survive", JsonText.NullIf(session.Get(_survive), "default")), ("failover", JsonText.Optional(session.Get(_failover))),
+    ];
 
     /// <summary>Describes the locality of a table.</summary>
     public static string Describe(JsonElement table)
@@ -66,27 +54,21 @@ internal sealed class PlacementOptions
         };
     }
 
-    private static void WriteLocality(Utf8JsonWriter body, string locality, string? home)
+    private static object? LocalityOf(string? locality, string? home)
     {
-        if (home is not null && locality != Regional)
+        if (home is not null && locality is not (null or Regional))
         {
             throw CommandFailedException.Usage("--home is for regional tables only");
         }
 
-        body.WritePropertyName("locality");
-        if (!locality.StartsWith('{'))
+        if (locality is not ['{', ..])
         {
-            body.WriteStartObject();
-            body.WriteString("type", locality);
-            body.Optional("region", home);
-            body.WriteEndObject();
-            return;
+            return locality is null && home is null ? null : JsonText.Object(("type", locality ?? Regional), ("region", home));
         }
 
         try
         {
-            using var parsed = JsonDocument.Parse(locality);
-            parsed.RootElement.WriteTo(body);
+            return JsonElement.Parse(locality);
         }
         catch (JsonException wrong)
         {

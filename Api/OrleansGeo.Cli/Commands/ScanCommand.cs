@@ -42,7 +42,7 @@ internal static class ScanCommand
                 var isFirst = page is null;
                 var request = RestRequest.Get(RestPath.WithQuery(path, [.. parameters, ("page", page)]))
                     .With("Geo-Consistency", read.Of(session, transaction));
-                var reply = await session.AnswerAsync(request, root => Print(session.Output, root, isFirst));
+                var reply = await session.AnswerAsync(request, (output, root) => Print(output, root, isFirst));
                 page = reply is not null && reply.Json.Has("next") ? reply.Json.Text("next") : null;
             }
             while (isAll && page is not null);
@@ -71,14 +71,8 @@ internal static class ScanCommand
 
     private static RestRequest Explain(TableName name, string query, string? consistency) => RestRequest.Post(
         RestPath.Of("explain"),
-        JsonText.Object(body =>
-        {
-            body.WriteString("operation", "scan");
-            body.WriteString("database", name.Database);
-            body.WriteString("table", name.Table);
-            body.WriteString("query", query);
-            body.Optional("consistency", consistency);
-        }));
+        JsonText.Object(
+            ("operation", "scan"), ("database", name.Database), ("table", name.Table), ("query", query), ("consistency", consistency)));
 
     private static void Print(TextWriter output, JsonElement page, bool isFirst)
     {

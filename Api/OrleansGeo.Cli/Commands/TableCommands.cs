@@ -17,25 +17,20 @@ internal static class TableCommands
         [
             cli.New("list", "list the tables of a database", session => session.AnswerAsync(
                 RestRequest.Get(RestPath.Of("databases", session.Get(database), "tables")),
-                root => PrintList(session.Output, root)), database),
+                PrintList), database),
             cli.New("show", "show the columns, indexes and locality of a table", session => session.AnswerAsync(
-                RestRequest.Get(session.Get(shown).Path()), root => Print(session.Output, root)), shown),
+                RestRequest.Get(session.Get(shown).Path()), Print), shown),
             Create(cli),
             Change(cli),
-            cli.New("drop", "drop a table; 'geo table undrop' can bring it back for a time", async session =>
-            {
-                if (await session.AnswerAsync(RestRequest.Delete(session.Get(dropped).Path()), static _ => { }) is not null)
-                {
-                    session.WriteMessage($"{session.Get(dropped)} was dropped.");
-                }
-            }, dropped),
+            cli.New("drop", "drop a table; 'geo table undrop' can bring it back for a time", session => session.AnswerAsync(
+                RestRequest.Delete(session.Get(dropped).Path()), $"{session.Get(dropped)} was dropped."), dropped),
             .. DroppedTableCommands.Make(cli),
             .. AlterationCommands.Make(cli),
             ExpiryCommands.Expiry(cli),
             ExpiryCommands.DeleteRows(cli),
             AddIndex(cli),
-            DropIndex(cli),
-            VerifyIndex(cli),
+            OnIndex(cli, "drop-index", "drop an index of a table", RestRequest.Delete),
+            OnIndex(cli, "verify-index", "compare all entries of an index with the rows", static path => RestRequest.Post($"{path}/verify")),
             BackupCommands.CopyTable(cli),
         ]);
     }
@@ -48,16 +43,13 @@ internal static class TableCommands
         return cli.New("create", "create a table", session =>
         {
             var (name, all) = (session.Get(table), session.Get(columns));
-            var json = JsonText.Object(body =>
-            {
-                body.WriteString("name", name.Table);
-                body.Strings("primaryKey", session.Get(key) is { Length: > 0 } named ? named : [ColumnText.NameOf(all[0])]);
-                WriteColumns(body, "columns", all);
-                expiry.WriteMember(body, session);
-                placement.Write(body, session);
-            });
+            var json = JsonText.Object(
+            [
+                ("name", name.Table), ("primaryKey", JsonText.Optional(session.Get(key)) ?? [ColumnText.NameOf(all[0])]),
+                ("columns", Array.ConvertAll(all, ColumnText.ToJson)), ("expiry", expiry.RuleOf(session)), .. placement.MembersOf(session),
+            ]);
             return session.CreateAsync(
-                RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json), root => Print(session.Output, root));
+                RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json), Print);
         }, [table, columns, key, .. placement.All, .. expiry.All]);
     }
 
@@ -71,19 +63,11 @@ internal static class TableCommands
         };
         return cli.New("change", "add columns to a table, or change where its rows live", session =>
         {
-            var added = session.Get(columns) ?? [];
-            var json = JsonText.Object(body =>
-            {
-                if (added.Length > 0)
-                {
-                    WriteColumns(body, "addColumns", added);
-                }
-
-                placement.Write(body, session);
-            });
+            var added = Array.ConvertAll(session.Get(columns) ?? [], ColumnText.ToJson);
+            var json = JsonText.Object([("addColumns", JsonText.Optional(added)), .. placement.MembersOf(session)]);
             var change = RestRequest.Patch(session.Get(table).Path(), json);
             return added.Length > 0
-                ? session.AnswerAsync(change, root => Print(session.Output, root))
+                ? session.AnswerAsync(change, Print)
                 : OperationCommands.BeginAsync(session, change, wait);
         }, [table, columns, .. placement.All, wait]);
     }
@@ -101,59 +85,27 @@ internal static class TableCommands
         var storing = List("--storing", "further columns that scans by the index can return without reading the rows", "COLUMNS");
         return cli.New("add-index", "add an index to a table, which stays in use", session =>
         {
-            var json = JsonText.Object(body =>
-            {
-                body.WriteString("name", session.Get(name));
-                body.Strings("columns", session.Get(columns));
-                body.Optional("storing", session.Get(storing));
-                if (session.Get(unique))
-                {
-                    body.WriteBoolean("unique", true);
-                }
-            });
+            var json = JsonText.Object(
+                ("name", session.Get(name)), ("columns", session.Get(columns)), ("storing", JsonText.Optional(session.Get(storing))),
+                ("unique", session.Get(unique) ? true : null));
             return OperationCommands.BeginAsync(session, RestRequest.Post(session.Get(table).Path("indexes"), json), wait);
         }, table, name, columns, unique, storing, wait);
     }
 
-    private static Command DropIndex(CommandFactory cli)
+    private static Command OnIndex(CommandFactory cli, string verb, string description, Func<string, RestRequest> request)
     {
         var (table, wait) = (cli.Table(), OperationCommands.Wait());
         var name = new Argument<string>("NAME") { Description = "name of the index" };
-        return cli.New("drop-index", "drop an index of a table", session => OperationCommands.BeginAsync(
-            session, RestRequest.Delete(session.Get(table).Path("indexes", session.Get(name))), wait), table, name, wait);
+        return cli.New(verb, description, session => OperationCommands.BeginAsync(
+            session, request(session.Get(table).Path("indexes", session.Get(name))), wait), table, name, wait);
     }
 
-    private static Command VerifyIndex(CommandFactory cli)
-    {
-        var (table, wait) = (cli.Table(), OperationCommands.Wait());
-        var name = new Argument<string>("NAME") { Description = "name of the index" };
-        return cli.New("verify-index", "compare all entries of an index with the rows", session => OperationCommands.BeginAsync(
-            session, RestRequest.Post(session.Get(table).Path("indexes", session.Get(name), "verify")), wait), table, name, wait);
-    }
-
-    private static void WriteColumns(Utf8JsonWriter body, string name, IEnumerable<string> columns)
-    {
-        body.WriteStartArray(name);
-        foreach (var column in columns)
-        {
-            ColumnText.Write(body, column);
-        }
-
-        body.WriteEndArray();
-    }
-
-    private static void PrintList(TextWriter output, JsonElement root)
-    {
-        var table = new TextTable("name", "key", "locality", "survive", "home", "indexes");
-        foreach (var one in root.Items("tables"))
-        {
-            table.Add(
-                one.Text("name"), one.Text("primaryKey"), PlacementOptions.Describe(one), one.Text("effectiveSurvive"),
-                one.Text("homeRegion"), string.Join(", ", one.Items("indexes").Select(static index => index.Text("name"))));
-        }
-
-        table.WriteTo(output);
-    }
+    private static void PrintList(TextWriter output, JsonElement root) => TextTable.WriteItems(output, root.Items("tables"),
+    [
+        "name", new("key", "primaryKey"), new("locality", PlacementOptions.Describe), new("survive", "effectiveSurvive"),
+        new("home", "homeRegion"),
+        new("indexes", static table => string.Join(", ", table.Items("indexes").Select(static index => index.Text("name")))),
+    ]);
 
     /// <summary>Prints a table with its columns and indexes.</summary>
     public static void Print(TextWriter output, JsonElement table)
@@ -165,29 +117,13 @@ internal static class TableCommands
             ("failover", table.Text("failover")), ("former names", table.Text("formerNames")),
             ("rows expire", ExpiryOptions.Describe(table)),
         }.Where(static pair => pair.Item2.Length > 0));
-        output.WriteLine();
-        var columns = new TextTable("column", "type", "null", "default");
-        foreach (var column in table.Items("columns"))
-        {
-            columns.Add(
-                WithFormer(column, "name", "formerNames"), WithFormer(column, "type", "formerType"),
-                column.IsTrue("nullable") ? "yes" : "no", column.Text("default"));
-        }
-
-        columns.WriteTo(output);
-        if (table.Items("indexes").Any())
-        {
-            output.WriteLine();
-            var indexes = new TextTable("index", "columns", "unique", "storing", "state");
-            foreach (var index in table.Items("indexes"))
-            {
-                indexes.Add(
-                    index.Text("name"), index.Text("columns"), index.IsTrue("unique") ? "yes" : "no", index.Text("storing"),
-                    index.Text("state"));
-            }
-
-            indexes.WriteTo(output);
-        }
+        TextTable.AppendItems(output, table.Items("columns"),
+        [
+            new("column", static column => WithFormer(column, "name", "formerNames")),
+            new("type", static column => WithFormer(column, "type", "formerType")), TextColumn.YesOrNo("null", "nullable"), "default",
+        ]);
+        TextTable.AppendItems(
+            output, table.Items("indexes"), [new("index", "name"), "columns", TextColumn.YesOrNo("unique", "unique"), "storing", "state"]);
     }
 
     private static string WithFormer(JsonElement column, string member, string former) =>

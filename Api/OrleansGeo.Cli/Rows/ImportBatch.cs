@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using OrleansGeo.Cli.Requests;
 using OrleansGeo.Files;
 
@@ -30,14 +29,15 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         foreach (var row in rows)
         {
             ColumnValue[] values = [.. row.Values.Select(one => new ColumnValue(schema.Columns[one.Position], one.Value))];
-            if (KeyOf(values, schema) is { } key && !keys.Add(key) && operation != "increment")
+            var keyValues = row.ValuesAt(schema.ForFiles.Key);
+            if (FileRow.EncodeKey(keyValues) is { } key && !keys.Add(key) && operation != "increment")
             {
                 // In one batch, the repetition of a write that had failed could replace a later row with the same key.
                 yield return End();
                 keys.Add(key);
             }
 
-            writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(values, schema, operation));
+            writes.Append(lines.Count == 0 ? "" : ",").Append(ToWrite(values, keyValues, schema, operation));
             lines.Add(checked((int)row.Line));
             if (lines.Count == WritesMax || writes.Length > CharactersMax)
             {
@@ -62,44 +62,14 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         }
     }
 
-    private static Key? KeyOf(ColumnValue[] row, TableSchema schema)
+    private static string ToWrite(ColumnValue[] row, Datum[] key, TableSchema schema, string operation)
     {
-        var values = new Datum[schema.Key.Length];
-        for (var i = 0; i < values.Length; i++)
-        {
-            var given = row.FirstOrDefault(value => value.Column == schema.Key[i]);
-            if (given.Column is null || given.Value.IsNull)
-            {
-                return null;
-            }
-
-            values[i] = given.Value;
-        }
-
-        return new Key(KeyEncoding.EncodeTuple(values));
-    }
-
-    private static string ToWrite(ColumnValue[] row, TableSchema schema, string operation) => JsonText.Object(body =>
-    {
-        body.WriteString("op", operation);
         if (operation != "increment")
         {
-            body.WriteStartObject("row");
-            RowRequest.WriteValues(body, row);
-            body.WriteEndObject();
-            return;
+            return JsonText.Object(("op", operation), ("row", RowRequest.RowOf(row)));
         }
 
-        body.WriteStartArray("key");
-        foreach (var column in schema.Key)
-        {
-            DatumJson.Write(body, row.First(value => value.Column == column).Value);
-        }
-
-        body.WriteEndArray();
         var (counter, by) = row.First(value => !schema.Key.Contains(value.Column));
-        body.WriteString("field", counter.Name);
-        body.WritePropertyName("by");
-        DatumJson.Write(body, by);
-    });
+        return JsonText.Object(("op", operation), ("key", key), ("field", counter.Name), ("by", by));
+    }
 }
