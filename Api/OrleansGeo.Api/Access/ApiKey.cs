@@ -9,31 +9,21 @@ namespace OrleansGeo.Api.Access;
 /// <c>geo.NAME.SECRET</c> with 256 random bits. So one round of SHA-256 is enough: a slow hash, as used for passwords, only helps against
 /// secrets that can be guessed.
 /// </summary>
-internal sealed class ApiKey
+internal sealed class ApiKey(string name, byte[] hash, ImmutableArray<Grant> grants, KeyLimits limits)
 {
     private const string Prefix = "geo.";
     private const string HashKind = "sha256:";
     private const int SecretBytes = 32;
     private const int NameCharsMax = 63;
 
-    private readonly byte[] _hash;
-
-    private ApiKey(string name, byte[] hash, ImmutableArray<Grant> grants, KeyLimits limits)
-    {
-        Name = name;
-        _hash = hash;
-        Grants = grants;
-        Limits = limits;
-    }
-
     /// <summary>The name of the key. It appears in error messages and is not secret.</summary>
-    public string Name { get; }
+    public string Name => name;
 
     /// <summary>The rights of the key.</summary>
-    public ImmutableArray<Grant> Grants { get; }
+    public ImmutableArray<Grant> Grants => grants;
 
     /// <summary>The limits of the key on each node.</summary>
-    public KeyLimits Limits { get; }
+    public KeyLimits Limits => limits;
 
     /// <summary>Creates a key. Returns it with its text, which is stored nowhere.</summary>
     public static (ApiKey Key, string Text) New(string name, IEnumerable<Grant> grants, KeyLimits? limits = null)
@@ -100,7 +90,7 @@ internal sealed class ApiKey
     }
 
     /// <summary>Returns whether this is the text of the key. The duration does not depend on where the texts differ.</summary>
-    public bool Matches(string text) => CryptographicOperations.FixedTimeEquals(HashOf(text), _hash);
+    public bool Matches(string text) => CryptographicOperations.FixedTimeEquals(HashOf(text), hash);
 
     /// <summary>Returns whether a grant allows the use of an endpoint.</summary>
     public bool Allows(EndpointRight endpoint, string? database)
@@ -117,7 +107,7 @@ internal sealed class ApiKey
     }
 
     /// <summary>Returns the line for the key file. It contains no secret.</summary>
-    public override string ToString() => $"{Name} {HashKind}{Convert.ToBase64String(_hash)} {string.Join(',', Grants)}{Limits}";
+    public override string ToString() => $"{Name} {HashKind}{Convert.ToBase64String(hash)} {string.Join(',', Grants)}{Limits}";
 
     private static byte[] HashOf(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
 }

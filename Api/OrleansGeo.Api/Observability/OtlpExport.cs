@@ -9,13 +9,9 @@ namespace OrleansGeo.Api.Observability;
 /// Exports the metrics and spans of this process to a collector over OTLP, for hosts without a host builder. OpenTelemetry's exporter also
 /// reads its own environment variables, which set the address, the protocol and the interval.
 /// </summary>
-internal sealed class OtlpExport : IDisposable
+internal sealed class OtlpExport(OpenTelemetrySdk sdk) : IDisposable
 {
     private const int FlushTimeoutMs = 3_000;
-
-    private readonly OpenTelemetrySdk _sdk;
-
-    private OtlpExport(OpenTelemetrySdk sdk) => _sdk = sdk;
 
     /// <summary>Starts the export. Returns null if no collector is configured.</summary>
     /// <param name="endpoint">The collector, for OTLP over HTTP; null to use the environment variables.</param>
@@ -34,13 +30,13 @@ internal sealed class OtlpExport : IDisposable
     }
 
     /// <summary>Exports the collected data. Gives up after a few seconds.</summary>
-    public bool Flush() => _sdk.MeterProvider.ForceFlush(FlushTimeoutMs) & _sdk.TracerProvider.ForceFlush(FlushTimeoutMs);
+    public bool Flush() => sdk.MeterProvider.ForceFlush(FlushTimeoutMs) & sdk.TracerProvider.ForceFlush(FlushTimeoutMs);
 
     /// <summary>Exports the remaining data and stops.</summary>
     public void Dispose()
     {
         Flush();
-        _sdk.Dispose();
+        sdk.Dispose();
     }
 
     private static IOpenTelemetryBuilder UseExporter(IOpenTelemetryBuilder telemetry, Uri? endpoint) => endpoint is null

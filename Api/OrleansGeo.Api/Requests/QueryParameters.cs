@@ -8,10 +8,8 @@ internal sealed class QueryParameters
     /// <summary>The parameter that every request accepts, without a value: its response is indented.</summary>
     public const string Pretty = "pretty";
 
-    private static readonly QueryParameters s_empty = new([]);
-    private readonly List<KeyValuePair<string, string>> _values;
-
-    private QueryParameters(List<KeyValuePair<string, string>> values) => _values = values;
+    private static readonly QueryParameters s_empty = new();
+    private readonly List<KeyValuePair<string, string>> _values = [];
 
     /// <summary>The value of a parameter; null if it is missing.</summary>
     public string? this[string name]
@@ -56,7 +54,7 @@ internal sealed class QueryParameters
             return true;
         }
 
-        parameters = new([]);
+        parameters = new();
         foreach (var range in query.AsSpan(1).Split('&'))
         {
             var part = query.AsSpan(1)[range];

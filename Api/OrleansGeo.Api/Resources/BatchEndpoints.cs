@@ -5,7 +5,6 @@ using OrleansGeo.Api.OpenApi;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
-using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Resources;
 

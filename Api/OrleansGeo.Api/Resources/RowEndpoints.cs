@@ -4,7 +4,6 @@ using OrleansGeo.Api.Answers;
 using OrleansGeo.Api.OpenApi;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
-using OrleansGeo.Api.Views;
 using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Resources;

@@ -95,7 +95,8 @@ internal static class BackupCommands
                     static (output, root) => PrintSchedules(output, [root]));
             }, name, database, location, cron, keep, fullEvery, tables, regions),
             cli.New("list", "list the schedules and their last results", static session => session.AnswerAsync(
-                RestRequest.Get(RestPath.Of("backup-schedules")), static (output, root) => PrintSchedules(output, root.Items("schedules")))),
+                RestRequest.Get(RestPath.Of("backup-schedules")),
+                static (output, root) => PrintSchedules(output, root.Items("schedules")))),
             cli.New("drop", "remove a schedule; its backups stay", session => session.AnswerAsync(
                 RestRequest.Delete(RestPath.Of("backup-schedules", session.Get(dropped)))), dropped));
     }

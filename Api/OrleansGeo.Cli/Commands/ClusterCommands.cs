@@ -44,7 +44,8 @@ internal static class ClusterCommands
         {
             var json = session.Get(key) is { Length: > 0 } words ? await KeyAsync(session, session.Get(id), words) : null;
             await session.AnswerAsync(
-                RestRequest.Post(RestPath.Of("ranges", session.Get(id), "split"), json), static (output, root) => PrintRanges(output, [root]));
+                RestRequest.Post(RestPath.Of("ranges", session.Get(id), "split"), json),
+                static (output, root) => PrintRanges(output, [root]));
         }, id, key);
     }
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using OrleansGeo.Cli.Printing;
-using OrleansGeo.Cli.Requests;
 
 namespace OrleansGeo.Cli.Commands;
 

@@ -49,7 +49,8 @@ internal static class OpenTransactionCommands
         var (database, id) = (cli.Database(), Id());
         var name = new Argument<string>("NAME") { Description = "name of the savepoint" };
         return cli.New("savepoint", "set a savepoint, to which an open transaction can be rolled back", session => session.AnswerAsync(
-            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "savepoint"), JsonText.Object(("name", session.Get(name))))), database, id, name);
+            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "savepoint"), JsonText.Object(("name", session.Get(name))))),
+            database, id, name);
     }
 
     private static Command Rollback(CommandFactory cli)
@@ -57,7 +58,8 @@ internal static class OpenTransactionCommands
         var (database, id) = (cli.Database(), Id());
         var to = new Option<string?>("--to") { Description = "undo only what was written after this savepoint", HelpName = "NAME" };
         return cli.New("rollback", "end an open transaction without its writes", session => session.AnswerAsync(
-            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "rollback"), JsonText.Object(("to", session.Get(to))))), database, id, to);
+            RestRequest.Post(PathOf(session.Get(database), session.Get(id), "rollback"), JsonText.Object(("to", session.Get(to))))),
+            database, id, to);
     }
 
     private static Command Commit(CommandFactory cli)

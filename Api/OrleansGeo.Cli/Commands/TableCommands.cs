@@ -30,7 +30,8 @@ internal static class TableCommands
             ExpiryCommands.DeleteRows(cli),
             AddIndex(cli),
             OnIndex(cli, "drop-index", "drop an index of a table", RestRequest.Delete),
-            OnIndex(cli, "verify-index", "compare all entries of an index with the rows", static path => RestRequest.Post($"{path}/verify")),
+            OnIndex(
+                cli, "verify-index", "compare all entries of an index with the rows", static path => RestRequest.Post($"{path}/verify")),
             BackupCommands.CopyTable(cli),
         ]);
     }

@@ -8,20 +8,15 @@ namespace OrleansGeo.Cli.Profiles;
 internal sealed record Profile(string Name, ImmutableArray<string> Urls, string? KeyFile);
 
 /// <summary>The user's profiles. Only the user can read the file.</summary>
-internal sealed class ProfileFile
+internal sealed class ProfileFile(string path, string? current, ImmutableArray<Profile> profiles)
 {
     /// <summary>The name that stands for no profile.</summary>
     public const string NoProfile = "default";
 
-    private readonly string _path;
-
-    private ProfileFile(string path, string? current, ImmutableArray<Profile> profiles) =>
-        (_path, Current, Profiles) = (path, current, profiles);
-
     /// <summary>The name of the profile that is in use; null for none.</summary>
-    public string? Current { get; }
+    public string? Current { get; } = current;
 
-    public ImmutableArray<Profile> Profiles { get; }
+    public ImmutableArray<Profile> Profiles { get; } = profiles;
 
     public static ProfileFile Read(CliHost host)
     {
@@ -69,7 +64,7 @@ internal sealed class ProfileFile
         string json = JsonText.Object(("current", current), ("profiles", listed));
         try
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
             if (!OperatingSystem.IsWindows())
             {
@@ -77,13 +72,13 @@ internal sealed class ProfileFile
             }
 
             // A new file replaces the old one at once, so that an interrupted command leaves a whole file.
-            var written = $"{_path}.{Environment.ProcessId}";
+            var written = $"{path}.{Environment.ProcessId}";
             using (var writer = new StreamWriter(written, options))
             {
                 writer.WriteLine(json);
             }
 
-            File.Move(written, _path, overwrite: true);
+            File.Move(written, path, overwrite: true);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {

@@ -1,5 +1,3 @@
-using OrleansGeo.Cli.Printing;
-
 namespace OrleansGeo.Cli.Requests;
 
 /// <summary>Converts replies without success to the message, the advice and the exit code of a command.</summary>

@@ -3,11 +3,9 @@ using System.Globalization;
 namespace OrleansGeo.Cli.Rows;
 
 /// <summary>Lines of a file, written as <c>17,20-25,100-</c>.</summary>
-internal sealed class LineSet
+internal sealed class LineSet(List<(int From, int To)> parts)
 {
-    private readonly List<(int From, int To)> _parts;
-
-    private LineSet(List<(int From, int To)> parts) => _parts = parts;
+    private readonly List<(int From, int To)> _parts = parts;
 
     public static LineSet All { get; } = new([(1, int.MaxValue)]);
 

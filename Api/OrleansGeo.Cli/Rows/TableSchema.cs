@@ -1,7 +1,6 @@
 using System.Text.Json;
 using OrleansGeo.Cli.Commands;
 using OrleansGeo.Cli.Printing;
-using OrleansGeo.Cli.Requests;
 using OrleansGeo.Files;
 
 namespace OrleansGeo.Cli.Rows;

@@ -1,15 +1,9 @@
 namespace OrleansGeo.Tables.Mapping;
 
 /// <summary>Maps objects of a row type to an existing table, after checking once that they match.</summary>
-internal sealed class TableFit<TRow>
+internal sealed class TableFit<TRow>(RowMap<TRow> map, int[] keyPositions, int[] otherPositions)
     where TRow : class
 {
-    private readonly RowMap<TRow> _map;
-    private readonly int[] _key;
-    private readonly int[] _others;
-
-    private TableFit(RowMap<TRow> map, int[] key, int[] others) => (_map, _key, _others) = (map, key, others);
-
     /// <summary>Creates the map. Throws <see cref="GeoMappingException"/> if the type does not match the table.</summary>
     public static TableFit<TRow> Of(RowMap<TRow> map, TableInfo table)
     {
@@ -53,10 +47,10 @@ internal sealed class TableFit<TRow>
     /// <summary>Returns the key of a row. A null in it is kept, so that an insert uses the default.</summary>
     public ImmutableArray<Datum> KeyOf(TRow row)
     {
-        var key = ImmutableArray.CreateBuilder<Datum>(_key.Length);
-        foreach (var position in _key)
+        var key = ImmutableArray.CreateBuilder<Datum>(keyPositions.Length);
+        foreach (var position in keyPositions)
         {
-            key.Add(_map.Write(row, position));
+            key.Add(map.Write(row, position));
         }
 
         return key.MoveToImmutable();
@@ -65,13 +59,13 @@ internal sealed class TableFit<TRow>
     /// <summary>Returns the other columns of a row.</summary>
     public ImmutableArray<KeyValuePair<string, Datum>> ValuesOf(TRow row, bool withNulls)
     {
-        var values = ImmutableArray.CreateBuilder<KeyValuePair<string, Datum>>(_others.Length);
-        foreach (var position in _others)
+        var values = ImmutableArray.CreateBuilder<KeyValuePair<string, Datum>>(otherPositions.Length);
+        foreach (var position in otherPositions)
         {
-            var value = _map.Write(row, position);
+            var value = map.Write(row, position);
             if (withNulls || !value.IsNull)
             {
-                values.Add(new(_map.Columns[position].Column, value));
+                values.Add(new(map.Columns[position].Column, value));
             }
         }
 
