@@ -375,9 +375,15 @@ internal sealed partial class Replica
             ArmElection(now, ElectionWait());
         }
 
-        if (_resumeAt == MonoTime.Forever && PromiseHolds && !_leader.IsSome && !IsLeader)
+        ReviewResumeTimer(now);
+    }
+
+    // The leader that has this replica's promise may no longer lead, and its message about that may be lost. A leader that is no voter any
+    // more does not even repeat it, because its replica is removed. A majority of the voters has the entry that says so.
+    private void ReviewResumeTimer(MonoTime now)
+    {
+        if (_resumeAt == MonoTime.Forever && !IsLeader && (!_leader.IsSome || Configuration?.IsVoter(_leader) == false) && PromiseHolds)
         {
-            // The leader that has this replica's promise may no longer lead, and its message about that may be lost.
             _resumeAt = now.AddMicros(ElectionWait());
         }
     }

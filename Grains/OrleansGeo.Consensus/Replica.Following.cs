@@ -69,6 +69,7 @@ internal sealed partial class Replica
 
         FollowLeader(append.From, now);
         _resumeAt = MonoTime.Forever;
+        ReviewResumeTimer(now);
         if (MayCampaign)
         {
             ArmElection(now, ElectionWait());

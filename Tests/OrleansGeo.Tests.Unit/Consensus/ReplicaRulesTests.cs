@@ -443,7 +443,7 @@ public sealed partial class ReplicaRulesTests
 
     private static Message From(
         int from, MessageKind kind, long term, long index = 0, long logTerm = 0, long epoch = 0, bool transfer = false,
-        bool isFullWitness = false) => new()
+        bool isFullWitness = false, LogEntry[]? entries = null) => new()
         {
             Kind = kind,
             Range = s_range,
@@ -456,6 +456,7 @@ public sealed partial class ReplicaRulesTests
             Transfer = transfer,
             NeedsSnapshot = isFullWitness,
             Hint = new(isFullWitness ? 1 : 0),
+            Entries = entries ?? [],
         };
 
     private sealed class FakeSupport : ISupportView
