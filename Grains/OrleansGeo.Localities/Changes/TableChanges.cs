@@ -51,13 +51,11 @@ internal static class TableChanges
 
         window = isWithinRow ? window with { After = from.Version } : window;
         KeySpan[] spans = [.. SpansOf(table)];
-        RequestState[] forks = [.. spans.Select(_ => scope.Fork())];
-        var pages = await Task.WhenAll(spans.Select((span, i) =>
+        var pages = await scope.InParallelAsync(spans, (fork, span) =>
         {
             var start = new Key([.. span.Start.Span, .. from.Row.Span]);
-            return forks[i].FinishAsync(scans.ReadAsync(forks[i], isWithinRow ? KeySpan.Of(start) : new(start, span.End), window));
-        }));
-        scope.Join(forks);
+            return scans.ReadAsync(fork, isWithinRow ? KeySpan.Of(start) : new(start, span.End), window);
+        });
         if (pages.Select(static page => page.Error).FirstOrDefault(static error => error is not null) is { } failed)
         {
             return new([], null, failed);

@@ -113,14 +113,7 @@ internal sealed class VersionScans(GatewayServices core, FixedTimestampReads fix
         await Task.Yield();
     }
 
-    private async Task<CallEnd[]> AskAllAsync(RequestState scope, KeySpan[] parts, ChangeWindow window)
-    {
-        RequestState[] forks = [.. parts.Select(_ => scope.Fork())];
-        var ends = await Task.WhenAll(parts.Select((part, i) => forks[i].FinishAsync(AskAsync(forks[i], part, window))));
-        scope.Join(forks);
-        return ends;
-    }
-
-    private Task<CallEnd> AskAsync(RequestState scope, KeySpan part, ChangeWindow window) => fixedReads.ScanAsync(
-        scope, new(part, window.UpTo, Descending: false, ChangesMax, BytesMax) { ChangesAfter = window.After });
+    private Task<CallEnd[]> AskAllAsync(RequestState scope, KeySpan[] parts, ChangeWindow window) =>
+        scope.InParallelAsync(parts, (fork, part) => fixedReads.ScanAsync(
+            fork, new(part, window.UpTo, Descending: false, ChangesMax, BytesMax) { ChangesAfter = window.After }));
 }

@@ -231,10 +231,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 
     private async Task<CallEnd> AskPartitionsAsync(RequestState scope, ScanPageBuilder page, KeySpan span, FixedReadTimestamp pin)
     {
-        var parts = page.Partitions.Select(_ => scope.Fork()).ToArray();
-        var ends = await Task.WhenAll(
-            page.PlacesOf(span).Select((place, i) => parts[i].FinishAsync(AskPlaceAsync(parts[i], page, place, pin))));
-        scope.Join(parts);
+        var ends = await scope.InParallelAsync(page.PlacesOf(span).ToArray(), (part, place) => AskPlaceAsync(part, page, place, pin));
         if (Failure(ends) is { } failed)
         {
             return failed;

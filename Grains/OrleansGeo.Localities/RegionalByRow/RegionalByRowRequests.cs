@@ -86,12 +86,8 @@ internal sealed partial class RegionalByRowRequests(
 
     private async Task<RegionalByRowAnswer> ReplayAsync(RequestState scope, RegionalByRowRequest request, HlcTimestamp at, Key[] places)
     {
-        RequestState[] parts = [scope.Fork(), scope.Fork()];
-        var (afterwards, earlier) = (
-            parts[0].FinishAsync(ReadAtAsync(parts[0], request, places, at)),
-            parts[1].FinishAsync(ReadAtAsync(parts[1], request, places, at.Previous)));
-        var (after, before) = (await afterwards, await earlier);
-        scope.Join(parts);
+        var rowsAt = await scope.InParallelAsync([at, at.Previous], (part, moment) => ReadAtAsync(part, request, places, moment));
+        var (after, before) = (rowsAt[0], rowsAt[1]);
         return after is null || before is null
             ? new(null, null, TransactionRefusals.CommittedWithoutResult(at))
             : new(
@@ -303,10 +299,8 @@ internal sealed partial class RegionalByRowRequests(
     private async Task<(bool IsRecorded, RegionalByRowAnswer? Answer)> FindOutcomeAsync(
         RequestState scope, RegionalByRowRequest request, RequestName name, ImmutableArray<Key> anchors)
     {
-        RequestState[] parts = [.. anchors.Select(_ => scope.Fork())];
-        var ends = await Task.WhenAll(anchors.Select(
-            (anchor, i) => parts[i].FinishAsync(core.AskAsync(parts[i], anchor, IdempotencyLookup.FindRecord(anchor, name)))));
-        scope.Join(parts);
+        var ends = await scope.InParallelAsync(
+            anchors, (part, anchor) => core.AskAsync(part, anchor, IdempotencyLookup.FindRecord(anchor, name)));
         var known = Array.FindIndex(ends, static end => end.Outcome is not RangeOutcome.Refused { IsRecorded: false });
         return known < 0 ? (false, null) : (true, await AnswerFromOutcomeAsync(scope, request, ends[known]));
     }

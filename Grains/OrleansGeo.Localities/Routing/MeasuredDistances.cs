@@ -35,9 +35,7 @@ internal sealed class MeasuredDistances(GatewayServices core)
             .. core.View.Nodes.Values.Select(static node => node.Region).Distinct(StringComparer.Ordinal)
                 .Where(region => !IsHere(region) && (!_known.TryGetValue(region, out var known) || IsOld(known.At))),
         ];
-        var parts = unknown.Select(_ => scope.Fork()).ToArray();
-        await Task.WhenAll(unknown.Select((region, i) => parts[i].FinishAsync(AskAsync(parts[i], region))));
-        scope.Join(parts);
+        await scope.InParallelAsync(unknown, AskAsync);
         return _known.OrderBy(static known => known.Key, StringComparer.Ordinal)
             .Aggregate(FromHere(), (rtts, known) => Add(rtts, known.Key, known.Value.Measured));
     }

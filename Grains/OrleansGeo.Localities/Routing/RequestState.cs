@@ -166,6 +166,15 @@ internal sealed class RequestState
         return result;
     }
 
+    /// <summary>Works on all items at once, each in a part of this request, and joins the parts.</summary>
+    public async Task<T[]> InParallelAsync<TItem, T>(IReadOnlyList<TItem> items, Func<RequestState, TItem, Task<T>> work)
+    {
+        RequestState[] parts = [.. items.Select(_ => Fork())];
+        var results = await Task.WhenAll(parts.Select((part, i) => part.FinishAsync(work(part, items[i]))));
+        Join(parts);
+        return results;
+    }
+
     /// <summary>Adds the timestamps that all parts have seen, and the hops of the part that ended last.</summary>
     public void Join(ReadOnlySpan<RequestState> parts)
     {

@@ -164,23 +164,12 @@ internal sealed class CatalogCommit(GatewayServices core)
     /// <summary>Waits until every live node has applied an index of the system range. Returns null then, or the error.</summary>
     public async Task<GeoError?> AwaitEverywhereAsync(RequestState scope, LogIndex index)
     {
-        var waits = new List<Task<bool>>();
-        var parts = new List<RequestState>();
-        foreach (var (node, _) in core.View.Nodes)
-        {
-            var part = scope.Fork();
-            parts.Add(part);
-            waits.Add(AwaitNodeAsync(part, node, index));
-        }
-
-        var all = true;
-        foreach (var wait in waits)
-        {
-            all &= await wait;
-        }
-
-        scope.Join(parts.ToArray());
-        return all ? await core.AwaitViewAsync(scope, index) is null ? null : NotEverywhere("this node has not applied it")
+        NodeId[] nodes = [.. core.View.Nodes.Keys];
+        RequestState[] parts = [.. nodes.Select(_ => scope.Fork())];
+        var haveApplied = await Task.WhenAll(nodes.Select((node, i) => AwaitNodeAsync(parts[i], node, index)));
+        scope.Join(parts);
+        return !haveApplied.Contains(false)
+            ? await core.AwaitViewAsync(scope, index) is null ? null : NotEverywhere("this node has not applied it")
             : NotEverywhere("not every live node has applied it");
     }
 

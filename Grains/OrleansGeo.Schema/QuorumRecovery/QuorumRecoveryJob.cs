@@ -74,24 +74,12 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
     private async Task<List<(NodeId Node, SurvivingReplica Replica)>?> AskAllAsync(ImmutableArray<RangeDescriptor> lost)
     {
         var request = new RangeOperation.FindSurvivors([.. lost.Select(static range => range.Span)]);
-        var answers = new List<(NodeId Node, Task<CallResult> Answer)>();
-        foreach (var (node, _) in core.View.Nodes)
-        {
-            if (core.Host.IsLive(node))
-            {
-                answers.Add((node, core.Host.CallAsync(node, SystemKeys.RangeId, request, s_nodeTimeout, CancellationToken.None)));
-            }
-        }
-
-        var found = new List<(NodeId Node, SurvivingReplica Replica)>();
-        var isComplete = true;
-        foreach (var (node, answer) in answers)
-        {
-            isComplete &= (await answer).Outcome is RangeOutcome.Survivors;
-            found.AddRange(((await answer).Outcome as RangeOutcome.Survivors)?.Replicas.Select(replica => (node, replica)) ?? []);
-        }
-
-        return isComplete ? found : null;
+        NodeId[] live = [.. core.View.Nodes.Keys.Where(core.Host.IsLive)];
+        var answers = await Task.WhenAll(
+            live.Select(node => core.Host.CallAsync(node, SystemKeys.RangeId, request, s_nodeTimeout, CancellationToken.None)));
+        return Array.TrueForAll(answers, static answer => answer.Outcome is RangeOutcome.Survivors)
+            ? [.. live.SelectMany((node, i) => ((RangeOutcome.Survivors)answers[i].Outcome!).Replicas.Select(replica => (node, replica)))]
+            : null;
     }
 
     // Writes all or nothing, and only if the directory has not changed since the ranges were found lost.
