@@ -120,32 +120,22 @@ internal sealed class RowReads(
                 return scope.Fail<Listing<VersionedRow?>>(missing);
             }
 
-            var first = await AskAllAsync(
-                scope, groups, (part, group) => core.AskAsync(part, group.Route, new RangeOperation.Get(group.Keys, null)));
-            if (first is { } failed)
+            var failed = await AskAllAsync(scope, groups, (part, group) => core.AskAsync(part, group.Route, group.GetAt(null)));
+            if (failed is null)
             {
-                if (failed.Outcome is RangeOutcome.Moved && !scope.IsOver)
+                var readAt = new HlcTimestamp(groups.Max(group => group.Found!.ReadAt.Value));
+                core.Host.TryObserve(readAt);
+                var behind = groups.FindAll(group => group.Found!.ReadAt < readAt);
+                failed = await AskAllAsync(scope, behind, (part, group) => core.AskAsync(part, group.Route, group.GetAt(readAt)));
+                if (failed is null)
                 {
-                    continue;
+                    return scope.Ok(ToListing(scope, table, groups, keys), "strong", readAt);
                 }
-
-                return scope.Fail<Listing<VersionedRow?>>(failed.Error ?? CatalogReader.Unexpected(failed.Outcome));
             }
 
-            var at = groups.Max(group => group.Found!.ReadAt.Value);
-            var readAt = new HlcTimestamp(at);
-            core.Host.TryObserve(readAt);
-            var behind = groups.FindAll(group => group.Found!.ReadAt < readAt);
-            var second = await AskAllAsync(
-                scope, behind, (part, group) => core.AskAsync(part, group.Route, new RangeOperation.Get(group.Keys, readAt)));
-            if (second is null)
+            if (failed.Value.Outcome is not RangeOutcome.Moved || scope.IsOver)
             {
-                return scope.Ok(ToListing(scope, table, groups, keys), "strong", readAt);
-            }
-
-            if (second.Value.Outcome is not RangeOutcome.Moved || scope.IsOver)
-            {
-                return scope.Fail<Listing<VersionedRow?>>(second.Value.Error ?? CatalogReader.Unexpected(second.Value.Outcome));
+                return scope.Fail<Listing<VersionedRow?>>(failed.Value.Error ?? CatalogReader.Unexpected(failed.Value.Outcome));
             }
         }
     }
@@ -170,10 +160,7 @@ internal sealed class RowReads(
             }
 
             fixedReads.RequireSchemaAt(scope, table, pin.At);
-            var end = await AskAllAsync(
-                scope,
-                groups,
-                (part, group) => fixedReads.AskAsync(part, group.Route, false, pin, new RangeOperation.Get(group.Keys, pin.At)));
+            var end = await AskAllAsync(scope, groups, pin);
             if (end is null)
             {
                 scope.AddTimestamp(pin.At);
@@ -199,10 +186,7 @@ internal sealed class RowReads(
                 return (null, new(null, missing));
             }
 
-            var end = await AskAllAsync(
-                scope,
-                groups,
-                (part, group) => fixedReads.AskAsync(part, group.Route, false, pin, new RangeOperation.Get(group.Keys, pin.At)));
+            var end = await AskAllAsync(scope, groups, pin);
             if (end is null)
             {
                 return (groups.SelectMany(group => group.Found!.Values).ToDictionary(found => found.Key), default);
@@ -224,6 +208,9 @@ internal sealed class RowReads(
             : (parts.ConvertAll(part => new KeyGroup(part.Range, part.Of(rowKeys), part.Positions)), null);
     }
 
+    private Task<CallEnd?> AskAllAsync(RequestState scope, List<KeyGroup> groups, FixedReadTimestamp pin) =>
+        AskAllAsync(scope, groups, (part, group) => fixedReads.AskAsync(part, group.Route, false, pin, group.GetAt(pin.At)));
+
     // Asks all groups at once. Null when all have answered, else the first failure.
     private static async Task<CallEnd?> AskAllAsync(
         RequestState scope, List<KeyGroup> groups, Func<RequestState, KeyGroup, Task<CallEnd>> ask)
@@ -233,7 +220,7 @@ internal sealed class RowReads(
         for (var i = 0; i < calls.Length; i++)
         {
             parts[i] = scope.Fork();
-            calls[i] = AskOneAsync(parts[i], groups[i], ask);
+            calls[i] = parts[i].FinishAsync(ask(parts[i], groups[i]));
         }
 
         CallEnd? failed = null;
@@ -253,13 +240,6 @@ internal sealed class RowReads(
 
         scope.Join(parts);
         return failed;
-    }
-
-    private static async Task<CallEnd> AskOneAsync(RequestState part, KeyGroup group, Func<RequestState, KeyGroup, Task<CallEnd>> ask)
-    {
-        var end = await ask(part, group);
-        part.Finish();
-        return end;
     }
 
     private static Listing<VersionedRow?> ToListing(
@@ -289,16 +269,12 @@ internal sealed class RowReads(
         new(GeoErrorKind.NotFound, "row-not-found", $"{table.Spec.Name} has no row with this key", "key");
 
     /// <summary>The keys of a read that one range holds.</summary>
-    private sealed class KeyGroup(RangeDescriptor range, ImmutableArray<Key> keys, List<int> positions)
+    private sealed record KeyGroup(RangeDescriptor Range, ImmutableArray<Key> Keys, List<int> Positions)
     {
-        public RangeDescriptor Range { get; } = range;
-
-        public List<int> Positions { get; } = positions;
-
-        public ImmutableArray<Key> Keys { get; } = keys;
-
         public Key Route => Keys[0];
 
         public RangeOutcome.Found? Found { get; set; }
+
+        public RangeOperation.Get GetAt(HlcTimestamp? at) => new(Keys, at);
     }
 }
