@@ -61,14 +61,9 @@ internal sealed class RowCounts(GatewayServices core, CatalogReader catalog, Tab
         return SignedTokens.Seal(TokenKeys.Current(core.Host), body.Written);
     }
 
-    private RowCount? Open(string token)
+    private RowCount? Open(string token) => SignedTokens.Read(TokenKeys.Of(core.Host, token), token, TokenKind, static (ref reader) =>
     {
-        if (!SignedTokens.TryOpen(TokenKeys.Of(core.Host, token), token, out var body) || body is not [TokenKind, TokenVersion, ..])
-        {
-            return null;
-        }
-
-        var reader = new CodecReader(body.AsSpan(2));
-        return new(reader.ReadInt64(), reader.ReadString());
-    }
+        reader.ReadVersion("a count", TokenVersion);
+        return new RowCount(reader.ReadInt64(), reader.ReadString());
+    });
 }

@@ -52,6 +52,28 @@ internal static class SignedTokens
         return string.Equals(Base64Url.EncodeToString(token), text, StringComparison.Ordinal);
     }
 
+    /// <summary>Reads a token whose body begins with its kind; null when this cluster did not issue it, or cannot read it.</summary>
+    public static T? Read<T>(ReadOnlySpan<byte> secret, string text, byte kind, ItemReader<T> read)
+        where T : class
+    {
+        if (!TryOpen(secret, text, out var body) || body.Length < 2 || body[0] != kind)
+        {
+            return null;
+        }
+
+        try
+        {
+            var reader = new CodecReader(body.AsSpan(1));
+            var token = read(ref reader);
+            reader.ExpectEnd("a token");
+            return token;
+        }
+        catch (CodecException)
+        {
+            return null;
+        }
+    }
+
     // Enough for two keys and the other fields, and well below the size of a stack.
     private const int TokenCharsMax = 16 * 1024;
 }
@@ -123,34 +145,19 @@ internal sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray
     }
 
     /// <summary>Reads a token from its text; null when this cluster did not issue it, or this build cannot read it.</summary>
-    public static PageToken? TryOpen(ReadOnlySpan<byte> secret, string text)
+    public static PageToken? TryOpen(ReadOnlySpan<byte> secret, string text) => SignedTokens.Read(secret, text, Kind, static (ref reader) =>
     {
-        if (!SignedTokens.TryOpen(secret, text, out var body) || body.Length < 2 || body[0] != Kind)
+        var format = reader.ReadVersion("a page token", WithColumns);
+        return new PageToken(
+            reader.ReadInt64(),
+            reader.ReadInt32(),
+            [.. reader.ReadBytes()],
+            reader.ReadTimestamp(),
+            new(reader.ReadKey(), reader.ReadKey()))
         {
-            return null;
-        }
-
-        try
-        {
-            var reader = new CodecReader(body.AsSpan(1));
-            var format = reader.ReadVersion("a page token", WithColumns);
-            var token = new PageToken(
-                reader.ReadInt64(),
-                reader.ReadInt32(),
-                [.. reader.ReadBytes()],
-                reader.ReadTimestamp(),
-                new(reader.ReadKey(), reader.ReadKey()))
-            {
-                ColumnIds = format == WithColumns ? reader.ReadList(static (ref reader) => reader.ReadInt32()) : [],
-            };
-            reader.ExpectEnd("a page token");
-            return token;
-        }
-        catch (CodecException)
-        {
-            return null;
-        }
-    }
+            ColumnIds = format == WithColumns ? reader.ReadList(static (ref reader) => reader.ReadInt32()) : [],
+        };
+    });
 
     /// <summary>Returns the hash of a query. All pages of a query have the same hash, so the token of another query is rejected.</summary>
     public static ImmutableArray<byte> HashOf(TableRef table, ScanRequest scan)

@@ -22,24 +22,10 @@ internal sealed record TransactionHandle(NodeId Node, ulong Incarnation, Immutab
     }
 
     /// <summary>Reads a handle from its text; null when this cluster did not issue it.</summary>
-    public static TransactionHandle? TryOpen(ReadOnlySpan<byte> secret, string text)
-    {
-        if (!SignedTokens.TryOpen(secret, text, out var body) || body.Length < 2 || body[0] != Kind)
+    public static TransactionHandle? TryOpen(ReadOnlySpan<byte> secret, string text) =>
+        SignedTokens.Read(secret, text, Kind, static (ref reader) =>
         {
-            return null;
-        }
-
-        try
-        {
-            var reader = new CodecReader(body.AsSpan(1));
             reader.ReadVersion("a transaction", Version);
-            var handle = new TransactionHandle(new(reader.ReadInt32()), reader.ReadUInt64(), [.. reader.ReadBytes()]);
-            reader.ExpectEnd("a transaction");
-            return handle;
-        }
-        catch (CodecException)
-        {
-            return null;
-        }
-    }
+            return new TransactionHandle(new(reader.ReadInt32()), reader.ReadUInt64(), [.. reader.ReadBytes()]);
+        });
 }
