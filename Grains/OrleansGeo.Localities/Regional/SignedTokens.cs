@@ -165,11 +165,11 @@ internal sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray
         var text = new CodecWriter();
         text.WriteString(table.Database);
         text.WriteString(table.Table);
-        WriteValues(text, scan.Prefix);
+        text.WriteList(scan.Prefix, KeyEncoding.Encode);
         text.WriteBool(scan.From is not null);
-        WriteValues(text, scan.From ?? []);
+        text.WriteList(scan.From ?? [], KeyEncoding.Encode);
         text.WriteBool(scan.To is not null);
-        WriteValues(text, scan.To ?? []);
+        text.WriteList(scan.To ?? [], KeyEncoding.Encode);
         text.WriteList(scan.Where, WriteCondition);
         text.WriteBool(scan.Descending);
         text.WriteOptional(scan.Region);
@@ -179,7 +179,7 @@ internal sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray
             text.WriteStrings(scan.Columns);
         }
 
-        return [.. SHA256.HashData(text.Written).AsSpan(0, 16)];
+        return RequestIds.Hash(text.Written);
     }
 
     // A comparison of a whole column has the same bytes in every build, so that a scan can continue on any node during an upgrade.
@@ -187,19 +187,10 @@ internal sealed record PageToken(long TableId, int SchemaVersion, ImmutableArray
     {
         text.WriteString(condition.Column);
         text.WriteByte((byte)condition.Operator);
-        WriteValues(text, [condition.Literal, .. condition.Path.Select(Datum.FromString)]);
+        text.WriteList(ImmutableArray.Create(condition.Literal).AddRange(condition.Path.Select(Datum.FromString)), KeyEncoding.Encode);
         if (condition.IsGroup)
         {
             text.WriteList(condition.Operands, WriteCondition);
-        }
-    }
-
-    private static void WriteValues(CodecWriter text, ImmutableArray<Datum> values)
-    {
-        text.WriteUInt64((ulong)values.Length);
-        foreach (var value in values)
-        {
-            KeyEncoding.Encode(text, value);
         }
     }
 }
@@ -214,7 +205,7 @@ internal static class RequestIds
         text.WriteString(database);
         text.WriteString(idempotencyKey);
         text.WriteInt32(position);
-        return [.. SHA256.HashData(text.Written).AsSpan(0, 16)];
+        return Hash(text.Written);
     }
 
     /// <summary>Returns the hash of a write without the defaults that the server adds, so that a later schema does not change it.</summary>
@@ -223,12 +214,7 @@ internal static class RequestIds
         var text = new CodecWriter();
         text.WriteInt64(tableId);
         text.WriteByte((byte)write.Kind);
-        text.WriteUInt64((ulong)write.Key.Length);
-        foreach (var value in write.Key)
-        {
-            KeyEncoding.Encode(text, value);
-        }
-
+        text.WriteList(write.Key, KeyEncoding.Encode);
         foreach (var (name, value) in write.Values.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
             text.WriteString(name);
@@ -239,36 +225,30 @@ internal static class RequestIds
         var condition = write.Precondition;
         text.WriteBool(condition.IfExists);
         text.WriteBool(condition.IfAbsent);
-        WriteVersions(text, condition.IfMatch);
-        WriteVersions(text, condition.IfNoneMatch);
-        return [.. SHA256.HashData(text.Written).AsSpan(0, 16)];
+        text.WriteList(condition.IfMatch, static (text, version) => text.WriteTimestamp(version));
+        text.WriteList(condition.IfNoneMatch, static (text, version) => text.WriteTimestamp(version));
+        return Hash(text.Written);
     }
 
     /// <summary>Returns the hash of a transaction.</summary>
-    public static ImmutableArray<byte> BodyHash(TransactionRequest transaction)
-    {
-        var text = new CodecWriter();
-        Wire.StoreCodec.Write(text, TransactionMapper.WithoutTrailingZeros(transaction));
-        return [.. SHA256.HashData(text.Written).AsSpan(0, 16)];
-    }
+    public static ImmutableArray<byte> BodyHash(TransactionRequest transaction) =>
+        Hash(Encode(TransactionMapper.WithoutTrailingZeros(transaction), Wire.StoreCodec.Write));
 
     /// <summary>Returns the hash of a step of an open transaction.</summary>
-    public static ImmutableArray<byte> BodyHash(TransactionStep step)
-    {
-        var text = new CodecWriter();
-        Wire.StoreCodec.Write(text, step);
-        return [.. SHA256.HashData(text.Written).AsSpan(0, 16)];
-    }
+    public static ImmutableArray<byte> BodyHash(TransactionStep step) => Hash(Encode(step, Wire.StoreCodec.Write));
 
     /// <summary>Returns the hash of a request that is described by a text.</summary>
-    public static ImmutableArray<byte> Hash(string what) => [.. SHA256.HashData(Encoding.UTF8.GetBytes(what)).AsSpan(0, 16)];
+    public static ImmutableArray<byte> Hash(string what) => Hash(Encoding.UTF8.GetBytes(what));
 
-    private static void WriteVersions(CodecWriter text, ImmutableArray<HlcTimestamp> versions)
+    public static ImmutableArray<byte> Hash(ReadOnlySpan<byte> bytes) => [.. SHA256.HashData(bytes).AsSpan(0, 16)];
+
+    /// <summary>Returns an encoded value as a part of such a text.</summary>
+    public static string Hex<T>(T value, ItemWriter<T> write) => Convert.ToHexStringLower(Encode(value, write));
+
+    private static ReadOnlySpan<byte> Encode<T>(T value, ItemWriter<T> write)
     {
-        text.WriteUInt64((ulong)versions.Length);
-        foreach (var version in versions)
-        {
-            text.WriteTimestamp(version);
-        }
+        var text = new CodecWriter();
+        write(text, value);
+        return text.Written;
     }
 }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
@@ -54,7 +53,7 @@ internal sealed class RehomedVersions(GatewayServices core, RowReads rows)
         text.WriteString("rehome");
         text.WriteKey(row);
         text.WriteTimestamp(version);
-        ImmutableArray<byte> id = [.. SHA256.HashData(text.Written).AsSpan(0, 16)];
+        var id = RequestIds.Hash(text.Written);
         return new(id, id, (long)IdempotencyTable.Kept.TotalMilliseconds);
     }
 

@@ -348,12 +348,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     private static string Describe(IndexSpec index) =>
         $" {index.Name} {index.Unique}({string.Join(';', index.Columns)})({string.Join(';', index.Storing)})";
 
-    private static string Describe(TableLocality locality)
-    {
-        var writer = new CodecWriter();
-        StoreCodec.Write(writer, locality);
-        return Convert.ToHexStringLower(writer.Written);
-    }
+    private static string Describe(TableLocality locality) => RequestIds.Hex(locality, StoreCodec.Write);
 
     private static string Describe(ColumnSpec column) =>
         $"{column.Name} {column.Type} {column.Nullable} "

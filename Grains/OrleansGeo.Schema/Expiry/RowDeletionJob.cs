@@ -25,9 +25,7 @@ internal sealed class RowDeletionJob(
     public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef name, RowSelection rows, string? idempotencyKey)
     {
         var id = OperationRecords.NewId(core, name.Database, idempotencyKey);
-        var text = new CodecWriter();
-        StoreCodec.Write(text, rows);
-        var body = RequestIds.Hash($"delete rows of {name.Database} {name.Table} {Convert.ToHexStringLower(text.Written)}");
+        var body = RequestIds.Hash($"delete rows of {name.Database} {name.Table} {RequestIds.Hex(rows, StoreCodec.Write)}");
         return commit.RunAsync(
             scope, new(name.Database, SystemKeys.Operation(id), idempotencyKey, body), () => PlanAsync(scope, name, rows, id));
     }

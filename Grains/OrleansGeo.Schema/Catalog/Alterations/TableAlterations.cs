@@ -17,9 +17,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
             return scope.Fail<TableInfo>(badName);
         }
 
-        var text = new CodecWriter();
-        StoreCodec.Write(text, alteration);
-        var body = RequestIds.Hash($"alter table {name.Database} {name.Table} {Convert.ToHexStringLower(text.Written)}");
+        var body = RequestIds.Hash($"alter table {name.Database} {name.Table} {RequestIds.Hex(alteration, StoreCodec.Write)}");
         var end = await commit.RunAsync(scope, new(name.Database, SystemKeys.Table(name.Database, newName), idempotencyKey, body), () =>
             alteration is TableAlteration.Rename ? PlanRenameAsync(scope, name, newName) : PlanAsync(scope, name, alteration));
         var answer = await fences.AnswerAsync(scope, end);

@@ -13,9 +13,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
     public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef table, IndexWork work, string? idempotencyKey)
     {
         var id = OperationRecords.NewId(core, table.Database, idempotencyKey);
-        var text = new CodecWriter();
-        StoreCodec.Write(text, work);
-        var body = RequestIds.Hash($"index of {table.Database} {table.Table} {Convert.ToHexStringLower(text.Written)}");
+        var body = RequestIds.Hash($"index of {table.Database} {table.Table} {RequestIds.Hex(work, StoreCodec.Write)}");
         return commit.RunAsync(
             scope, new(table.Database, SystemKeys.Operation(id), idempotencyKey, body), () => PlanAsync(scope, table, work, id));
     }

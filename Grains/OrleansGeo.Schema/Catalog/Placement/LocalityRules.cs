@@ -143,13 +143,8 @@ internal static class LocalityRules
             field, "region-not-in-database",
             $"the region {DatumText.Quote(region)} is not a region of the database; its regions are {string.Join(", ", database.Regions)}");
 
-    private static bool IsSame(TableLocality a, TableLocality b)
-    {
-        var (one, other) = (new CodecWriter(), new CodecWriter());
-        StoreCodec.Write(one, a);
-        StoreCodec.Write(other, b);
-        return one.Written.SequenceEqual(other.Written);
-    }
+    private static bool IsSame(TableLocality a, TableLocality b) =>
+        RequestIds.Hex(a, StoreCodec.Write) == RequestIds.Hex(b, StoreCodec.Write);
 
     private const int ValuesMax = 10_000;
 

@@ -316,19 +316,11 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
         "the same settings were changed again since, and cancelling would revert that too: make a new change instead",
         "operation");
 
-    private static ImmutableArray<byte> Hash(string database, DatabaseChange change)
-    {
-        var text = new CodecWriter();
-        StoreCodec.Write(text, change);
-        return RequestIds.Hash($"change database {database} {Convert.ToHexStringLower(text.Written)}");
-    }
+    private static ImmutableArray<byte> Hash(string database, DatabaseChange change) =>
+        RequestIds.Hash($"change database {database} {RequestIds.Hex(change, StoreCodec.Write)}");
 
-    private static ImmutableArray<byte> Hash(TableRef table, TableMove move)
-    {
-        var text = new CodecWriter();
-        StoreCodec.Write(text, move);
-        return RequestIds.Hash($"move table {table.Database} {table.Table} {Convert.ToHexStringLower(text.Written)}");
-    }
+    private static ImmutableArray<byte> Hash(TableRef table, TableMove move) =>
+        RequestIds.Hash($"move table {table.Database} {table.Table} {RequestIds.Hex(move, StoreCodec.Write)}");
 
     private sealed class Plan(FoundValue counter)
     {
