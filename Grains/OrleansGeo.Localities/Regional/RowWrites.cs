@@ -16,12 +16,7 @@ internal sealed class RowWrites(
     public static ImmutableArray<byte> EmptyBodyHash { get; } = [.. new byte[16]];
 
     /// <summary>Makes a random request id, for a request without an idempotency key.</summary>
-    public static RequestName Unnamed(GatewayServices core)
-    {
-        var id = new byte[16];
-        core.Host.Prng.Fill(id);
-        return new([.. id], EmptyBodyHash, RequestName.UnnamedRetainMs);
-    }
+    public static RequestName Unnamed(GatewayServices core) => new(core.RandomId(), EmptyBodyHash, RequestName.UnnamedRetainMs);
 
     public async Task<GeoResult<WriteResult>> WriteAsync(
         RequestState scope, TableRef name, RowWrite write, string? idempotencyKey, int position = 0)

@@ -56,7 +56,7 @@ internal sealed class Rehoming(GatewayServices core, RegionalByRowRequests regio
 
             var move = new RowWrite(
                 WriteKind.Merge, key, [new(regions.Name, Datum.FromString(here.Region))], Precondition.Exists);
-            if (RegionalWrite.TryMap(table, move, RowWrites.Unnamed(core).Id.AsSpan(), here, out var mapped) is null)
+            if (RegionalWrite.TryMap(table, move, core.RandomId().AsSpan(), here, out var mapped) is null)
             {
                 await regionalByRow.RunAsync(scope, RegionalByRowRequest.Of(table, move, mapped), RequestName.None, from);
             }

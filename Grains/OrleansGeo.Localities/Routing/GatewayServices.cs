@@ -38,6 +38,14 @@ internal sealed class GatewayServices
 
     public SystemView View => Host.System;
 
+    /// <summary>Draws the id of a request or of an open transaction.</summary>
+    public ImmutableArray<byte> RandomId()
+    {
+        Span<byte> id = stackalloc byte[16];
+        Host.Prng.Fill(id);
+        return [.. id];
+    }
+
     /// <summary>The region of a node; null if the catalog does not have the node.</summary>
     public string? RegionOf(NodeId node) => View.Nodes.GetValueOrDefault(node)?.Region;
 

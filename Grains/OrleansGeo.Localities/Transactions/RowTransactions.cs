@@ -24,7 +24,7 @@ internal sealed class RowTransactions(
             return scope.Fail<TransactionResult>(error!);
         }
 
-        var id = scope.ForwardedAs?.Id ?? (idempotencyKey is null ? RandomId() : RequestIds.FromKey(database, idempotencyKey, 0));
+        var id = scope.ForwardedAs?.Id ?? (idempotencyKey is null ? core.RandomId() : RequestIds.FromKey(database, idempotencyKey, 0));
         var (attempt, invalid) = Map(scope, request, tables, id, isNamed: idempotencyKey is not null);
         if (attempt is null)
         {
@@ -97,7 +97,7 @@ internal sealed class RowTransactions(
         if (found is null)
         {
             return error is null
-                ? await CoordinateAsync(scope, body, new(RandomId(), RowWrites.EmptyBodyHash, RequestName.UnnamedRetainMs), false)
+                ? await CoordinateAsync(scope, body, RowWrites.Unnamed(core), false)
                 : scope.Fail<TransactionResult>(error);
         }
 
@@ -153,12 +153,5 @@ internal sealed class RowTransactions(
         }
 
         return (tables, null);
-    }
-
-    private ImmutableArray<byte> RandomId()
-    {
-        var id = new byte[16];
-        core.Host.Prng.Fill(id);
-        return [.. id];
     }
 }

@@ -124,18 +124,7 @@ internal sealed class CatalogCommit(GatewayServices core)
 
     private Task<CallEnd> WriteAsync(RequestState scope, CatalogRequest request, int decision, ImmutableArray<KeyWrite> writes)
     {
-        ImmutableArray<byte> id;
-        if (request.IdempotencyKey is { } key)
-        {
-            id = RequestIds.FromKey(request.Database, key, -1 - decision);
-        }
-        else
-        {
-            var random = new byte[16];
-            core.Host.Prng.Fill(random);
-            id = [.. random];
-        }
-
+        var id = request.IdempotencyKey is { } key ? RequestIds.FromKey(request.Database, key, -1 - decision) : core.RandomId();
         var retainMs = (long)IdempotencyTable.Kept.TotalMilliseconds;
         return core.AskAsync(
             scope, request.Anchor, new RangeOperation.Write(writes, id, request.Body, retainMs, request.IdempotencyKey is not null));

@@ -147,15 +147,14 @@ internal sealed class OpenSteps(
         }
 
         // Generated values are derived from a new id for each step: a step that was executed is never executed again.
-        var id = new byte[16];
-        core.Host.Prng.Fill(id);
+        var id = core.RandomId();
         var caller = scope.Region ?? core.Host.Self.Region;
         var (writes, regional) = (new StepWrite[given.Length], new RegionalWrite?[given.Length]);
         for (var i = 0; i < given.Length; i++)
         {
             var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, given[i].Table));
-            if ((error ?? TryMap(table!.Info, given[i].Write, TransactionMapper.WriteId(id, i), caller, out writes[i], out regional[i]))
-                is { } invalid)
+            var writeId = TransactionMapper.WriteId(id.AsSpan(), i);
+            if ((error ?? TryMap(table!.Info, given[i].Write, writeId, caller, out writes[i], out regional[i])) is { } invalid)
             {
                 return Fail(scope, TransactionMapper.At("writes", i, invalid));
             }

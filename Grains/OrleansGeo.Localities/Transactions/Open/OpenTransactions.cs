@@ -35,12 +35,11 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
             return scope.Fail<TransactionBegun>(refused);
         }
 
-        var id = new byte[16];
-        core.Host.Prng.Fill(id);
+        var id = core.RandomId();
         _incarnation ??= core.Host.Prng.NextUInt64();
-        var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, [.. id]), database, begin);
+        var transaction = new OpenTransaction(new(core.Host.Self.Id, _incarnation.Value, id), database, begin);
         var entry = new Entry(transaction, begin.Caller) { UsedAt = core.Host.Time.GetTimestamp() };
-        _byId.Add(new(id), entry);
+        _byId.Add(new([.. id]), entry);
         UpdateQuota(entry);
         _ = SweepAsync();
         return scope.Ok(new TransactionBegun(
