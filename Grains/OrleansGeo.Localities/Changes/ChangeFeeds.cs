@@ -170,7 +170,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             await Task.Delay(TimeSpan.FromMilliseconds(Math.Ceiling(pause.TotalMilliseconds)), core.Host.Time);
         }
 
-        var scope = new RequestState(core.Host, new(s_pageTimeout), HlcTimestamp.Zero, CancellationToken.None);
+        var scope = core.Host.NewRequest(s_pageTimeout);
         var page = new ChangePageBuilder(
             cursor.IsBetweenWindows && WindowEnd() > cursor.UpTo ? cursor with { UpTo = NextEnd(cursor, content) } : cursor,
             content);

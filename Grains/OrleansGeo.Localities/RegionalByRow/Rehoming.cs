@@ -47,7 +47,7 @@ internal sealed class Rehoming(GatewayServices core, RegionalByRowRequests regio
         _moving++;
         try
         {
-            var scope = new RequestState(core.Host, new(s_timeout), HlcTimestamp.Zero, CancellationToken.None);
+            var scope = core.Host.NewRequest(s_timeout);
             var regions = RowLayout.Of(table).Regions!;
             if (await reads.WasHereAsync(scope, table, key, regions.NameOf(from), here, StayAwayMs))
             {

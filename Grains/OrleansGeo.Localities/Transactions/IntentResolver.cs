@@ -87,7 +87,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     {
         foreach (var key in due.Keys)
         {
-            await core.AskAsync(recovery.Scope(s_timeout), key, RangeOperation.Finish.Resolve(due.Tag.Id, [key], due.Commit));
+            await core.AskAsync(core.Host.NewRequest(s_timeout), key, RangeOperation.Finish.Resolve(due.Tag.Id, [key], due.Commit));
         }
 
         QueueOf(due.Tag.Anchor).Commit(due);
@@ -99,7 +99,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     {
         var record = refutedAt is { } staged
             ? await recovery.UpdateRecordAsync(
-                recovery.Scope(s_timeout), new(due.Tag, TransactionVerdict.RefuteStaged, staged, [], RequestName.None))
+                core.Host.NewRequest(s_timeout), new(due.Tag, TransactionVerdict.RefuteStaged, staged, [], RequestName.None))
             : null;
         record = record is { Status: TransactionStatus.Aborted } ? record : await recovery.DecideAsync(due.Tag, mustEnd: true, s_timeout);
         if (record is { Status: TransactionStatus.Committed or TransactionStatus.Aborted } || IsDropped(due.Tag.Anchor))
@@ -166,7 +166,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         do
         {
             var batch = queue.Take(BatchMax);
-            var end = await core.AskAsync(recovery.Scope(s_timeout), batch.Route, batch.Operation());
+            var end = await core.AskAsync(core.Host.NewRequest(s_timeout), batch.Route, batch.Operation());
             switch (end.Outcome)
             {
                 case RangeOutcome.Finished finished:

@@ -23,7 +23,7 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     /// </remarks>
     public async Task<TransactionRecord?> DecideAsync(TransactionTag tag, bool mustEnd, TimeSpan timeout)
     {
-        var scope = Scope(timeout);
+        var scope = core.Host.NewRequest(timeout);
         var end = await AskAsync(scope, tag, mustEnd);
         return end.Outcome is RangeOutcome.TooOld || end.Error is { Code: RangeRequestSender.TableDropped }
             ? new(tag, TransactionStatus.Aborted, HlcTimestamp.Zero, [], RequestName.None)
@@ -68,7 +68,7 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     /// <summary>Decides a transaction, resolves its intents and removes its record.</summary>
     public async Task FinishAsync(TransactionTag tag, TimeSpan timeout)
     {
-        var scope = Scope(timeout);
+        var scope = core.Host.NewRequest(timeout);
         if (await DecideAsync(scope, tag, mustEnd: true) is { Status: TransactionStatus.Committed or TransactionStatus.Aborted } record
             && await ResolveAsync(scope, tag.Id, record.Keys, record.CommittedAt) && record.Status == TransactionStatus.Committed)
         {
@@ -103,9 +103,6 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
             (_, end) => isDone &= end.Outcome is RangeOutcome.Finished);
         return error is null && isDone;
     }
-
-    /// <summary>Makes the state of a request for which no client waits.</summary>
-    public RequestState Scope(TimeSpan timeout) => new(core.Host, new(timeout), HlcTimestamp.Zero, CancellationToken.None);
 
     // Null when no intent is known to be missing, and not every range could be asked.
     private async Task<bool?> IsCompleteAsync(RequestState scope, TransactionRecord record)

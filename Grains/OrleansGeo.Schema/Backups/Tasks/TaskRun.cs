@@ -1,5 +1,3 @@
-using OrleansGeo.Schema.Jobs;
-
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>The state of a task while a node executes it.</summary>
@@ -12,7 +10,7 @@ internal sealed class TaskRun(IGatewayHost host, PartProgress progress)
     private static readonly TimeSpan s_workTime = TimeSpan.FromSeconds(2);
     private long _began = host.Time.GetTimestamp();
 
-    public RequestState Scope { get; private set; } = NewScope(host);
+    public RequestState Scope { get; private set; } = host.NewRequest(s_timeout);
 
     /// <summary>The work that is complete.</summary>
     public PartProgress Progress { get; set; } = progress;
@@ -31,7 +29,5 @@ internal sealed class TaskRun(IGatewayHost host, PartProgress progress)
     }
 
     /// <summary>Gives the calls to ranges their full time again. The transfer of a file may have used it up.</summary>
-    public void RenewScope() => Scope = NewScope(host);
-
-    private static RequestState NewScope(IGatewayHost host) => host.NewRequest(s_timeout);
+    public void RenewScope() => Scope = host.NewRequest(s_timeout);
 }

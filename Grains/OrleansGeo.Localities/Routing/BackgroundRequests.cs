@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema.Jobs;
+namespace OrleansGeo.Localities;
 
 /// <summary>Requests that a node makes for its own background work.</summary>
 internal static class BackgroundRequests
