@@ -34,7 +34,9 @@ namespace OrleansGeo.Localities;
 /// them may still be in flight when it turns out that there are several ranges.
 /// </para>
 /// </summary>
-internal sealed class TransactionCoordinator
+internal sealed class TransactionCoordinator(
+    GatewayServices core, IntentResolver resolver, TransactionReads transactionReads, RequestState scope, ITransactionBody body,
+    RequestName name, bool isNamed)
 {
     /// <summary>Test builds only: rows that are read are never locked, however often others change them.</summary>
     public const string BugNeverHolds = "transactions.never-holds";
@@ -44,44 +46,27 @@ internal sealed class TransactionCoordinator
 
     private const int ConflictsMax = 2;
 
-    private readonly GatewayServices _core;
-    private readonly TransactionRecovery _recovery;
-    private readonly IntentResolver _resolver;
-    private readonly TransactionReads _transactionReads;
-    private readonly RequestState _scope;
-    private readonly ITransactionBody _body;
-    private readonly RequestName _name;
-    private readonly bool _isNamed;
-    private HlcTimestamp _priority;
+    private readonly TransactionRecovery _recovery = resolver.Recovery;
+    private HlcTimestamp _priority = scope.Began;
     private HlcTimestamp _atLeast;
     private bool _wasTriedInOneRange;
 
-    public TransactionCoordinator(
-        GatewayServices core, IntentResolver resolver, TransactionReads transactionReads, RequestState scope, ITransactionBody body,
-        RequestName name, bool isNamed)
-    {
-        (_core, _resolver, _transactionReads) = (core, resolver, transactionReads);
-        (_scope, _body, _name, _isNamed) = (scope, body, name, isNamed);
-        _recovery = resolver.Recovery;
-        _priority = scope.Began;
-    }
-
     // Identifies the request in transactions over several ranges.
-    private RequestName Request => _isNamed || _wasTriedInOneRange ? _name : RequestName.None;
+    private RequestName Request => isNamed || _wasTriedInOneRange ? name : RequestName.None;
 
-    private HlcTimestamp ExpiresAt => PlantedBug.Is(BugCommitsExpired) ? HlcTimestamp.Max : _body.ExpiresAt;
+    private HlcTimestamp ExpiresAt => PlantedBug.Is(BugCommitsExpired) ? HlcTimestamp.Max : body.ExpiresAt;
 
     public async Task<GeoResult<TransactionResult>> RunAsync()
     {
-        for (var round = 0; !_scope.IsOver; round++)
+        for (var round = 0; !scope.IsOver; round++)
         {
             if (await AttemptAsync() is { } ended)
             {
                 return ended;
             }
 
-            _core.Host.Metrics?.Retried("transaction");
-            await _core.BackOffAsync(_scope, round);
+            core.Host.Metrics?.Retried("transaction");
+            await core.BackOffAsync(scope, round);
         }
 
         return Fail(GatewayServices.Deadline("the transaction conflicted with other transactions until its deadline; nothing was written"));
@@ -90,14 +75,14 @@ internal sealed class TransactionCoordinator
     /// <summary>Makes no attempt. Returns the outcome of an earlier attempt of the request, or else records a refusal.</summary>
     public async Task<GeoResult<TransactionResult>> RefuseUnlessCommittedAsync(RangeOutcome.Refused refusal)
     {
-        for (var round = 0; !_scope.IsOver; round++)
+        for (var round = 0; !scope.IsOver; round++)
         {
             if (await RefuseAsync(refusal) is { } ended)
             {
                 return ended;
             }
 
-            await _core.BackOffAsync(_scope, round);
+            await core.BackOffAsync(scope, round);
         }
 
         return Fail(Unknown());
@@ -106,32 +91,32 @@ internal sealed class TransactionCoordinator
     // Null when another attempt is needed.
     private async Task<GeoResult<TransactionResult>?> AttemptAsync()
     {
-        if (!_body.Spans.IsEmpty || _body.Plan.Keys.IsEmpty)
+        if (!body.Spans.IsEmpty || body.Plan.Keys.IsEmpty)
         {
             return await WriteOverRangesAsync();
         }
 
-        Key[] all = [.. _body.Plan.Keys, .. _body.ReadOnlyKeys];
-        var (parts, error) = await KeysByRange.ByRangeAsync(_core, _scope, all, Enumerable.Range(0, all.Length));
+        Key[] all = [.. body.Plan.Keys, .. body.ReadOnlyKeys];
+        var (parts, error) = await KeysByRange.ByRangeAsync(core, scope, all, Enumerable.Range(0, all.Length));
         return parts is null ? Fail(error!)
-            : parts.Count == 1 && _scope.Conflicts == 0 ? await WriteInOneRangeAsync()
+            : parts.Count == 1 && scope.Conflicts == 0 ? await WriteInOneRangeAsync()
             : await WriteOverRangesAsync();
     }
 
     private async Task<GeoResult<TransactionResult>?> WriteInOneRangeAsync()
     {
-        var mayRepeat = _isNamed || _wasTriedInOneRange;
+        var mayRepeat = isNamed || _wasTriedInOneRange;
         _wasTriedInOneRange = true;
-        var write = new RangeOperation.Write(_body.Plan.Writes, _name.Id, _name.BodyHash, _name.RetainMs, mayRepeat)
+        var write = new RangeOperation.Write(body.Plan.Writes, name.Id, name.BodyHash, name.RetainMs, mayRepeat)
         {
-            Checks = _body.Plan.Checks,
-            ChecksAreGuards = _isNamed && _body.ChecksAreGuards,
+            Checks = body.Plan.Checks,
+            ChecksAreGuards = isNamed && body.ChecksAreGuards,
             Before = ExpiresAt,
         };
-        var end = await _core.AskAsync(_scope, Anchor, write);
+        var end = await core.AskAsync(scope, Anchor, write);
 
         // An earlier message may still be executed if this range does not have all keys, or if only a guard has failed.
-        _scope.HasOpenWrite |= end.IsOpen
+        scope.HasOpenWrite |= end.IsOpen
             && (end.Outcome is RangeOutcome.Moved || (write.ChecksAreGuards && end.Outcome is RangeOutcome.Refused { IsRecorded: false }));
         switch (end.Outcome)
         {
@@ -139,13 +124,13 @@ internal sealed class TransactionCoordinator
                 var before = new Dictionary<Key, FoundValue>();
                 for (var i = 0; i < written.Checked.Length; i++)
                 {
-                    if (_body.Plan.Checks[i].IsWanted)
+                    if (body.Plan.Checks[i].IsWanted)
                     {
                         before[written.Checked[i].Key] = written.Checked[i];
                     }
                 }
 
-                return Ok(_body.Result(written.Version, before, [.. written.Keys.Select(key => key.Created)]));
+                return Ok(body.Result(written.Version, before, [.. written.Keys.Select(key => key.Created)]));
             case RangeOutcome.Refused refused:
                 return Refused(refused);
             case RangeOutcome.Moved:
@@ -157,20 +142,20 @@ internal sealed class TransactionCoordinator
 
     private Task<GeoResult<TransactionResult>?> WriteOverRangesAsync()
     {
-        var at = Later(_core.TimeToWrite(_body.Plan.Keys));
+        var at = Later(core.TimeToWrite(body.Plan.Keys));
         if (at >= ExpiresAt)
         {
             return RefuseAsync(RangeOutcome.Refused.RowExpires);
         }
 
-        var isLocked = (_body.IsStrict || _scope.Conflicts >= ConflictsMax) && CanLockReads && !PlantedBug.Is(BugNeverHolds);
-        return _body.Spans.IsEmpty && (_body.ReadOnlyKeys.IsEmpty || isLocked)
-            ? LockAllAsync(_body.Plan.WithSharedLocks(_body.ReadOnlyKeys), at)
+        var isLocked = (body.IsStrict || scope.Conflicts >= ConflictsMax) && CanLockReads && !PlantedBug.Is(BugNeverHolds);
+        return body.Spans.IsEmpty && (body.ReadOnlyKeys.IsEmpty || isLocked)
+            ? LockAllAsync(body.Plan.WithSharedLocks(body.ReadOnlyKeys), at)
             : ReadFirstAsync(at);
     }
 
     // The transaction record, which is beside the anchor, also names the keys of shared locks. So the keys must be allowed there.
-    private bool CanLockReads => Domicile.IsOne(_core, [.. _body.Plan.Keys, .. _body.ReadOnlyKeys]);
+    private bool CanLockReads => Domicile.IsOne(core, [.. body.Plan.Keys, .. body.ReadOnlyKeys]);
 
     // Locks everything that is read or written in one round. The locks determine the commit timestamp. If a row expires,
     // they must not commit the transaction at a later timestamp before this node has compared the two.
@@ -184,8 +169,8 @@ internal sealed class TransactionCoordinator
 
     private async Task<GeoResult<TransactionResult>?> ReadFirstAsync(HlcTimestamp from)
     {
-        var hopsBefore = _scope.Hops;
-        var read = await _body.LoadReadOnlyRowsAsync(_scope, from);
+        var hopsBefore = scope.Hops;
+        var read = await body.LoadReadOnlyRowsAsync(scope, from);
         if (read.Error is { } error)
         {
             return Fail(error);
@@ -196,7 +181,7 @@ internal sealed class TransactionCoordinator
             return await RefuseAsync(failed);
         }
 
-        if (_body.Plan.Keys.IsEmpty)
+        if (body.Plan.Keys.IsEmpty)
         {
             return await ReadAsync(read);
         }
@@ -205,17 +190,17 @@ internal sealed class TransactionCoordinator
         // So make its start time earlier.
         if (read.At < _priority)
         {
-            _scope.Began = _priority = _core.AgeBefore(read.At);
+            scope.Began = _priority = core.AgeBefore(read.At);
         }
 
-        var (hopsAfterReads, attempt) = (_scope.Hops, Begin(_body.Plan));
-        if (!await attempt.WriteIntentsAsync(read.At, mayMove: false, stages: !_body.IsStrict))
+        var (hopsAfterReads, attempt) = (scope.Hops, Begin(body.Plan));
+        if (!await attempt.WriteIntentsAsync(read.At, mayMove: false, stages: !body.IsStrict))
         {
             return await EndFailedAttemptAsync(attempt);
         }
 
-        var areBothFar = hopsAfterReads > hopsBefore && _scope.Hops > hopsAfterReads;
-        return areBothFar && _body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
+        var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads;
+        return areBothFar && body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
             ? await LockReadsAsync(attempt, read.Found)
             : await CommitAsync(attempt, read.At, read.Found);
     }
@@ -223,36 +208,36 @@ internal sealed class TransactionCoordinator
     // The transaction only reads, and cannot lock its reads. They were all valid at one moment if none has changed since.
     private async Task<GeoResult<TransactionResult>?> ReadAsync(ReadOnlyRows read)
     {
-        var refresh = await _transactionReads.RefreshAsync(
-            _scope, new(_body.ReadOnlyKeys, _body.Spans, null), read.At, read.At, _body.IsStrict);
-        return refresh.Error is null && refresh.Holds ? Ok(_body.Result(read.At, read.Found, [])) : EndOrRetry(refresh.Error);
+        var refresh = await transactionReads.RefreshAsync(
+            scope, new(body.ReadOnlyKeys, body.Spans, null), read.At, read.At, body.IsStrict);
+        return refresh.Error is null && refresh.Holds ? Ok(body.Result(read.At, read.Found, [])) : EndOrRetry(refresh.Error);
     }
 
     private TransactionAttempt Begin(WritePlan plan)
     {
-        var tag = new TransactionTag(TransactionId.Draw(_core.Host.Prng), plan.Keys[0], _priority, _core.Host.Self.Id);
-        return new(_core, _scope, plan, tag, Request);
+        var tag = new TransactionTag(TransactionId.Draw(core.Host.Prng), plan.Keys[0], _priority, core.Host.Self.Id);
+        return new(core, scope, plan, tag, Request);
     }
 
     // The writes got a later timestamp than the reads, so lock the rows that were read.
     private async Task<GeoResult<TransactionResult>?> LockReadsAsync(TransactionAttempt attempt, Dictionary<Key, FoundValue> before)
     {
-        RequestState[] parts = [_scope.Fork(), _scope.Fork()];
-        var asFound = WritePlan.LockUnchanged(_body.ReadOnlyKeys.Select(key => before[key]));
-        var locks = new TransactionAttempt(_core, parts[0], asFound, attempt.Tag, Request);
+        RequestState[] parts = [scope.Fork(), scope.Fork()];
+        var asFound = WritePlan.LockUnchanged(body.ReadOnlyKeys.Select(key => before[key]));
+        var locks = new TransactionAttempt(core, parts[0], asFound, attempt.Tag, Request);
         var stage = new RangeOperation.UpdateTransactionRecord(
             attempt.Tag, TransactionVerdict.StageLater, attempt.Latest, [.. attempt.Keys, .. locks.Keys], Request);
         var locking = parts[0].FinishAsync(locks.WriteIntentsAsync(attempt.Latest, mayMove: false, stages: false));
         var staging = parts[1].FinishAsync(_recovery.UpdateRecordAsync(parts[1], stage));
         var (isLocked, record) = (await locking, await staging);
-        _scope.Join(parts);
+        scope.Join(parts);
         attempt.Add(locks, record);
         if (isLocked)
         {
             return await CommitAsync(attempt, null, before);
         }
 
-        _scope.Conflicts++;
+        scope.Conflicts++;
         return await EndFailedAttemptAsync(attempt);
     }
 
@@ -263,26 +248,26 @@ internal sealed class TransactionCoordinator
         var commitAt = attempt.Latest;
         if (attempt.IsStaged)
         {
-            await _resolver.CommitAsync(attempt, commitAt, Request);
+            await resolver.CommitAsync(attempt, commitAt, Request);
         }
         else
         {
             var refresh = commitAt >= ExpiresAt ? new(false, false, null)
-                : readAt is { } from && (commitAt > from || _body.IsStrict)
-                ? await _transactionReads.RefreshAsync(
-                    _scope, new(_body.ReadOnlyKeys, _body.Spans, attempt.Tag.Id), from, commitAt, _body.IsStrict)
+                : readAt is { } from && (commitAt > from || body.IsStrict)
+                ? await transactionReads.RefreshAsync(
+                    scope, new(body.ReadOnlyKeys, body.Spans, attempt.Tag.Id), from, commitAt, body.IsStrict)
                 : new(true, true, null);
             if (!refresh.Holds || refresh.Error is not null)
             {
-                _scope.Conflicts++;
+                scope.Conflicts++;
                 _atLeast = commitAt;
-                _resolver.Abandon(attempt);
+                resolver.Abandon(attempt);
                 return EndOrRetry(refresh.Error);
             }
 
             var commit = new RangeOperation.UpdateTransactionRecord(
                 attempt.Tag, TransactionVerdict.Commit, commitAt, attempt.Keys, Request);
-            var end = await _core.AskAsync(_scope, attempt.Tag.Anchor, commit);
+            var end = await core.AskAsync(scope, attempt.Tag.Anchor, commit);
             if (end.Outcome is not RangeOutcome.CurrentRecord { Record: { Status: TransactionStatus.Committed } record })
             {
                 attempt.NoteUncommitted(end);
@@ -290,7 +275,7 @@ internal sealed class TransactionCoordinator
             }
 
             commitAt = record.Timestamp;
-            _resolver.Resolve(attempt, commitAt);
+            resolver.Resolve(attempt, commitAt);
         }
 
         foreach (var found in attempt.Found)
@@ -298,7 +283,7 @@ internal sealed class TransactionCoordinator
             before[found.Key] = found;
         }
 
-        return Ok(_body.Result(commitAt, before, attempt.Created));
+        return Ok(body.Result(commitAt, before, attempt.Created));
     }
 
     // Ends an attempt that has not written all its intents, or whose record was not committed.
@@ -307,16 +292,16 @@ internal sealed class TransactionCoordinator
         _atLeast = attempt.Latest;
         if (!attempt.IsIntentMissing)
         {
-            var record = attempt.Decided ?? await _recovery.DecideAsync(_scope, attempt.Tag, mustEnd: true);
+            var record = attempt.Decided ?? await _recovery.DecideAsync(scope, attempt.Tag, mustEnd: true);
             switch (record?.Status)
             {
                 case TransactionStatus.Committed:
-                    _resolver.Resolve(attempt, record.Timestamp);
+                    resolver.Resolve(attempt, record.Timestamp);
                     return await ReplayAsync(record.Timestamp);
                 case TransactionStatus.Aborted:
                     break;
                 default:
-                    _resolver.Abandon(attempt);
+                    resolver.Abandon(attempt);
                     return Fail(Unknown());
             }
         }
@@ -327,14 +312,14 @@ internal sealed class TransactionCoordinator
             if (Request.IsSome && attempt.StagedAt is { } staged)
             {
                 await _recovery.UpdateRecordAsync(
-                    _scope, new(attempt.Tag, TransactionVerdict.RefuteStaged, staged, [], RequestName.None));
+                    scope, new(attempt.Tag, TransactionVerdict.RefuteStaged, staged, [], RequestName.None));
             }
 
-            _resolver.Abandon(attempt);
+            resolver.Abandon(attempt);
             return await RefuseAsync(refusal);
         }
 
-        _resolver.Abandon(attempt);
+        resolver.Abandon(attempt);
 
         return attempt.RequestOutcome is { } outcome ? await AnswerFromOutcomeAsync(outcome) : EndOrRetry(attempt.Error);
     }
@@ -353,7 +338,7 @@ internal sealed class TransactionCoordinator
             case RangeOutcome.RequestMismatch:
                 return Fail(IdempotencyTable.Mismatch);
             case RangeOutcome.Claimed claimed:
-                await _recovery.DecideAsync(_scope, claimed.By, mustEnd: true);
+                await _recovery.DecideAsync(scope, claimed.By, mustEnd: true);
                 return null;
             case RangeOutcome.Refused refused:
                 return Refused(refused);
@@ -367,25 +352,25 @@ internal sealed class TransactionCoordinator
     // With an idempotency key, an earlier attempt may have committed. So a refusal counts only once it is recorded.
     private async Task<GeoResult<TransactionResult>?> RefuseAsync(RangeOutcome.Refused refusal)
     {
-        if (!Request.IsSome || (_isNamed && _body.ChecksAreGuards))
+        if (!Request.IsSome || (isNamed && body.ChecksAreGuards))
         {
             return Refused(refusal);
         }
 
-        var end = await _core.AskAsync(_scope, Anchor, new RangeOperation.RefuseRequest(Anchor, Request, refusal));
+        var end = await core.AskAsync(scope, Anchor, new RangeOperation.RefuseRequest(Anchor, Request, refusal));
         return await AnswerFromOutcomeAsync(end);
     }
 
     // The transaction is committed, but this node does not have the rows for the answer: read them again.
     private async Task<GeoResult<TransactionResult>?> ReplayAsync(HlcTimestamp at)
     {
-        if (_body.Replayed(at) is { } known)
+        if (body.Replayed(at) is { } known)
         {
             return Ok(known);
         }
 
-        var (here, _) = await _transactionReads.ReadAtAsync(_scope, _body.ReadOnlyKeys, at);
-        var (before, _) = await _transactionReads.ReadAtAsync(_scope, _body.Plan.Keys, at.Previous);
+        var (here, _) = await transactionReads.ReadAtAsync(scope, body.ReadOnlyKeys, at);
+        var (before, _) = await transactionReads.ReadAtAsync(scope, body.Plan.Keys, at.Previous);
         if (here is null || before is null)
         {
             // The transaction is committed, so the error must not say that it is not.
@@ -397,33 +382,33 @@ internal sealed class TransactionCoordinator
             here[key] = found;
         }
 
-        return Ok(_body.Result(at, here, [.. _body.Plan.Keys.Select(key => here[key].Value is null)]));
+        return Ok(body.Result(at, here, [.. body.Plan.Keys.Select(key => here[key].Value is null)]));
     }
 
-    private Key Anchor => _body.Plan.Keys[0];
+    private Key Anchor => body.Plan.Keys[0];
 
-    private HlcTimestamp Later(HlcTimestamp now) => HlcTimestamp.Later(now, HlcTimestamp.Later(_atLeast, _scope.Session));
+    private HlcTimestamp Later(HlcTimestamp now) => HlcTimestamp.Later(now, HlcTimestamp.Later(_atLeast, scope.Session));
 
     private GeoResult<TransactionResult> Ok(TransactionResult result)
     {
-        _scope.AddTimestamp(result.CommitTimestamp);
-        return _scope.Ok(result, "strong", result.CommitTimestamp);
+        scope.AddTimestamp(result.CommitTimestamp);
+        return scope.Ok(result, "strong", result.CommitTimestamp);
     }
 
-    private GeoResult<TransactionResult> Fail(GeoError error) => _scope.Fail<TransactionResult>(error);
+    private GeoResult<TransactionResult> Fail(GeoError error) => scope.Fail<TransactionResult>(error);
 
     // The caller may make a new body from the current rows, and run it with the same age.
     private GeoResult<TransactionResult> Refused(RangeOutcome.Refused refusal)
     {
-        _scope.Conflicts += refusal.Reason == RefusalReason.Check ? 1 : 0;
+        scope.Conflicts += refusal.Reason == RefusalReason.Check ? 1 : 0;
         if (refusal == RangeOutcome.Refused.RowExpires && ExpiresAt != HlcTimestamp.Max)
         {
             // The next plan must find the row expired.
-            _core.Host.TryObserve(ExpiresAt);
+            core.Host.TryObserve(ExpiresAt);
         }
 
         // Without an idempotency key, a refusal is recorded only to stop earlier attempts at this plan. The request may get another plan.
-        return Fail(_body.Refusal(_isNamed ? refusal : refusal with { IsRecorded = false }));
+        return Fail(body.Refusal(isNamed ? refusal : refusal with { IsRecorded = false }));
     }
 
     private static GeoError Unknown() => new(

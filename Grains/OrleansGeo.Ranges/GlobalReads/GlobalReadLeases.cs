@@ -24,7 +24,7 @@ internal readonly record struct GlobalReadLease(MonoTime Until, HlcTimestamp Cei
 /// next leader writes above it, too.
 /// </para>
 /// </summary>
-internal sealed class GlobalReadLeases
+internal sealed class GlobalReadLeases(Node node)
 {
     /// <summary>Test builds only: a regional read replica counts its lease from the arrival of the answer.</summary>
     public const string BugCountsFromAnswer = "roster.counts-from-answer";
@@ -33,21 +33,12 @@ internal sealed class GlobalReadLeases
     public const string BugWritesBelowCeiling = "roster.writes-below-ceiling";
 
     private const long SlackMs = 50;
-    private readonly Node _node;
-    private readonly Func<NodeId, bool> _isLive;
-    private readonly Func<NodeId, bool> _isDraining;
-    private readonly Func<NodeId, NodeId, bool> _areInOneRegion;
+    private readonly Func<NodeId, bool> _isLive = node.IsLive;
+    private readonly Func<NodeId, bool> _isDraining = node.IsDraining;
+    private readonly Func<NodeId, NodeId, bool> _areInOneRegion = (one, other) => RegionOf(node, one) == RegionOf(node, other);
     private readonly SortedDictionary<RangeId, RangeReplica> _global = [];
     private readonly SortedDictionary<NodeId, Granted> _granted = [];
     private readonly Dictionary<NodeId, Received> _received = [];
-
-    /// <summary>Creates the leases of a node, without any range.</summary>
-    public GlobalReadLeases(Node node)
-    {
-        _node = node;
-        (_isLive, _isDraining) = (node.IsLive, node.IsDraining);
-        _areInOneRegion = (one, other) => string.Equals(RegionOf(one), RegionOf(other), StringComparison.Ordinal);
-    }
 
     /// <summary>The highest ceiling that this node has granted. Every later write of its global ranges is above it.</summary>
     public HlcTimestamp Ceiling { get; private set; }
@@ -72,8 +63,8 @@ internal sealed class GlobalReadLeases
         foreach (var (_, replica) in _global)
         {
             var leader = replica.Core.Leader;
-            if (leader.IsSome && leader != _node.Id && !leaders.Contains(leader) && _isLive(leader)
-                && IsReaderFor(replica, _node.Id, leader))
+            if (leader.IsSome && leader != node.Id && !leaders.Contains(leader) && _isLive(leader)
+                && IsReaderFor(replica, node.Id, leader))
             {
                 leaders.Add(leader);
             }
@@ -82,10 +73,10 @@ internal sealed class GlobalReadLeases
         foreach (var leader in leaders)
         {
             var known = _received.GetValueOrDefault(leader);
-            _node.Send(leader, new GlobalReadLeaseRequest
+            node.Send(leader, new GlobalReadLeaseRequest
             {
-                Incarnation = _node.Incarnation,
-                SentAt = _node.Clock.Mono(),
+                Incarnation = node.Incarnation,
+                SentAt = node.Clock.Mono(),
                 KnownIncarnation = known?.Incarnation ?? default,
                 Known = known?.Sequence ?? 0,
             });
@@ -100,22 +91,22 @@ internal sealed class GlobalReadLeases
     {
         var granted = _granted.GetValueOrDefault(from) ?? new(default, 0, []);
         var isKnown = granted.Asker == ask.Incarnation && granted.Sequence == ask.Known && ask.Known > 0
-            && ask.KnownIncarnation == _node.Incarnation;
+            && ask.KnownIncarnation == node.Incarnation;
         var ceiling = NextCeiling(from, now);
         var (entries, until) = Grant(from, ceiling, now);
         var (changed, dropped) = Difference(isKnown ? granted.Entries : [], entries);
         _granted[from] = new(ask.Incarnation, granted.Sequence + 1, entries);
         Ceiling = entries.Count > 0 ? HlcTimestamp.Later(Ceiling, ceiling) : Ceiling;
-        _node.Send(from, new GlobalReadLeaseUpdate
+        node.Send(from, new GlobalReadLeaseUpdate
         {
-            Incarnation = _node.Incarnation,
+            Incarnation = node.Incarnation,
             AskerIncarnation = ask.Incarnation,
             AskedAt = ask.SentAt,
             Sequence = granted.Sequence + 1,
             Base = isKnown ? ask.Known : 0,
             ValidMicros = entries.Count > 0 ? until.MicrosSince(now) : 0,
             Ceiling = ceiling,
-            Clock = _node.Clock.Peek(),
+            Clock = node.Clock.Peek(),
             Entries = [.. changed],
             Dropped = [.. dropped],
         });
@@ -126,10 +117,10 @@ internal sealed class GlobalReadLeases
     private (List<GlobalReadLeaseEntry> Entries, MonoTime Until) Grant(NodeId to, HlcTimestamp ceiling, MonoTime now)
     {
         var entries = new List<GlobalReadLeaseEntry>();
-        var until = now.AddMicros(_node.Options.SupportMicros);
+        var until = now.AddMicros(node.Options.SupportMicros);
         foreach (var (range, replica) in _global.ToArray())
         {
-            if (_node.Supervisor.Ask(
+            if (node.Supervisor.Ask(
                 replica, to, (replica, to) => MayGrant(replica, to, ceiling, now) ? replica.Core.GrantReads(to, now) : null) is { } grant)
             {
                 until = MonoTime.Min(until, grant.Until);
@@ -170,7 +161,7 @@ internal sealed class GlobalReadLeases
     /// </summary>
     public void Take(NodeId from, GlobalReadLeaseUpdate update)
     {
-        if (update.AskerIncarnation != _node.Incarnation || !_node.Clock.TryObserve(update.Clock))
+        if (update.AskerIncarnation != node.Incarnation || !node.Clock.TryObserve(update.Clock))
         {
             return;
         }
@@ -187,8 +178,8 @@ internal sealed class GlobalReadLeases
             return;
         }
 
-        var start = PlantedBug.Is(BugCountsFromAnswer) ? _node.Clock.Mono().AddMicros(_node.Options.SupportMicros / 2) : update.AskedAt;
-        var lasts = (long)((Int128)update.ValidMicros * (1_000_000 - _node.Options.DriftPpm) / 1_000_000);
+        var start = PlantedBug.Is(BugCountsFromAnswer) ? node.Clock.Mono().AddMicros(node.Options.SupportMicros / 2) : update.AskedAt;
+        var lasts = (long)((Int128)update.ValidMicros * (1_000_000 - node.Options.DriftPpm) / 1_000_000);
         received.Take(update, new(start.AddMicros(lasts), update.Ceiling));
     }
 
@@ -206,29 +197,29 @@ internal sealed class GlobalReadLeases
             : entry.Since == received.Sequence && entry.Before is { } before && replica.Log.HasAppended(before, entry.Term)
                 ? received.Previous
             : null;
-        return lease is { } found && found.Until > _node.Clock.Mono() ? lease : null;
+        return lease is { } found && found.Until > node.Clock.Mono() ? lease : null;
     }
 
-    private string RegionOf(NodeId node) => ((IVoterView)_node).RegionOf(node);
+    private static string RegionOf(IVoterView view, NodeId other) => view.RegionOf(other);
 
     private bool IsReaderFor(RangeReplica replica, NodeId responder, NodeId leader) =>
         !_areInOneRegion(responder, leader)
-        && GlobalReadLeaseRules.ResponderOf(_node.System, replica.Descriptor!, RegionOf(responder), _isLive, _isDraining) == responder;
+        && GlobalReadLeaseRules.ResponderOf(node.System, replica.Descriptor!, RegionOf(node, responder), _isLive, _isDraining) == responder;
 
     // Grant to one node of a region at a time, so that no more than one can delay a write. Leave out a range whose own lease is about to
     // end: it would shorten the leases of all other ranges.
     private bool MayGrant(RangeReplica replica, NodeId to, HlcTimestamp ceiling, MonoTime now) =>
         replica.Leads && replica.GlobalReads.IsDurablyGlobal && replica.Core.Bound >= ceiling
-        && replica.Core.LeaseUntil(now).MicrosSince(now) >= _node.Options.SupportMicros / 2 && IsReaderFor(replica, to, _node.Id)
+        && replica.Core.LeaseUntil(now).MicrosSince(now) >= node.Options.SupportMicros / 2 && IsReaderFor(replica, to, node.Id)
         && !replica.Core.HoldsGrantBeside(to, _areInOneRegion, now);
 
     // Ahead of wall time by as long as the update is used. If the clock is already further ahead, use its reading and add nothing:
     // otherwise clock and ceiling would push each other ahead.
     private HlcTimestamp NextCeiling(NodeId to, MonoTime now)
     {
-        var aheadMs = ((_node.Options.GlobalReadLeaseMicros + (_node.Liveness.RttMicros(to) / 2)) / 1_000) + SlackMs;
-        var wanted = HlcTimestamp.Later(HlcTimestamp.FromMillis(_node.Clock.PhysicalMillis() + aheadMs), _node.Clock.Peek());
-        return HlcTimestamp.Earlier(wanted, _node.Closed.SafeBound(now));
+        var aheadMs = ((node.Options.GlobalReadLeaseMicros + (node.Liveness.RttMicros(to) / 2)) / 1_000) + SlackMs;
+        var wanted = HlcTimestamp.Later(HlcTimestamp.FromMillis(node.Clock.PhysicalMillis() + aheadMs), node.Clock.Peek());
+        return HlcTimestamp.Earlier(wanted, node.Closed.SafeBound(now));
     }
 
     /// <summary>
@@ -236,9 +227,9 @@ internal sealed class GlobalReadLeases
     /// </summary>
     public HlcTimestamp NextWriteTimestamp()
     {
-        var farthest = _node.Peers.Select(_node.Liveness.RttMicros).DefaultIfEmpty().Max();
-        var aheadMs = ((_node.Options.GlobalReadLeaseMicros + farthest) / 1_000) + (2 * SlackMs);
-        return HlcTimestamp.Later(HlcTimestamp.FromMillis(_node.Clock.PhysicalMillis() + aheadMs), _node.Clock.Peek());
+        var farthest = node.Peers.Select(node.Liveness.RttMicros).DefaultIfEmpty().Max();
+        var aheadMs = ((node.Options.GlobalReadLeaseMicros + farthest) / 1_000) + (2 * SlackMs);
+        return HlcTimestamp.Later(HlcTimestamp.FromMillis(node.Clock.PhysicalMillis() + aheadMs), node.Clock.Peek());
     }
 
     /// <summary>The leases that one node was granted last.</summary>

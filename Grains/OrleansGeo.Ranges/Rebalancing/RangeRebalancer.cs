@@ -11,7 +11,7 @@ namespace OrleansGeo.Ranges;
 /// the failures that they should survive come first.
 /// </para>
 /// </summary>
-internal sealed class RangeRebalancer
+internal sealed class RangeRebalancer(Node node)
 {
     /// <summary>Test builds only: ranges move although their operation is paused.</summary>
     public const string BugNeverPauses = "operations.never-pauses";
@@ -25,11 +25,10 @@ internal sealed class RangeRebalancer
     // Counts of replicas only decide between equally good nodes, so they may be this old.
     private const long CountsMicros = 10_000_000;
 
-    private readonly Node _node;
-    private readonly RegionDistances _distances;
-    private readonly RangeAvailability _availability;
-    private readonly DecommissionedNodeCleanup _nodeCleanup;
-    private readonly LeaseRebalancer _leases;
+    private readonly RegionDistances _distances = new(node);
+    private readonly RangeAvailability _availability = new(node);
+    private readonly DecommissionedNodeCleanup _nodeCleanup = new(node);
+    private readonly LeaseRebalancer _leases = new(node);
 
     // Moves for balance or space that were started. No other node knows of them: a later leader would undo half a move.
     private readonly Dictionary<RangeId, ReplicaMove> _moves = [];
@@ -49,18 +48,8 @@ internal sealed class RangeRebalancer
     private bool _isArmed;
     private bool _isUneven;
 
-    public RangeRebalancer(Node node)
-    {
-        _node = node;
-        _distances = new(node);
-        _availability = new(node);
-        _nodeCleanup = new(node);
-        _leases = new(node);
-        NodeStatuses = new(node);
-    }
-
     /// <summary>The status of all nodes.</summary>
-    public NodeStatusTracker NodeStatuses { get; }
+    public NodeStatusTracker NodeStatuses { get; } = new(node);
 
     /// <summary>Checks the state of the cluster. If it has changed, checks all ranges, a part of them in each pass.</summary>
     public void Run()
@@ -68,16 +57,16 @@ internal sealed class RangeRebalancer
         NodeStatuses.Run();
         _nodeCleanup.Run();
         _leases.Run();
-        _distances.From(_node.Self.Region);
+        _distances.From(node.Self.Region);
         if (HasClusterChanged())
         {
-            _checking = [.. _node.Replicas.Values.Where(static replica => replica.Leads)];
+            _checking = [.. node.Replicas.Values.Where(static replica => replica.Leads)];
             _checked = 0;
         }
 
         for (var plans = 0; plans < PlansPerPass && _checked < _checking.Length; _checked++)
         {
-            plans += _node.Supervisor.Ask(_checking[_checked], this, static (replica, rebalancer) => rebalancer.Check(replica)) ? 1 : 0;
+            plans += node.Supervisor.Ask(_checking[_checked], this, static (replica, rebalancer) => rebalancer.Check(replica)) ? 1 : 0;
         }
     }
 
@@ -130,11 +119,11 @@ internal sealed class RangeRebalancer
     private void Begin()
     {
         while (_waiting.Count > 0 && _waiting.First() is var (turn, range)
-            && (_inProgress.Count < _node.Options.RangeChangesMax || range == SystemKeys.RangeId))
+            && (_inProgress.Count < node.Options.RangeChangesMax || range == SystemKeys.RangeId))
         {
             _waiting.Remove(turn);
             _isWaiting.Remove(range);
-            _inProgress[range] = _node.Clock.Mono().AddMicros(_node.Options.RangePatienceMicros);
+            _inProgress[range] = node.Clock.Mono().AddMicros(node.Options.RangePatienceMicros);
             TakeStepsAfter(0);
         }
     }
@@ -144,18 +133,18 @@ internal sealed class RangeRebalancer
         if (!_isArmed)
         {
             _isArmed = true;
-            _node.Timers.At(_node.Clock.Mono().AddMicros(micros), TakeSteps);
+            node.Timers.At(node.Clock.Mono().AddMicros(micros), TakeSteps);
         }
     }
 
     private void TakeSteps()
     {
         _isArmed = false;
-        var now = _node.Clock.Mono();
+        var now = node.Clock.Mono();
         foreach (var (range, until) in _inProgress.ToArray())
         {
-            if (!_node.Replicas.TryGetValue(range, out var replica) || now > until
-                || !_node.Supervisor.Ask(replica, this, static (replica, rebalancer) => rebalancer.TakeStep(replica)))
+            if (!node.Replicas.TryGetValue(range, out var replica) || now > until
+                || !node.Supervisor.Ask(replica, this, static (replica, rebalancer) => rebalancer.TakeStep(replica)))
             {
                 _inProgress.Remove(range);
                 _moves.Remove(range);
@@ -187,18 +176,18 @@ internal sealed class RangeRebalancer
 
     // Counts planned replicas at once: many ranges choose nodes before the directory shows the first change.
     private void Count(ReplicaSet target, RangeDescriptor range) =>
-        _nodes = [.. _nodes.Select(node => target.Has(node.Id) && !range.Configuration.IsMember(node.Id)
-            ? node with { Replicas = node.Replicas + 1 } : node)];
+        _nodes = [.. _nodes.Select(one => target.Has(one.Id) && !range.Configuration.IsMember(one.Id)
+            ? one with { Replicas = one.Replicas + 1 } : one)];
 
     private bool StartsMove(RangeReplica replica)
     {
-        if (!(_isUneven || _node.Space.IsAnyLow) || _moves.Count >= _node.Options.RangeChangesMax || replica.Id == SystemKeys.RangeId
+        if (!(_isUneven || node.Space.IsAnyLow) || _moves.Count >= node.Options.RangeChangesMax || replica.Id == SystemKeys.RangeId
             || replica.Placement.LastCheck is not { Conforms: true })
         {
             return false;
         }
 
-        var replicas = replica.Descriptor!.ToSituation(_node.Id).Replicas;
+        var replicas = replica.Descriptor!.ToSituation(node.Id).Replicas;
         if ((MoveForSpace(replicas) ?? MoveForBalance(replica.Id, replicas)) is not { } move)
         {
             return false;
@@ -209,11 +198,11 @@ internal sealed class RangeRebalancer
     }
 
     private ReplicaMove? MoveForSpace(ReplicaSet replicas) => PlantedBug.Is(BugKeepsFullNodes) ? null : _nodes
-        .Where(node => replicas.Has(node.Id) && _node.IsLive(node.Id) && _node.Liveness.IsLowOnSpace(node.Id))
-        .Select(node => ReplicaBalance.MoveFrom(node, replicas, _nodes)).FirstOrDefault(static move => move is not null);
+        .Where(one => replicas.Has(one.Id) && node.IsLive(one.Id) && node.Liveness.IsLowOnSpace(one.Id))
+        .Select(one => ReplicaBalance.MoveFrom(one, replicas, _nodes)).FirstOrDefault(static move => move is not null);
 
     private ReplicaMove? MoveForBalance(RangeId range, ReplicaSet replicas) =>
-        ReplicaBalance.MoveOf(range, replicas, _nodes) is { } move && !_node.Space.WasLow(move.To) ? move : null;
+        ReplicaBalance.MoveOf(range, replicas, _nodes) is { } move && !node.Space.WasLow(move.To) ? move : null;
 
     private static bool Leads(RangeReplica replica) =>
         replica is { Stopped: false, Descriptor: not null, MergeState.IsFrozen: false } && replica.MayServe();
@@ -222,10 +211,10 @@ internal sealed class RangeRebalancer
         && last.IsCurrent(_clusterVersion, range.Generation, NeedsOf(range));
 
     // While an operation is paused its ranges have no requirements, unless a range would not survive the failures that it should survive.
-    private RangeNeeds? NeedsOf(RangeDescriptor range) => IsPaused(range) ? null : PlacementCheck.NeedsOf(_node.System, range);
+    private RangeNeeds? NeedsOf(RangeDescriptor range) => IsPaused(range) ? null : PlacementCheck.NeedsOf(node.System, range);
 
     private bool IsPaused(RangeDescriptor range) =>
-        _paused.Count > 0 && !range.Configuration.IsJoint && _node.System.TableOf(range.PartitionId)?.Info is { } table
+        _paused.Count > 0 && !range.Configuration.IsJoint && node.System.TableOf(range.PartitionId)?.Info is { } table
         && (_paused.Contains((table.Database, null)) || _paused.Contains((table.Database, table.Spec.Name)))
         && _availability.ShortfallOfLiveNodes(range) is null && !PlantedBug.Is(BugNeverPauses);
 
@@ -237,11 +226,11 @@ internal sealed class RangeRebalancer
 
     private bool HasClusterChanged()
     {
-        var (before, view) = (_seen, _node.System);
+        var (before, view) = (_seen, node.System);
         _seen = view;
-        var now = _node.Clock.Mono();
+        var now = node.Clock.Mono();
         var hasChanged = _distancesSeen != _distances.Version || !ReferenceEquals(before.Nodes, view.Nodes)
-            || _nodes.Any(node => node.Status != NodeStatuses.Of(node.Id));
+            || _nodes.Any(one => one.Status != NodeStatuses.Of(one.Id));
         if (hasChanged || (!ReferenceEquals(_counted, view.RangesByStart) && now.MicrosSince(_countedAt) > CountsMicros))
         {
             _nodes = PlacementNodes.Of(view, NodeStatuses.Of);

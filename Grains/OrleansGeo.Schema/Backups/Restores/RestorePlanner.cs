@@ -195,21 +195,10 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         return null;
     }
 
-    private sealed class Plan(
-        string id, DatabaseRecord database, bool isNewDatabase, long firstId, RegionMapping regions, ImmutableArray<string> regionsBefore)
+    private sealed record Plan(
+        string Id, DatabaseRecord Database, bool IsNew, long FirstId, RegionMapping Regions, ImmutableArray<string> RegionsBefore)
     {
-        private readonly long _firstId = firstId;
-        private long _nextId = firstId + (isNewDatabase ? 1 : 0);
-
-        public ref long NextId => ref _nextId;
-
-        public string Id => id;
-
-        public DatabaseRecord Database => database;
-
-        public RegionMapping Regions => regions;
-
-        public ImmutableArray<string> RegionsBefore => regionsBefore;
+        public long NextId = FirstId + (IsNew ? 1 : 0);
 
         public List<string> Tables { get; } = [];
 
@@ -220,15 +209,13 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         public PlannedOperation Finish(string kind, string what, HlcTimestamp at, string? location = null, string? folder = null)
         {
             long[]? originals = folder is null ? [.. Parts.Select(static part => part.Original).OfType<long>()] : null;
-            var state = new RestoreState(at, [.. Tables], [.. Parts], location, folder, IsNew ? database.Id : null, originals);
-            var owner = RestoreJob.Touch(database);
-            return new(database.Spec.Name, new(kind, what, BackupJson.Encode(state)) { Ranges = Parts.Count })
+            var state = new RestoreState(at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals);
+            var owner = RestoreJob.Touch(Database);
+            return new(Database.Spec.Name, new(kind, what, BackupJson.Encode(state)) { Ranges = Parts.Count })
             {
                 Writes = [IsNew ? owner with { Precondition = Precondition.Absent } : owner, .. Writes],
-                Ids = _nextId - _firstId,
+                Ids = NextId - FirstId,
             };
         }
-
-        private bool IsNew { get; } = isNewDatabase;
     }
 }
