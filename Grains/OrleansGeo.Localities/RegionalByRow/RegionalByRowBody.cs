@@ -7,7 +7,6 @@ namespace OrleansGeo.Localities;
 internal sealed class RegionalByRowBody : ITransactionBody
 {
     private readonly TransactionReads _transactionReads;
-    private readonly RegionalByRowPlan _plan;
     private readonly IReadOnlyDictionary<Key, FoundValue> _found;
     private readonly HlcTimestamp _foundAt;
     private readonly long _freshMs;
@@ -24,7 +23,7 @@ internal sealed class RegionalByRowBody : ITransactionBody
         TransactionReads transactionReads, RegionalByRowPlan plan, Key? anchor, IReadOnlyDictionary<Key, FoundValue> found,
         HlcTimestamp foundAt, long freshMs)
     {
-        (_transactionReads, _plan, _found, _foundAt, _freshMs) = (transactionReads, plan, found, foundAt, freshMs);
+        (_transactionReads, _found, _foundAt, _freshMs) = (transactionReads, found, foundAt, freshMs);
         Plan = new(Anchored(plan, anchor), [.. plan.Checks]);
         ReadOnlyKeys = [.. plan.Checks.Select(check => check.Key).Except(Plan.Keys)];
     }
@@ -61,20 +60,9 @@ internal sealed class RegionalByRowBody : ITransactionBody
         }
 
         var (found, readAt, error) = await _transactionReads.ReadAsync(scope, ReadOnlyKeys, at, false);
-        if (found is null)
-        {
-            return new(readAt, [], null, error);
-        }
-
-        for (var i = 0; i < _plan.Checks.Count; i++)
-        {
-            if (found.TryGetValue(_plan.Checks[i].Key, out var row) && !WriteRules.Holds(_plan.Checks[i], row.Version, row.Value))
-            {
-                return new(readAt, [], new(i, RefusalReason.Check, row.Version), null);
-            }
-        }
-
-        return new(readAt, found, null, null);
+        return found is null ? new(readAt, [], null, error)
+            : Plan.FirstFailed(found) is { } failed ? new(readAt, [], failed, null)
+            : new(readAt, found, null, null);
     }
 
     public GeoError Refusal(RangeOutcome.Refused refused)

@@ -35,21 +35,7 @@ internal sealed class OneShotBody : ITransactionBody
     public async Task<ReadOnlyRows> LoadReadOnlyRowsAsync(RequestState scope, HlcTimestamp at)
     {
         var (found, readAt, error) = await _transactionReads.ReadAsync(scope, ReadOnlyKeys, at, false);
-        return found is null ? new(readAt, [], null, error) : new(readAt, found, FirstFailed(found), null);
-    }
-
-    /// <summary>Returns the first condition that the rows do not meet, among those on rows that were read; null when all hold.</summary>
-    public RangeOutcome.Refused? FirstFailed(IReadOnlyDictionary<Key, FoundValue> found)
-    {
-        for (var i = 0; i < _mapped.Conditions.Length; i++)
-        {
-            if (found.TryGetValue(Plan.Checks[i].Key, out var value) && !WriteRules.Holds(Plan.Checks[i], value.Version, value.Value))
-            {
-                return new(i, RefusalReason.Check, value.Version);
-            }
-        }
-
-        return null;
+        return found is null ? new(readAt, [], null, error) : new(readAt, found, Plan.FirstFailed(found), null);
     }
 
     public GeoError Refusal(RangeOutcome.Refused refused) => TransactionRefusals.Of(_request, _tables, refused);

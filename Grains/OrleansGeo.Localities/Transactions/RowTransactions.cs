@@ -102,7 +102,7 @@ internal sealed class RowTransactions(
         }
 
         scope.AddTimestamp(at);
-        return body.FirstFailed(found) is { } failed
+        return body.Plan.FirstFailed(found) is { } failed
             ? scope.Fail<TransactionResult>(body.Refusal(failed))
             : scope.Ok(body.Result(at, found, []), "strong", at);
     }

@@ -46,6 +46,20 @@ internal sealed class WritePlan
     /// <summary>Returns the checks of the keys that one range writes.</summary>
     public ImmutableArray<KeyCheck> ChecksOf(KeyPart part) => [.. PositionsOf(part).Select(position => Checks[position])];
 
+    /// <summary>Returns the first check that the rows do not meet, among those on rows that were read; null when all hold.</summary>
+    public RangeOutcome.Refused? FirstFailed(IReadOnlyDictionary<Key, FoundValue> found)
+    {
+        for (var i = 0; i < Checks.Length; i++)
+        {
+            if (found.TryGetValue(Checks[i].Key, out var row) && !WriteRules.Holds(Checks[i], row.Version, row.Value))
+            {
+                return new(i, RefusalReason.Check, row.Version);
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Converts the refusal of a range: its position becomes that among all checks or all writes.</summary>
     public RangeOutcome.Refused Whole(RangeOutcome.Refused refused, KeyPart part) => refused with
     {
