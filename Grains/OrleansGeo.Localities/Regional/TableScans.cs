@@ -267,9 +267,8 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
         var all = new List<RangeDescriptor>();
         foreach (var place in page.PlacesOf(span))
         {
-            var ranges = new List<RangeDescriptor>();
             var (covering, missing) = !localOnly ? await SpansByRange.CoverAsync(core, scope, place)
-                : core.Router.TryCover(core.View, place, ranges) ? (ranges, null)
+                : core.Router.TryCover(core.View, place, out var ranges) ? (ranges, null)
                 : (ranges, fixedReads.TooFresh(HlcTimestamp.Zero));
             if (missing is not null)
             {

@@ -105,9 +105,9 @@ internal sealed class RangeRouter
     }
 
     /// <summary>Finds the ranges that cover a span, in key order. Returns false when no range is known for a part of it.</summary>
-    public bool TryCover(SystemView view, KeySpan span, List<RangeDescriptor> ranges)
+    public bool TryCover(SystemView view, KeySpan span, out List<RangeDescriptor> ranges)
     {
-        ranges.Clear();
+        ranges = [];
         for (var at = span.Start; at < span.End;)
         {
             if (Find(view, at) is not { } range)
@@ -167,12 +167,9 @@ internal sealed class RangeRouter
             return false;
         }
 
-        foreach (var other in _learnt)
+        if (_learnt.Exists(other => other.Span.Overlaps(descriptor.Span) && other.Generation > descriptor.Generation))
         {
-            if (other.Span.Overlaps(descriptor.Span) && other.Generation > descriptor.Generation)
-            {
-                return false;
-            }
+            return false;
         }
 
         _learnt.RemoveAll(other => other.Span.Overlaps(descriptor.Span));
@@ -212,13 +209,7 @@ internal sealed class RangeRouter
         }
 
         _source = view.RangesByStart;
-        _base = new RangeDescriptor[_source.Count];
-        var i = 0;
-        foreach (var (_, descriptor) in _source)
-        {
-            _base[i++] = descriptor;
-        }
-
+        _base = [.. _source.Values];
         _starts = new(_base);
         _learnt.RemoveAll(learnt => IsKnownToBase(learnt) || IsOfDroppedTable(learnt));
         DropLeaseholdersOfGoneRanges();

@@ -7,8 +7,8 @@ internal static class SpansByRange
     public static async Task<(List<RangeDescriptor> Ranges, GeoError? Error)> CoverAsync(
         GatewayServices core, RequestState scope, KeySpan span)
     {
-        var ranges = new List<RangeDescriptor>();
-        while (!core.Router.TryCover(core.View, span, ranges))
+        List<RangeDescriptor> ranges;
+        while (!core.Router.TryCover(core.View, span, out ranges))
         {
             if (scope.IsOver)
             {

@@ -98,8 +98,8 @@ internal sealed class BackupPlanner(GatewayServices core, BackupCatalog catalog)
             var home = RowHome.Current(core.View, partition.Id, header.At) ?? RowHome.Of(database, table, partition.Id);
             var location = spec.Source.RegionLocations.GetValueOrDefault(home.Region);
             var part = new BackupPart(partition.Id, home, header.Folder, 0, location == spec.Backup.Location ? null : location);
-            var (rows, ranges) = (TableKeys.Span(partition.Id, TableKeys.PrimaryIndex), new List<RangeDescriptor>());
-            Key[] starts = core.Router.TryCover(core.View, rows, ranges)
+            var rows = TableKeys.Span(partition.Id, TableKeys.PrimaryIndex);
+            Key[] starts = core.Router.TryCover(core.View, rows, out var ranges)
                 ? [.. ranges.Chunk(((ranges.Count - 1) / PartsPerPartition) + 1).Select(some => some[0].Span.Intersect(rows).Start)]
                 : [rows.Start];
             foreach (var (i, start) in starts.Index())

@@ -58,10 +58,10 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
 
     private List<(RangeId Range, KeySpan Span)> LedSpans(long table)
     {
-        var (led, ranges) = (new List<(RangeId, KeySpan)>(), new List<RangeDescriptor>());
+        var led = new List<(RangeId, KeySpan)>();
         foreach (var span in core.View.TableOf(table) is { } record ? IndexSpans.Rows(record.Info, null) : [])
         {
-            core.Router.TryCover(core.View, span, ranges);
+            core.Router.TryCover(core.View, span, out var ranges);
             led.AddRange(ranges.Where(range => core.Host.LeaderHint(range.Id) == core.Host.Self.Id)
                 .Select(range => (range.Id, range.Span.Intersect(span))));
         }

@@ -184,8 +184,7 @@ internal sealed class RowDeletionJob(
 
     private int CountRanges(KeySpan span)
     {
-        var ranges = new List<RangeDescriptor>();
-        core.Router.TryCover(core.View, span, ranges);
+        core.Router.TryCover(core.View, span, out var ranges);
         return ranges.Count;
     }
 }

@@ -106,12 +106,8 @@ internal sealed class ExplainedReads(GatewayServices core, FixedTimestampReads p
             return await StaleAsync(scope, ranges, firstRanges, bound);
         }
 
-        var all = new List<RangeDescriptor>();
-        foreach (var place in places)
-        {
-            var covering = new List<RangeDescriptor>();
-            all.AddRange(core.Router.TryCover(core.View, place, covering) ? covering : firstRanges);
-        }
+        var all = places.SelectMany(place => core.Router.TryCover(core.View, place, out var covering) ? covering : [.. firstRanges])
+            .ToList();
 
         // A single range returns its rows at once. With several, a timestamp that is valid for all of them has to be found first.
         return new(all.Count == 1 && page.Partitions.IsEmpty

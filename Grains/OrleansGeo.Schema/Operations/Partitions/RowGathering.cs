@@ -60,8 +60,8 @@ internal sealed class RowGathering(GatewayServices core, IGeoStore store)
 
     private bool IsInPlace(TablePartition partition, DatabaseSpec database)
     {
-        var (bound, ranges) = (Domicile.RegionsOf(database, PartitionMerge.PlaceOf(partition, database)), new List<RangeDescriptor>());
-        return bound.IsEmpty || (core.Router.TryCover(core.View, TableKeys.Span(partition.Id), ranges) && ranges.TrueForAll(
+        var bound = Domicile.RegionsOf(database, PartitionMerge.PlaceOf(partition, database));
+        return bound.IsEmpty || (core.Router.TryCover(core.View, TableKeys.Span(partition.Id), out var ranges) && ranges.TrueForAll(
             range => range.Configuration.Members().All(member => core.View.Nodes.TryGetValue(member, out var node)
                 && (bound.Contains(node.Region) || node.Region == database.WitnessRegion))));
     }
