@@ -25,7 +25,7 @@ internal sealed class BackupServices
             new BackupJob(core, tasks, catalog, deletion), new BackupVerification(tasks), deletion,
             new RestoreJob(RestoreJob.Restore, core, tasks, fences), new RestoreJob(RestoreJob.Copy, core, tasks, fences),
         ];
-        Add(handlers, requests, new(core, reader, commit, requests), operations);
+        Add(handlers, requests, new(core, commit, requests), operations);
     }
 
     public BackupWorker Worker { get; }

@@ -53,7 +53,7 @@ internal sealed class OperationBegins(GatewayServices core, CatalogReader reader
             if (planned!.Ids > reserved.Count)
             {
                 // Others have taken the ids of the plan. The next one gets ids of its own.
-                (var first, error) = await CatalogChanges.AllocateIdsAsync(scope, reader, commit, planned.Ids);
+                (var first, error) = await CatalogChanges.AllocateIdsAsync(scope, commit, planned.Ids);
                 reserved = (first, planned.Ids);
             }
             else if (IsSameCatalog(view, core.View) || PlantedBug.Is(BugIgnoresOthers))

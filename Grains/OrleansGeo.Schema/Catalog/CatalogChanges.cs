@@ -25,24 +25,18 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
 
         var anchor = SystemKeys.Database(spec.Name);
         var body = SystemRecords.Encode(0, spec);
-        var end = await commit.RunAsync(scope, new(spec.Name, anchor, idempotencyKey, Hash('D', body)), async () =>
+        var end = await commit.RunAsync(scope, new(spec.Name, anchor, idempotencyKey, Hash('D', body)), [anchor, SystemKeys.NextId], found =>
         {
-            var (found, error) = await catalog.ReadAsync(scope, anchor, SystemKeys.NextId);
-            if (found is null)
-            {
-                return (null, error);
-            }
-
-            if (found.Values[0].Value is not null)
+            if (found[0].Value is not null)
             {
                 return (null, new(GeoErrorKind.AlreadyExists, "database-exists", $"the database {spec.Name} exists already", "name"));
             }
 
-            var id = NextId(found.Values[1]);
+            var id = NextId(found[1]);
             return (new(
                 [
                     new(WriteKind.Put, anchor, SystemRecords.Encode(id, spec), Precondition.Absent),
-                    Counter(found.Values[1], id + 1),
+                    Counter(found[1], id + 1),
                 ]), null);
         });
         return end.Error is { } failed
@@ -53,15 +47,10 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     public async Task<GeoResult<DatabaseInfo>> DropDatabaseAsync(RequestState scope, string name, string? idempotencyKey)
     {
         var anchor = SystemKeys.Database(name);
-        var end = await commit.RunAsync(scope, new(name, anchor, idempotencyKey, RequestIds.Hash("drop database " + name)), async () =>
+        var body = RequestIds.Hash("drop database " + name);
+        var end = await commit.RunAsync(scope, new(name, anchor, idempotencyKey, body), [anchor], async found =>
         {
-            var (found, error) = await catalog.ReadAsync(scope, anchor);
-            if (found is null)
-            {
-                return (null, error);
-            }
-
-            if (found.Values[0].Value is null)
+            if (found[0].Value is null)
             {
                 return (null, CatalogReader.NoDatabase(name));
             }
@@ -75,8 +64,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             return tables.Count > 0
                 ? (null, new(GeoErrorKind.Unprocessable, "database-not-empty",
                     $"the database {name} is not empty (tables: {tables.Count}); drop its tables first", "database"))
-                : (new([new(WriteKind.Delete, anchor, ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(found.Values[0].Version))]),
-                    null);
+                : (new([new(WriteKind.Delete, anchor, ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(found[0].Version))]), null);
         });
         return end.Error is { } failed
             ? scope.Fail<DatabaseInfo>(failed)
@@ -87,8 +75,9 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     {
         var anchor = SystemKeys.Table(database, spec.Name);
         var body = RequestIds.Hash($"create table {database} {Describe(spec)}");
+        Key[] keys = [anchor, SystemKeys.Database(database), SystemKeys.NextId, SystemKeys.FormerTableName(database, spec.Name)];
         var end = await commit.RunAsync(
-            scope, new(database, anchor, idempotencyKey, body), () => PlanTableAsync(scope, database, anchor, spec));
+            scope, new(database, anchor, idempotencyKey, body), keys, found => PlanTableAsync(scope, database, spec, found));
         if (end.Error is { } failed)
         {
             return scope.Fail<TableInfo>(failed);
@@ -115,25 +104,17 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         var anchor = SystemKeys.Table(name.Database, name.Table);
         var added = change.AddColumns.IsDefault ? [] : change.AddColumns;
         var body = RequestIds.Hash($"change table {name.Database} {name.Table} {string.Join(';', added.Select(Describe))}");
-        var end = await commit.RunAsync(scope, new(name.Database, anchor, idempotencyKey, body), async () =>
+        var end = await commit.RunAsync(scope, new(name.Database, anchor, idempotencyKey, body), [anchor], found =>
         {
-            var (found, error) = await catalog.ReadAsync(scope, anchor);
-            if (found is null)
-            {
-                return (null, error);
-            }
-
-            if (found.Values[0].Value is not { } bytes)
+            if (found[0].Value is not { } bytes)
             {
                 return (null, CatalogReader.NoTable(name));
             }
 
-            var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version).Info;
-            return (UnfinishedTables.Check(name) ?? CatalogRules.Check(change, table)) is { } invalid
+            var table = SystemRecords.DecodeTable(bytes, found[0].Version);
+            return (UnfinishedTables.Check(name) ?? CatalogRules.Check(change, table.Info)) is { } invalid
                 ? (null, invalid)
-                : (new([new(
-                    WriteKind.Put, anchor, SystemRecords.Encode(Changed(table, added)), Precondition.VersionIs(found.Values[0].Version))]),
-                        null);
+                : (new([IndexRequests.Write(table, Changed(table.Info, added))]), null);
         });
         return await fences.AnswerAsync(scope, end);
     }
@@ -141,33 +122,27 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     /// <summary>Drops a table. Unless it is purged, it is kept for a time in which it can be read and brought back.</summary>
     public async Task<GeoResult<TableInfo>> DropTableAsync(RequestState scope, TableRef name, string? idempotencyKey, bool purge = false)
     {
-        var anchor = SystemKeys.Table(name.Database, name.Table);
+        var (anchor, owner) = (SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database));
         var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {name.Database} {name.Table}");
-        var end = await commit.RunAsync(scope, new(name.Database, anchor, idempotencyKey, body), async () =>
+        var end = await commit.RunAsync(scope, new(name.Database, anchor, idempotencyKey, body), [anchor, owner], async found =>
         {
-            var (found, error) = await catalog.ReadAsync(scope, anchor, SystemKeys.Database(name.Database));
-            if (found is null)
+            if (found[0].Value is not { } bytes)
             {
-                return (null, error);
+                return (null, found[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
             }
 
-            if (found.Values[0].Value is not { } bytes)
-            {
-                return (null, found.Values[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
-            }
-
-            if (purge && await CheckPurgeAsync(scope, name, found.Values[0].Version) is { } ambiguous)
+            if (purge && await CheckPurgeAsync(scope, name, found[0].Version) is { } ambiguous)
             {
                 return (null, ambiguous);
             }
 
             // The ranges are removed after the transactions that began in them have finished: see DroppedTableCleanup.
-            var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version).Info;
+            var table = SystemRecords.DecodeTable(bytes, found[0].Version).Info;
             var dropped = purge || UnfinishedTables.IsName(name.Table) ? table : DroppedTables.Kept(table);
             return (new(
             [
-                new(WriteKind.Delete, anchor, ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(found.Values[0].Version)),
-                Touch(SystemKeys.Database(name.Database), found.Values[1]),
+                new(WriteKind.Delete, anchor, ReadOnlyMemory<byte>.Empty, Precondition.VersionIs(found[0].Version)),
+                Touch(owner, found[1]),
                 new(WriteKind.Put, SystemKeys.Dropped(table.Id), SystemRecords.Encode(dropped), Precondition.Absent),
                 .. TableNames.Release(core.View, table, table.FormerNames),
             ]), null);
@@ -199,28 +174,21 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         GeoError? error = null;
         var id = await _rangeIds.TakeAsync(async count =>
         {
-            (var first, error) = await AllocateIdsAsync(scope, catalog, commit, count);
+            (var first, error) = await AllocateIdsAsync(scope, commit, count);
             return error is null ? first : null;
         });
         return (id?.Value ?? 0, error);
     }
 
     /// <summary>Allocates consecutive ids, and returns the first.</summary>
-    public static async Task<(long First, GeoError? Error)> AllocateIdsAsync(
-        RequestState scope, CatalogReader catalog, CatalogCommit commit, long count)
+    public static async Task<(long First, GeoError? Error)> AllocateIdsAsync(RequestState scope, CatalogCommit commit, long count)
     {
         long id = 0;
-        var end = await commit.RunAsync(
-            scope, new(string.Empty, SystemKeys.NextId, null, RequestIds.Hash("allocate id"), false), async () =>
+        var request = new CatalogRequest(string.Empty, SystemKeys.NextId, null, RequestIds.Hash("allocate id"), Everywhere: false);
+        var end = await commit.RunAsync(scope, request, [SystemKeys.NextId], found =>
         {
-            var (found, error) = await catalog.ReadAsync(scope, SystemKeys.NextId);
-            if (found is null)
-            {
-                return (null, error);
-            }
-
-            id = NextId(found.Values[0]);
-            return (new([Counter(found.Values[0], id + count)]), null);
+            id = NextId(found[0]);
+            return (new([Counter(found[0], id + count)]), null);
         });
         return (id, end.Error);
     }
@@ -240,37 +208,31 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         return new(database.Id, database.Spec, tables.ToImmutable());
     }
 
-    private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanTableAsync(RequestState scope, string database, Key anchor, TableSpec spec)
+    private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanTableAsync(
+        RequestState scope, string database, TableSpec spec, ImmutableArray<FoundValue> found)
     {
-        var (found, error) = await catalog.ReadAsync(
-            scope, anchor, SystemKeys.Database(database), SystemKeys.NextId, SystemKeys.FormerTableName(database, spec.Name));
-        if (found is null)
-        {
-            return (null, error);
-        }
-
-        if (found.Values[1].Value is not { } bytes)
+        if (found[1].Value is not { } bytes)
         {
             return (null, CatalogReader.NoDatabase(database));
         }
 
-        var owner = SystemRecords.DecodeDatabase(bytes, found.Values[1].Version).Spec;
+        var owner = SystemRecords.DecodeDatabase(bytes, found[1].Version).Spec;
         if (CatalogRules.Check(spec, owner, out var normal) is { } invalid)
         {
             return (null, invalid);
         }
 
-        if (TableNames.CheckFree(new(database, spec.Name), found.Values[0], found.Values[3]) is { } taken)
+        if (TableNames.CheckFree(new(database, spec.Name), found[0], found[3]) is { } taken)
         {
             return (null, taken);
         }
 
-        var table = NewTable(NextId(found.Values[2]), owner, normal);
+        var table = NewTable(NextId(found[2]), owner, normal);
         var next = table.Id + table.Partitions.Length;
         table = table with { IndexStates = [.. normal.Indexes.Select(_ => new IndexState(next++, IndexPhase.Ready))] };
         var writes = ImmutableArray.CreateBuilder<KeyWrite>();
-        writes.Add(new(WriteKind.Put, anchor, SystemRecords.Encode(table), Precondition.Absent));
-        writes.Add(Touch(SystemKeys.Database(database), found.Values[1]));
+        writes.Add(new(WriteKind.Put, found[0].Key, SystemRecords.Encode(table), Precondition.Absent));
+        writes.Add(Touch(SystemKeys.Database(database), found[1]));
         foreach (var partition in table.Partitions)
         {
             var (placed, refused) = await _planner.PlaceNewAsync(scope, RangeNeeds.Of(owner, table, partition.Region), "survive");
@@ -283,7 +245,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             writes.Add(new(WriteKind.Put, SystemKeys.Range(range.Id), range.Encode(), Precondition.Absent));
         }
 
-        writes.Add(Counter(found.Values[2], next));
+        writes.Add(Counter(found[2], next));
         return (new(writes.ToImmutable()), null);
     }
 

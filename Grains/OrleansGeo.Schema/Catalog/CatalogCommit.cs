@@ -36,6 +36,7 @@ internal sealed class CatalogCommit(GatewayServices core)
 {
     private static readonly Precondition s_contradiction = new([], true, true, []);
     private readonly IdempotencyTable _idempotency = new(core.Host.Time);
+    private readonly CatalogReader _reader = new(core);
 
     public async Task<CatalogEnd> RunAsync(
         RequestState scope, CatalogRequest request, Func<Task<(CatalogPlan? Plan, GeoError? Error)>> decide)
@@ -63,6 +64,22 @@ internal sealed class CatalogCommit(GatewayServices core)
             _idempotency.End(name, request.Body, mayHaveExecuted);
         }
     }
+
+    /// <summary>Does the same for decisions that begin with a read of some keys. Each gets their values in that order.</summary>
+    public Task<CatalogEnd> RunAsync(
+        RequestState scope, CatalogRequest request, Key[] keys,
+        Func<ImmutableArray<FoundValue>, Task<(CatalogPlan? Plan, GeoError? Error)>> decide) =>
+        RunAsync(scope, request, async () =>
+        {
+            var (found, error) = await _reader.ReadAsync(scope, keys);
+            return found is null ? (null, error) : await decide(found.Values);
+        });
+
+    /// <summary>Does the same for decisions that need nothing else.</summary>
+    public Task<CatalogEnd> RunAsync(
+        RequestState scope, CatalogRequest request, Key[] keys,
+        Func<ImmutableArray<FoundValue>, (CatalogPlan? Plan, GeoError? Error)> decide) =>
+        RunAsync(scope, request, keys, found => Task.FromResult(decide(found)));
 
     /// <summary>Executes writes that were decided already, all or none. The records show whether they were executed.</summary>
     public Task<CallEnd> WriteOnceAsync(RequestState scope, params ImmutableArray<KeyWrite> writes) =>

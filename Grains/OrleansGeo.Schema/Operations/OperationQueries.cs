@@ -1,8 +1,7 @@
 namespace OrleansGeo.Schema.Operations;
 
 /// <summary>Lists operations for users, and pauses, resumes and cancels them.</summary>
-internal sealed class OperationQueries(
-    GatewayServices core, CatalogReader catalog, CatalogCommit commit, PlacementChanges changes, OperationProgress progress)
+internal sealed class OperationQueries(GatewayServices core, CatalogCommit commit, PlacementChanges changes, OperationProgress progress)
 {
     public Listing<OperationInfo> List() => new([
         .. core.View.Operations.Values.OrderByDescending(operation => operation.Begun)
@@ -34,20 +33,14 @@ internal sealed class OperationQueries(
     {
         var anchor = SystemKeys.Operation(id);
         var body = RequestIds.Hash($"{command} operation {id}");
-        return AnswerAsync(scope, commit.RunAsync(scope, new(string.Empty, anchor, idempotencyKey, body), async () =>
+        return AnswerAsync(scope, commit.RunAsync(scope, new(string.Empty, anchor, idempotencyKey, body), [anchor], async found =>
         {
-            var (found, error) = await catalog.ReadAsync(scope, anchor);
-            if (found is null)
-            {
-                return (null, error);
-            }
-
-            if (found.Values[0].Value is not { } bytes)
+            if (found[0].Value is not { } bytes)
             {
                 return (null, NotFound(id));
             }
 
-            var operation = OperationRecord.Decode(bytes, found.Values[0].Version);
+            var operation = OperationRecord.Decode(bytes, found[0].Version);
             return Refuse(operation, command) is { } refused ? (null, refused)
                 : command == OperationCommand.Cancel && operation.Job is not null ? (PlanCancel(operation), null)
                 : command == OperationCommand.Cancel ? operation.Index is null

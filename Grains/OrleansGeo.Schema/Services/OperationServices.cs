@@ -17,7 +17,7 @@ internal sealed class OperationServices
     public OperationServices(GatewayServices core, RowServices rows, CatalogServices catalog, IGeoStore store, RequestHandlers handlers)
     {
         var (reader, commit, fences, progress) = (catalog.Reader, catalog.Commit, catalog.Fences, new OperationProgress(core));
-        _operations = new(core, reader, commit, catalog.Placement, progress);
+        _operations = new(core, commit, catalog.Placement, progress);
         _partitions = new(core, reader, commit, fences, catalog.Placement, store);
         Backups = new(core, catalog, rows.FixedReads, _operations, handlers);
         var deletion = new RowDeletionJob(core, reader, commit, rows.Scans, rows.Removal);

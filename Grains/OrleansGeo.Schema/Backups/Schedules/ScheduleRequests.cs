@@ -1,7 +1,7 @@
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>Sets, lists and drops the schedules of backups.</summary>
-internal sealed class ScheduleRequests(GatewayServices core, CatalogReader reader, CatalogCommit commit, BackupRequests backups)
+internal sealed class ScheduleRequests(GatewayServices core, CatalogCommit commit, BackupRequests backups)
 {
     public const int SchedulesMax = 100;
     public const int KeepMax = 1_000;
@@ -57,11 +57,7 @@ internal sealed class ScheduleRequests(GatewayServices core, CatalogReader reade
     {
         var key = SystemKeys.BackupSchedule(name);
         var request = new CatalogRequest(string.Empty, key, scope.Options.IdempotencyKey, RequestIds.Hash($"schedule {name} {content}"));
-        var end = await commit.RunAsync(scope, request, async () =>
-        {
-            var (found, error) = await reader.ReadAsync(scope, key);
-            return found is null ? (null, error) : decide(found.Values[0]);
-        });
+        var end = await commit.RunAsync(scope, request, [key], found => decide(found[0]));
         return end.Error is { } failed ? scope.Fail<BackupScheduleInfo>(failed)
             : scope.Ok(ScheduleRecord.Decode(end.Record!).Describe(core.View));
     }
