@@ -34,6 +34,25 @@ internal sealed class CatalogReader(GatewayServices core)
     }
 
     /// <summary>
+    /// Reads a table strongly in order to change it. The values are those of the table, its database, and the other keys; none if nothing
+    /// was read.
+    /// </summary>
+    public async Task<(TableRecord? Table, ImmutableArray<FoundValue> Found, GeoError? Error)> ReadTableAsync(
+        RequestState scope, TableRef name, params Key[] others)
+    {
+        if (UnfinishedTables.Check(name) is { } unfinished)
+        {
+            return (null, [], unfinished);
+        }
+
+        var (found, error) = await ReadAsync(
+            scope, [SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database), .. others]);
+        return found is null ? (null, [], error)
+            : found.Values[0].Value is { } bytes ? (SystemRecords.DecodeTable(bytes, found.Values[0].Version), found.Values, null)
+            : (null, found.Values, found.Values[1].Value is null ? NoDatabase(name.Database) : NoTable(name));
+    }
+
+    /// <summary>
     /// Checks an unbound token (see <see cref="TokenKeys"/>). This installation of the cluster can have issued it only if it had the
     /// database at the timestamp of the token. Returns null if so, else the given refusal or the error that prevents the check.
     /// </summary>
@@ -51,15 +70,15 @@ internal sealed class CatalogReader(GatewayServices core)
             : null;
     }
 
-    /// <summary>Reads a span of the system range strongly, in pages.</summary>
-    public async Task<(List<FoundValue> Rows, GeoError? Error)> ScanAsync(RequestState scope, KeySpan span)
+    /// <summary>Reads a span of the system range in pages: at a timestamp, or else strongly.</summary>
+    public async Task<(List<FoundValue> Rows, GeoError? Error)> ScanAsync(RequestState scope, KeySpan span, HlcTimestamp? at = null)
     {
         var rows = new List<FoundValue>();
         KeySpan? rest = span;
         while (rest is { IsEmpty: false } todo)
         {
             var end = await core.AskAsync(
-                scope, todo.Start, new RangeOperation.Scan(todo, null, false, GeoLimits.PageRowsMax, GeoLimits.PageBytesMax));
+                scope, todo.Start, new RangeOperation.Scan(todo, at, false, GeoLimits.PageRowsMax, GeoLimits.PageBytesMax));
             if (end.Outcome is not RangeOutcome.Scanned scanned)
             {
                 return (rows, end.Error ?? Unexpected(end.Outcome));

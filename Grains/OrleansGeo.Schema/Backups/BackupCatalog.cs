@@ -4,7 +4,7 @@ namespace OrleansGeo.Schema.Backups;
 internal sealed record SchemaAtMoment(HlcTimestamp At, DatabaseRecord Database, ImmutableArray<TableInfo> Tables);
 
 /// <summary>Finds what a backup or restore begins with: the schema at a moment, and the backups in a location.</summary>
-internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
+internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, TaskSender tasks)
 {
     /// <summary>Test builds only: the clock of the called node is the moment, although other nodes may have written later.</summary>
     public const string BugTrustsClock = "backups.trusts-clock";
@@ -61,22 +61,10 @@ internal sealed class BackupCatalog(GatewayServices core, TaskSender tasks)
             return (null, CatalogReader.NoDatabase(database) with { Detail = $"there was no database {database} at {at}" });
         }
 
-        var tables = ImmutableArray.CreateBuilder<TableInfo>();
-        for (KeySpan? rest = SystemKeys.TablesOf(database); rest is { } todo;)
-        {
-            end = await core.AskAsync(
-                scope, todo.Start, new RangeOperation.Scan(todo, at, false, GeoLimits.PageRowsMax, GeoLimits.PageBytesMax));
-            if (end.Outcome is not RangeOutcome.Scanned scanned)
-            {
-                return (null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
-            }
-
-            tables.AddRange(scanned.Rows.Select(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info)
-                .Where(static table => !UnfinishedTables.IsName(table.Spec.Name)));
-            rest = scanned.Resume;
-        }
-
-        return (new(at, SystemRecords.DecodeDatabase(owner.Value, owner.Version), tables.ToImmutable()), null);
+        var (rows, error) = await reader.ScanAsync(scope, SystemKeys.TablesOf(database), at);
+        var tables = rows.Select(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info)
+            .Where(static table => !UnfinishedTables.IsName(table.Spec.Name));
+        return (error is null ? new(at, SystemRecords.DecodeDatabase(owner.Value, owner.Version), [.. tables]) : null, error);
     }
 
     /// <summary>Returns the folders of a location, or those of one name together with their manifests. A job gives no scope.</summary>

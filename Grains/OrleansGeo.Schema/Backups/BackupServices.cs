@@ -15,7 +15,7 @@ internal sealed class BackupServices
         _core = core;
         var (reader, commit, fences) = (schema.Reader, schema.Commit, schema.Fences);
         var tasks = new TaskSender(core);
-        var (catalog, deletion) = (new BackupCatalog(core, tasks), new BackupDeletion(tasks));
+        var (catalog, deletion) = (new BackupCatalog(core, reader, tasks), new BackupDeletion(tasks));
         Worker = new(core, new(core, fixedReads));
         var begins = new OperationBegins(core, reader, commit);
         var requests = new BackupRequests(core, begins, commit, catalog);

@@ -69,24 +69,12 @@ internal sealed class ExpiryChanges(GatewayServices core, CatalogReader catalog,
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, TableExpiry? expiry)
     {
-        if (UnfinishedTables.Check(name) is { } unfinished)
-        {
-            return (null, unfinished);
-        }
-
-        var key = SystemKeys.Table(name.Database, name.Table);
-        var (found, error) = await catalog.ReadAsync(scope, key, SystemKeys.Database(name.Database));
-        if (found is null)
+        var (table, _, error) = await catalog.ReadTableAsync(scope, name);
+        if (table is null)
         {
             return (null, error);
         }
 
-        if (found.Values[0].Value is not { } bytes)
-        {
-            return (null, found.Values[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
-        }
-
-        var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version);
         var changed = table.Info with { Spec = table.Info.Spec with { Expiry = expiry }, StoredExpiryColumnId = 0 };
         return Check(changed.Spec, string.Empty) is { } invalid
             ? (null, invalid)

@@ -31,7 +31,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         var body = RequestIds.Hash($"forbid null {name.Database} {name.Table} {column}");
         return commit.RunAsync(scope, new(name.Database, SystemKeys.Operation(id), idempotencyKey, body), async () =>
         {
-            var (table, _, error) = await ReadAsync(scope, name);
+            var (table, _, error) = await catalog.ReadTableAsync(scope, name);
             if ((error ?? ColumnRules.CheckExists(table!.Info, column) ?? OperationRecords.TooMany(core)) is { } refused)
             {
                 return (null, refused);
@@ -50,7 +50,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, TableAlteration alteration)
     {
-        var (table, _, error) = await ReadAsync(scope, name);
+        var (table, _, error) = await catalog.ReadTableAsync(scope, name);
         if (table is null)
         {
             return (null, error);
@@ -73,7 +73,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanRenameAsync(RequestState scope, TableRef name, string newName)
     {
         var target = name with { Table = newName };
-        var (table, found, error) = await ReadAsync(
+        var (table, found, error) = await catalog.ReadTableAsync(
             scope, name, SystemKeys.Table(name.Database, newName), SystemKeys.FormerTableName(name.Database, newName));
 
         // The view shows the open operations, so it must be as new as the read.
@@ -104,20 +104,4 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         core.View.Operations.Values.FirstOrDefault(one => !one.HasEnded && one.Database == name.Database && one.Table == name.Table)
             is not { } open ? null : PlacementRules.Refusal(
                 "table-busy", $"the operation {open.Id} works on {name.Table}: wait until it ends, or cancel it", "table");
-
-    // The values are those of the table, its database, and the other keys.
-    private async Task<(TableRecord? Table, ImmutableArray<FoundValue> Found, GeoError? Error)> ReadAsync(
-        RequestState scope, TableRef name, params Key[] others)
-    {
-        if (UnfinishedTables.Check(name) is { } unfinished)
-        {
-            return (null, [], unfinished);
-        }
-
-        var (found, error) = await catalog.ReadAsync(
-            scope, [SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database), .. others]);
-        return found is null ? (null, [], error)
-            : found.Values[0].Value is { } bytes ? (SystemRecords.DecodeTable(bytes, found.Values[0].Version), found.Values, null)
-            : (null, [], found.Values[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
-    }
 }

@@ -26,26 +26,15 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, IndexWork work, string id)
     {
-        if (UnfinishedTables.Check(name) is { } unfinished)
-        {
-            return (null, unfinished);
-        }
-
-        var key = SystemKeys.Table(name.Database, name.Table);
-        var (found, error) = await catalog.ReadAsync(scope, key, SystemKeys.Database(name.Database), SystemKeys.NextId);
+        var (table, found, error) = await catalog.ReadTableAsync(scope, name, SystemKeys.NextId);
 
         // The view of the operations shows below whether a job works on the index already. So it must be as new as this read.
-        if (found is null || await core.RefreshSystemAsync(scope) is { } late && (error = late) is not null)
+        var late = found.IsEmpty ? null : await core.RefreshSystemAsync(scope);
+        if (late is not null || table is null)
         {
-            return (null, error);
+            return (null, late ?? error);
         }
 
-        if (found.Values[0].Value is not { } bytes)
-        {
-            return (null, found.Values[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
-        }
-
-        var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version);
         var index = table.Info.Spec.Indexes.IndexOf(table.Info.Spec.Indexes.FirstOrDefault(one => one.Name == work.Name)!);
         if ((IndexRules.Check(table.Info, work, index) ?? OperationRecords.TooMany(core)) is { } refused)
         {
@@ -61,7 +50,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
                 new([OperationRecords.Write(running.Index!.IsWanted ? IndexJobState.SetWanted(running, isWanted: false) : running)]), null);
         }
 
-        var nextId = CatalogChanges.NextId(found.Values[2]);
+        var nextId = CatalogChanges.NextId(found[2]);
         var writes = ImmutableArray.CreateBuilder<KeyWrite>();
         writes.Add(OperationRecords.Begin(new(id, name.Database, name.Table, OperationState.Running, core.Host.Clock, null)
         {
@@ -70,7 +59,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
         if (work is IndexWork.Add add)
         {
             writes.Add(Write(table, IndexSteps.Added(table.Info, add.Index, nextId)));
-            writes.Add(CatalogChanges.Counter(found.Values[2], nextId + 1));
+            writes.Add(CatalogChanges.Counter(found[2], nextId + 1));
         }
         else if (work is IndexWork.Drop)
         {

@@ -181,31 +181,20 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
             return (null, early);
         }
 
-        var (found, error) = await catalog.ReadAsync(
-            scope, SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database), SystemKeys.NextId);
-        if (found is null)
+        var (table, found, error) = await catalog.ReadTableAsync(scope, name, SystemKeys.NextId);
+        if (table is null)
         {
             return (null, error);
         }
 
-        if (found.Values[1].Value is not { } owner)
-        {
-            return (null, CatalogReader.NoDatabase(name.Database));
-        }
-
-        if (found.Values[0].Value is not { } bytes)
-        {
-            return (null, CatalogReader.NoTable(name));
-        }
-
-        var table = SystemRecords.DecodeTable(bytes, found.Values[0].Version);
-        var database = SystemRecords.DecodeDatabase(owner, found.Values[1].Version).Spec;
+        // A database is dropped only when it has no tables.
+        var database = SystemRecords.DecodeDatabase(found[1].Value, found[1].Version).Spec;
         if (reverted is not null && !TableLocalityChanges.IsApplied(table.Info, reverted))
         {
             return (null, ChangedSince);
         }
 
-        var plan = new Plan(found.Values[2]);
+        var plan = new Plan(found[2]);
         if (TableLocalityChanges.Check(table.Info, move, database, ref plan.NextId, out var moved) is { } refused)
         {
             return (null, refused);
@@ -220,7 +209,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
         plan.Writes.Add(operation(table.Info.Spec));
         if (!PlantedBug.Is(BugMovesAlone))
         {
-            plan.Writes.Add(CatalogChanges.Touch(SystemKeys.Database(name.Database), found.Values[1]));
+            plan.Writes.Add(CatalogChanges.Touch(SystemKeys.Database(name.Database), found[1]));
         }
 
         return await AddAsync(scope, plan, table, moved, database) is { } unplaced ? (null, unplaced) : (plan.Finish(), null);

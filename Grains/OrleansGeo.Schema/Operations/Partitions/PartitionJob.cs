@@ -138,12 +138,7 @@ internal sealed class PartitionJob(
         if (await catalog.ReadAsync(scope, key) is { Found.Values: [{ Value: { } owner } found] }
             && nextRecord(SystemRecords.DecodeDatabase(owner, found.Version).Spec) is { } next)
         {
-            var end = await commit.WriteOnceAsync(
-                scope,
-                new(
-                    WriteKind.Put, SystemKeys.Table(next.Database, next.Spec.Name), SystemRecords.Encode(next),
-                    Precondition.VersionIs(table.Version)),
-                CatalogChanges.Touch(key, found));
+            var end = await commit.WriteOnceAsync(scope, IndexRequests.Write(table, next), CatalogChanges.Touch(key, found));
             if (end.Outcome is RangeOutcome.Written written)
             {
                 await commit.AwaitEverywhereAsync(scope, written.Index);
