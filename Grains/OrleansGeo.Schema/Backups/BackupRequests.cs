@@ -43,13 +43,8 @@ internal sealed class BackupRequests(GatewayServices core, OperationBegins begin
         return (job is null ? null : new(spec.Source.Database, job), error);
     };
 
-    private Task<CatalogEnd> BeginAsync(RequestState scope, string database, ImmutableArray<byte> content, OperationPlanner plan)
-    {
-        var key = scope.Options.IdempotencyKey;
-        var id = OperationRecords.NewId(core, database, key);
-        var body = RequestIds.Hash(Convert.ToHexStringLower(content.AsSpan()));
-        return commit.RunAsync(scope, new(database, SystemKeys.Operation(id), key, body), () => begins.PlanAsync(scope, id, plan));
-    }
+    private Task<CatalogEnd> BeginAsync(RequestState scope, string database, ImmutableArray<byte> content, OperationPlanner plan) =>
+        commit.BeginOperationAsync(scope, database, Convert.ToHexStringLower(content.AsSpan()), id => begins.PlanAsync(scope, id, plan));
 
     private async Task<(PlannedOperation? Planned, GeoError? Error)> PlanDeleteAsync(RequestState scope, BackupRef backup)
     {

@@ -14,7 +14,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     private readonly PlacementPlanner _planner = new(core);
     private readonly RangeIdPool _rangeIds = new(core.Host.Time);
 
-    public async Task<GeoResult<DatabaseInfo>> CreateDatabaseAsync(RequestState scope, DatabaseSpec spec, string? idempotencyKey)
+    public async Task<GeoResult<DatabaseInfo>> CreateDatabaseAsync(RequestState scope, DatabaseSpec spec)
     {
         var refusal = CatalogRules.Check(spec, Regions()) ?? PlacementRules.CheckWitness(null, spec)
             ?? (await _planner.PlaceNewAsync(scope, RangeNeeds.Of(spec, spec.PrimaryRegion, spec.Survive), "survive")).Error;
@@ -24,8 +24,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         }
 
         var anchor = SystemKeys.Database(spec.Name);
-        var body = SystemRecords.Encode(0, spec);
-        var end = await commit.RunAsync(scope, new(spec.Name, anchor, idempotencyKey, Hash('D', body)), [anchor, SystemKeys.NextId], found =>
+        var body = Hash('D', SystemRecords.Encode(0, spec));
+        var end = await commit.RunAsync(scope, new(spec.Name, anchor, scope.IdempotencyKey, body), [anchor, SystemKeys.NextId], found =>
         {
             if (found[0].Value is not null)
             {
@@ -44,11 +44,11 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             : scope.Ok(Info(SystemRecords.DecodeDatabase(end.Record, end.Version)));
     }
 
-    public async Task<GeoResult<DatabaseInfo>> DropDatabaseAsync(RequestState scope, string name, string? idempotencyKey)
+    public async Task<GeoResult<DatabaseInfo>> DropDatabaseAsync(RequestState scope, string name)
     {
         var anchor = SystemKeys.Database(name);
         var body = RequestIds.Hash("drop database " + name);
-        var end = await commit.RunAsync(scope, new(name, anchor, idempotencyKey, body), [anchor], async found =>
+        var end = await commit.RunAsync(scope, new(name, anchor, scope.IdempotencyKey, body), [anchor], async found =>
         {
             if (found[0].Value is null)
             {
@@ -71,13 +71,13 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             : scope.Ok(Info(SystemRecords.DecodeDatabase(end.Record, end.Version)));
     }
 
-    public async Task<GeoResult<TableInfo>> CreateTableAsync(RequestState scope, string database, TableSpec spec, string? idempotencyKey)
+    public async Task<GeoResult<TableInfo>> CreateTableAsync(RequestState scope, string database, TableSpec spec)
     {
         var anchor = SystemKeys.Table(database, spec.Name);
         var body = RequestIds.Hash($"create table {database} {Describe(spec)}");
         Key[] keys = [anchor, SystemKeys.Database(database), SystemKeys.NextId, SystemKeys.FormerTableName(database, spec.Name)];
         var end = await commit.RunAsync(
-            scope, new(database, anchor, idempotencyKey, body), keys, found => PlanTableAsync(scope, database, spec, found));
+            scope, new(database, anchor, scope.IdempotencyKey, body), keys, found => PlanTableAsync(scope, database, spec, found));
         if (end.Error is { } failed)
         {
             return scope.Fail<TableInfo>(failed);
@@ -99,12 +99,12 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     private bool MayHaveLeaseholder(Key prefix) =>
         core.Router.Find(core.View, prefix) is not { } range || core.Availability.LossOf(range.Configuration) == RangeLoss.None;
 
-    public async Task<GeoResult<TableInfo>> ChangeTableAsync(RequestState scope, TableRef name, TableChange change, string? idempotencyKey)
+    public async Task<GeoResult<TableInfo>> ChangeTableAsync(RequestState scope, TableRef name, TableChange change)
     {
         var anchor = SystemKeys.Table(name.Database, name.Table);
         var added = change.AddColumns.IsDefault ? [] : change.AddColumns;
         var body = RequestIds.Hash($"change table {name.Database} {name.Table} {string.Join(';', added.Select(Describe))}");
-        var end = await commit.RunAsync(scope, new(name.Database, anchor, idempotencyKey, body), [anchor], found =>
+        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor], found =>
         {
             if (found[0].Value is not { } bytes)
             {
@@ -120,11 +120,11 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     }
 
     /// <summary>Drops a table. Unless it is purged, it is kept for a time in which it can be read and brought back.</summary>
-    public async Task<GeoResult<TableInfo>> DropTableAsync(RequestState scope, TableRef name, string? idempotencyKey, bool purge = false)
+    public async Task<GeoResult<TableInfo>> DropTableAsync(RequestState scope, TableRef name, bool purge = false)
     {
         var (anchor, owner) = (SystemKeys.Table(name.Database, name.Table), SystemKeys.Database(name.Database));
         var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {name.Database} {name.Table}");
-        var end = await commit.RunAsync(scope, new(name.Database, anchor, idempotencyKey, body), [anchor, owner], async found =>
+        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor, owner], async found =>
         {
             if (found[0].Value is not { } bytes)
             {

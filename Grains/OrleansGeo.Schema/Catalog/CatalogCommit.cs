@@ -81,6 +81,14 @@ internal sealed class CatalogCommit(GatewayServices core)
         Func<ImmutableArray<FoundValue>, (CatalogPlan? Plan, GeoError? Error)> decide) =>
         RunAsync(scope, request, keys, found => Task.FromResult(decide(found)));
 
+    /// <summary>Executes a client's request that begins an operation. Each decision gets its id, and the result is its record.</summary>
+    public Task<CatalogEnd> BeginOperationAsync(
+        RequestState scope, string database, string content, Func<string, Task<(CatalogPlan? Plan, GeoError? Error)>> decide)
+    {
+        var id = OperationRecords.NewId(core, database, scope.IdempotencyKey);
+        return RunAsync(scope, new(database, SystemKeys.Operation(id), scope.IdempotencyKey, RequestIds.Hash(content)), () => decide(id));
+    }
+
     /// <summary>Executes writes that were decided already, all or none. The records show whether they were executed.</summary>
     public Task<CallEnd> WriteOnceAsync(RequestState scope, params ImmutableArray<KeyWrite> writes) =>
         WriteAsync(scope, new(string.Empty, writes[0].Key, null, RequestIds.Hash("write once")), 0, writes);

@@ -53,25 +53,25 @@ internal sealed class CatalogServices
         var dropped = new DroppedTableRequests(_core, Reader, Commit, Fences, Placement);
         var expiry = new ExpiryChanges(_core, Reader, Commit, Fences);
         handlers.Add("create-database", (RequestState scope, CreateDatabase request) =>
-            Changes.CreateDatabaseAsync(scope, request.Spec, scope.IdempotencyKey));
+            Changes.CreateDatabaseAsync(scope, request.Spec));
         handlers.Add("drop-database", (RequestState scope, DropDatabase request) =>
-            Changes.DropDatabaseAsync(scope, request.Database, scope.IdempotencyKey));
+            Changes.DropDatabaseAsync(scope, request.Database));
         handlers.Add("create-table", (RequestState scope, CreateTable request) =>
-            Changes.CreateTableAsync(scope, request.Database, request.Spec, scope.IdempotencyKey));
+            Changes.CreateTableAsync(scope, request.Database, request.Spec));
         handlers.Add("change-table", (RequestState scope, ChangeTable request) =>
-            Changes.ChangeTableAsync(scope, request.Table, request.Change, scope.IdempotencyKey));
+            Changes.ChangeTableAsync(scope, request.Table, request.Change));
         handlers.Add("alter-table", (RequestState scope, AlterTable request) =>
-            Alterations.AlterAsync(scope, request.Table, request.Alteration, scope.IdempotencyKey));
+            Alterations.AlterAsync(scope, request.Table, request.Alteration));
         handlers.Add("set-expiry", (RequestState scope, SetExpiry request) =>
-            expiry.SetAsync(scope, request.Table, request.Expiry, scope.IdempotencyKey));
+            expiry.SetAsync(scope, request.Table, request.Expiry));
         handlers.Add("drop-table", (RequestState scope, DropTable request) =>
-            Changes.DropTableAsync(scope, request.Table, scope.IdempotencyKey));
+            Changes.DropTableAsync(scope, request.Table));
         handlers.Add("list-dropped-tables", (RequestState scope, ListDroppedTables request) => dropped.ListAsync(scope, request.Database));
         handlers.Add("undrop-table", (RequestState scope, UndropTable request) =>
-            dropped.UndropAsync(scope, request.Table, request.Name, scope.IdempotencyKey));
+            dropped.UndropAsync(scope, request.Table, request.Name));
         handlers.Add("purge-table", (RequestState scope, PurgeTable request) => DroppedTables.IdIn(request.Table.Table) is { } id
-            ? dropped.PurgeAsync(scope, request.Table, id, scope.IdempotencyKey)
-            : Changes.DropTableAsync(scope, request.Table, scope.IdempotencyKey, purge: true));
+            ? dropped.PurgeAsync(scope, request.Table, id)
+            : Changes.DropTableAsync(scope, request.Table, purge: true));
     }
 
     private async Task<GeoResult<TableInfo>> GetTableAsync(RequestState scope, TableRef table, ReadBound bound) =>

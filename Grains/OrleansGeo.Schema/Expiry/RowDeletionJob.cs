@@ -22,13 +22,9 @@ internal sealed class RowDeletionJob(
     public string Kind => "delete-rows";
 
     /// <summary>Begins an operation. The result is its record.</summary>
-    public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef name, RowSelection rows, string? idempotencyKey)
-    {
-        var id = OperationRecords.NewId(core, name.Database, idempotencyKey);
-        var body = RequestIds.Hash($"delete rows of {name.Database} {name.Table} {RequestIds.Hex(rows, StoreCodec.Write)}");
-        return commit.RunAsync(
-            scope, new(name.Database, SystemKeys.Operation(id), idempotencyKey, body), () => PlanAsync(scope, name, rows, id));
-    }
+    public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef name, RowSelection rows) => commit.BeginOperationAsync(
+        scope, name.Database, $"delete rows of {name.Database} {name.Table} {RequestIds.Hex(rows, StoreCodec.Write)}",
+        id => PlanAsync(scope, name, rows, id));
 
     public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
     {

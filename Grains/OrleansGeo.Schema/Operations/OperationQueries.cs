@@ -29,11 +29,11 @@ internal sealed class OperationQueries(GatewayServices core, CatalogCommit commi
             : scope.Ok(progress.Describe(OperationRecord.Decode(end.Record, end.Version)));
     }
 
-    public Task<GeoResult<OperationInfo>> SteerAsync(RequestState scope, string id, OperationCommand command, string? idempotencyKey)
+    public Task<GeoResult<OperationInfo>> SteerAsync(RequestState scope, string id, OperationCommand command)
     {
         var anchor = SystemKeys.Operation(id);
         var body = RequestIds.Hash($"{command} operation {id}");
-        return AnswerAsync(scope, commit.RunAsync(scope, new(string.Empty, anchor, idempotencyKey, body), [anchor], async found =>
+        return AnswerAsync(scope, commit.RunAsync(scope, new(string.Empty, anchor, scope.IdempotencyKey, body), [anchor], async found =>
         {
             if (found[0].Value is not { } bytes)
             {

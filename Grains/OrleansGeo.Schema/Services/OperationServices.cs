@@ -41,19 +41,19 @@ internal sealed class OperationServices
 
         var (indexes, leftBehind) = (new IndexRequests(core, reader, commit), new LeftBehindQuery(core, _operations));
         handlers.Add("change-database", (RequestState scope, ChangeDatabase request) => MoveAsync(
-            scope, request.Database, catalog.Placement.ChangeDatabaseAsync(scope, request.Database, request.Change, scope.IdempotencyKey)));
+            scope, request.Database, catalog.Placement.ChangeDatabaseAsync(scope, request.Database, request.Change)));
         handlers.Add("move-table", (RequestState scope, MoveTable request) => MoveAsync(
-            scope, request.Table.Database, catalog.Placement.MoveTableAsync(scope, request.Table, request.Move, scope.IdempotencyKey)));
+            scope, request.Table.Database, catalog.Placement.MoveTableAsync(scope, request.Table, request.Move)));
         handlers.Add("work-on-index", (RequestState scope, WorkOnIndex request) =>
-            _operations.AnswerAsync(scope, indexes.BeginAsync(scope, request.Table, request.Work, scope.IdempotencyKey)));
+            _operations.AnswerAsync(scope, indexes.BeginAsync(scope, request.Table, request.Work)));
         handlers.Add("forbid-null", (RequestState scope, ForbidNull request) => _operations.AnswerAsync(
-            scope, catalog.Alterations.ForbidNullAsync(scope, request.Table, request.Column, scope.IdempotencyKey)));
+            scope, catalog.Alterations.ForbidNullAsync(scope, request.Table, request.Column)));
         handlers.Add("delete-rows", (RequestState scope, DeleteRows request) =>
-            _operations.AnswerAsync(scope, deletion.BeginAsync(scope, request.Table, request.Rows, scope.IdempotencyKey)));
+            _operations.AnswerAsync(scope, deletion.BeginAsync(scope, request.Table, request.Rows)));
         handlers.AddLocal("list-operations", (ListOperations _) => _operations.List());
         handlers.Add("get-operation", (RequestState scope, GetOperation request) => _operations.GetAsync(scope, request.Id));
         handlers.Add("steer-operation", (RequestState scope, SteerOperation request) =>
-            _operations.SteerAsync(scope, request.Id, request.Command, scope.IdempotencyKey));
+            _operations.SteerAsync(scope, request.Id, request.Command));
         handlers.Add("left-behind", (RequestState scope, ListLeftBehind request) =>
             leftBehind.ListAsync(scope, request.Id, request.Page, request.RowsMax));
     }

@@ -17,7 +17,7 @@ internal sealed class DroppedTableRequests(
         ]));
     }
 
-    public async Task<GeoResult<TableInfo>> UndropAsync(RequestState scope, TableRef dropped, string? name, string? idempotencyKey)
+    public async Task<GeoResult<TableInfo>> UndropAsync(RequestState scope, TableRef dropped, string? name)
     {
         var target = dropped with { Table = name ?? DroppedTables.PlainName(dropped.Table) };
         if (CatalogRules.CheckName(target.Table, "name", upperCase: false) is { } badName)
@@ -26,16 +26,16 @@ internal sealed class DroppedTableRequests(
         }
 
         var body = RequestIds.Hash($"undrop table {dropped.Database} {dropped.Table} {target.Table}");
-        var request = new CatalogRequest(target.Database, SystemKeys.Table(target.Database, target.Table), idempotencyKey, body);
+        var request = new CatalogRequest(target.Database, SystemKeys.Table(target.Database, target.Table), scope.IdempotencyKey, body);
         var end = await commit.RunAsync(scope, request, () => PlanUndropAsync(scope, dropped, target));
         return await fences.AnswerNamedAsync(scope, await fences.AnswerAsync(scope, end));
     }
 
     /// <summary>Begins the removal of a dropped table, whose name has its id.</summary>
-    public async Task<GeoResult<TableInfo>> PurgeAsync(RequestState scope, TableRef dropped, long id, string? idempotencyKey)
+    public async Task<GeoResult<TableInfo>> PurgeAsync(RequestState scope, TableRef dropped, long id)
     {
         var body = RequestIds.Hash($"purge table {dropped.Database} {dropped.Table}");
-        var end = await commit.RunAsync(scope, new(dropped.Database, SystemKeys.Dropped(id), idempotencyKey, body), async () =>
+        var end = await commit.RunAsync(scope, new(dropped.Database, SystemKeys.Dropped(id), scope.IdempotencyKey, body), async () =>
             await core.RefreshSystemAsync(scope) is { } late ? (null, late)
             : DroppedTables.Find(core.View, dropped) is { } table ? (new(Purge(table)), null)
             : (null, NotKept(dropped)));

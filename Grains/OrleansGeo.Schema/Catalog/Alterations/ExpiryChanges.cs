@@ -43,12 +43,12 @@ internal sealed class ExpiryChanges(GatewayServices core, CatalogReader catalog,
     /// <summary>Returns a rule as text for the hash of a request; empty for none.</summary>
     public static string Describe(TableExpiry? expiry) => expiry is null ? string.Empty : $" expiry {expiry.Column} {expiry.After.Ticks}";
 
-    public async Task<GeoResult<ExpiryInfo>> SetAsync(RequestState scope, TableRef name, TableExpiry? expiry, string? idempotencyKey)
+    public async Task<GeoResult<ExpiryInfo>> SetAsync(RequestState scope, TableRef name, TableExpiry? expiry)
     {
         var anchor = SystemKeys.Table(name.Database, name.Table);
         var body = RequestIds.Hash($"set expiry {name.Database} {name.Table}{Describe(expiry)}");
         var end = await commit.RunAsync(
-            scope, new(name.Database, anchor, idempotencyKey, body, Everywhere: false), () => PlanAsync(scope, name, expiry));
+            scope, new(name.Database, anchor, scope.IdempotencyKey, body, Everywhere: false), () => PlanAsync(scope, name, expiry));
         if (end.Error is { } failed)
         {
             return scope.Fail<ExpiryInfo>(failed);

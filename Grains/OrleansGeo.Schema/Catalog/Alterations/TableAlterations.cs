@@ -8,8 +8,7 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal sealed class TableAlterations(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
 {
-    public async Task<GeoResult<TableInfo>> AlterAsync(
-        RequestState scope, TableRef name, TableAlteration alteration, string? idempotencyKey)
+    public async Task<GeoResult<TableInfo>> AlterAsync(RequestState scope, TableRef name, TableAlteration alteration)
     {
         var newName = (alteration as TableAlteration.Rename)?.Name ?? name.Table;
         if (alteration is TableAlteration.Rename && CatalogRules.CheckName(newName, "name", upperCase: false) is { } badName)
@@ -18,18 +17,16 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         }
 
         var body = RequestIds.Hash($"alter table {name.Database} {name.Table} {RequestIds.Hex(alteration, StoreCodec.Write)}");
-        var end = await commit.RunAsync(scope, new(name.Database, SystemKeys.Table(name.Database, newName), idempotencyKey, body), () =>
+        var anchor = SystemKeys.Table(name.Database, newName);
+        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), () =>
             alteration is TableAlteration.Rename ? PlanRenameAsync(scope, name, newName) : PlanAsync(scope, name, alteration));
         var answer = await fences.AnswerAsync(scope, end);
         return alteration is TableAlteration.Rename ? await fences.AnswerNamedAsync(scope, answer) : answer;
     }
 
     /// <summary>Begins to make a column not nullable; <c>NullCheckJob</c> does the rest. The result is the operation.</summary>
-    public Task<CatalogEnd> ForbidNullAsync(RequestState scope, TableRef name, string column, string? idempotencyKey)
-    {
-        var id = OperationRecords.NewId(core, name.Database, idempotencyKey);
-        var body = RequestIds.Hash($"forbid null {name.Database} {name.Table} {column}");
-        return commit.RunAsync(scope, new(name.Database, SystemKeys.Operation(id), idempotencyKey, body), async () =>
+    public Task<CatalogEnd> ForbidNullAsync(RequestState scope, TableRef name, string column) =>
+        commit.BeginOperationAsync(scope, name.Database, $"forbid null {name.Database} {name.Table} {column}", async id =>
         {
             var (table, _, error) = await catalog.ReadTableAsync(scope, name);
             if ((error ?? ColumnRules.CheckExists(table!.Info, column) ?? OperationRecords.TooMany(core)) is { } refused)
@@ -46,7 +43,6 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
                 ? [OperationRecords.Begin(operation), IndexRequests.Write(table, ColumnChanges.BeginNullCheck(table.Info, position, id))]
                 : [OperationRecords.Begin(operation with { State = OperationState.Done, Ended = now })]), null);
         });
-    }
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, TableAlteration alteration)
     {

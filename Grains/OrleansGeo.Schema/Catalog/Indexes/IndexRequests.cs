@@ -10,13 +10,9 @@ namespace OrleansGeo.Schema;
 internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog, CatalogCommit commit)
 {
     /// <summary>Begins work on an index. The result is the record of its operation.</summary>
-    public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef table, IndexWork work, string? idempotencyKey)
-    {
-        var id = OperationRecords.NewId(core, table.Database, idempotencyKey);
-        var body = RequestIds.Hash($"index of {table.Database} {table.Table} {RequestIds.Hex(work, StoreCodec.Write)}");
-        return commit.RunAsync(
-            scope, new(table.Database, SystemKeys.Operation(id), idempotencyKey, body), () => PlanAsync(scope, table, work, id));
-    }
+    public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef table, IndexWork work) => commit.BeginOperationAsync(
+        scope, table.Database, $"index of {table.Database} {table.Table} {RequestIds.Hex(work, StoreCodec.Write)}",
+        id => PlanAsync(scope, table, work, id));
 
     /// <summary>Returns the writes that cancel an operation.</summary>
     public static CatalogPlan PlanUndo(OperationRecord operation, HlcTimestamp now) => new([OperationRecords.Write(

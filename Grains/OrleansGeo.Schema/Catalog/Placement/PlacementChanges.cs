@@ -16,29 +16,23 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
     private readonly PlacementPlanner _planner = new(core);
     private readonly GatheringChecks _gathering = new(core);
 
-    public Task<CatalogEnd> ChangeDatabaseAsync(RequestState scope, string database, DatabaseChange change, string? idempotencyKey)
-    {
-        var id = OperationRecords.NewId(core, database, idempotencyKey);
-        return commit.RunAsync(scope, new(database, SystemKeys.Operation(id), idempotencyKey, Hash(database, change)), () =>
+    public Task<CatalogEnd> ChangeDatabaseAsync(RequestState scope, string database, DatabaseChange change) =>
+        commit.BeginOperationAsync(scope, database, Describe(database, change), id =>
             PlanAsync(scope, database, change, before => OperationRecords.Begin(
                 new(id, database, null, OperationState.Running, core.Host.Clock, null)
                 {
                     Change = change,
                     Undo = DatabaseChanges.Undo(before, change),
                 })));
-    }
 
-    public Task<CatalogEnd> MoveTableAsync(RequestState scope, TableRef table, TableMove move, string? idempotencyKey)
-    {
-        var id = OperationRecords.NewId(core, table.Database, idempotencyKey);
-        return commit.RunAsync(scope, new(table.Database, SystemKeys.Operation(id), idempotencyKey, Hash(table, move)), () =>
+    public Task<CatalogEnd> MoveTableAsync(RequestState scope, TableRef table, TableMove move) =>
+        commit.BeginOperationAsync(scope, table.Database, Describe(table, move), id =>
             PlanAsync(scope, table, move, before => OperationRecords.Begin(
                 new(id, table.Database, table.Table, OperationState.Running, core.Host.Clock, null)
                 {
                     Move = move,
                     UndoMove = TableLocalityChanges.Undo(before, move),
                 })));
-    }
 
     /// <summary>Returns the writes that revert an operation. Refused if the same settings were changed again since.</summary>
     public Task<(CatalogPlan? Plan, GeoError? Error)> PlanUndoAsync(RequestState scope, OperationRecord operation)
@@ -305,11 +299,11 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
         "the same settings were changed again since, and cancelling would revert that too: make a new change instead",
         "operation");
 
-    private static ImmutableArray<byte> Hash(string database, DatabaseChange change) =>
-        RequestIds.Hash($"change database {database} {RequestIds.Hex(change, StoreCodec.Write)}");
+    private static string Describe(string database, DatabaseChange change) =>
+        $"change database {database} {RequestIds.Hex(change, StoreCodec.Write)}";
 
-    private static ImmutableArray<byte> Hash(TableRef table, TableMove move) =>
-        RequestIds.Hash($"move table {table.Database} {table.Table} {RequestIds.Hex(move, StoreCodec.Write)}");
+    private static string Describe(TableRef table, TableMove move) =>
+        $"move table {table.Database} {table.Table} {RequestIds.Hex(move, StoreCodec.Write)}";
 
     private sealed class Plan(FoundValue counter)
     {
