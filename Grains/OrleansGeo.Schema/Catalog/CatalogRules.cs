@@ -229,24 +229,14 @@ internal static class CatalogRules
     }
 
     /// <summary>Returns null when a name is valid.</summary>
-    public static GeoError? CheckName(string name, string field, bool upperCase)
-    {
-        var good = name is { Length: >= 1 and <= GeoLimits.NameCharsMax } && IsLetter(name[0], upperCase);
-        for (var i = 1; good && i < name.Length; i++)
-        {
-            good = IsLetter(name[i], upperCase) || name[i] is (>= '0' and <= '9') or '-' or '_';
-        }
-
-        return good ? null : new(
+    public static GeoError? CheckName(string name, string field, bool upperCase) =>
+        name is not null && ObjectNames.IsValid(name, upperCase) ? null : new(
             GeoErrorKind.Unprocessable,
             "bad-name",
             $"a name must have 1 to {GeoLimits.NameCharsMax} {(upperCase ? "letters" : "lower-case letters")}, "
             + "digits, '-' and '_', and begin with a letter: "
             + (name is null ? "it is missing" : DatumText.Quote(name)),
             field);
-    }
-
-    private static bool IsLetter(char c, bool upperCase) => c is >= 'a' and <= 'z' || (upperCase && c is >= 'A' and <= 'Z');
 
     private static GeoError? CheckRegion(string region, string field, IReadOnlySet<string> known) => known.Contains(region)
         ? null
