@@ -20,24 +20,36 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
     private readonly RowRemoval _removal = new(core, reads, resolver);
 
     /// <summary>Fills a part of an index. Returns null when that is not possible now.</summary>
-    public async Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job)
+    public Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job) => ScanAsync(
+        scope, IndexSpans.Rows(table, job.Next), job,
+        (job, page) => WriteEntriesAsync(scope, table, index, job, [.. page.Rows], page.ReadAt));
+
+    /// <summary>Removes some entries of an index that no request maintains any more. Returns null when that is not possible now.</summary>
+    public Task<IndexJobStep?> ClearAsync(RequestState scope, TableInfo table, IndexJobState job) => ScanAsync(
+        scope, IndexSpans.Entries(table, job.IndexId, job.Next), job,
+        async (job, page) => page.Rows.IsEmpty || await TryRemoveAsync(scope, page.Rows) ? job : null);
+
+    // Works on one page after the other, for the time of a step. The work returns the job after it; null when it is not possible now.
+    private async Task<IndexJobStep?> ScanAsync(
+        RequestState scope, IEnumerable<KeySpan> spans, IndexJobState job,
+        Func<IndexJobState, RangeOutcome.Scanned, Task<IndexJobState?>> work)
     {
         var throttle = new JobThrottle(core);
-        foreach (var span in IndexSpans.Rows(table, job.Next))
+        foreach (var span in spans)
         {
             KeySpan? rest = span;
             while (rest is { IsEmpty: false } todo)
             {
                 var end = await core.AskAsync(scope, todo.Start, new RangeOperation.Scan(todo, null, false, RowsPerStep, BytesPerStep));
-                if (end.Outcome is not RangeOutcome.Scanned scanned
-                    || await WriteEntriesAsync(scope, table, index, job, [.. scanned.Rows], scanned.ReadAt) is not { } advanced)
+                if (end.Outcome is not RangeOutcome.Scanned scanned || await work(job, scanned) is not { } advanced)
                 {
                     return null;
                 }
 
+                // A failure ends the filling of an index. The job keeps it while the index is cleared.
                 rest = scanned.Resume;
                 job = advanced with { Examined = job.Examined + scanned.Rows.Length, Next = rest?.Start ?? span.End };
-                if (job.Failure is not null || throttle.IsOver)
+                if (job is { IsWanted: true, Failure: not null } || throttle.IsOver)
                 {
                     return new(job, false);
                 }
@@ -49,45 +61,13 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
         return new(job, true);
     }
 
-    /// <summary>Removes some entries of an index that no request maintains any more. Returns null when that is not possible now.</summary>
-    public async Task<IndexJobStep?> ClearAsync(RequestState scope, TableInfo table, IndexJobState job)
+    // The entries of one answer are in one range. If it has split since, the write fails and the next run reads them again.
+    private async Task<bool> TryRemoveAsync(RequestState scope, ImmutableArray<FoundValue> entries)
     {
-        var throttle = new JobThrottle(core);
-        foreach (var span in IndexSpans.Entries(table, job.IndexId, job.Next))
-        {
-            KeySpan? rest = span;
-            while (rest is { IsEmpty: false } todo)
-            {
-                var end = await core.AskAsync(scope, todo.Start, new RangeOperation.Scan(todo, null, false, RowsPerStep, BytesPerStep));
-                if (end.Outcome is not RangeOutcome.Scanned scanned)
-                {
-                    return null;
-                }
-
-                // The entries of one answer are in one range. If it has split since, the write fails and the next run reads them again.
-                if (!scanned.Rows.IsEmpty)
-                {
-                    var name = RowWrites.Unnamed(core);
-                    var gone = scanned.Rows.Select(static entry => KeyWrite.Nothing(entry.Key)).ToImmutableArray();
-                    var write = new RangeOperation.Write(gone, name.Id, name.BodyHash, name.RetainMs, false);
-                    if ((await core.AskAsync(scope, gone[0].Key, write)).Outcome is not RangeOutcome.Written)
-                    {
-                        return null;
-                    }
-                }
-
-                rest = scanned.Resume;
-                job = job with { Examined = job.Examined + scanned.Rows.Length, Next = rest?.Start ?? span.End };
-                if (throttle.IsOver)
-                {
-                    return new(job, false);
-                }
-
-                await throttle.RestAsync();
-            }
-        }
-
-        return new(job, true);
+        var name = RowWrites.Unnamed(core);
+        var gone = entries.Select(static entry => KeyWrite.Nothing(entry.Key)).ToImmutableArray();
+        var write = new RangeOperation.Write(gone, name.Id, name.BodyHash, name.RetainMs, false);
+        return (await core.AskAsync(scope, gone[0].Key, write)).Outcome is RangeOutcome.Written;
     }
 
     // Returns the job after all rows got their entries, or with the reason why one cannot have an entry; null when it was not possible now.
