@@ -132,7 +132,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             var parts = new RequestState[ranges.Count + 1];
             var calls = new Task<CallEnd>[parts.Length];
             parts[0] = scope.Fork();
-            calls[0] = isParted ? Task.FromResult(s_none) : parts[0].FinishAsync(AskRows(parts[0], page, span, null));
+            calls[0] = isParted ? Task.FromResult(s_none) : parts[0].FinishAsync(AskRows(parts[0], page, span));
             for (var i = 0; i < ranges.Count; i++)
             {
                 parts[i + 1] = scope.Fork();
@@ -159,9 +159,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             var at = isOneRange && !isParted ? first.ReadAt : Latest(ends);
             core.Host.TryObserve(at);
             var pin = new FixedReadTimestamp(at, false, "strong", 0, at.WallMillis, AtLeaseholder: true);
-            return first.ReadAt == at
-                ? await FillAsync(scope, page, span, pin, ReadBound.Strong, first)
-                : await FillAsync(scope, page, span, pin, ReadBound.Strong);
+            return await FillAsync(scope, page, span, pin, ReadBound.Strong, first.ReadAt == at ? first : null);
         }
 
         return scope.Fail<ScanPage>(GatewayServices.Deadline("the ranges of the scan kept changing until the deadline"));
@@ -250,9 +248,9 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             pin,
             new RangeOperation.Scan(span, pin.At, page.Descending, page.RowsWanted, page.BytesWanted));
 
-    private Task<CallEnd> AskRows(RequestState scope, ScanPageBuilder page, KeySpan span, HlcTimestamp? at)
+    private Task<CallEnd> AskRows(RequestState scope, ScanPageBuilder page, KeySpan span)
     {
-        var scan = new RangeOperation.Scan(span, at, page.Descending, page.RowsWanted, page.BytesWanted);
+        var scan = new RangeOperation.Scan(span, null, page.Descending, page.RowsWanted, page.BytesWanted);
         return page.Descending ? core.AskBeforeAsync(scope, span.End, scan) : core.AskAsync(scope, span.Start, scan);
     }
 
@@ -295,19 +293,10 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
         return failed;
     }
 
-    private static HlcTimestamp Latest(CallEnd[] ends)
+    private static HlcTimestamp Latest(CallEnd[] ends) => ends.Max(static end => end.Outcome switch
     {
-        var latest = HlcTimestamp.Zero;
-        foreach (var end in ends)
-        {
-            latest = HlcTimestamp.Later(latest, end.Outcome switch
-            {
-                RangeOutcome.Found found => found.ReadAt,
-                RangeOutcome.Scanned scanned => scanned.ReadAt,
-                _ => HlcTimestamp.Zero,
-            });
-        }
-
-        return latest;
-    }
+        RangeOutcome.Found found => found.ReadAt,
+        RangeOutcome.Scanned scanned => scanned.ReadAt,
+        _ => HlcTimestamp.Zero,
+    });
 }

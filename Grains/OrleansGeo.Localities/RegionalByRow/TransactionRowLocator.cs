@@ -22,7 +22,7 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
         foreach (var isNear in new[] { true, false })
         {
             var unknown = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>();
-            foreach (var row in rows.Where(row => !IsWritten(transaction, row) && row.FoundIn(found) is null))
+            foreach (var row in rows.Where(row => !row.Places.Any(transaction.Writes.ContainsKey) && row.FoundIn(found) is null))
             {
                 var known = row.Places.Where(
                     place => transaction.Rows.TryGetValue(place, out var read) && read.Version > HlcTimestamp.Zero);
@@ -98,18 +98,5 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
         }
 
         return null;
-    }
-
-    private static bool IsWritten(OpenTransaction transaction, RowLocations row)
-    {
-        foreach (var place in row.Places)
-        {
-            if (transaction.Writes.ContainsKey(place))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 }

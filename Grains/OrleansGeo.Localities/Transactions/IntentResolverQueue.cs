@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
@@ -58,14 +59,8 @@ internal sealed class IntentResolverQueue(RangeId range)
 
     private static T[] TakeFirst<T>(List<T> from, int max)
     {
-        var count = Math.Min(from.Count, max);
-        if (count == 0)
-        {
-            return [];
-        }
-
-        var taken = from.GetRange(0, count).ToArray();
-        from.RemoveRange(0, count);
+        var taken = CollectionsMarshal.AsSpan(from)[..Math.Min(from.Count, max)].ToArray();
+        from.RemoveRange(0, taken.Length);
         return taken;
     }
 }

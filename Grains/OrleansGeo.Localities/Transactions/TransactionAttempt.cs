@@ -125,11 +125,7 @@ internal sealed class TransactionAttempt(
             _created[part.Positions[i]] = written.Keys[i].Created;
         }
 
-        foreach (var found in written.Checked)
-        {
-            _found.Add(found);
-        }
-
+        _found.AddRange(written.Checked.AsSpan());
         if (written.Staged)
         {
             StagedAt = written.Timestamp;

@@ -25,22 +25,13 @@ internal sealed record MappedCondition(KeyCheck Check, TransactionCondition Cond
 internal static class TransactionMapper
 {
     /// <summary>The tables a transaction names, each once, in the order in which it first names them.</summary>
-    public static ImmutableArray<string> TableNames(TransactionRequest transaction)
-    {
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        var names = ImmutableArray.CreateBuilder<string>();
-        foreach (var name in transaction.Reads.Select(read => read.Table)
+    public static ImmutableArray<string> TableNames(TransactionRequest transaction) =>
+    [
+        .. transaction.Reads.Select(read => read.Table)
             .Concat(transaction.Conditions.Select(condition => condition.Table))
-            .Concat(transaction.Writes.Select(write => write.Table)))
-        {
-            if (seen.Add(name))
-            {
-                names.Add(name);
-            }
-        }
-
-        return names.DrainToImmutable();
-    }
+            .Concat(transaction.Writes.Select(write => write.Table))
+            .Distinct(),
+    ];
 
     /// <summary>Checks what can be checked before the tables are known. Returns null, or the error.</summary>
     public static GeoError? Check(TransactionRequest transaction)

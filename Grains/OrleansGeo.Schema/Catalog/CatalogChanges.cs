@@ -194,19 +194,9 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     }
 
     /// <summary>Returns the public description of a database.</summary>
-    public DatabaseInfo Info(DatabaseRecord database)
-    {
-        var tables = ImmutableArray.CreateBuilder<string>();
-        foreach (var ((owner, table), _) in core.View.Tables)
-        {
-            if (string.Equals(owner, database.Spec.Name, StringComparison.Ordinal))
-            {
-                tables.Add(table);
-            }
-        }
-
-        return new(database.Id, database.Spec, tables.ToImmutable());
-    }
+    public DatabaseInfo Info(DatabaseRecord database) => new(
+        database.Id, database.Spec,
+        [.. core.View.Tables.Keys.Where(name => name.Database == database.Spec.Name).Select(static name => name.Table)]);
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanTableAsync(
         RequestState scope, string database, TableSpec spec, ImmutableArray<FoundValue> found)

@@ -66,18 +66,7 @@ internal static class IndexSteps
     }
 
     /// <summary>Returns the position of an index in its table; -1 when the index is gone.</summary>
-    public static int PositionOf(TableInfo table, long id)
-    {
-        for (var i = 0; i < table.IndexStates.Length; i++)
-        {
-            if (table.IndexStates[i].Id == id)
-            {
-                return i;
-            }
-        }
-
-        return -1;
-    }
+    public static int PositionOf(TableInfo table, long id) => table.IndexStates.ToList().FindIndex(state => state.Id == id);
 
     /// <summary>Returns the next version of a table. Its ranges must reject all older versions before there can be another one.</summary>
     public static TableInfo Newer(TableInfo table) =>

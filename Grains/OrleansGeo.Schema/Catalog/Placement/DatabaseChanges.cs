@@ -73,21 +73,15 @@ internal static class DatabaseChanges
 
     private static string Describe(DatabaseChange.Set set)
     {
-        var parts = new List<string>();
-        Add("primary region", set.PrimaryRegion);
-        Add("survive", set.Survive is { } goal ? $"a {goal.ToString().ToLowerInvariant()}" : null);
-        Add("placement", set.Placement?.ToString().ToLowerInvariant());
-        Add("secondary region", set.SecondaryRegion is { } secondary ? secondary.Region ?? "none" : null);
-        Add("witness region", set.WitnessRegion is { } witness ? witness.Region ?? "none" : null);
-        return string.Join(", ", parts);
-
-        void Add(string name, string? value)
-        {
-            if (value is not null)
-            {
-                parts.Add($"{name}: {value}");
-            }
-        }
+        (string Name, string? Value)[] parts =
+        [
+            ("primary region", set.PrimaryRegion),
+            ("survive", set.Survive is { } goal ? $"a {goal.ToString().ToLowerInvariant()}" : null),
+            ("placement", set.Placement?.ToString().ToLowerInvariant()),
+            ("secondary region", set.SecondaryRegion is { } secondary ? secondary.Region ?? "none" : null),
+            ("witness region", set.WitnessRegion is { } witness ? witness.Region ?? "none" : null),
+        ];
+        return string.Join(", ", parts.Where(static part => part.Value is not null).Select(static part => $"{part.Name}: {part.Value}"));
     }
 
     private static SuperRegion? Named(DatabaseSpec spec, string name) => spec.SuperRegions.FirstOrDefault(group => group.Name == name);

@@ -62,29 +62,10 @@ internal static class PlacementRules
     /// <summary>Returns null when a database has enough regions for its survival goal and those of its tables.</summary>
     public static GeoError? CheckGoals(DatabaseSpec spec, IEnumerable<TableInfo> tables)
     {
-        if (CheckGoal(spec, spec.PrimaryRegion, spec.Survive, null) is { } refused)
-        {
-            return refused;
-        }
-
-        foreach (var group in spec.SuperRegions)
-        {
-            if (CheckGoal(spec, group.Regions[0], spec.Survive, null) is { } tooSmall)
-            {
-                return tooSmall;
-            }
-        }
-
-        foreach (var table in tables)
-        {
-            if (table.Partitions.Select(partition => CheckGoal(spec, partition.Region, table.EffectiveGoal, table))
-                .FirstOrDefault(error => error is not null) is { } unmet)
-            {
-                return unmet;
-            }
-        }
-
-        return null;
+        var homes = spec.SuperRegions.Select(static group => group.Regions[0]).Prepend(spec.PrimaryRegion);
+        var ofDatabase = homes.Select(home => CheckGoal(spec, home, spec.Survive, null));
+        var ofTables = tables.SelectMany(table => table.Partitions.Select(one => CheckGoal(spec, one.Region, table.EffectiveGoal, table)));
+        return ofDatabase.Concat(ofTables).FirstOrDefault(static error => error is not null);
     }
 
     /// <summary>
