@@ -31,18 +31,8 @@ internal sealed class DecommissionedNodeCleanup(Node node)
         }
     }
 
-    private bool HoldsReplicas(NodeId peer)
-    {
-        foreach (var (_, range) in node.System.RangesByStart)
-        {
-            if (range.Configuration.IsVoter(peer) || (range.Id != SystemKeys.RangeId && range.Configuration.IsMember(peer)))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    private bool HoldsReplicas(NodeId peer) => node.System.RangesByStart.Values.Any(range =>
+        range.Configuration.IsVoter(peer) || (range.Id != SystemKeys.RangeId && range.Configuration.IsMember(peer)));
 
     // Does nothing if the operator took the decommissioning back meanwhile. The highest node id would be lost with its node, so it is
     // stored: no id is given twice.

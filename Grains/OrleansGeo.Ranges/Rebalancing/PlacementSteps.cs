@@ -22,18 +22,8 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
     private ImmutableArray<NodeId> Unwanted => LastCheck?.Unwanted ?? [];
 
     /// <summary>True when a voter that stays could lead the range as soon as it has caught up.</summary>
-    public bool CanBeHandedOver()
-    {
-        foreach (var voter in replica.Descriptor?.Configuration.Voters ?? [])
-        {
-            if (voter != node.Id && CouldLead(replica.Descriptor!, voter))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    public bool CanBeHandedOver() =>
+        replica.Descriptor is { } range && range.Configuration.Voters.Any(voter => voter != node.Id && CouldLead(range, voter));
 
     /// <summary>
     /// Hands the lease to a better region than this node's, for example after that region has returned. It goes to the live voter in the

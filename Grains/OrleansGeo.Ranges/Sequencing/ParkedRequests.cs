@@ -59,14 +59,6 @@ internal sealed class ParkedRequests(IReplicaHost host, ILease lease, IRequestRu
     private bool AnyExpired()
     {
         var now = host.Clock.Mono();
-        foreach (var (caller, _) in _parked)
-        {
-            if (caller.Deadline < now)
-            {
-                return true;
-            }
-        }
-
-        return false;
+        return _parked.Exists(parked => parked.Caller.Deadline < now);
     }
 }

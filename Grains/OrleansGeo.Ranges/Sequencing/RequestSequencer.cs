@@ -231,21 +231,8 @@ internal sealed class RequestSequencer
     }
 
     // True if a request that began earlier waits for an intent of the transaction.
-    public bool IsWounded(TransactionTag held)
-    {
-        foreach (var key in _data.Intents.Of(held.Id))
-        {
-            foreach (var request in _locks.For(key))
-            {
-                if (request.BlockedOn is not null && WoundWait.Wounds(request, held))
-                {
-                    return true;
-                }
-            }
-        }
-
-        return false;
-    }
+    public bool IsWounded(TransactionTag held) =>
+        _data.Intents.Of(held.Id).SelectMany(_locks.For).Any(request => request.BlockedOn is not null && WoundWait.Wounds(request, held));
 
     /// <summary>Ends the requests that wait for a lock although their callers have given up.</summary>
     public void DropExpired()

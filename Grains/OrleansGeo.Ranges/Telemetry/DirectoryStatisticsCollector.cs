@@ -19,12 +19,7 @@ internal sealed class DirectoryStatisticsCollector(Node node, RangeAvailability 
         }
 
         var (without, unreachable) = (0, 0);
-        var goals = new SortedDictionary<SurvivalGoal, int>();
-        foreach (var goal in Enum.GetValues<SurvivalGoal>())
-        {
-            goals[goal] = 0;
-        }
-
+        var goals = new SortedDictionary<SurvivalGoal, int>(Enum.GetValues<SurvivalGoal>().ToDictionary(static goal => goal, _ => 0));
         var domains = Domains();
         foreach (var (group, count) in _counts)
         {
@@ -73,16 +68,8 @@ internal sealed class DirectoryStatisticsCollector(Node node, RangeAvailability 
         }
     }
 
-    private bool LosesQuorum(RangeId range, ImmutableArray<NodeId> voters, (string Region, string Zone) domain)
-    {
-        var left = 0;
-        foreach (var voter in voters)
-        {
-            left += node.IsFit(range, voter) && !IsIn(voter, domain) ? 1 : 0;
-        }
-
-        return left <= voters.Length / 2;
-    }
+    private bool LosesQuorum(RangeId range, ImmutableArray<NodeId> voters, (string Region, string Zone) domain) =>
+        voters.Count(voter => node.IsFit(range, voter) && !IsIn(voter, domain)) <= voters.Length / 2;
 
     private bool IsIn(NodeId voter, (string Region, string Zone) domain) =>
         node.System.Nodes.TryGetValue(voter, out var record)

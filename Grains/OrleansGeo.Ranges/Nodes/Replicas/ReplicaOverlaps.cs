@@ -9,24 +9,10 @@ internal sealed class ReplicaOverlaps(Node node)
     /// True if this node must not install a snapshot. Either another replica here holds some of its keys, and one of the two has not
     /// applied a split that the other has; or a merge or quorum recovery has replaced the range after the snapshot was requested.
     /// </summary>
-    public bool OverlapsOther(RangeReplica replica, RangeDescriptor arriving)
-    {
-        if (node.QuorumRecoveries.IsSuperseded(arriving) || node.SystemRange.IsMerged(arriving.Id))
-        {
-            return true;
-        }
-
-        foreach (var other in node.Replicas.Values)
-        {
-            if (other != replica && other.Descriptor is { } descriptor && descriptor.Span.Overlaps(arriving.Span)
-                && !node.QuorumRecoveries.MayOverwrite(other, arriving) && !IsMergedBefore(other, arriving))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    public bool OverlapsOther(RangeReplica replica, RangeDescriptor arriving) =>
+        node.QuorumRecoveries.IsSuperseded(arriving) || node.SystemRange.IsMerged(arriving.Id)
+        || node.Replicas.Values.Any(other => other != replica && other.Descriptor is { } held && held.Span.Overlaps(arriving.Span)
+            && !node.QuorumRecoveries.MayOverwrite(other, arriving) && !IsMergedBefore(other, arriving));
 
     /// <summary>True if a replica of another range on this node has some keys of a descriptor in a later generation.</summary>
     public bool HoldsNewerRange(RangeDescriptor range) => node.Replicas.Values.Any(other =>
@@ -44,17 +30,8 @@ internal sealed class ReplicaOverlaps(Node node)
     /// <summary>The descriptors that this node knows for a key, after that of the range that was asked.</summary>
     public RangeOutcome.Moved MovedFrom(RangeReplica asked, Key key)
     {
-        var known = ImmutableArray.CreateBuilder<RangeDescriptor>();
-        known.Add(asked.Descriptor!);
-        foreach (var replica in node.Replicas.Values)
-        {
-            if (replica.Descriptor is { } descriptor && descriptor.Span.Contains(key) && replica != asked)
-            {
-                known.Add(descriptor);
-            }
-        }
-
-        return new(known.ToImmutable());
+        var others = node.Replicas.Values.Where(other => other != asked && other.Descriptor?.Span.Contains(key) == true);
+        return new([asked.Descriptor!, .. others.Select(static other => other.Descriptor!)]);
     }
 
     public bool IsMergedBefore(RangeReplica other, RangeDescriptor newer) =>

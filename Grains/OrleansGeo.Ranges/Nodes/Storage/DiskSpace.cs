@@ -127,14 +127,6 @@ internal sealed class DiskSpace(Node node)
     private bool HasRoom(Configuration configuration) =>
         HasRoom(configuration.Voters) && (!configuration.IsJoint || HasRoom(configuration.OutgoingVoters));
 
-    private bool HasRoom(ImmutableArray<NodeId> voters)
-    {
-        var withSpace = 0;
-        foreach (var voter in voters)
-        {
-            withSpace += node.IsLive(voter) && !_low.Contains(voter) ? 1 : 0;
-        }
-
-        return withSpace > voters.Length / 2;
-    }
+    private bool HasRoom(ImmutableArray<NodeId> voters) =>
+        voters.Count(voter => node.IsLive(voter) && !_low.Contains(voter)) > voters.Length / 2;
 }

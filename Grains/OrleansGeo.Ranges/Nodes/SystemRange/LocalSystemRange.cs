@@ -53,15 +53,8 @@ internal sealed class LocalSystemRange(Node node, NodeScheduler scheduler)
             return;
         }
 
-        var decoded = new List<SystemChange>();
-        foreach (var (timestamp, operations) in changes)
-        {
-            foreach (var (key, value) in operations)
-            {
-                decoded.Add(new(key, value, timestamp));
-            }
-        }
-
+        var decoded = changes.SelectMany(
+            static change => change.Operations, static (change, one) => new SystemChange(one.Key, one.Value, change.Timestamp));
         Publish(_builder.Apply(decoded, system.Applied));
     }
 
