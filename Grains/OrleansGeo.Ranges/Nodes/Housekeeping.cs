@@ -29,12 +29,6 @@ internal sealed class Housekeeping(Node node)
 
     public void Run()
     {
-        if (node.IsStopped)
-        {
-            return;
-        }
-
-        node.Timers.At(node.Clock.Mono().AddMicros(node.Options.HousekeepingMicros), Run);
         if (node.Space.Measure())
         {
             node.Draining.HandOverAll();

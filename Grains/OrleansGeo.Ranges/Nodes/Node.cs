@@ -397,28 +397,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         var now = Clock.Mono();
         ClockMeasurement.Run();
         Heartbeats.Schedule();
-        Timers.At(now.AddMicros(Options.ClosedPublishMicros), PublishClosed);
-        Timers.At(now.AddMicros(Options.GlobalReadLeaseMicros), RequestGlobalReadLeases);
-        Timers.At(now.AddMicros(Options.HousekeepingMicros), Housekeeping.Run);
-    }
-
-    private void PublishClosed()
-    {
-        if (IsStopped)
-        {
-            return;
-        }
-
-        Timers.At(Clock.Mono().AddMicros(Options.ClosedPublishMicros), PublishClosed);
-        Closed.Publish();
-    }
-
-    private void RequestGlobalReadLeases()
-    {
-        if (!IsStopped)
-        {
-            Timers.At(Clock.Mono().AddMicros(Options.GlobalReadLeaseMicros), RequestGlobalReadLeases);
-            GlobalReadLeases.Ask();
-        }
+        Timers.Every(now, Options.ClosedPublishMicros, Closed.Publish);
+        Timers.Every(now, Options.GlobalReadLeaseMicros, GlobalReadLeases.Ask);
+        Timers.Every(now, Options.HousekeepingMicros, Housekeeping.Run);
     }
 }

@@ -29,6 +29,13 @@ internal sealed class NodeTimers : IDisposable
         Arm();
     }
 
+    /// <summary>Runs a callback at intervals, until the node stops. The first interval begins at the given time.</summary>
+    public void Every(MonoTime from, long micros, Action callback) => At(from.AddMicros(micros), () =>
+    {
+        Every(_clock.Mono(), micros, callback);
+        callback();
+    });
+
     public void Dispose()
     {
         _disposed = true;
