@@ -81,9 +81,11 @@ internal sealed class LoggedVersions(LogIndex behind)
         return _buffer.ToArray();
     }
 
-    private byte[] ValueOf(Intent intent)
+    /// <summary>The stored form of the value of an intent. It counts: its transaction may have been acknowledged.</summary>
+    public static byte[] ValueOf(Intent intent)
     {
-        MvccValue.Encode(_buffer, intent.By.Id, intent.Value);
-        return _buffer.ToArray();
+        var buffer = new CodecWriter();
+        MvccValue.Encode(buffer, intent.By.Id, intent.Value);
+        return buffer.ToArray();
     }
 }

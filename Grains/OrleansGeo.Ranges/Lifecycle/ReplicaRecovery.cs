@@ -178,7 +178,7 @@ internal sealed class ReplicaRecovery(Node node, RangeReplica replica)
             }
             else if (replica.Data.Intents.TryGet(key, out var intent) && intent.Timestamp == at && !intent.IsSharedLock)
             {
-                found.Add((key, at, ValueOf(intent)));
+                found.Add((key, at, LoggedVersions.ValueOf(intent)));
             }
         }
 
@@ -199,14 +199,7 @@ internal sealed class ReplicaRecovery(Node node, RangeReplica replica)
         }
 
         found.AddRange(replica.Data.Intents.In(span).Where(intent => intent.Timestamp > time && !intent.IsSharedLock)
-            .Select(intent => (intent.Key, intent.Timestamp, (byte[]?)ValueOf(intent))));
+            .Select(intent => (intent.Key, intent.Timestamp, (byte[]?)LoggedVersions.ValueOf(intent))));
         return found;
-    }
-
-    // The value of an intent counts: its transaction may have been acknowledged.
-    private byte[] ValueOf(Intent intent)
-    {
-        MvccValue.Encode(node.Rows.Scratch, intent.By.Id, intent.Value);
-        return node.Rows.Scratch.ToArray();
     }
 }

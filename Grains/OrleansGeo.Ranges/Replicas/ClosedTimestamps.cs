@@ -53,8 +53,6 @@ internal sealed class ClosedTimestamps(Node node)
     /// <summary>Marks a range for the next update, because something about it has changed.</summary>
     public void Touch(RangeReplica replica) => _touched[replica.Id] = replica;
 
-    public void Forget(RangeReplica replica) => _touched[replica.Id] = replica;
-
     /// <summary>Publishes to all peers, and to this node. A node that leads no range soon stops sending updates.</summary>
     public void Publish()
     {

@@ -200,19 +200,19 @@ internal sealed class SimWatch
         _cluster.World.IsObserved = true;
         foreach (var node in _cluster.Cluster.Nodes.Values.Where(static node => node.Node is { IsStopped: false }))
         {
-            foreach (var (range, leader) in node.Node!.Replicas.Where(static replica => replica.Value.Leads && replica.Value.MayServe()))
+            foreach (var leader in node.Node!.Replicas.Values.Where(static replica => replica.Leads && replica.MayServe()))
             {
                 foreach (var peer in leader.Core.Progress(node.Node.Clock.Mono()).Where(static peer => peer.Fortified))
                 {
                     // A node that lost its promise with its disk is not admitted again, so it cannot break the promise.
                     if (_cluster.Cluster.Nodes[peer.Peer].Node is { Admission.IsPending: false } other
-                        && other.Replicas.GetValueOrDefault(range) is { Stopped: false } follower
+                        && other.Replicas.GetValueOrDefault(leader.Id) is { Stopped: false } follower
                         && follower.Core.HardState is var promise
                         && (promise.FortifiedLeader != node.Record.Id || promise.FortifiedTerm != leader.Core.Term))
                     {
                         _cluster.World.Fail(
-                            $"{node.Record.Id} serves {range} in {leader.Core.Term} and counts a promise that {peer.Peer} does not hold: "
-                            + $"{promise}");
+                            $"{node.Record.Id} serves {leader.Id} in {leader.Core.Term} and counts a promise that {peer.Peer} does not "
+                            + $"hold: {promise}");
                     }
                 }
             }

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 
 namespace OrleansGeo.Ranges;
@@ -7,7 +6,7 @@ namespace OrleansGeo.Ranges;
 /// The replicas of a node by range. Enumerations are in the order of range ids. A look-up takes the same time for any number of ranges;
 /// every message and request needs one.
 /// </summary>
-internal sealed class ReplicaTable : IReadOnlyDictionary<RangeId, RangeReplica>
+internal sealed class ReplicaTable
 {
     private readonly Dictionary<RangeId, RangeReplica> _byRange = [];
     private readonly SortedDictionary<RangeId, RangeReplica> _inOrder = [];
@@ -17,10 +16,6 @@ internal sealed class ReplicaTable : IReadOnlyDictionary<RangeId, RangeReplica>
     public SortedDictionary<RangeId, RangeReplica>.KeyCollection Keys => _inOrder.Keys;
 
     public SortedDictionary<RangeId, RangeReplica>.ValueCollection Values => _inOrder.Values;
-
-    IEnumerable<RangeId> IReadOnlyDictionary<RangeId, RangeReplica>.Keys => _inOrder.Keys;
-
-    IEnumerable<RangeReplica> IReadOnlyDictionary<RangeId, RangeReplica>.Values => _inOrder.Values;
 
     public RangeReplica this[RangeId range]
     {
@@ -32,13 +27,11 @@ internal sealed class ReplicaTable : IReadOnlyDictionary<RangeId, RangeReplica>
 
     public bool TryGetValue(RangeId range, [MaybeNullWhen(false)] out RangeReplica replica) => _byRange.TryGetValue(range, out replica);
 
+    public RangeReplica? GetValueOrDefault(RangeId range) => _byRange.GetValueOrDefault(range);
+
     public void Remove(RangeId range)
     {
         _byRange.Remove(range);
         _inOrder.Remove(range);
     }
-
-    public IEnumerator<KeyValuePair<RangeId, RangeReplica>> GetEnumerator() => _inOrder.GetEnumerator();
-
-    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }

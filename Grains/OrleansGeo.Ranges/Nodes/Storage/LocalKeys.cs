@@ -57,27 +57,13 @@ internal static class LocalKeys
     public static byte[] DiskOf(NodeId seed) => OfNode('d', seed);
 
     /// <summary>Prefix of the keys of writes that a lost range had and that quorum recovery did not take over.</summary>
-    public static byte[] LeftBehind(RangeId lost)
-    {
-        var key = new byte[10];
-        key[0] = 0x01;
-        key[1] = (byte)'q';
-        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(2), lost.Value);
-        return key;
-    }
+    public static byte[] LeftBehind(RangeId lost) => OfRange('q', lost);
 
     /// <summary>
     /// Key of the newest timestamp that a replica can serve without contacting another node. It is not among the replica's other records
     /// because earlier versions do not expect it there.
     /// </summary>
-    public static byte[] Resolved(RangeId range)
-    {
-        var key = new byte[10];
-        key[0] = 0x01;
-        key[1] = (byte)'r';
-        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(2), range.Value);
-        return key;
-    }
+    public static byte[] Resolved(RangeId range) => OfRange('r', range);
 
     public static byte[] Replica(RangeId range, byte kind)
     {
@@ -102,6 +88,15 @@ internal static class LocalKeys
     public static byte KindOf(ReadOnlySpan<byte> key) => key[9];
 
     public static LogIndex IndexOf(ReadOnlySpan<byte> key) => new(BinaryPrimitives.ReadInt64BigEndian(key[10..]));
+
+    private static byte[] OfRange(char kind, RangeId range)
+    {
+        var key = new byte[10];
+        key[0] = 0x01;
+        key[1] = (byte)kind;
+        BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(2), range.Value);
+        return key;
+    }
 
     private static byte[] OfNode(char kind, NodeId node)
     {
