@@ -42,7 +42,7 @@ internal sealed partial class NodeLifecycle(
     void INodeEvents.ReplicaStopped(Node of, RangeId range, Exception reason) => LogReplicaStopped(reason, of.Identity.Name, range);
 
     void INodeEvents.ClockRefused(Node of, NodeId peer, TimeSpan ahead) => LogClock(
-        of.System.Nodes.TryGetValue(peer, out var record) ? record.Name : peer.ToString(), (long)ahead.TotalSeconds, of.Identity.Name);
+        of.System.NameOf(peer), (long)ahead.TotalSeconds, of.Identity.Name);
 
     void INodeEvents.ClockIgnored(Node of, TimeSpan ahead) =>
         LogClockIgnored(of.Identity.Name, (long)ahead.Duration().TotalSeconds, ahead > TimeSpan.Zero ? "ahead of" : "behind");

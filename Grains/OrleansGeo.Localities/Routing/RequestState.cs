@@ -297,6 +297,6 @@ internal sealed class RequestState
         }
 
         public override string ToString() =>
-            $"{NodeTraces.NameOf(operation)} in range {range} on {request._host.System.Nodes.GetValueOrDefault(node)?.Name ?? $"{node}"}";
+            $"{NodeTraces.NameOf(operation)} in range {range} on {request._host.System.NameOf(node)}";
     }
 }

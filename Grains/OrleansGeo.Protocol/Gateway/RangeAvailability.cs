@@ -186,7 +186,7 @@ internal sealed class RangeAvailability(IGatewayHost host)
         {
             if (!lostOnly || (voter != host.Self.Id && IsLost(voter)))
             {
-                names.Add(host.System.Nodes.TryGetValue(voter, out var node) ? node.Name : voter.ToString());
+                names.Add(host.System.NameOf(voter));
             }
         }
 

@@ -80,7 +80,7 @@ internal sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNo
             // Ignore distances: a replica is not misplaced because it could be a little nearer.
             result = Place(now, kind.IsSystem, kind.Needs, nodes, static _ => RegionRtts.Unknown) switch
             {
-                PlacementResult.Placed wanted => (RangePlanner.Difference(now, wanted, NameOf), wanted.Missing),
+                PlacementResult.Placed wanted => (RangePlanner.Difference(now, wanted, view.NameOf), wanted.Missing),
                 PlacementResult.Refused refused => (refused.Missing, refused.Missing),
                 _ => default,
             };
@@ -89,8 +89,6 @@ internal sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNo
 
         return result;
     }
-
-    private string NameOf(NodeId node) => view.Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
 
     private readonly record struct PlacementKind(
         bool IsSystem, RangeNeeds? Needs, ReplicaSet Replicas,

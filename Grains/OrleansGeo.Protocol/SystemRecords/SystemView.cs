@@ -102,6 +102,9 @@ internal sealed record SystemView(
     /// <summary>Returns the table of a partition; null for system data, and for a table that is not known here or is gone.</summary>
     public TableRecord? TableOf(long partition) => TablesByPartition.GetValueOrDefault(partition);
 
+    /// <summary>The name of a node; its id if this view does not have the node.</summary>
+    public string NameOf(NodeId node) => Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
+
     /// <summary>The view before anything was applied.</summary>
     public static SystemView Empty { get; } = new(
         default,

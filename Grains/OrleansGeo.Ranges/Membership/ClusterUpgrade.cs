@@ -28,7 +28,7 @@ internal sealed class ClusterUpgrade(Node node)
     public ImmutableArray<string> OlderNodes() => node.System.Version >= ClusterVersions.Newest ? [] :
     [
         .. node.Peers.Where(peer => !ReadsNewest(peer) && !_upgradedBefore.Contains(peer))
-            .Select(peer => node.System.Nodes.GetValueOrDefault(peer)?.Name ?? peer.ToString()),
+            .Select(node.System.NameOf),
     ];
 
     /// <summary>Takes the next step, if there is one.</summary>

@@ -111,7 +111,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
         if (now >= _reportAt)
         {
             _reportAt = now.AddMicros(ReportMicros);
-            node.Events.SeedsAwaited(node, [.. missing.Select(NameOf)]);
+            node.Events.SeedsAwaited(node, [.. missing.Select(node.System.NameOf)]);
         }
     }
 
@@ -152,9 +152,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
         node.Messages.SendAlone(to, new SeedAdmissionMessage { Kind = kind, Disk = disk });
 
     private NodeExcludedException LostDisk(NodeId witness) => new(
-        $"Node {node.Identity.Name} has run before with other data, as node {NameOf(witness)} knows. Without that data it would forget its "
-        + "votes, and acknowledged writes could be lost. Start it with its data, or replace it by a node with a new name and an empty "
-        + "disk. To begin a new cluster, stop all nodes of the old one and delete their data.");
-
-    private string NameOf(NodeId seed) => node.System.Nodes.TryGetValue(seed, out var record) ? record.Name : seed.ToString();
+        $"Node {node.Identity.Name} has run before with other data, as node {node.System.NameOf(witness)} knows. Without that data it "
+        + "would forget its votes, and acknowledged writes could be lost. Start it with its data, or replace it by a node with a new name "
+        + "and an empty disk. To begin a new cluster, stop all nodes of the old one and delete their data.");
 }

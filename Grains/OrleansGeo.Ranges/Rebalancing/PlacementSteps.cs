@@ -103,12 +103,12 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
         else if (LacksSpace(transfer.To) && !LacksSpace(node.Id))
         {
             // It may be ignoring log entries, and it would hand the lease on at once.
-            node.Reply(caller, new RangeOutcome.Unsuitable($"{NameOf(transfer.To)} is low on disk space; choose another node"));
+            node.Reply(caller, new RangeOutcome.Unsuitable($"{node.System.NameOf(transfer.To)} is low on disk space; choose another node"));
         }
         else if (replica.Core.TransferLeadership(transfer.To, node.Clock.Mono()) is not ProposeOutcome.Accepted and var refusal)
         {
             node.Reply(caller, RangeOutcome.Unsuitable.CreateTemporary(refusal == ProposeOutcome.NotCaughtUp
-                ? $"{NameOf(transfer.To)} does not answer or has not caught up with the range"
+                ? $"{node.System.NameOf(transfer.To)} does not answer or has not caught up with the range"
                 : "the leader of the range is changing"));
         }
         else
@@ -143,8 +143,6 @@ internal sealed class PlacementSteps(Node node, RangeReplica replica)
 
     // The system range has a reserve of space.
     private bool LacksSpace(NodeId voter) => replica.Id != SystemKeys.RangeId && node.IsLive(voter) && node.Liveness.IsLowOnSpace(voter);
-
-    private string NameOf(NodeId voter) => node.System.Nodes.TryGetValue(voter, out var record) ? record.Name : $"{voter}";
 
     private bool CouldLead(RangeDescriptor descriptor, NodeId voter) =>
         descriptor.Configuration.Voters.Contains(voter) && !descriptor.Configuration.IsWitness(voter)

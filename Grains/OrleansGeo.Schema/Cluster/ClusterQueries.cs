@@ -260,7 +260,8 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
 
             if (operation is RangeOperation.TransferLeader { To: var target } && !core.Host.IsLive(target))
             {
-                return Conflict($"{NameOf(target)} sends no heartbeats, so it cannot lead; choose another node or try again later");
+                return Conflict(
+                    $"{core.View.NameOf(target)} sends no heartbeats, so it cannot lead; choose another node or try again later");
             }
 
             // A split that the deadline interrupts has an unknown outcome. So begin only an attempt that has time for its answer.
@@ -332,7 +333,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
             Readable(range.Span.Start),
             Readable(range.Span.End),
             range.Generation,
-            leader.IsSome ? NameOf(leader) : null,
+            leader.IsSome ? core.View.NameOf(leader) : null,
             local?.Term.Value,
             [.. range.Configuration.Members().Select(member => Replica(range, member))],
             range.PartitionId == 0 ? "system" : range.Goal.ToString().ToLowerInvariant(),
@@ -369,8 +370,6 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
         core.Host.LocalReplica(range.Id) is { HasLease: true }
         || (_provenLeases.TryGetValue(range.Id, out var proven) && core.Host.IsLive(proven.Leader)
             && core.Host.Time.GetElapsedTime(proven.At) < s_leaseProofValidity);
-
-    internal string NameOf(NodeId node) => core.View.Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
 
     internal string NameOf(RangeDescriptor range) => OwnerOf(range).Format(range.PartitionId);
 

@@ -20,7 +20,7 @@ internal sealed class SurvivalQuery(GatewayServices core, ClusterQueries cluster
         var regions = view.Nodes.Values.Select(node => node.Region).ToImmutableSortedSet(StringComparer.Ordinal);
         SurvivalReport Of(string name, Func<string?, bool> isIncluded) => SurvivalCheck.Evaluate(
             name, ranges.Where(range => isIncluded(range.Database)).Select(range => range.Range), regions,
-            node => view.Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString());
+            view.NameOf);
         return new(
             Of("cluster", static _ => true),
             Of(System, static database => database is null),

@@ -30,7 +30,7 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
 
         var planned = await plan(new(core, cluster, rtts) { Ranges = Ranges, Caller = there.Region });
         var trip = new RequestWork.Trip(
-            there.Range.Value, $"send the whole request to {cluster.NameOf(there.Node)}",
+            there.Range.Value, $"send the whole request to {core.View.NameOf(there.Node)}",
             $"the leaseholders of its rows are in {there.Region}, so a node there executes it", Caller, there.Region);
         return planned.Work is { } work ? planned with { Work = RequestWork.Then(trip, work) } : planned;
     }
@@ -83,7 +83,7 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
                 && GlobalReadLeaseRules.ResponderOf(core.View, range, region, core.Host.IsLive, core.Host.IsDraining).IsSome);
         var outgoing = range.Configuration.IsJoint ? core.Availability.Places(range.Configuration.OutgoingVoters) : [];
         return new(
-            range.Id.Value, cluster.NameOf(range), cluster.NameOf(leader), home, core.Availability.Places(range.Configuration.Voters),
+            range.Id.Value, cluster.NameOf(range), core.View.NameOf(leader), home, core.Availability.Places(range.Configuration.Voters),
             outgoing, [.. others.Order(StringComparer.Ordinal)]);
     }
 
@@ -92,7 +92,7 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
         var nearest = range.Configuration.Members().Where(member => !range.Configuration.IsWitness(member) && core.Host.IsLive(member))
             .OrderBy(member => core.Host.RttMicros(member) ?? long.MaxValue).FirstOrDefault(NodeId.None);
         return new(
-            range.Id.Value, costed.Table, costed.Leaseholder, costed.Home, nearest.IsSome ? cluster.NameOf(nearest) : null,
+            range.Id.Value, costed.Table, costed.Leaseholder, costed.Home, nearest.IsSome ? core.View.NameOf(nearest) : null,
             nearest.IsSome ? RegionOf(nearest) : null);
     }
 

@@ -105,15 +105,13 @@ internal sealed class OperationProgress(GatewayServices core)
     private RenewedRange Describe(QuorumRecoveryRecord recovery)
     {
         var left = core.View.LeftBehind.Where(pair => pair.Key.Range == recovery.Lost).Select(pair => new LeftBehindWrites(
-            NameOf(pair.Key.Node), pair.Value.Writes, Known(pair.Value.First), Known(pair.Value.Last), pair.Value.IsExact));
+            core.View.NameOf(pair.Key.Node), pair.Value.Writes, Known(pair.Value.First), Known(pair.Value.Last), pair.Value.IsExact));
         return new(
-            recovery.Table, recovery.New.Value, recovery.Lost.Value, recovery.From is null ? null : NameOf(recovery.Source), recovery.At,
-            Known(recovery.CompleteUpTo), [.. left]);
+            recovery.Table, recovery.New.Value, recovery.Lost.Value, recovery.From is null ? null : core.View.NameOf(recovery.Source),
+            recovery.At, Known(recovery.CompleteUpTo), [.. left]);
 
         static HlcTimestamp? Known(HlcTimestamp at) => at == HlcTimestamp.Zero ? null : at;
     }
-
-    private string NameOf(NodeId node) => core.View.Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
 
     /// <summary>Returns the number of ranges of an operation when all are in place and nothing else is left to do; null before.</summary>
     public int? InPlace(OperationRecord operation)

@@ -41,7 +41,8 @@ internal sealed class LeftBehindQuery(GatewayServices core, OperationQueries ope
             {
                 return scope.Fail<LeftBehindPage>(new(
                     GeoErrorKind.RegionUnavailable, "node-unreachable",
-                    $"the writes are on {string.Join(", ", holders.Select(NameOf))}, and none of these nodes answers", RetryAfterMs: 1000));
+                    $"the writes are on {string.Join(", ", holders.Select(core.View.NameOf))}, and none of these nodes answers",
+                    RetryAfterMs: 1000));
             }
 
             if (!rows.IsEmpty)
@@ -97,7 +98,7 @@ internal sealed class LeftBehindQuery(GatewayServices core, OperationQueries ope
 
         var key = RowMapper.KeyOf(found.Key);
         return new(
-            $"{table.Database}.{table.Spec.Name}", NameOf(node), key, found.Version, RowMapper.ToRow(table, key, found)?.Row);
+            $"{table.Database}.{table.Spec.Name}", core.View.NameOf(node), key, found.Version, RowMapper.ToRow(table, key, found)?.Row);
     }
 
     private string Seal(Position at)
@@ -132,8 +133,6 @@ internal sealed class LeftBehindQuery(GatewayServices core, OperationQueries ope
             return null;
         }
     }
-
-    private string NameOf(NodeId node) => core.View.Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
 
     private readonly record struct Position(RangeId Lost, Key Key, HlcTimestamp Version);
 }

@@ -166,7 +166,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
     private async Task<GeoResult<TransactionAnswer>> ForwardAsync(
         RequestState scope, TransactionHandle handle, string database, string text, TransactionStep step)
     {
-        var name = core.View.Nodes.TryGetValue(handle.Node, out var node) ? node.Name : handle.Node.ToString();
+        var name = core.View.NameOf(handle.Node);
         if (!core.Host.IsLive(handle.Node))
         {
             return scope.Fail<TransactionAnswer>(step is TransactionStep.Commit

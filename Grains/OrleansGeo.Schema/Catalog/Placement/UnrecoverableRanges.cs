@@ -40,8 +40,8 @@ internal sealed class UnrecoverableRanges(GatewayServices core, string database)
             "it has no quorum and serves nothing until more of its nodes are back. If they will not return, drop their region by force, or "
             + $"decommission them (POST /v1/nodes/{{node}}/decommission) and then POST /v1/databases/{database}/start-anew"
         : AwaitedFor(range) is { IsSome: true } awaited ?
-            $"its recovery waits until {NameOf(awaited)} returns, which may have most of its data, or counts as dead; if it will not "
-            + "return, decommission it"
+            $"its recovery waits until {core.View.NameOf(awaited)} returns, which may have most of its data, or counts as dead; if it "
+            + "will not return, decommission it"
         : range.Configuration.Members().All(IsGone) ?
             "no replica of it survived, and it serves nothing until its nodes are back. To give up its data and begin empty: "
             + $"POST /v1/databases/{database}/start-anew?empty=true"
@@ -49,6 +49,4 @@ internal sealed class UnrecoverableRanges(GatewayServices core, string database)
 
     private bool IsGone(NodeId node) => !core.Host.IsLive(node) && (!core.View.Nodes.TryGetValue(node, out var record)
         || _regions.Contains(record.Region) || core.View.IsLeaving(node));
-
-    private string NameOf(NodeId node) => core.View.Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
 }
