@@ -231,4 +231,12 @@ public sealed record SurvivalShortfall(string Loss, int Ranges, string Table, lo
     /// <summary>The facts of <see cref="Table"/>.</summary>
     [Since(2)]
     internal RangeOwner Owner { get => field ?? ReleasedTexts.OwnerOf(Table); init; }
+
+    private (string, int, string, long, bool, string) Values => (Loss, Ranges, Table, Range, BreaksGoal, Reason);
+
+    /// <summary>Compares the public properties.</summary>
+    public bool Equals(SurvivalShortfall? other) => other is not null && Values == other.Values;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Values.GetHashCode();
 }
