@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
@@ -6,6 +5,7 @@ using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Resources;
 using OrleansGeo.Files;
+using static OrleansGeo.Api.OpenApi.ParameterSchemas;
 
 namespace OrleansGeo.Api.OpenApi;
 
@@ -50,7 +50,7 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         ["table"] = "Return only the ranges of this table, given as db.table.",
     };
 
-    // The values that parameters and headers accept, where they are not any text.
+    // The values that query parameters accept, where they are not any text.
     private static readonly Dictionary<string, Func<OpenApiSchema>> s_values = new(StringComparer.Ordinal)
     {
         ["limit"] = static () => Number(GeoLimits.PageRowsMax, ScanEndpoints.LimitDefault),
@@ -59,11 +59,6 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         ["before"] = static () => Words("false", "true"),
         ["force"] = static () => Words("false", "true"),
         ["empty"] = static () => Words("false", "true"),
-        ["Geo-Timeout-Ms"] = static () => Number(GeoRequest.TimeoutMsMax, (int)RequestOptions.Default.Timeout.TotalMilliseconds),
-        ["Geo-Session"] = static () => Text(GeoRequest.SessionCharsMax),
-        ["Geo-Region"] = static () => Text(GeoLimits.NameCharsMax),
-        [Int64Header.Name] = static () => Words("number", "string"),
-        ["Idempotency-Key"] = static () => Text(GeoLimits.IdempotencyKeyCharsMax),
     };
 
     private static readonly (string Name, string Description)[] s_answerHeaders =
@@ -132,31 +127,12 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         {
             operation.Parameters.Add(own.FirstOrDefault(option => option.Name == name) is { } option
                 ? Parameter(option)
-                : Parameter(name, ParameterLocation.Query, s_query[name]));
+                : Parameter(name, ParameterLocation.Query, s_query[name], s_values.GetValueOrDefault(name, AnyText)));
         }
 
-        Header(operation, "Geo-Timeout-Ms", "The timeout of the request in milliseconds.");
-        Header(
-            operation, "Geo-Session",
-            "The session token of an earlier response. This request sees everything that the earlier one read and wrote.");
-        Header(
-            operation, "Geo-Region",
-            "The caller's home region; it must be the same for every retry. In tables that are regional by row it is the home of the "
-            + "caller's new rows. It also stores the outcomes of requests with an Idempotency-Key, without a round trip between regions.");
-        Header(
-            operation, Int64Header.Name,
-            "How responses represent the int64 values of rows and keys. Use string for clients that round numbers above 2^53, as "
-            + "JavaScript does. Requests may use both.");
-        if (shape.Headers.HasFlag(TakenHeaders.Consistency))
+        foreach (var header in RequestHeaders.All.Where(header => shape.Headers.HasFlag(header.Kind)))
         {
-            Header(operation, ConsistencyHeader.Name, $"{ConsistencyHeader.Expected}. T is a version or an RFC 3339 time. Default strong.");
-        }
-
-        if (shape.Headers.HasFlag(TakenHeaders.Idempotency))
-        {
-            Header(
-                operation, "Idempotency-Key",
-                "Visible ASCII characters. Requests with the same key are executed once. A database keeps keys for 24 hours.");
+            operation.Parameters.Add(Parameter(header.Name, ParameterLocation.Header, header.Description, header.Schema));
         }
 
         if (shape.Headers.HasFlag(TakenHeaders.Preconditions) && shape.Query.IsEmpty)
@@ -193,14 +169,14 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
     }
 
     private static void Header(OpenApiOperation operation, string name, string description) =>
-        operation.Parameters!.Add(Parameter(name, ParameterLocation.Header, description));
+        operation.Parameters!.Add(Parameter(name, ParameterLocation.Header, description, AnyText));
 
-    private static OpenApiParameter Parameter(string name, ParameterLocation location, string description) => new()
+    private static OpenApiParameter Parameter(string name, ParameterLocation place, string description, Func<OpenApiSchema> schema) => new()
     {
         Name = name,
-        In = location,
+        In = place,
         Description = description,
-        Schema = s_values.TryGetValue(name, out var values) ? values() : new OpenApiSchema { Type = JsonSchemaType.String },
+        Schema = schema(),
     };
 
     private static OpenApiParameter Parameter(ImportOption option) => new()
@@ -214,18 +190,4 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
             Enum = option.Words.IsEmpty ? null : [.. option.Words.Select(static word => (JsonNode)word)],
         },
     };
-
-    private static OpenApiSchema Number(int max, int byDefault) => new()
-    {
-        Type = JsonSchemaType.Integer,
-        Minimum = "1",
-        Maximum = max.ToString(CultureInfo.InvariantCulture),
-        Default = byDefault,
-    };
-
-    private static OpenApiSchema Text(int charsMax) => new() { Type = JsonSchemaType.String, MinLength = 1, MaxLength = charsMax };
-
-    // The first word is the default.
-    private static OpenApiSchema Words(params string[] words) =>
-        new() { Type = JsonSchemaType.String, Enum = [.. words.Select(static word => (JsonNode)word)], Default = words[0] };
 }
