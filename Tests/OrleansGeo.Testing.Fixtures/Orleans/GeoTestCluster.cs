@@ -36,6 +36,7 @@ internal sealed class GeoTestCluster : IAsyncDisposable, INodeFailure
 
     private readonly ConcurrentDictionary<string, MemoryDisk> _disks = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<Exception> _failures = new();
+    private readonly SiloWarnings _warnings = new();
     private readonly InProcessTestCluster _silos;
 
     private GeoTestCluster(Action<ISiloBuilder>? change, Action<IClientBuilder>? changeClient)
@@ -45,7 +46,7 @@ internal sealed class GeoTestCluster : IAsyncDisposable, INodeFailure
         builder.ConfigureSilo((options, silo) =>
         {
             silo.Services.AddSingleton<INodeFailure>(this);
-            silo.Services.AddLogging(logging => logging.SetMinimumLevel(LogLevel.Warning));
+            silo.Services.AddLogging(logging => logging.SetMinimumLevel(LogLevel.Warning).AddProvider(_warnings));
             var record = Seed.Nodes.FirstOrDefault(node => node.Name == options.SiloName) ?? Joiner(options.SiloName);
             var disk = _disks.GetOrAdd(record.Name, _ => new());
 
@@ -99,7 +100,15 @@ internal sealed class GeoTestCluster : IAsyncDisposable, INodeFailure
         Action<ISiloBuilder>? change = null, Action<IClientBuilder>? changeClient = null)
     {
         var cluster = new GeoTestCluster(change, changeClient);
-        await cluster._silos.DeployAsync();
+        try
+        {
+            await cluster._silos.DeployAsync(Cancellation);
+        }
+        catch (Exception failure)
+        {
+            throw new InvalidOperationException($"the silos did not start, and logged:\n{cluster._warnings}", failure);
+        }
+
         await cluster.Client.UntilReadyAsync();
         return cluster;
     }
