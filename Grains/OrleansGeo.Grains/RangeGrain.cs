@@ -8,8 +8,8 @@ using OrleansGeo.Ranges;
 namespace OrleansGeo.Grains;
 
 /// <summary>
-/// The entrance of this node's replica of a range for other nodes. The replicas of a node share one thread and one sync of the disk, so the
-/// grain passes each call to that thread.
+/// The entrance of this node's replica of a range. The replicas of a node share one thread and one sync of the disk, so the grain passes
+/// each call to that thread.
 /// <para>
 /// A write continues in <see cref="PeerAnswers"/>, and reaches its <see cref="RangeReplica"/>. <see cref="RequestRouter"/> checks the
 /// lease, <see cref="RequestSequencer"/> orders the write with other requests for its keys, and <see cref="WriteEvaluator"/> checks its

@@ -12,7 +12,7 @@ namespace OrleansGeo.Grains;
 /// node. Called only on the node's scheduler.
 /// </summary>
 internal sealed class PeerCarrier(
-    IGrainFactory grains, SiloDirectory silos, PeerServiceClient peers, BulkPeerServiceClient bulk) : IPeerCarrier
+    IGrainFactory grains, SiloDirectory silos, ILocalSiloDetails own, PeerServiceClient peers, BulkPeerServiceClient bulk) : IPeerCarrier
 {
     // A confirmation can be lost with its connection.
     private static readonly TimeSpan s_confirmationTimeout = TimeSpan.FromSeconds(5);
@@ -20,6 +20,9 @@ internal sealed class PeerCarrier(
     private readonly Dictionary<string, Peer> _peers = new(StringComparer.Ordinal);
     private readonly Dictionary<(RangeId Range, string Node), IRangeGrain> _ranges = [];
     private readonly Dictionary<(RangeId Range, string Node), IHomeLocalityGrain> _homes = [];
+
+    // A silo that starts or stops may refuse to activate a grain. Its node works all the same.
+    public bool ReachesOwnNode => own.SiloAddress.Equals(silos.Find(own.Name)) && silos.IsActive(own.SiloAddress);
 
     public bool TryCarry(NodeRecord to, Lane lane, byte[] envelope, [NotNullWhen(true)] out Task? carried)
     {

@@ -34,6 +34,9 @@ internal sealed class SiloDirectory(IClusterMembershipService membership)
     public IReadOnlyList<SiloAddress> Besides(SiloAddress silo) =>
         [.. membership.CurrentSnapshot.Members.Values.Where(IsCallable).Select(member => member.SiloAddress).Where(at => !at.Equals(silo))];
 
+    /// <summary>Returns whether a silo has joined the cluster and is not leaving it.</summary>
+    public bool IsActive(SiloAddress silo) => membership.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Active;
+
     /// <summary>Returns whether a silo has been active and is not known to be dead.</summary>
     public bool WasActive(SiloAddress silo) =>
         membership.CurrentSnapshot.Members.TryGetValue(silo, out var member) && IsCallable(member) && member.Status != SiloStatus.Joining;

@@ -45,6 +45,8 @@ internal sealed class PeerStreams : IPeerCarrier, IDisposable
         _checks = TimeProvider.System.CreateTimer(static peers => ((PeerStreams)peers!).Check(), this, s_checkInterval, s_checkInterval);
     }
 
+    public bool ReachesOwnNode => _orleans.ReachesOwnNode;
+
     public bool TryCarry(NodeRecord to, Lane lane, byte[] envelope, [NotNullWhen(true)] out Task? carried)
     {
         if (Find(to.Name, ChannelOf(lane)) is not { } stream)

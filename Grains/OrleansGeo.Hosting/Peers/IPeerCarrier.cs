@@ -9,6 +9,9 @@ namespace OrleansGeo.Hosting;
 /// </summary>
 internal interface IPeerCarrier
 {
+    /// <summary>Whether <see cref="TryAsk"/> can now call the node that uses this carrier.</summary>
+    bool ReachesOwnNode => false;
+
     /// <summary>
     /// Sends an envelope to a node's <see cref="NodeHost.TakeAsync"/>. False if the node cannot be reached now. On the bulk lane the task
     /// completes when the node has received the envelope, and fails if that is not known; until then the bytes count as in flight. On other

@@ -2,7 +2,7 @@ using OrleansGeo.Ranges;
 
 namespace OrleansGeo.Hosting;
 
-/// <summary>Executes the calls that <see cref="PeerRequests"/> of other nodes send. Used on the node's scheduler.</summary>
+/// <summary>Executes the calls that the <see cref="PeerRequests"/> of any node send. Used on the node's scheduler.</summary>
 internal sealed class PeerAnswers(Node node)
 {
     /// <summary>Test builds only: a call with several writes is answered when its slowest one is.</summary>
@@ -49,13 +49,17 @@ internal sealed class PeerAnswers(Node node)
             if (result.Failure != CallFailure.NoAnswer)
             {
                 var reply = ReplyTo(request, result.Outcome ?? new RangeOutcome.Expired(false));
-                if (isAnswered)
+                if (!isAnswered)
                 {
-                    node.Send(call.From, reply);
+                    replies.Add(reply);
+                }
+                else if (call.From == node.Id)
+                {
+                    node.Calls.Complete(request.CallId, result);
                 }
                 else
                 {
-                    replies.Add(reply);
+                    node.Send(call.From, reply);
                 }
             }
 
@@ -68,8 +72,8 @@ internal sealed class PeerAnswers(Node node)
 
     private Task<CallResult> ExecuteAsync(NodeId from, RangeRequest request, CancellationToken cancellation) =>
         node.IncomingRequests.TryAccept(from, request)
-            ? node.Calls.CallAsync(
-                node.Id, request.Range, request.Operation, TimeSpan.FromMicroseconds(request.TimeoutMicros), request.Trace?.ToContext(),
+            ? node.Calls.CallDirectlyAsync(
+                request.Range, request.Operation, TimeSpan.FromMicroseconds(request.TimeoutMicros), request.Trace?.ToContext(),
                 cancellation)
             : Task.FromResult(new CallResult(new RangeOutcome.Expired(false), node.Id, null, CallFailure.None));
 

@@ -4,8 +4,8 @@ using OrleansGeo.Ranges;
 namespace OrleansGeo.Hosting;
 
 /// <summary>
-/// Sends the requests of a node through a carrier, to the <see cref="PeerAnswers"/> of another node. The writes of one turn to one replica
-/// share a call. Used on the node's scheduler.
+/// Sends the requests of a node through a carrier, to the <see cref="PeerAnswers"/> of the node with the replica. The writes of one turn
+/// to one replica share a call. Used on the node's scheduler.
 /// </summary>
 internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits limits) : IRequestTransport
 {
@@ -14,6 +14,11 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
 
     private readonly Dictionary<NodeId, InFlightLimit> _limits = [];
     private Dictionary<(NodeId, RangeId), SharedCall> _unsent = [];
+
+    // A change enters its range in the same way from every node. Only the write of one row would lose too much speed by that.
+    public bool SendsOwn(RangeOperation operation) =>
+        operation.Unwrapped is not RangeOperation.Write { Writes.Length: 1 }
+        && RequestKinds.Of(operation, node.System.Version) != RequestKind.Other && carrier.ReachesOwnNode;
 
     public bool TrySend(NodeId to, RangeRequest request, Task call, [NotNullWhen(true)] out Task<CallResult>? answer)
     {

@@ -121,7 +121,7 @@ internal sealed class Scenario
     /// <summary>Requests between nodes that travel as they do between silos.</summary>
     public static Scenario CarriedRequests { get; } = OfTables(
         "carried-requests", "as rows or transactions, with requests between nodes carried in calls, as between silos",
-        SimRunOptions.DrawCarried, SimCarrier.Carried, LongSleep.Passed);
+        SimRunOptions.DrawCarried, SimCarrier.Carried, SimCarrier.Own, LongSleep.Passed);
 
     /// <summary>Ranges that are split and merged all the time.</summary>
     public static Scenario Merges { get; } = OfTables(

@@ -25,6 +25,12 @@ internal sealed class SimCarrier(SimWorld world, SimNetwork network)
     // learns of it, and not whether its request was executed.
     private void Carry(NodeId from, NodeId to, int bytes, Func<SimNodeScheduler?> receiver, Call call, Action arrived)
     {
+        if (from == to)
+        {
+            CarryWithinNode(call.Caller, arrived);
+            return;
+        }
+
         var delivery = network.Model.Decide(from, to, Lane.Normal, bytes, new(world.NowMicros), _prng);
         var at = delivery.IsLost ? world.NowMicros + _prng.Between(1_000, 500_000) : delivery.At.Micros;
         world.At(
@@ -45,6 +51,19 @@ internal sealed class SimCarrier(SimWorld world, SimNetwork network)
             null);
     }
 
+    // A call of a node's own grain passes other threads, but no network.
+    private void CarryWithinNode(SimNodeScheduler scheduler, Action arrived) => world.At(
+        world.NowMicros + _prng.Between(5, 300),
+        "a node's own request",
+        _ =>
+        {
+            if (!scheduler.IsStopped)
+            {
+                scheduler.Post(static work => ((Action)work!)(), arrived);
+            }
+        },
+        null);
+
     private async Task ServeAsync(Call call, NodeId to, byte[] request)
     {
         var envelope = EnvelopeCodec.Standard.Read(request);
@@ -60,12 +79,15 @@ internal sealed class SimCarrier(SimWorld world, SimNetwork network)
 
         Carry(to, envelope.From, answer.Length, () => call.Caller, call, () =>
         {
-            world.Count(envelope.Messages.Count > 1 ? Shared : Carried);
+            world.Count(envelope.Messages.Count > 1 ? Shared : envelope.From == to ? Own : Carried);
             call.Answer.TrySetResult(answer);
         });
     }
 
-    /// <summary>Counts the answered calls with one request.</summary>
+    /// <summary>Counts the answered calls with one request that a node made to itself.</summary>
+    public const string Own = "own requests carried";
+
+    /// <summary>Counts the other answered calls with one request.</summary>
     public const string Carried = "requests carried";
 
     /// <summary>Counts the answered calls with several writes.</summary>
@@ -75,6 +97,8 @@ internal sealed class SimCarrier(SimWorld world, SimNetwork network)
 
     private sealed class Line(SimCarrier carrier, NodeId from, SimNodeScheduler scheduler) : IPeerCarrier
     {
+        public bool ReachesOwnNode => true;
+
         public bool TryCarry(NodeRecord to, Lane lane, byte[] envelope, [NotNullWhen(true)] out Task? carried) =>
             throw new NotSupportedException("envelopes travel over the simulated network");
 

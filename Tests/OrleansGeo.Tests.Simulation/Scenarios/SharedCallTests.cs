@@ -25,6 +25,8 @@ public sealed class SharedCallTests
 
     private long SharedCalls => _host.World.Counts.GetValueOrDefault(SimCarrier.Shared);
 
+    private long OwnCalls => _host.World.Counts.GetValueOrDefault(SimCarrier.Own);
+
     [Fact]
     public void Writes_of_one_turn_share_a_call_and_cost_what_one_does()
     {
@@ -52,6 +54,33 @@ public sealed class SharedCallTests
         Assert.True(together[^1].Micros < 2 * alone.Micros, "a write waited for others");
         Assert.True(together.Max(static write => write.Micros) > 2 * alone.Micros, "no write had to wait");
     }
+
+    [Fact]
+    public void A_leaseholder_calls_itself_for_a_transaction_but_not_for_the_write_of_one_row()
+    {
+        var (leaseholder, before) = (_host.LeaseholderOf(s_table).Value, OwnCalls);
+        Ok(_host.Write(leaseholder, s_table, "a", "v"));
+        Assert.Equal(before, OwnCalls);
+        Ok(_host.Ask(leaseholder, PutTwoAsync));
+        Assert.Equal(before + 1, OwnCalls);
+    }
+
+    // A reply that is lost makes its caller repeat the request after half a second.
+    [Fact]
+    public void The_later_replies_of_a_call_of_a_leaseholder_to_itself_arrive()
+    {
+        var leaseholder = _host.LeaseholderOf(s_table).Value;
+        Ok(_host.Write(leaseholder, s_table, "a", "v"));
+        var (answers, ms) = _host.Measure(() => _host.Ask(leaseholder, store => Task.WhenAll(PutTwoAsync(store), PutTwoAsync(store))));
+        Assert.All(answers, static answer => Ok(answer));
+        Assert.Equal(1, SharedCalls);
+        Assert.InRange(ms, 100, 400);
+    }
+
+    private static async Task<GeoResult<TransactionResult>> PutTwoAsync(IGeoStore store) => await store.TransactAsync(
+        s_table.Database, new(TransactionIsolation.Serializable, [], [], [Put("a"), Put("b")]), new(TimeSpan.FromSeconds(30)), default);
+
+    private static TransactionWrite Put(string key) => new(s_table.Table, ScenarioHost.Put(key, "v"));
 
     private (ResponseMeta Meta, long Micros)[] WriteTogether(string[] keys, string value)
     {

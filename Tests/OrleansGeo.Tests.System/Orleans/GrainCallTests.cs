@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Concurrency;
 using Orleans.Hosting;
 using OrleansGeo.GrainInterfaces;
 using OrleansGeo.Grains;
+using OrleansGeo.Protocol;
 using OrleansGeo.Tests.Orleans.Sdk;
 using static OrleansGeo.Tests.Orleans.GeoTestCluster;
 
@@ -43,6 +45,27 @@ public sealed class GrainCallTests
     }
 
     [Fact]
+    public async Task A_node_calls_its_own_grain_for_transactions_and_for_what_an_operator_does()
+    {
+        await using var cluster = await TcpCluster.StartAsync(RecordCalls, s_home);
+        var stores = cluster.Services.Select(static silo => silo.GetRequiredService<IGeoStore>()).ToList();
+        await CreateCityAsync(stores[0]);
+        TransactionRequest twoRows = new(TransactionIsolation.Serializable, [], [], [Put("a"), Put("z")]);
+        await SeesOwnAsync(nameof(IRangeGrain.WriteAsync), (store, _) => store.TransactAsync("geo", twoRows, Options, Cancellation));
+        await SeesOwnAsync(nameof(IRangeGrain.TransferLeaseAsync), (store, range) =>
+            store.TransferLeaderAsync(range.Id, s_home.First(node => node != range.Leaseholder), Options, Cancellation));
+
+        Task SeesOwnAsync(string method, Func<IGeoStore, RangeInfo, Task> request) => Eventually.HoldsAsync(
+            $"the leaseholder calls its own {method}",
+            async () =>
+            {
+                var range = await FirstRangeAsync(stores[0]);
+                await request(stores[Math.Max(0, Array.IndexOf(s_home, range.Leaseholder))], range);
+                return _calls.ContainsKey($"own {method} of {range.Id}");
+            });
+    }
+
+    [Fact]
     public async Task A_node_without_streams_works_beside_nodes_with_them()
     {
         await using var cluster = await TcpCluster.StartAsync(RecordCalls, s_home, withoutStreams: s_home[1..]);
@@ -80,5 +103,10 @@ public sealed class GrainCallTests
     {
         await call.Invoke();
         _calls[$"{call.InterfaceMethod.DeclaringType!.Name}.{call.MethodName}"] = true;
+        if (call.Request.GetArgumentCount() > 0 && call.Request.GetArgument(0) is Immutable<byte[]> bytes && call.Grain is RangeGrain
+            && EnvelopeCodec.Standard.Read(bytes.Value) is { Messages: [RangeRequest first, ..] } envelope && envelope.From == envelope.To)
+        {
+            _calls[$"own {call.MethodName} of {first.Range.Value}"] = true;
+        }
     });
 }

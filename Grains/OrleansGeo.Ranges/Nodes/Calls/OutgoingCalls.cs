@@ -23,7 +23,17 @@ internal sealed class OutgoingCalls
 
     /// <summary>Sends a request to a replica. The span of its trace has the given parent.</summary>
     public Task<CallResult> CallAsync(
-        NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent, CancellationToken cancellation)
+        NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent, CancellationToken cancellation) =>
+        CallAsync(to, to == _node.Id && _node.Requests?.SendsOwn(operation) != true, range, operation, timeout, parent, cancellation);
+
+    /// <summary>Passes a request to this node's replica, never through the transport.</summary>
+    public Task<CallResult> CallDirectlyAsync(
+        RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent, CancellationToken cancellation) =>
+        CallAsync(_node.Id, isDirect: true, range, operation, timeout, parent, cancellation);
+
+    private Task<CallResult> CallAsync(
+        NodeId to, bool isDirect, RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent,
+        CancellationToken cancellation)
     {
         if (_node.IsStopped || _calls.Count >= _node.Options.CallsMax || _node.Exclusion.Excludes(to)
             || (to != _node.Id && _node.Requests is null && !_node.Messages.Knows(to)))
@@ -40,7 +50,7 @@ internal sealed class OutgoingCalls
             call.Cancellation = cancellation.UnsafeRegister(static (state, _) => ((PendingCall)state!).Cancel(), call);
         }
 
-        if (to == _node.Id)
+        if (isDirect)
         {
             // A failure must not reach the local caller: the call ends without an answer, like a remote call.
             var caller = new Caller(
