@@ -6,9 +6,6 @@ namespace OrleansGeo.Primitives;
 /// <summary>The parts of keys: big-endian numbers, and bytes that mark their own end. Both keep the order of their values.</summary>
 internal static class KeyBytes
 {
-    private const byte Escape = 0x00;
-    private const byte EscapedZero = 0xFF;
-    private const byte EndOfBytes = 0x01;
     private const int StackBytesMax = 512;
 
     private static readonly UTF8Encoding s_strictUtf8 = new(false, true);
@@ -17,21 +14,7 @@ internal static class KeyBytes
     public static void EncodeText(CodecWriter output, string text)
     {
         var bytes = text.Length * 3 <= StackBytesMax ? stackalloc byte[StackBytesMax] : new byte[Encoding.UTF8.GetByteCount(text)];
-        EncodeBytes(output, bytes[..Encoding.UTF8.GetBytes(text, bytes)]);
-    }
-
-    public static void EncodeBytes(CodecWriter output, ReadOnlySpan<byte> bytes)
-    {
-        for (var zero = bytes.IndexOf(Escape); zero >= 0; zero = bytes.IndexOf(Escape))
-        {
-            output.WriteRaw(bytes[..(zero + 1)]);
-            output.WriteByte(EscapedZero);
-            bytes = bytes[(zero + 1)..];
-        }
-
-        output.WriteRaw(bytes);
-        output.WriteByte(Escape);
-        output.WriteByte(EndOfBytes);
+        EscapedBytes.Write(output, bytes[..Encoding.UTF8.GetBytes(text, bytes)]);
     }
 
     public static string DecodeText(ref ReadOnlySpan<byte> source)
@@ -48,33 +31,8 @@ internal static class KeyBytes
 
     public static byte[] DecodeBytes(ref ReadOnlySpan<byte> source)
     {
-        var (length, zeros) = (0, 0);
-        while (true)
-        {
-            var run = source[length..].IndexOf(Escape);
-            if (run < 0 || length + run + 1 >= source.Length)
-            {
-                throw new CodecException("bytes in a key have no end marker");
-            }
-
-            length += run + 2;
-            var follower = source[length - 1];
-            if (follower == EndOfBytes)
-            {
-                break;
-            }
-
-            zeros += follower == EscapedZero ? 1 : throw new CodecException($"bytes in a key have 0x00 before 0x{follower:x2}");
-        }
-
-        var escaped = Take(ref source, length)[..^2];
-        var bytes = new byte[escaped.Length - zeros];
-        for (var (from, to) = (0, 0); from < escaped.Length; from++, to++)
-        {
-            bytes[to] = escaped[from];
-            from += escaped[from] == Escape ? 1 : 0;
-        }
-
+        var bytes = EscapedBytes.Read(source, out var length);
+        source = source[length..];
         return bytes;
     }
 

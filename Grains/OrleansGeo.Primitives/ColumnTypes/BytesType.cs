@@ -55,7 +55,7 @@ internal sealed class BytesType() : ColumnType(DatumType.Bytes)
     internal override void EncodeKey(CodecWriter output, Datum value)
     {
         output.WriteByte(Tag);
-        EncodeBytes(output, value.AsBytes());
+        EscapedBytes.Write(output, value.AsBytes());
     }
 
     internal override Datum DecodeKey(ref ReadOnlySpan<byte> source, byte tag) => Datum.FromBytes(DecodeBytes(ref source));

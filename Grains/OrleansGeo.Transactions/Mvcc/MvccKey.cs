@@ -32,7 +32,7 @@ internal static class MvccKey
     {
         into.Clear();
         into.WriteByte(Prefix);
-        EscapedKey.WriteEnd(into, key.Span);
+        EscapedBytes.WriteEnd(into, key.Span);
     }
 
     /// <summary>The user key and timestamp of a version's storage key.</summary>

@@ -84,7 +84,7 @@ internal sealed class MvccScan
             var (version, isDeletion) = (MvccKey.TimestampOf(cursor.Key), MvccValue.IsStoredTombstone(stored));
             if (since is null ? !isDeletion : version > since)
             {
-                EscapedKey.Unescape(_key.Written[1..], _value);
+                EscapedBytes.Unescape(_key.Written[1..], _value);
                 visit(_value.Written, version, isDeletion, isDeletion ? [] : MvccValue.StoredBytes(stored));
             }
 
