@@ -99,7 +99,7 @@ internal sealed class EmbeddedNetwork
 
     private void SendThroughModel(PreciseTimers timers, Endpoint sender, Endpoint target, Envelope envelope)
     {
-        var bytes = EnvelopeCodec.EstimateBytes(envelope);
+        var bytes = EnvelopeCodec.Standard.Encode(envelope).Length;
         WanDelivery delivery;
         AddHop(sender, target, envelope);
         lock (_gate)

@@ -37,7 +37,8 @@ internal sealed record QuorumRecoveryRecord(
         var writer = new CodecWriter();
         writer.WriteByte(Version);
         writer.WriteInt64(New.Value);
-        writer.WriteSpan(Span);
+        writer.WriteKey(Span.Start);
+        writer.WriteKey(Span.End);
         writer.WriteString(Table);
         writer.WriteString(Operation);
         writer.WriteTimestamp(At);
@@ -55,8 +56,8 @@ internal sealed record QuorumRecoveryRecord(
         var reader = new CodecReader(bytes);
         reader.ReadVersion("a quorum recovery record", Version);
         var record = new QuorumRecoveryRecord(
-            lost, new(reader.ReadInt64()), reader.ReadSpan(), reader.ReadString(), reader.ReadString(), reader.ReadTimestamp(),
-            new(reader.ReadInt32()))
+            lost, new(reader.ReadInt64()), new(reader.ReadKey(), reader.ReadKey()), reader.ReadString(), reader.ReadString(),
+            reader.ReadTimestamp(), new(reader.ReadInt32()))
         {
             From = reader.ReadInt64() is var from and not 0 ? new(from) : null,
             Through = new(reader.ReadInt64()),

@@ -33,29 +33,6 @@ internal sealed class EnvelopeCodec
     /// <summary>The codec of every message of the engine.</summary>
     public static EnvelopeCodec Standard { get; } = new(EnvelopeCodecFormats.All.AsSpan());
 
-    /// <summary>
-    /// Estimates the size of an envelope on the network. Cheap, because the simulated network uses it to limit bandwidth.
-    /// </summary>
-    public static int EstimateBytes(Envelope envelope)
-    {
-        var bytes = 16 + (envelope.Liveness.Count * 48);
-        foreach (var message in envelope.Consensus)
-        {
-            bytes += 32;
-            for (var i = 0; i < message.Entries.Count; i++)
-            {
-                bytes += 12 + message.Entries[i].Payload.Length;
-            }
-        }
-
-        foreach (var message in envelope.Messages)
-        {
-            bytes += message.EstimateBytes();
-        }
-
-        return bytes;
-    }
-
     /// <summary>Writes an envelope.</summary>
     public void Write(CodecWriter writer, Envelope envelope)
     {
