@@ -45,11 +45,7 @@ internal static class MessageCodec
         WriteIf(writer, fields, Fields.Commit, message.Commit.Value);
         if (fields.HasFlag(Fields.Entries))
         {
-            writer.WriteUInt64((ulong)message.Entries.Count);
-            foreach (var entry in message.Entries)
-            {
-                WriteEntry(writer, entry);
-            }
+            writer.WriteList(message.Entries, WriteEntry);
         }
 
         WriteIf(writer, fields, Fields.Hint, message.Hint.Value);
@@ -99,7 +95,7 @@ internal static class MessageCodec
             LogTerm = new(ReadIf(ref reader, fields, Fields.LogTerm)),
             Index = new(ReadIf(ref reader, fields, Fields.Index)),
             Commit = new(ReadIf(ref reader, fields, Fields.Commit)),
-            Entries = fields.HasFlag(Fields.Entries) ? ReadEntries(ref reader) : [],
+            Entries = fields.HasFlag(Fields.Entries) ? reader.ReadArray(ReadEntry) : [],
             Reject = fields.HasFlag(Fields.Reject),
             NeedsSnapshot = fields.HasFlag(Fields.NeedsSnapshot),
             Transfer = fields.HasFlag(Fields.Transfer),
@@ -179,23 +175,12 @@ internal static class MessageCodec
     private static NodeId ReadNodeIf(ref CodecReader reader, Fields fields, Fields field) =>
         fields.HasFlag(field) ? new(reader.ReadInt32()) : NodeId.None;
 
-    private static void WriteEntry(CodecWriter writer, in LogEntry entry)
+    private static void WriteEntry(CodecWriter writer, LogEntry entry)
     {
         writer.WriteInt64(entry.Term.Value);
         writer.WriteInt64(entry.Index.Value);
         writer.WriteByte((byte)entry.Kind);
         writer.WriteBytes(entry.Payload.Span);
-    }
-
-    private static LogEntry[] ReadEntries(ref CodecReader reader)
-    {
-        var entries = new LogEntry[reader.ReadCount()];
-        for (var i = 0; i < entries.Length; i++)
-        {
-            entries[i] = ReadEntry(ref reader);
-        }
-
-        return entries;
     }
 
     private static LogEntry ReadEntry(ref CodecReader reader)

@@ -43,7 +43,11 @@ public static class CodecFields
     }
 
     /// <summary>Reads the output of <see cref="WriteList{T}(CodecWriter, ImmutableArray{T}, ItemWriter{T})"/>.</summary>
-    public static ImmutableArray<T> ReadList<T>(this ref CodecReader reader, ItemReader<T> read)
+    public static ImmutableArray<T> ReadList<T>(this ref CodecReader reader, ItemReader<T> read) =>
+        ImmutableCollectionsMarshal.AsImmutableArray(reader.ReadArray(read));
+
+    /// <summary>Reads a count and the items into an array.</summary>
+    public static T[] ReadArray<T>(this ref CodecReader reader, ItemReader<T> read)
     {
         var items = new T[reader.ReadCount()];
         for (var i = 0; i < items.Length; i++)
@@ -51,7 +55,7 @@ public static class CodecFields
             items[i] = read(ref reader);
         }
 
-        return ImmutableCollectionsMarshal.AsImmutableArray(items);
+        return items;
     }
 
     /// <summary>Reads the output of <see cref="WriteList{T}(CodecWriter, List{T}, ItemWriter{T})"/> and adds the items to a list.</summary>

@@ -104,25 +104,15 @@ internal sealed class SnapshotPart : NodeMessage
             return new() { Range = range, Snapshot = snapshot, Gone = true };
         }
 
-        var index = new LogIndex(reader.ReadInt64());
-        var term = new Term(reader.ReadInt64());
-        var descriptor = RangeDescriptor.Read(ref reader);
-        var after = reader.ReadBytes().ToArray();
-        var pairs = new (byte[], byte[])[reader.ReadCount()];
-        for (var i = 0; i < pairs.Length; i++)
-        {
-            pairs[i] = (reader.ReadBytes().ToArray(), reader.ReadBytes().ToArray());
-        }
-
         return new()
         {
             Range = range,
             Snapshot = snapshot,
-            Index = index,
-            Term = term,
-            Descriptor = descriptor,
-            After = after,
-            Pairs = pairs,
+            Index = new(reader.ReadInt64()),
+            Term = new(reader.ReadInt64()),
+            Descriptor = RangeDescriptor.Read(ref reader),
+            After = reader.ReadBytes().ToArray(),
+            Pairs = reader.ReadArray(static (ref r) => (r.ReadBytes().ToArray(), r.ReadBytes().ToArray())),
             IsLast = reader.ReadBool(),
             Checksum = (uint)reader.ReadUInt64(),
         };

@@ -49,18 +49,8 @@ internal sealed class EnvelopeCodec
         writer.WriteInt64(envelope.FromIncarnation.Value);
         writer.WriteInt64(envelope.ToIncarnation.Value);
         writer.WriteInt64(envelope.Sequence);
-        writer.WriteUInt64((ulong)envelope.Consensus.Count);
-        foreach (var message in envelope.Consensus)
-        {
-            MessageCodec.Write(writer, message);
-        }
-
-        writer.WriteUInt64((ulong)envelope.Liveness.Count);
-        foreach (var message in envelope.Liveness)
-        {
-            MessageCodec.Write(writer, message);
-        }
-
+        writer.WriteList(envelope.Consensus, MessageCodec.Write);
+        writer.WriteList(envelope.Liveness, MessageCodec.Write);
         writer.WriteUInt64((ulong)envelope.Messages.Count);
         foreach (var message in envelope.Messages)
         {
@@ -78,44 +68,21 @@ internal sealed class EnvelopeCodec
             reader.ReadFieldVersion("an envelope");
         }
 
-        var from = new NodeId(reader.ReadInt32());
-        var to = new NodeId(reader.ReadInt32());
-        var lane = reader.ReadEnum<Lane>("lane");
-        var fromIncarnation = new Incarnation(reader.ReadInt64());
-        var toIncarnation = new Incarnation(reader.ReadInt64());
-        var sequence = reader.ReadInt64();
-        var consensus = new Message[reader.ReadCount()];
-        for (var i = 0; i < consensus.Length; i++)
+        var envelope = new Envelope
         {
-            consensus[i] = MessageCodec.ReadMessage(ref reader);
-        }
-
-        var liveness = new LivenessMessage[reader.ReadCount()];
-        for (var i = 0; i < liveness.Length; i++)
-        {
-            liveness[i] = MessageCodec.ReadLiveness(ref reader);
-        }
-
-        var messages = new NodeMessage[reader.ReadCount()];
-        for (var i = 0; i < messages.Length; i++)
-        {
-            messages[i] = ReadMessage(ref reader, version);
-        }
-
-        reader.ExpectEnd("an envelope");
-        return new()
-        {
-            From = from,
-            To = to,
-            Lane = lane,
-            FromIncarnation = fromIncarnation,
-            ToIncarnation = toIncarnation,
-            Sequence = sequence,
             Version = (ClusterVersion)reader.FieldVersion,
-            Consensus = consensus,
-            Liveness = liveness,
-            Messages = messages,
+            From = new(reader.ReadInt32()),
+            To = new(reader.ReadInt32()),
+            Lane = reader.ReadEnum<Lane>("lane"),
+            FromIncarnation = new(reader.ReadInt64()),
+            ToIncarnation = new(reader.ReadInt64()),
+            Sequence = reader.ReadInt64(),
+            Consensus = reader.ReadArray(MessageCodec.ReadMessage),
+            Liveness = reader.ReadArray(MessageCodec.ReadLiveness),
+            Messages = ReadMessages(ref reader, version),
         };
+        reader.ExpectEnd("an envelope");
+        return envelope;
     }
 
     /// <summary>Encodes an envelope.</summary>
@@ -164,6 +131,17 @@ internal sealed class EnvelopeCodec
         format.Write(writer, message);
     }
 
+    private NodeMessage[] ReadMessages(ref CodecReader reader, byte version)
+    {
+        var messages = new NodeMessage[reader.ReadCount()];
+        for (var i = 0; i < messages.Length; i++)
+        {
+            messages[i] = ReadMessage(ref reader, version);
+        }
+
+        return messages;
+    }
+
     private NodeMessage ReadMessage(ref CodecReader reader, byte version)
     {
         var kind = reader.ReadByte();
@@ -181,17 +159,14 @@ internal sealed class EnvelopeCodec
     }
 }
 
-/// <summary>Reads the body of one kind of message.</summary>
-internal delegate NodeMessage NodeMessageReader(ref CodecReader reader);
-
 /// <summary>The network format of one type of engine message.</summary>
 /// <param name="Kind">The byte that identifies it. It is never reused for another type.</param>
 /// <param name="Type">Its class.</param>
 /// <param name="Write">Writes its body; the path is not part of it.</param>
 /// <param name="Read">Reads the body.</param>
-internal sealed record NodeMessageFormat(byte Kind, Type Type, Action<CodecWriter, NodeMessage> Write, NodeMessageReader Read)
+internal sealed record NodeMessageFormat(byte Kind, Type Type, Action<CodecWriter, NodeMessage> Write, ItemReader<NodeMessage> Read)
 {
     /// <summary>Returns the format of a class.</summary>
-    public static NodeMessageFormat Of<T>(byte kind, Action<CodecWriter, T> write, NodeMessageReader read)
+    public static NodeMessageFormat Of<T>(byte kind, Action<CodecWriter, T> write, ItemReader<NodeMessage> read)
         where T : NodeMessage => new(kind, typeof(T), (writer, message) => write(writer, (T)message), read);
 }
