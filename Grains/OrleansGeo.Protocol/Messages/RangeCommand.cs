@@ -71,34 +71,15 @@ internal static class RangeCommand
     public static void AddOperation(CodecWriter into, Key key, byte[]? value)
     {
         into.WriteKey(key);
-        into.WriteBool(value is not null);
-        if (value is not null)
-        {
-            into.WriteBytes(value);
-        }
+        into.WriteOptional(value);
     }
 
-    public static WriteCommand ReadWrite(ReadOnlySpan<byte> payload)
-    {
-        var reader = Begin(payload);
-        var timestamp = reader.ReadTimestamp();
-        var request = ProtocolCodec.ReadRequestStamp(ref reader);
-        var operations = new (Key, byte[]?)[reader.ReadCount()];
-        for (var i = 0; i < operations.Length; i++)
-        {
-            var key = reader.ReadKey();
-            operations[i] = (key, reader.ReadBool() ? reader.ReadBytes().ToArray() : null);
-        }
-
-        reader.ExpectEnd("a write command");
-        return new(timestamp, request, operations);
-    }
+    public static WriteCommand ReadWrite(ReadOnlySpan<byte> payload) => Decode(payload, "a write command", static (ref r) =>
+        new WriteCommand(r.ReadTimestamp(), ProtocolCodec.ReadRequestStamp(ref r), r.ReadArray(ReadOperation)));
 
     public static byte[] Declare(RangeStep.Declare declared)
     {
-        var writer = new CodecWriter();
-        writer.WriteByte(declared.IsGlobal ? WithFlags : Version);
-        writer.WriteByte((byte)CommandKind.Declare);
+        var writer = Begin(CommandKind.Declare, declared.IsGlobal ? WithFlags : Version);
         writer.WriteByte((byte)declared.Goal);
         writer.WriteStrings(declared.LeasePreferences);
         return writer.ToArray();
@@ -106,10 +87,9 @@ internal static class RangeCommand
 
     public static RangeStep.Declare ReadDeclare(ReadOnlySpan<byte> payload)
     {
-        var reader = Begin(payload);
-        var declared = new RangeStep.Declare(reader.ReadEnum<SurvivalGoal>("survival goal"), reader.ReadStrings(), payload[0] == WithFlags);
-        reader.ExpectEnd("a declare command");
-        return declared;
+        var (goal, preferences) =
+            Decode(payload, "a declare command", static (ref r) => (r.ReadEnum<SurvivalGoal>("survival goal"), r.ReadStrings()));
+        return new(goal, preferences, payload[0] == WithFlags);
     }
 
     public static byte[] Split(RangeDescriptor left, RangeDescriptor right)
@@ -120,83 +100,29 @@ internal static class RangeCommand
         return writer.ToArray();
     }
 
-    public static (RangeDescriptor Left, RangeDescriptor Right) ReadSplit(ReadOnlySpan<byte> payload)
-    {
-        var reader = Begin(payload);
-        var split = (RangeDescriptor.Read(ref reader), RangeDescriptor.Read(ref reader));
-        reader.ExpectEnd("a split command");
-        return split;
-    }
+    public static (RangeDescriptor Left, RangeDescriptor Right) ReadSplit(ReadOnlySpan<byte> payload) =>
+        Decode(payload, "a split command", static (ref r) => (RangeDescriptor.Read(ref r), RangeDescriptor.Read(ref r)));
 
-    public static byte[] Collect(IReadOnlyList<byte[]> storageKeys)
-    {
-        var writer = Begin(CommandKind.Collect);
-        writer.WriteUInt64((ulong)storageKeys.Count);
-        foreach (var key in storageKeys)
-        {
-            writer.WriteBytes(key);
-        }
+    public static byte[] Collect(IReadOnlyList<byte[]> storageKeys) =>
+        Encode(CommandKind.Collect, writer => writer.WriteList(storageKeys, static (w, key) => w.WriteBytes(key)));
 
-        return writer.ToArray();
-    }
+    public static byte[][] ReadCollect(ReadOnlySpan<byte> payload) =>
+        Decode(payload, "a collect command", static (ref r) => r.ReadArray(static (ref key) => key.ReadBytes().ToArray()));
 
-    public static List<byte[]> ReadCollect(ReadOnlySpan<byte> payload)
-    {
-        var reader = Begin(payload);
-        var keys = new List<byte[]>();
-        for (var left = reader.ReadCount(); left > 0; left--)
-        {
-            keys.Add(reader.ReadBytes().ToArray());
-        }
+    public static byte[] Advance(HlcTimestamp threshold) => Encode(CommandKind.Advance, writer => writer.WriteTimestamp(threshold));
 
-        reader.ExpectEnd("a collect command");
-        return keys;
-    }
+    public static HlcTimestamp ReadAdvance(ReadOnlySpan<byte> payload) =>
+        Decode(payload, "an advance command", static (ref r) => r.ReadTimestamp());
 
-    public static byte[] Advance(HlcTimestamp threshold)
-    {
-        var writer = Begin(CommandKind.Advance);
-        writer.WriteTimestamp(threshold);
-        return writer.ToArray();
-    }
+    public static byte[] Fence(int schemaVersion) => Encode(CommandKind.Fence, writer => writer.WriteInt32(schemaVersion));
 
-    public static HlcTimestamp ReadAdvance(ReadOnlySpan<byte> payload)
-    {
-        var reader = Begin(payload);
-        var threshold = reader.ReadTimestamp();
-        reader.ExpectEnd("an advance command");
-        return threshold;
-    }
+    public static int ReadFence(ReadOnlySpan<byte> payload) => Decode(payload, "a fence command", static (ref r) => r.ReadInt32());
 
-    public static byte[] Fence(int schemaVersion)
-    {
-        var writer = Begin(CommandKind.Fence);
-        writer.WriteInt32(schemaVersion);
-        return writer.ToArray();
-    }
+    public static byte[] SetWitnessLogTruncated(bool isTruncated) =>
+        Encode(CommandKind.SetWitnessLogTruncated, writer => writer.WriteBool(isTruncated));
 
-    public static int ReadFence(ReadOnlySpan<byte> payload)
-    {
-        var reader = Begin(payload);
-        var schemaVersion = reader.ReadInt32();
-        reader.ExpectEnd("a fence command");
-        return schemaVersion;
-    }
-
-    public static byte[] SetWitnessLogTruncated(bool isTruncated)
-    {
-        var writer = Begin(CommandKind.SetWitnessLogTruncated);
-        writer.WriteBool(isTruncated);
-        return writer.ToArray();
-    }
-
-    public static bool ReadWitnessLogTruncated(ReadOnlySpan<byte> payload)
-    {
-        var reader = Begin(payload);
-        var isTruncated = reader.ReadBool();
-        reader.ExpectEnd("a witness log command");
-        return isTruncated;
-    }
+    public static bool ReadWitnessLogTruncated(ReadOnlySpan<byte> payload) =>
+        Decode(payload, "a witness log command", static (ref r) => r.ReadBool());
 
     public static byte[] SetMergeState(long generation, MergeState state)
     {
@@ -206,43 +132,39 @@ internal static class RangeCommand
         return writer.ToArray();
     }
 
-    public static (long Generation, MergeState State) ReadMergeState(ReadOnlySpan<byte> payload)
-    {
-        var reader = Begin(payload);
-        var change = (reader.ReadInt64(), ProtocolCodec.ReadMergeState(ref reader));
-        reader.ExpectEnd("a merge state command");
-        return change;
-    }
+    public static (long Generation, MergeState State) ReadMergeState(ReadOnlySpan<byte> payload) =>
+        Decode(payload, "a merge state command", static (ref r) => (r.ReadInt64(), ProtocolCodec.ReadMergeState(ref r)));
 
-    public static byte[] Merge(RangeOutcome.Frozen right)
-    {
-        var writer = Begin(CommandKind.Merge);
-        ProtocolCodec.WriteFields(writer, right);
-        return writer.ToArray();
-    }
+    public static byte[] Merge(RangeOutcome.Frozen right) => Encode(CommandKind.Merge, writer => ProtocolCodec.WriteFields(writer, right));
 
-    public static RangeOutcome.Frozen ReadMerge(ReadOnlySpan<byte> payload)
-    {
-        var reader = Begin(payload);
-        var right = ProtocolCodec.ReadRangeOutcomeFrozen(ref reader);
-        reader.ExpectEnd("a merge command");
-        return right;
-    }
+    public static RangeOutcome.Frozen ReadMerge(ReadOnlySpan<byte> payload) =>
+        Decode(payload, "a merge command", ProtocolCodec.ReadRangeOutcomeFrozen);
 
-    private static CodecWriter Begin(CommandKind kind)
+    private static (Key, byte[]?) ReadOperation(ref CodecReader reader) => (reader.ReadKey(), reader.ReadOptionalBytes());
+
+    private static CodecWriter Begin(CommandKind kind, byte version = Version)
     {
         var writer = new CodecWriter();
-        writer.WriteByte(Version);
+        writer.WriteByte(version);
         writer.WriteByte((byte)kind);
         return writer;
     }
 
-    private static CodecReader Begin(ReadOnlySpan<byte> payload)
+    private static byte[] Encode(CommandKind kind, Action<CodecWriter> write)
+    {
+        var writer = Begin(kind);
+        write(writer);
+        return writer.ToArray();
+    }
+
+    private static T Decode<T>(ReadOnlySpan<byte> payload, string what, ItemReader<T> read)
     {
         var reader = new CodecReader(payload);
         reader.ReadVersion("a range command", WithFlags);
         reader.ReadByte();
-        return reader;
+        var command = read(ref reader);
+        reader.ExpectEnd(what);
+        return command;
     }
 }
 
