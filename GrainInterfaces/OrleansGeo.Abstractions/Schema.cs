@@ -172,6 +172,7 @@ public sealed record EarlierTable(TableInfo Table, HlcTimestamp LeftAt);
 /// <param name="Until">The last timestamp at which the partitions had these regions.</param>
 /// <param name="RegionColumnId">The column that held the region.</param>
 /// <param name="Partitions">The partitions that had a region.</param>
+[Encoded]
 internal sealed record FormerLayout(HlcTimestamp Until, int RegionColumnId, ImmutableArray<TablePartition> Partitions);
 
 /// <summary>A table.</summary>

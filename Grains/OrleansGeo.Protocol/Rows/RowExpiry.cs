@@ -8,6 +8,7 @@ namespace OrleansGeo.Protocol;
 /// <param name="KeyPosition">The position of the column in the key; -1 if it is not a key column.</param>
 /// <param name="AfterMs">The time from the column or the version until the row expires.</param>
 /// <param name="Missing">The value of the column in a row that does not store it.</param>
+[Encoded]
 internal sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Datum Missing)
 {
     /// <summary>The field in the stored record of a table. It has the id of the column, so the column can be renamed.</summary>
@@ -57,22 +58,6 @@ internal sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Da
             ? new(0, -1, afterMs, Datum.Null)
             : new(layout.Table.ColumnIds[position], Array.IndexOf(layout.KeyPositions, position), afterMs, layout.Missing(position));
     }
-
-    internal static void Write(CodecWriter writer, RowExpiry? expiry)
-    {
-        writer.WriteBool(expiry is not null);
-        if (expiry is not null)
-        {
-            writer.WriteInt32(expiry.ColumnId);
-            writer.WriteInt32(expiry.KeyPosition);
-            writer.WriteInt64(expiry.AfterMs);
-            writer.WriteDatum(expiry.Missing);
-        }
-    }
-
-    internal static RowExpiry? Read(ref CodecReader reader) => reader.ReadBool()
-        ? new(reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64(), reader.ReadDatum())
-        : null;
 
     private static void WriteField(CodecWriter writer, TableInfo table)
     {

@@ -278,12 +278,7 @@ internal static class SystemRecords
         writer.WriteString(column.Name);
         writer.WriteByte((byte)column.Type);
         writer.WriteBool(column.Nullable);
-        writer.WriteBool(column.Default is { IsNull: false });
-        if (column.Default is { IsNull: false } value)
-        {
-            RowCodec.WriteValue(writer, value);
-        }
-
+        writer.WriteDatum(column.Default ?? Datum.Null);
         writer.WriteOptional(column.DefaultFunction);
     }
 

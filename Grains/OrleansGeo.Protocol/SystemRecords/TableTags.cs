@@ -31,8 +31,9 @@ internal static class TableTags
             3, static table => !table.FormerNames.IsEmpty, static (writer, table) => writer.WriteStrings(table.FormerNames),
             static (ref reader, table) => table with { FormerNames = reader.ReadStrings() }),
         new(
-            4, static table => !table.FormerLayouts.IsEmpty, static (writer, table) => writer.WriteList(table.FormerLayouts, WriteLayout),
-            static (ref reader, table) => table with { FormerLayouts = reader.ReadList(ReadLayout) }),
+            4, static table => !table.FormerLayouts.IsEmpty,
+            static (writer, table) => writer.WriteList(table.FormerLayouts, StoreCodec.Write),
+            static (ref reader, table) => table with { FormerLayouts = reader.ReadList(StoreCodec.ReadFormerLayout) }),
         new(
             5, static table => table.GatherRegion is not null, static (writer, table) => writer.WriteString(table.GatherRegion!),
             static (ref reader, table) => table with { GatherRegion = reader.ReadString() }),
@@ -67,14 +68,4 @@ internal static class TableTags
 
         return table;
     }
-
-    private static void WriteLayout(CodecWriter writer, FormerLayout layout)
-    {
-        writer.WriteTimestamp(layout.Until);
-        writer.WriteInt32(layout.RegionColumnId);
-        writer.WriteList(layout.Partitions, StoreCodec.Write);
-    }
-
-    private static FormerLayout ReadLayout(ref CodecReader reader) =>
-        new(reader.ReadTimestamp(), reader.ReadInt32(), reader.ReadList(StoreCodec.ReadTablePartition));
 }

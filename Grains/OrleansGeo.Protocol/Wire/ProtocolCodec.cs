@@ -90,7 +90,7 @@ internal static partial class ProtocolCodec
         {
             writer.WriteByte(WriteWithExpiry);
             WriteCase(writer, write with { Expiry = null, Before = HlcTimestamp.Max });
-            RowExpiry.Write(writer, write.Expiry);
+            writer.WriteOptional(write.Expiry, Write);
             writer.WriteTimestamp(write.Before);
             return;
         }
@@ -108,7 +108,7 @@ internal static partial class ProtocolCodec
     {
         PlainWrite => ReadRangeOperationWrite(ref reader),
         WriteWithExpiry => ReadRangeOperation(ref reader) is RangeOperation.Write write
-            ? write with { Expiry = RowExpiry.Read(ref reader), Before = reader.ReadTimestamp() }
+            ? write with { Expiry = reader.ReadOptional(ReadRowExpiry), Before = reader.ReadTimestamp() }
             : throw new CodecException("only a write can have an expiry"),
         WriteWithChecks => ReadRangeOperationWrite(ref reader) with { Checks = reader.ReadList(ReadKeyCheck) },
         _ => ReadRangeOperationWrite(ref reader) with { Checks = reader.ReadList(ReadKeyCheck), ChecksAreGuards = true },
