@@ -6,7 +6,13 @@ namespace OrleansGeo.Protocol;
 /// <param name="Key">The key.</param>
 /// <param name="Value">Its new value; null when it was removed.</param>
 /// <param name="Version">The commit timestamp of the change.</param>
-internal readonly record struct SystemChange(Key Key, byte[]? Value, HlcTimestamp Version);
+internal readonly record struct SystemChange(Key Key, byte[]? Value, HlcTimestamp Version)
+{
+    /// <summary>Returns records with the decoded value under a name, or without that name if the key was removed.</summary>
+    public ImmutableSortedDictionary<TName, T> ApplyTo<TName, T>(
+        ImmutableSortedDictionary<TName, T> records, TName name, Func<ReadOnlySpan<byte>, T> decode)
+        where TName : notnull => Value is null ? records.Remove(name) : records.SetItem(name, decode(Value));
+}
 
 /// <summary>
 /// Builds views from applied changes of the system range. A view shares everything unchanged with the previous one, so the cost of a change
@@ -94,60 +100,46 @@ internal sealed class SystemViewBuilder
                 return view with { InstanceId = SystemRecords.DecodeInstanceId(change.Value) };
             case 'n' when rest.Length == 8:
                 var node = new NodeId((int)SystemKeys.NumberOf(change.Key));
-                return view with
-                {
-                    Nodes = change.Value is null ? view.Nodes.Remove(node)
-                        : view.Nodes.SetItem(node, SystemRecords.DecodeNode(change.Value)),
-                };
+                return view with { Nodes = change.ApplyTo(view.Nodes, node, SystemRecords.DecodeNode) };
             case 'w' when rest.Length == 8:
                 var changed = new NodeId((int)SystemKeys.NumberOf(change.Key));
-                return view with
-                {
-                    NodeLifecycles = change.Value is null ? view.NodeLifecycles.Remove(changed)
-                        : view.NodeLifecycles.SetItem(changed, SystemRecords.DecodeNodeLifecycle(change.Value)),
-                };
+                return view with { NodeLifecycles = change.ApplyTo(view.NodeLifecycles, changed, SystemRecords.DecodeNodeLifecycle) };
             case 'd':
-                var database = Encoding.UTF8.GetString(rest);
-                return view with
-                {
-                    Databases = change.Value is null
-                        ? view.Databases.Remove(database)
-                        : view.Databases.SetItem(database, SystemRecords.DecodeDatabase(change.Value, change.Version)),
-                };
+                var databases = change.ApplyTo(
+                    view.Databases, Encoding.UTF8.GetString(rest), value => SystemRecords.DecodeDatabase(value, change.Version));
+                return view with { Databases = databases };
             case 't':
                 return ApplyTable(view, Encoding.UTF8.GetString(rest), change);
-            case 'a':
-                return ApplyFormerName(view, Encoding.UTF8.GetString(rest), change);
+            case 'a' when Encoding.UTF8.GetString(rest).Split('\0') is [var database, var table]:
+                var formerNames = change.ApplyTo(view.FormerTableNames, (database, table), SystemRecords.DecodeNextId);
+                return view with { FormerTableNames = formerNames };
             case 'b':
-                return ApplySchedule(view, Encoding.UTF8.GetString(rest), change);
+                var schedules = change.ApplyTo(
+                    view.BackupSchedules, Encoding.UTF8.GetString(rest), _ => new FoundValue(change.Key, change.Version, change.Value));
+                return view with { BackupSchedules = schedules };
             case 'o':
-                var operation = Encoding.UTF8.GetString(rest);
-                return view with
-                {
-                    Operations = change.Value is null
-                        ? view.Operations.Remove(operation)
-                        : view.Operations.SetItem(operation, OperationRecord.Decode(change.Value, change.Version)),
-                };
+                var operations = change.ApplyTo(
+                    view.Operations, Encoding.UTF8.GetString(rest), value => OperationRecord.Decode(value, change.Version));
+                return view with { Operations = operations };
             case 'r' when rest.Length == 8:
                 return ApplyRange(view, new(SystemKeys.NumberOf(change.Key)), change.Value);
             case 'v' when rest.IsEmpty && change.Value is not null:
                 return view with { Recovery = SystemRecoveryRecord.Decode(change.Value) };
-            case 'x' or 'y':
-                return ApplyRecovery(view, change);
+            case 'x':
+                var lost = new RangeId(SystemKeys.NumberOf(change.Key));
+                var recoveries = change.ApplyTo(view.QuorumRecoveries, lost, value => QuorumRecoveryRecord.Decode(lost, value));
+                return view with { QuorumRecoveries = recoveries };
+            case 'y':
+                var replica = (new RangeId(SystemKeys.NumberOf(change.Key)), new NodeId((int)SystemKeys.SecondNumberOf(change.Key)));
+                return view with { LeftBehind = change.ApplyTo(view.LeftBehind, replica, UnrecoveredWrites.Decode) };
             case 'g' when rest.Length == 8:
-                return ApplyRemoved(view, SystemKeys.NumberOf(change.Key), change.Value);
+                return view with { Removed = change.ApplyTo(view.Removed, SystemKeys.NumberOf(change.Key), RemovedTable.Decode) };
             case 'z' when rest.Length == 8:
                 return ApplyDropped(view, SystemKeys.NumberOf(change.Key), change);
             default:
                 return view;
         }
     }
-
-    private static SystemView ApplySchedule(SystemView view, string name, SystemChange change) => view with
-    {
-        BackupSchedules = change.Value is null ? view.BackupSchedules.Remove(name)
-            : view.BackupSchedules.SetItem(name, new(change.Key, change.Version, change.Value)),
-    };
 
     private static SystemView ApplyTable(SystemView view, string name, SystemChange change)
     {
@@ -167,16 +159,6 @@ internal sealed class SystemViewBuilder
         var table = SystemRecords.DecodeTable(change.Value, change.Version);
         return view with { Tables = view.Tables.SetItem(key, table), TablesByPartition = With(byPartition, table) };
     }
-
-    private static SystemView ApplyFormerName(SystemView view, string name, SystemChange change) =>
-        name.Split('\0') is not [var database, var table] ? view : view with
-        {
-            FormerTableNames = change.Value is null ? view.FormerTableNames.Remove((database, table))
-                : view.FormerTableNames.SetItem((database, table), SystemRecords.DecodeNextId(change.Value)),
-        };
-
-    private static SystemView ApplyRemoved(SystemView view, long id, byte[]? value) =>
-        view with { Removed = value is null ? view.Removed.Remove(id) : view.Removed.SetItem(id, RemovedTable.Decode(value)) };
 
     private static SystemView ApplyDropped(SystemView view, long id, SystemChange change)
     {
@@ -253,25 +235,5 @@ internal sealed class SystemViewBuilder
         }
 
         return ranges;
-    }
-
-    private static SystemView ApplyRecovery(SystemView view, SystemChange change)
-    {
-        var lost = new RangeId(SystemKeys.NumberOf(change.Key));
-        if ((char)change.Key.Span[1] == 'x')
-        {
-            return view with
-            {
-                QuorumRecoveries = change.Value is null ? view.QuorumRecoveries.Remove(lost)
-                    : view.QuorumRecoveries.SetItem(lost, QuorumRecoveryRecord.Decode(lost, change.Value)),
-            };
-        }
-
-        var at = (lost, new NodeId((int)SystemKeys.SecondNumberOf(change.Key)));
-        return view with
-        {
-            LeftBehind = change.Value is null ? view.LeftBehind.Remove(at)
-                : view.LeftBehind.SetItem(at, UnrecoveredWrites.Decode(change.Value)),
-        };
     }
 }
