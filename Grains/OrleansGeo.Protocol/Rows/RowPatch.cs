@@ -121,17 +121,6 @@ internal static class RowPatch
     }
 
     /// <summary>
-    /// Returns the bytes of the row after a patch that has no sums, or whose sums fit. Every node gets the same result. Throws
-    /// <see cref="CodecException"/> for bytes that are not a row or a patch.
-    /// </summary>
-    public static byte[] Apply(ReadOnlySpan<byte> row, ReadOnlySpan<byte> patch)
-    {
-        var fits = TryApply(row, patch, out var result);
-        Invariant.Holds(fits);
-        return result;
-    }
-
-    /// <summary>
     /// Computes the bytes of the row after the patch; false when a sum does not fit its column's type. Every node gets the same result.
     /// Throws <see cref="CodecException"/> for bytes that are not a row or a patch.
     /// </summary>
@@ -160,11 +149,7 @@ internal static class RowPatch
             merged.Add(new(change.ColumnId, after, KeepsNull: change.Action == PatchAction.StoreNull));
         }
 
-        while (at < old.Length)
-        {
-            merged.Add(old[at++]);
-        }
-
+        merged.AddRange(old.AsSpan(at));
         result = RowCodec.Encode(CollectionsMarshal.AsSpan(merged));
         return true;
     }

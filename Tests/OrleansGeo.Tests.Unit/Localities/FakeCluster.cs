@@ -410,7 +410,7 @@ internal sealed class FakeCluster : IGatewayHost
         var value = write.Kind switch
         {
             WriteKind.Delete => null,
-            WriteKind.Merge => RowPatch.Apply(before!, write.Value.Span),
+            WriteKind.Merge => WriteRules.Result(write, before).Value ?? throw new InvalidOperationException("the patch was refused"),
             _ => write.Value.ToArray(),
         };
         Put(write.Key, value, version);

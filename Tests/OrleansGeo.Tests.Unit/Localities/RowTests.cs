@@ -102,7 +102,8 @@ public sealed class RowTests
             Write(WriteKind.Merge, ("v", Datum.Null), ("doc", Datum.FromJson("{\"a\":null,\"b\":{\"d\":3}}")),
                 ("must", Datum.FromString("new"))),
             out var mapped));
-        var after = RowCodec.Decode(RowPatch.Apply(RowCodec.Encode(before), mapped.Value.Span));
+        Assert.True(RowPatch.TryApply(RowCodec.Encode(before), mapped.Value.Span, out var patched));
+        var after = RowCodec.Decode(patched);
         Assert.Equal(
             [new(3, Datum.FromString("dropped")), new(5, Datum.FromJson("{\"b\":{\"c\":2,\"d\":3}}")), new(6, Datum.FromString("new"))],
                 after);
