@@ -150,28 +150,12 @@ internal sealed class RangeAvailability(IGatewayHost host)
         return false;
     }
 
-    private bool HearsMajorityOfCluster()
-    {
-        var heard = 0;
-        foreach (var (id, _) in host.System.Nodes)
-        {
-            heard += host.IsLive(id) ? 1 : 0;
-        }
-
-        return heard > host.System.Nodes.Count / 2;
-    }
+    private bool HearsMajorityOfCluster() => host.System.Nodes.Keys.Count(host.IsLive) > host.System.Nodes.Count / 2;
 
     private ImmutableSortedDictionary<string, string> Facts(RangeDescriptor range)
     {
-        var regions = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var voter in range.Configuration.Voters)
-        {
-            if (IsLost(voter) && host.System.Nodes.TryGetValue(voter, out var node))
-            {
-                regions.Add(node.Region);
-            }
-        }
-
+        var regions = range.Configuration.Voters.Where(IsLost).Select(voter => host.System.Nodes.GetValueOrDefault(voter)?.Region)
+            .OfType<string>().Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
         return ImmutableSortedDictionary<string, string>.Empty
             .Add("range", range.Id.Value.ToString())
             .Add("nodes", Names(range, lostOnly: true))

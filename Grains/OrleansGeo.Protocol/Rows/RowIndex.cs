@@ -216,10 +216,7 @@ internal sealed class RowIndex
 
         var widened = values.Select((value, i) => DatumWidening.To(_layout.Column(_columns[i]).Type, value));
         prefix = TableKeys.Row(_layout.Table.Id, State.Id, [.. widened.Select(InKey)]);
-        return prefix.Length > GeoLimits.KeyBytesMax
-            ? new(GeoErrorKind.TooLarge, "key-too-large", $"the key has {prefix.Length} bytes; the limit is {GeoLimits.KeyBytesMax}",
-                field)
-            : null;
+        return RowMapper.CheckSize(prefix, field);
     }
 
     private Datum InKey(Datum value, int column) =>

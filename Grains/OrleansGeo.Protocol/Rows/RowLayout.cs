@@ -32,32 +32,17 @@ internal sealed class RowLayout
             _positions.Add(name, position);
         }
 
-        KeyPositions = new int[table.Spec.PrimaryKey.Length];
-        for (var i = 0; i < KeyPositions.Length; i++)
-        {
-            KeyPositions[i] = _positions[table.Spec.PrimaryKey[i]];
-        }
-
+        KeyPositions = [.. table.Spec.PrimaryKey.Select(name => _positions[name])];
         Regions = table.Spec.Locality is TableLocality.RegionalByRow locality
             ? new(table, locality, KeyPositions, PositionOf)
             : null;
 
         // The region follows from where the row is stored, and is not stored with it. Ids ascend with positions, because new columns are
         // always added at the end. The row codec requires that order.
-        var (positions, ids) = (new List<int>(columns.Length), new List<int>(columns.Length));
-        for (var i = 0; i < columns.Length; i++)
-        {
-            Invariant.Holds(i == 0 || table.ColumnIds[i] > table.ColumnIds[i - 1]);
-            if (Array.IndexOf(KeyPositions, i) < 0 && i != Regions?.Position)
-            {
-                positions.Add(i);
-                ids.Add(table.ColumnIds[i]);
-            }
-        }
-
-        ValuePositions = [.. positions];
-        ValueIds = [.. ids];
-        _missing = [.. positions.Select(Missing)];
+        Invariant.Holds(all.All(position => position == 0 || table.ColumnIds[position] > table.ColumnIds[position - 1]));
+        ValuePositions = [.. all.Where(position => Array.IndexOf(KeyPositions, position) < 0 && position != Regions?.Position)];
+        ValueIds = [.. ValuePositions.Select(position => table.ColumnIds[position])];
+        _missing = [.. ValuePositions.Select(Missing)];
         _missing = Array.TrueForAll(_missing, static value => value.IsNull) ? [] : _missing;
         Indexes = [.. table.Spec.Indexes.Zip(table.IndexStates, (spec, state) => new RowIndex(this, spec, state))];
         Expiry = RowExpiry.Of(this);

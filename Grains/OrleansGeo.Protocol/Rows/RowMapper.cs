@@ -75,10 +75,7 @@ internal static class RowMapper
         }
 
         rowKey = TableKeys.Row(table.Id, TableKeys.PrimaryIndex, key.AsSpan());
-        return rowKey.Length > GeoLimits.KeyBytesMax
-            ? new(GeoErrorKind.TooLarge, "key-too-large", $"the key has {rowKey.Length} bytes; the limit is {GeoLimits.KeyBytesMax}",
-                "key")
-            : null;
+        return CheckSize(rowKey, "key");
     }
 
     /// <summary>Finds the bytes that all keys with these first values share. Returns null when the values are valid.</summary>
@@ -91,11 +88,13 @@ internal static class RowMapper
         }
 
         prefix = TableKeys.Row(table.Id, TableKeys.PrimaryIndex, values.AsSpan());
-        return prefix.Length > GeoLimits.KeyBytesMax
-            ? new(GeoErrorKind.TooLarge, "key-too-large", $"the key has {prefix.Length} bytes; the limit is {GeoLimits.KeyBytesMax}",
-                field)
-            : null;
+        return CheckSize(prefix, field);
     }
+
+    /// <summary>Returns the error for a stored key that is too large, or null.</summary>
+    public static GeoError? CheckSize(Key key, string field) => key.Length > GeoLimits.KeyBytesMax
+        ? new(GeoErrorKind.TooLarge, "key-too-large", $"the key has {key.Length} bytes; the limit is {GeoLimits.KeyBytesMax}", field)
+        : null;
 
     /// <summary>Converts what was found at a key to a row for users; null when there is no row.</summary>
     public static VersionedRow? ToRow(TableInfo table, ImmutableArray<Datum> key, FoundValue found)
@@ -178,7 +177,7 @@ internal static class RowMapper
     private static GeoError? CompleteKey(RowLayout layout, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key)
     {
         key = AsStored(write.Key);
-        if (write.Kind != WriteKind.Insert || !HasNull(key) || key.Length != layout.KeyPositions.Length)
+        if (write.Kind != WriteKind.Insert || !key.Any(static value => value.IsNull) || key.Length != layout.KeyPositions.Length)
         {
             return null;
         }
@@ -204,31 +203,8 @@ internal static class RowMapper
     }
 
     // The key of a row is the same in every answer, whether it comes from a request or from storage.
-    private static ImmutableArray<Datum> AsStored(ImmutableArray<Datum> key)
-    {
-        foreach (var value in key)
-        {
-            if (value.HasTrailingZeros)
-            {
-                return [.. key.Select(static one => one.WithoutTrailingZeros())];
-            }
-        }
-
-        return key;
-    }
-
-    private static bool HasNull(ImmutableArray<Datum> key)
-    {
-        foreach (var value in key)
-        {
-            if (value.IsNull)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    private static ImmutableArray<Datum> AsStored(ImmutableArray<Datum> key) =>
+        key.Any(static value => value.HasTrailingZeros) ? [.. key.Select(static value => value.WithoutTrailingZeros())] : key;
 
     private static GeoError? ByPosition(RowLayout layout, RowWrite write, ImmutableArray<Datum> key, out Datum[] values, out bool[] given)
     {

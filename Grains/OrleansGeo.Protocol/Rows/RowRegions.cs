@@ -222,9 +222,6 @@ internal sealed class RowRegions
         }
 
         Invariant.Holds(key.Span.StartsWith(from));
-        var moved = new byte[key.Length - from.Length + to.Length];
-        to.CopyTo(moved, 0);
-        key.Span[from.Length..].CopyTo(moved.AsSpan(to.Length));
-        return new(moved);
+        return new([.. to, .. key.Span[from.Length..]]);
     }
 }

@@ -226,13 +226,5 @@ internal static class SystemKeys
         return new(bytes);
     }
 
-    private static Key WithText(char kind, string text)
-    {
-        var utf8 = global::System.Text.Encoding.UTF8.GetBytes(text);
-        var bytes = new byte[utf8.Length + 2];
-        bytes[0] = 0x10;
-        bytes[1] = (byte)kind;
-        utf8.CopyTo(bytes, 2);
-        return new(bytes);
-    }
+    private static Key WithText(char kind, string text) => new([0x10, (byte)kind, .. global::System.Text.Encoding.UTF8.GetBytes(text)]);
 }
