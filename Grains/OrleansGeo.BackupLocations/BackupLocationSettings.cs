@@ -35,7 +35,7 @@ internal static class BackupLocationSettings
 
     private static IBackupLocation? Open(string place) =>
         Path.IsPathFullyQualified(place) && !place.Contains('\0') ? new FolderLocation(place)
-        : AddressOf(place) is { } address ? new S3Location(address)
+        : AddressOf(place) is { } address ? new S3Location(address, TimeProvider.System)
         : null;
 
     private static S3Address? AddressOf(string place)

@@ -26,12 +26,6 @@ internal sealed class S3Location(S3Address address, TimeProvider time) : IBackup
     private readonly BackgroundWork _background = new();
     private readonly SilenceLimits _limits = new(time);
 
-    /// <summary>Creates a location that measures its timeouts in real time.</summary>
-    public S3Location(S3Address address)
-        : this(address, TimeProvider.System)
-    {
-    }
-
     [SuppressMessage("Security", "CA5351", Justification = "Buckets with Object Lock require this checksum. It protects no secret.")]
     public Task WriteAsync(string path, ArraySegment<byte> content) => CallAsync(_limits.OfFile(content.Count), async call =>
     {

@@ -6,9 +6,6 @@ internal sealed record ReplicaSettings(RangeId Range, NodeId Self)
     /// <summary>D: how long support lasts after the receipt of a heartbeat.</summary>
     public long SupportMicros { get; init; } = 1_500_000;
 
-    /// <summary>ρ in parts per million: the largest relative difference in rate between two nodes' monotonic clocks.</summary>
-    public int DriftPpm { get; init; } = 10_000;
-
     /// <summary>The maximum number of entries in one append.</summary>
     public int MaxEntriesPerAppend { get; init; } = 256;
 

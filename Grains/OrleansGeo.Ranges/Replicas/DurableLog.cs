@@ -37,7 +37,6 @@ internal sealed class DurableLog
         var settings = new ReplicaSettings(Id, self)
         {
             SupportMicros = host.Options.SupportMicros,
-            DriftPpm = host.Options.DriftPpm,
             StalledLeaderMicros = host.Options.StalledLeaderMicros,
             WitnessLogBytesMax = 4 * host.Options.LogKeepBytes,
         };
