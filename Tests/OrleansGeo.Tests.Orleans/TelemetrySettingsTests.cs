@@ -101,6 +101,9 @@ public sealed class TelemetrySettingsTests
         {
             [$"OTEL_EXPORTER_OTLP_{signal}ENDPOINT"] = new Uri(receiver.Address, path).ToString(),
             ["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf",
+            ["OTEL_BSP_SCHEDULE_DELAY"] = "50",
+            ["OTEL_BLRP_SCHEDULE_DELAY"] = "50",
+            ["OTEL_METRIC_EXPORT_INTERVAL"] = "50",
         });
         SiloTelemetry.Add(builder, new() { Name = "n1", Region = "r1", Zone = "r1-a" });
 
@@ -111,17 +114,26 @@ public sealed class TelemetrySettingsTests
             await host.StartAsync(TestContext.Current.CancellationToken);
             var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("OrleansGeo.Tests");
             Assert.Equal(logs, logger.IsEnabled(LogLevel.Warning));
-            logger.Log(LogLevel.Warning, "Node {Name} sends this", "n1");
             using var source = new ActivitySource(Source);
-            source.StartActivity("read a state")?.Dispose();
             using var meter = new Meter("OrleansGeo.Tests");
-            meter.CreateCounter<int>("orleansgeo.tests.sent").Add(1);
+            var sent = meter.CreateCounter<int>("orleansgeo.tests.sent");
+
+            // The exporter drops what it cannot send in time.
+            await Eventually.HoldsAsync("the collector has the signals", () =>
+            {
+                logger.Log(LogLevel.Warning, "Node {Name} sends this", "n1");
+                source.StartActivity("read a state")?.Dispose();
+                sent.Add(1);
+                return Received() == (traces, metrics, logs);
+            });
             await host.StopAsync(TestContext.Current.CancellationToken);
         }
 
-        Assert.Equal(traces, receiver.Spans.ContainsKey("read a state"));
-        Assert.Equal(metrics, receiver.Metrics.ContainsKey("orleansgeo.tests.sent"));
-        Assert.Equal(logs, receiver.Logs.ContainsKey("Node n1 sends this"));
+        Assert.Equal((traces, metrics, logs), Received());
+
+        (bool Traces, bool Metrics, bool Logs) Received() => (
+            receiver.Spans.ContainsKey("read a state"), receiver.Metrics.ContainsKey("orleansgeo.tests.sent"),
+            receiver.Logs.ContainsKey("Node n1 sends this"));
 
         bool IsProvided<T>() => builder.Services.Any(static service => service.ServiceType == typeof(T));
     }
