@@ -10,7 +10,7 @@ using OrleansGeo.Tables;
 namespace OrleansGeo.Tests.Orleans.Nine;
 
 /// <summary>
-/// A program that uses the clients of Orleans and of HTTP. <see cref="ReleasedBuild"/> compiles this file with the libraries of 0.1.0.
+/// A program that uses the clients of Orleans and of HTTP. <c>ReleasedBuild</c> compiles this file with the libraries of 0.1.0.
 /// </summary>
 internal static class ReleasedClient
 {
