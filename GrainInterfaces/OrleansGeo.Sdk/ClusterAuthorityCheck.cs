@@ -1,7 +1,5 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using Orleans;
-using Orleans.Runtime;
 using OrleansGeo.Security;
 
 namespace OrleansGeo.Sdk;

@@ -1,6 +1,5 @@
 using System.ComponentModel.DataAnnotations;
 using System.ComponentModel.DataAnnotations.Schema;
-using Orleans.Runtime;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 using OrleansGeo.Primitives;
@@ -24,18 +23,12 @@ internal sealed record GrainStateRow(
 /// <see cref="GeoOutcomeUnknownException"/>, and the grain must read its state again. Clearing deletes the row. The next write creates it
 /// again, without an ETag.
 /// </summary>
-public sealed class GeoGrainStorage : IGrainStorage
+/// <remarks>A provider stores the states of one Orleans service.</remarks>
+public sealed class GeoGrainStorage(GeoClient client, GeoGrainStorageOptions options, string serviceId, IActivatorProvider activators)
+    : IGrainStorage
 {
-    private readonly GeoClient _client;
-    private readonly GeoGrainStorageOptions _options;
-    private readonly string _service;
-    private readonly IActivatorProvider _activators;
     private readonly Lock _lock = new();
     private Task<GeoTable<GrainStateRow>>? _table;
-
-    /// <summary>Creates a provider for the states of one Orleans service.</summary>
-    public GeoGrainStorage(GeoClient client, GeoGrainStorageOptions options, string serviceId, IActivatorProvider activators) =>
-        (_client, _options, _service, _activators) = (client, options, serviceId, activators);
 
     /// <inheritdoc />
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
@@ -71,8 +64,8 @@ public sealed class GeoGrainStorage : IGrainStorage
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var condition = grainState.ETag is { } etag ? Precondition.VersionIs(VersionOf(stateName, grainId, etag)) : Precondition.Absent;
-        var data = _options.GrainStorageSerializer.Serialize(grainState.State).ToArray();
-        var row = new GrainStateRow(_service, grainId.Type.ToString()!, grainId.Key.ToString()!, stateName, data);
+        var data = options.GrainStorageSerializer.Serialize(grainState.State).ToArray();
+        var row = new GrainStateRow(serviceId, grainId.Type.ToString()!, grainId.Key.ToString()!, stateName, data);
         var table = await TableAsync(cancellationToken);
         try
         {
@@ -113,13 +106,13 @@ public sealed class GeoGrainStorage : IGrainStorage
 
     private void SetState<T>(IGrainState<T> grainState, T? state, string? etag)
     {
-        grainState.State = state ?? _activators.GetActivator<T>().Create();
+        grainState.State = state ?? activators.GetActivator<T>().Create();
         grainState.ETag = etag;
         grainState.RecordExists = etag is not null;
     }
 
     private RowKey KeyOf(string stateName, GrainId grainId) =>
-        RowKey.Of(_service, grainId.Type.ToString()!, grainId.Key.ToString()!, stateName);
+        RowKey.Of(serviceId, grainId.Type.ToString()!, grainId.Key.ToString()!, stateName);
 
     // The first use opens or creates the table, because on a silo that is a node, the node starts after the storage providers. All grains
     // wait for this, so it must not run on the scheduler of the first grain.
@@ -141,13 +134,13 @@ public sealed class GeoGrainStorage : IGrainStorage
 
     private async Task<GeoTable<GrainStateRow>> OpenAsync()
     {
-        var database = _client.Database(_options.Database);
-        if (_options.CreateTable)
+        var database = client.Database(options.Database);
+        if (options.CreateTable)
         {
-            return await database.EnsureTableAsync<GrainStateRow>(_options.Table, _options.Locality, _options.Survive);
+            return await database.EnsureTableAsync<GrainStateRow>(options.Table, options.Locality, options.Survive);
         }
 
-        var table = database.Table<GrainStateRow>(_options.Table);
+        var table = database.Table<GrainStateRow>(options.Table);
         await table.CheckAsync();
         return table;
     }
@@ -156,7 +149,7 @@ public sealed class GeoGrainStorage : IGrainStorage
     {
         try
         {
-            return _options.GrainStorageSerializer.Deserialize<T>(new BinaryData(data));
+            return options.GrainStorageSerializer.Deserialize<T>(new BinaryData(data));
         }
         catch (Exception failure)
         {

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using Orleans.Hosting;
 using OrleansGeo.GrainInterfaces;
 using OrleansGeo.Sdk.Streams;
 using OrleansGeo.Tables;

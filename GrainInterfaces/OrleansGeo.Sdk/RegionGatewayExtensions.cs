@@ -2,9 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
-using Orleans.Hosting;
 using Orleans.Messaging;
-using Orleans.Runtime;
 using OrleansGeo.Sdk.Gateways;
 using OrleansGeo.Tables.Gateways;
 
@@ -29,7 +27,6 @@ public static class RegionGatewayExtensions
         client.Services.AddSingleton(services => new RegionGatewayListProvider(
             ListOf(clustering, services),
             options,
-            static (gateway, cancellation) => TcpGatewayProbe.AskAsync(gateway, TimeProvider.System, cancellation),
             services,
             TimeProvider.System,
             services.GetRequiredService<ILogger<RegionGatewayListProvider>>()));

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
-using Orleans.Runtime;
 using OrleansGeo.GrainInterfaces.Streams;
 using OrleansGeo.Sdk.Streams;
 

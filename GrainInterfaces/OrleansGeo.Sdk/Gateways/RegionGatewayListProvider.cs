@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Messaging;
-using Orleans.Runtime;
 using OrleansGeo.GrainInterfaces;
 using OrleansGeo.Tables.Gateways;
 
@@ -30,7 +29,6 @@ namespace OrleansGeo.Sdk.Gateways;
 internal sealed partial class RegionGatewayListProvider(
     IGatewayListProvider listed,
     RegionGatewayOptions options,
-    GatewayProbe probe,
     IServiceProvider services,
     TimeProvider time,
     ILogger<RegionGatewayListProvider> log) : IGatewayListProvider, ILifecycleParticipant<IClusterClientLifecycle>, IDisposable
@@ -39,7 +37,7 @@ internal sealed partial class RegionGatewayListProvider(
     private static readonly TimeSpan s_listPeriod = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_learnTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly RegionGateways _regions = new(options, probe, time);
+    private readonly RegionGateways _regions = new(options, TcpGatewayProbe.AskAsync, time);
     private readonly GatewayRegions? _direct = ClientCertificate.IsLimited(services) ? new(services, time) : null;
     private readonly SemaphoreSlim _lock = new(1);
     private readonly CancellationTokenSource _stopped = new();

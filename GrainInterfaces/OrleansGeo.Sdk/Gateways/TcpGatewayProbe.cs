@@ -9,15 +9,15 @@ namespace OrleansGeo.Sdk.Gateways;
 /// </summary>
 internal static class TcpGatewayProbe
 {
-    public static async Task<TimeSpan?> AskAsync(Uri gateway, TimeProvider time, CancellationToken cancellation)
+    public static async Task<TimeSpan?> AskAsync(Uri gateway, CancellationToken cancellation)
     {
         var endpoint = new IPEndPoint(IPAddress.Parse(gateway.DnsSafeHost), gateway.Port);
         using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        var began = time.GetTimestamp();
+        var began = TimeProvider.System.GetTimestamp();
         try
         {
             await socket.ConnectAsync(endpoint, cancellation);
-            return time.GetElapsedTime(began);
+            return TimeProvider.System.GetElapsedTime(began);
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException)
         {

@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Messaging;
-using Orleans.Runtime;
 using OrleansGeo.GrainInterfaces.Streams;
 
 namespace OrleansGeo.Sdk.Streams;
@@ -38,21 +37,14 @@ internal sealed class GatewayStreams : IDisposable
     private bool _isOnlyWay;
     private Task _listing = Task.CompletedTask;
 
-    /// <summary>Prepares streams to the gateways of a list.</summary>
-    /// <param name="list">The gateways.</param>
-    /// <param name="refreshPeriod">How often to read the list.</param>
-    /// <param name="dialer">Creates the dialer of streams that end with the token.</param>
-    /// <param name="clusterId">The id of the Orleans cluster.</param>
-    /// <param name="time">The clock of the checks.</param>
-    public GatewayStreams(
-        IGatewayListProvider list, TimeSpan refreshPeriod, Func<CancellationToken, StreamDialer> dialer, string clusterId,
-        TimeProvider time)
+    private GatewayStreams(IServiceProvider client, IGatewayListProvider list)
     {
+        var refreshPeriod = client.GetRequiredService<IOptions<GatewayOptions>>().Value.GatewayListRefreshPeriod;
         _list = list;
         _checksBetweenLists = (int)Math.Clamp(refreshPeriod / s_checkInterval, 1, 10_000);
-        _dialer = dialer(_ended.Token);
-        _greeting = new(clusterId, "", StreamGreeting.StoreChannel);
-        _checks = time.CreateTimer(static streams => ((GatewayStreams)streams!).Check(), this, Timeout.InfiniteTimeSpan, s_checkInterval);
+        _dialer = StreamMiddleware.DialerOf(client, _ended.Token);
+        _greeting = new(client.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId, "", StreamGreeting.StoreChannel);
+        _checks = TimeProvider.System.CreateTimer(_ => Check(), null, Timeout.InfiniteTimeSpan, s_checkInterval);
     }
 
     /// <summary>Completes when a gateway accepts a stream for the first time.</summary>
@@ -72,12 +64,7 @@ internal sealed class GatewayStreams : IDisposable
             return null;
         }
 
-        return new(
-            list,
-            client.GetRequiredService<IOptions<GatewayOptions>>().Value.GatewayListRefreshPeriod,
-            lifetime => StreamMiddleware.DialerOf(client, lifetime),
-            client.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId,
-            TimeProvider.System);
+        return new(client, list);
     }
 
     /// <summary>Begins to open streams.</summary>

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans;
 using OrleansGeo.GrainInterfaces;
 using OrleansGeo.GrainInterfaces.Streams;
 using OrleansGeo.Primitives;
