@@ -114,18 +114,17 @@ public sealed class GeoClient : IDisposable
 /// <summary>A database, with or without a session.</summary>
 public sealed class GeoDatabase
 {
-    private readonly GeoClient _client;
     private readonly GeoSession? _session;
 
-    internal GeoDatabase(GeoClient client, string name, GeoSession? session) => (_client, Name, _session) = (client, name, session);
+    internal GeoDatabase(GeoClient client, string name, GeoSession? session) => (Client, Name, _session) = (client, name, session);
 
     /// <summary>The name of the database.</summary>
     public string Name { get; }
 
-    internal GeoClient Client => _client;
+    internal GeoClient Client { get; }
 
     /// <summary>Returns the same database with a session, to which all its calls belong.</summary>
-    public GeoDatabase InSession(GeoSession session) => new(_client, Name, session);
+    public GeoDatabase InSession(GeoSession session) => new(Client, Name, session);
 
     /// <summary>
     /// Returns a table whose rows are objects of type <typeparamref name="TRow"/>. Sends no request. The first call on the table checks
@@ -133,7 +132,7 @@ public sealed class GeoDatabase
     /// </summary>
     /// <exception cref="GeoMappingException">The type cannot be mapped to columns.</exception>
     public GeoTable<TRow> Table<TRow>(string name)
-        where TRow : class => new(_client, new(Name, name), RowMap<TRow>.Instance, _session);
+        where TRow : class => new(Client, new(Name, name), RowMap<TRow>.Instance, _session);
 
     /// <summary>
     /// Creates a table with the columns of <typeparamref name="TRow"/> unless it exists. An existing table must match the type. A property
@@ -161,7 +160,7 @@ public sealed class GeoDatabase
             {
                 Indexes = indexes.IsDefault ? [] : indexes,
             };
-            await _client.Requests.EnsureAsync((store, options, token) => store.CreateTableAsync(Name, spec, options, token), cancellation);
+            await Client.Requests.EnsureAsync((store, options, token) => store.CreateTableAsync(Name, spec, options, token), cancellation);
         }
 
         await table.CheckAsync(cancellation);
@@ -185,7 +184,7 @@ public sealed class GeoDatabase
         steps(building);
         var request = await building.BuildAsync(options?.Isolation ?? TransactionIsolation.Serializable, cancellation);
         var requestId = options?.RequestId ?? (request.Writes.IsEmpty ? null : WriteOptions.NewRequestId());
-        var result = await _client.RunAsync<TransactionResult>(
+        var result = await Client.RunAsync<TransactionResult>(
             (store, terms, token) => store.TransactAsync(Name, request, terms, token),
             _session, requestId, done => done.CommitTimestamp, cancellation);
         if (result.Error is not { } error)
@@ -214,11 +213,11 @@ public sealed class GeoDatabase
     public async Task<GeoTransaction> BeginAsync(OpenOptions? options = null, CancellationToken cancellation = default)
     {
         var begin = (options ?? new()).ToBegin();
-        var result = await _client.RunAsync<TransactionBegun>(
+        var result = await Client.RunAsync<TransactionBegun>(
             (store, terms, token) => store.BeginTransactionAsync(Name, begin, terms, token), _session, null, null, cancellation);
         return result.Error is { } error
             ? throw GeoException.Of(error, result.Meta, null)
-            : new(_client, _session, Name, result.Value!);
+            : new(Client, _session, Name, result.Value!);
     }
 
     /// <summary>
@@ -233,7 +232,7 @@ public sealed class GeoDatabase
     public async Task<TransactionResult> RunAsync(
         Func<GeoTransaction, Task> work, OpenOptions? options = null, CancellationToken cancellation = default)
     {
-        var started = _client.Options.Time.GetTimestamp();
+        var started = Client.Options.Time.GetTimestamp();
         for (var attempts = 1; ; attempts++)
         {
             await using var transaction = await BeginAsync(options, cancellation);
@@ -242,9 +241,9 @@ public sealed class GeoDatabase
                 await work(transaction);
                 return await transaction.CommitAsync(cancellation);
             }
-            catch (GeoTransactionOverException) when (_client.Options.Time.GetElapsedTime(started) < _client.Options.Timeout)
+            catch (GeoTransactionOverException) when (Client.Options.Time.GetElapsedTime(started) < Client.Options.Timeout)
             {
-                await _client.Requests.Policy.PauseAsync(attempts, cancellation);
+                await Client.Requests.Policy.PauseAsync(attempts, cancellation);
             }
         }
     }

@@ -9,15 +9,12 @@ public sealed partial class GeoTable<TRow>
     /// <exception cref="GeoException">The rows could not be counted.</exception>
     public async Task<long> CountAsync(ScanQuery<TRow>? query = null, ReadBound? bound = null, CancellationToken cancellation = default)
     {
-        await CheckAsync(cancellation);
         var count = new RowCount(0, null);
         do
         {
             var scan = (query ?? new()).ToRequest(long.MaxValue, count.Next) with { Limit = GeoLimits.PageRowsMax };
-            var result = await RunAsync<RowCount>(
-                (store, options, token) => store.CountRowsAsync(Reference, scan, bound ?? ReadBound.Strong, options, token),
-                null, null, cancellation);
-            count = result.Error is { } error ? throw Refused(error, result.Meta, null) : result.Value!;
+            (count, _) = await ReadAsync(
+                (store, options, token) => store.CountRowsAsync(Reference, scan, bound ?? ReadBound.Strong, options, token), cancellation);
         }
         while (count.Next is not null);
         return count.Rows;
@@ -29,10 +26,9 @@ public sealed partial class GeoTable<TRow>
     /// <exception cref="GeoException">The query has conditions, or a range did not answer.</exception>
     public async Task<long> EstimateCountAsync(ScanQuery<TRow>? query = null, CancellationToken cancellation = default)
     {
-        await CheckAsync(cancellation);
         var scan = (query ?? new()).ToRequest(long.MaxValue, null);
-        var result = await RunAsync<RowEstimate>(
-            (store, options, token) => store.EstimateRowsAsync(Reference, scan, options, token), null, null, cancellation);
-        return result.Error is { } error ? throw Refused(error, result.Meta, null) : result.Value!.Rows;
+        var (estimate, _) = await ReadAsync(
+            (store, options, token) => store.EstimateRowsAsync(Reference, scan, options, token), cancellation);
+        return estimate.Rows;
     }
 }

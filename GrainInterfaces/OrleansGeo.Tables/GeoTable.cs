@@ -45,14 +45,10 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
     public async Task<ImmutableArray<RowRead<TRow>>> GetManyAsync(
         IEnumerable<RowKey> keys, ReadBound? bound = null, CancellationToken cancellation = default)
     {
-        await CheckAsync(cancellation);
         var wanted = keys.Select(key => key.Values).ToImmutableArray();
-        var result = await RunAsync<Listing<VersionedRow?>>(
-            (store, options, token) => store.ReadRowsAsync(Reference, wanted, bound ?? ReadBound.Strong, options, token),
-            null, null, cancellation);
-        return result.Error is { } error
-            ? throw Refused(error, result.Meta, null)
-            : [.. result.Value!.Items.Select(row => ToRead(row, result.Meta))];
+        var (rows, meta) = await ReadAsync(
+            (store, options, token) => store.ReadRowsAsync(Reference, wanted, bound ?? ReadBound.Strong, options, token), cancellation);
+        return [.. rows.Items.Select(row => ToRead(row, meta))];
     }
 
     /// <summary>
@@ -121,13 +117,7 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
     /// <summary>Checks that the table exists and that the type matches it. Otherwise the first call does this.</summary>
     /// <exception cref="GeoMappingException">The type does not match the table.</exception>
     /// <exception cref="GeoException">The table does not exist, or no node could be reached.</exception>
-    public async Task CheckAsync(CancellationToken cancellation = default)
-    {
-        if (_fit is null)
-        {
-            await FitAsync(cancellation);
-        }
-    }
+    public async Task CheckAsync(CancellationToken cancellation = default) => await FitAsync(cancellation);
 
     internal async Task<bool> ExistsAsync(CancellationToken cancellation)
     {
@@ -140,12 +130,14 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
         };
     }
 
-    internal async Task<GeoResult<ScanPage>> PageAsync(ScanRequest scan, ReadBound bound, CancellationToken cancellation)
+    /// <summary>Makes a read of the table, and throws if that fails.</summary>
+    internal async Task<(TResult Value, ResponseMeta Meta)> ReadAsync<TResult>(
+        RequestAttempt<TResult> attempt, CancellationToken cancellation)
+        where TResult : class
     {
         await CheckAsync(cancellation);
-        var page = await RunAsync<ScanPage>(
-            (store, options, token) => store.ScanAsync(Reference, scan, bound, options, token), null, null, cancellation);
-        return page.Error is { } error ? throw Refused(error, page.Meta, null) : page;
+        var result = await RunAsync(attempt, null, null, cancellation);
+        return result.IsOk ? (result.Value, result.Meta) : throw Refused(result.Error, result.Meta, null);
     }
 
     internal RowRead<TRow> ToRead(VersionedRow? row, ResponseMeta meta) =>
@@ -210,13 +202,11 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
         var refused = GeoException.Of(error, meta, requestId);
         if (refused is GeoRequestException)
         {
-            Forget();
+            _fit = null;
         }
 
         return refused;
     }
 
-    void ITransactionTable.Forget() => Forget();
-
-    private void Forget() => _fit = null;
+    void ITransactionTable.Forget() => _fit = null;
 }

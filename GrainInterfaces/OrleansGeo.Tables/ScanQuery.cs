@@ -1,5 +1,4 @@
 using System.Linq.Expressions;
-using OrleansGeo.Tables.Mapping;
 
 namespace OrleansGeo.Tables;
 
@@ -36,11 +35,8 @@ public sealed record ScanQuery<TRow>
 
     /// <summary>Adds a condition, which the nodes that store the rows evaluate. A null column satisfies no comparison.</summary>
     /// <exception cref="GeoMappingException">The lambda does not name a column, or the literal does not have its type.</exception>
-    public ScanQuery<TRow> Where<TValue>(Expression<Func<TRow, TValue>> property, ScanOperator comparison, TValue literal)
-    {
-        var column = RowMap<TRow>.Instance.ColumnOf(property);
-        return this with { Conditions = Conditions.Add(new(column.Column, comparison, column.Write(literal))) };
-    }
+    public ScanQuery<TRow> Where<TValue>(Expression<Func<TRow, TValue>> property, ScanOperator comparison, TValue literal) =>
+        Where(row => row.Compare(property, comparison, literal));
 
     /// <summary>Adds a condition that may test for null, combine comparisons, or look into a json column.</summary>
     /// <exception cref="GeoMappingException">A lambda does not name a column, or a literal does not have its type.</exception>

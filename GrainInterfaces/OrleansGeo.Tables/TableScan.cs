@@ -33,14 +33,16 @@ public sealed class TableScan<TRow> : IAsyncEnumerable<TRow>
         string? page = null;
         while (left > 0)
         {
-            var answer = await _table.PageAsync(_query.ToRequest(left, page), _bound, cancellation);
-            foreach (var row in answer.Value!.Rows)
+            var scan = _query.ToRequest(left, page);
+            var (answer, meta) = await _table.ReadAsync(
+                (store, options, token) => store.ScanAsync(_table.Reference, scan, _bound, options, token), cancellation);
+            foreach (var row in answer.Rows)
             {
                 left--;
-                yield return _table.ToRead(row, answer.Meta);
+                yield return _table.ToRead(row, meta);
             }
 
-            page = answer.Value.Next;
+            page = answer.Next;
             if (page is null)
             {
                 yield break;

@@ -46,11 +46,7 @@ public sealed class TransactionSteps
     /// <exception cref="GeoMappingException">The lambda does not name a column, or the value does not have its type.</exception>
     public TransactionSteps Require<TRow, TValue>(
         GeoTable<TRow> table, RowKey key, Expression<Func<TRow, TValue>> property, ScanOperator comparison, TValue literal)
-        where TRow : class
-    {
-        var column = RowMap<TRow>.Instance.ColumnOf(property);
-        return Add(new TransactionCondition.Field(NameOf(table), key.Values, new(column.Column, comparison, column.Write(literal))));
-    }
+        where TRow : class => Require(table, key, row => row.Compare(property, comparison, literal));
 
     /// <summary>Requires that the row exists and satisfies a condition.</summary>
     /// <exception cref="GeoMappingException">A lambda does not name a column, or a literal does not have its type.</exception>

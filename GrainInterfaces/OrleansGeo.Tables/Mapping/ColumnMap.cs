@@ -15,17 +15,13 @@ internal abstract class ColumnMap(PropertyInfo property, string column, DatumTyp
     /// <summary>False if the property must have a value: it has a value type, or is declared as not nullable.</summary>
     public bool AcceptsNull { get; } = acceptsNull;
 
-    /// <summary>The names of the property and the column, for messages.</summary>
-    public string Name => NameOf(Property, Column);
-
     public GeoMappingException Wrong(string what, Exception? inner = null) => Wrong(Property, Column, what, inner);
 
     /// <summary>Creates the exception for a property without a map.</summary>
     public static GeoMappingException Wrong(PropertyInfo property, string column, string what, Exception? inner = null) =>
-        new(property.ReflectedType!, property.Name, column, $"{NameOf(property, column)} {what}", inner);
-
-    private static string NameOf(PropertyInfo property, string column) =>
-        $"the property {property.Name} of {property.ReflectedType!.Name}, column {column},";
+        new(
+            property.ReflectedType!, property.Name, column,
+            $"the property {property.Name} of {property.ReflectedType!.Name}, column {column}, {what}", inner);
 }
 
 /// <summary>Maps a property of a given type. Compiled code calls these methods for each row.</summary>
@@ -55,7 +51,7 @@ internal sealed class ColumnMap<TValue>(PropertyInfo property, string column, Va
         }
         catch (Exception failure) when (failure is OverflowException or FormatException or JsonException or ArgumentException)
         {
-            throw Wrong($"cannot be set to {Show(datum)}: {failure.Message}", failure);
+            throw Wrong($"cannot be set to {DatumText.Quote(datum.ToString())}: {failure.Message}", failure);
         }
     }
 
@@ -78,8 +74,6 @@ internal sealed class ColumnMap<TValue>(PropertyInfo property, string column, Va
             throw Wrong($"cannot be stored: {failure.Message}", failure);
         }
     }
-
-    private static string Show(Datum datum) => DatumText.Quote(datum.ToString());
 }
 
 /// <summary>Creates the maps of properties.</summary>

@@ -47,14 +47,12 @@ internal sealed class RowMap<TRow>
     /// <summary>Returns the map of the property that a lambda names.</summary>
     public ColumnMap<TValue> ColumnOf<TValue>(Expression<Func<TRow, TValue>> property)
     {
-        if (property.Body is MemberExpression { Member: PropertyInfo named, Expression: ParameterExpression })
+        var name = property.Body is MemberExpression { Member: PropertyInfo named, Expression: ParameterExpression } ? named.Name : null;
+        foreach (var column in Columns)
         {
-            foreach (var column in Columns)
+            if (column.Property.Name == name && column is ColumnMap<TValue> typed)
             {
-                if (string.Equals(column.Property.Name, named.Name, StringComparison.Ordinal) && column is ColumnMap<TValue> typed)
-                {
-                    return typed;
-                }
+                return typed;
             }
         }
 
