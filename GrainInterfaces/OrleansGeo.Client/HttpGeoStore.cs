@@ -62,7 +62,7 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
         var tried = new List<HttpEndpoint>();
         var failures = "";
-        while (await NextAsync(tried, either.Token) is { } endpoint)
+        while (await _selector.NextAsync(tried, either.Token) is { } endpoint)
         {
             // The first node checks the timeout that the caller has given. Another one gets the rest of it.
             var left = tried.Count == 0 ? options.Timeout : options.Timeout - _time.GetElapsedTime(began);
@@ -122,18 +122,6 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
         catch (CodecException why)
         {
             return request.Unanswered($"The answer from {endpoint.Address} cannot be read: {why.Message}");
-        }
-    }
-
-    private async ValueTask<HttpEndpoint?> NextAsync(List<HttpEndpoint> tried, CancellationToken cancellation)
-    {
-        try
-        {
-            return cancellation.IsCancellationRequested ? null : await _selector.NextAsync(tried, cancellation);
-        }
-        catch (OperationCanceledException)
-        {
-            return null;
         }
     }
 }

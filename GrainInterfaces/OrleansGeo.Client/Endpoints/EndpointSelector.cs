@@ -45,16 +45,23 @@ internal sealed class EndpointSelector
         _selected = Task.FromResult(own.Length > 0 ? own[0] : all[0]);
     }
 
-    /// <summary>Returns the endpoint for the next attempt of a request; null if all were tried.</summary>
+    /// <summary>Returns the endpoint for the next attempt of a request; null if all were tried, or the request is cancelled.</summary>
     public async ValueTask<HttpEndpoint?> NextAsync(IReadOnlyCollection<HttpEndpoint> tried, CancellationToken cancellation)
     {
-        if (tried.Count == _all.Count)
+        if (tried.Count == _all.Count || cancellation.IsCancellationRequested)
         {
             return null;
         }
 
-        var selected = await SelectedNow().WaitAsync(cancellation);
-        return tried.Contains(selected) ? _all.First(endpoint => !tried.Contains(endpoint)) : selected;
+        try
+        {
+            var selected = await SelectedNow().WaitAsync(cancellation);
+            return tried.Contains(selected) ? _all.First(endpoint => !tried.Contains(endpoint)) : selected;
+        }
+        catch (OperationCanceledException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Selects another endpoint than this one, which did not answer. The next check tries it again.</summary>
