@@ -47,6 +47,9 @@ public static partial class StoreWire
     private static readonly ImmutableSortedDictionary<byte, StoreOperation> s_operations =
         DeclaredOperations().Append(CreateTable.WithExpiry).ToImmutableSortedDictionary(static one => one.Number, static one => one);
 
+    private static readonly ImmutableSortedDictionary<string, StoreArea> s_areas =
+        Enum.GetValues<StoreArea>().ToImmutableSortedDictionary(NameOf, static area => area, StringComparer.Ordinal);
+
     /// <summary>Returns the name of an area in the path of the HTTP endpoint.</summary>
     internal static string NameOf(StoreArea area) => area switch
     {
@@ -57,14 +60,7 @@ public static partial class StoreWire
     };
 
     /// <summary>Returns the area with this name; null if there is none.</summary>
-    internal static StoreArea? AreaOf(string name) => name switch
-    {
-        "cluster" => StoreArea.Cluster,
-        "catalog" => StoreArea.Catalog,
-        "read" => StoreArea.Read,
-        "write" => StoreArea.Write,
-        _ => null,
-    };
+    internal static StoreArea? AreaOf(string name) => s_areas.TryGetValue(name, out var area) ? area : null;
 
     /// <summary>Executes a request on a store.</summary>
     /// <exception cref="CodecException">The bytes are no request of this area, or one of a newer build. Nothing was executed.</exception>
