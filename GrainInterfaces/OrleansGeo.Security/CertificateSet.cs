@@ -160,12 +160,6 @@ public sealed class CertificateSet : IFileContent
             DisableCertificateDownloads = true,
         };
         policy.CustomTrustStore.AddRange(_authorities);
-        AddUses(policy, uses);
-        return policy;
-    }
-
-    private static void AddUses(X509ChainPolicy policy, CertificateUses uses)
-    {
         if (uses.HasFlag(CertificateUses.Server))
         {
             policy.ApplicationPolicy.Add(new Oid(ServerUse));
@@ -175,6 +169,8 @@ public sealed class CertificateSet : IFileContent
         {
             policy.ApplicationPolicy.Add(new Oid(ClientUse));
         }
+
+        return policy;
     }
 
     private void CheckSelf(CertificateFiles files, X509Certificate2Collection intermediates, CertificateUses uses, DateTime time)
