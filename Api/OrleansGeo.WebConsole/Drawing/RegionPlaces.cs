@@ -25,7 +25,6 @@ internal static class RegionPlaces
     /// <summary>Returns a place for each region, in milliseconds around 0.</summary>
     public static ImmutableArray<Point> Find(ImmutableArray<string> regions, Func<string, string, double?> rttMs)
     {
-        var count = regions.Length;
         var wanted = regions
             .Select(one => regions.Select(other => one == other ? 0 : rttMs(one, other) ?? UnknownRttMs).ToArray()).ToArray();
         var places = regions.Select(static (region, i) => new Point(Longitude(region), Math.Sin(i * 2.3) * 20)).ToArray();
