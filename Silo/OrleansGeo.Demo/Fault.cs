@@ -34,17 +34,7 @@ internal abstract record Fault
     public static Fault? Read(JsonElement body, DemoCluster cluster, out GeoError? error)
     {
         var members = new JsonMembers(body);
-        var faults = new List<Fault?>();
-        foreach (var (kind, read) in s_kinds)
-        {
-            if (members.Element(kind) is { } element)
-            {
-                var inner = new JsonMembers(element, kind);
-                faults.Add(read(inner, cluster));
-                members.Refuse(inner.Finish());
-            }
-        }
-
+        var faults = s_kinds.Select(kind => members.Object(kind.Kind, inner => kind.Read(inner, cluster))).OfType<Fault>().ToList();
         if (members.Error is null && faults.Count != 1)
         {
             members.Refuse(members.Finish() ?? Refusal.Wrong(
@@ -56,28 +46,29 @@ internal abstract record Fault
         return error is null ? faults[0] : null;
     }
 
-    private static readonly (string Kind, Func<JsonMembers, DemoCluster, Fault?> Read)[] s_kinds =
+    // After an error a reader returns any fault, which is not used.
+    private static readonly (string Kind, Func<JsonMembers, DemoCluster, Fault> Read)[] s_kinds =
     [
-        ("crash", static (members, cluster) => ReadNodes(members, cluster, "crash") is { } nodes ? new Crash(nodes) : null),
-        ("restart", static (members, cluster) => ReadNodes(members, cluster, "restart") is { } nodes ? new Restart(nodes) : null),
-        ("pause", ReadPause),
+        ("crash", static (members, cluster) => new Crash(ReadNodes(members, cluster))),
+        ("restart", static (members, cluster) => new Restart(ReadNodes(members, cluster))),
+        ("pause", static (members, cluster) => new Pause(ReadNode(members, cluster), ReadMs(members, "ms", 1, PauseMsMax))),
         ("partition", ReadPartition),
-        ("clock", ReadClock),
+        ("clock", static (members, cluster) => new Clock(ReadNode(members, cluster), ReadMs(members, "jumpMs", -JumpMsMax, JumpMsMax))),
     ];
 
-    private static ImmutableArray<DemoNode>? ReadNodes(JsonMembers members, DemoCluster cluster, string kind)
+    private static ImmutableArray<DemoNode> ReadNodes(JsonMembers members, DemoCluster cluster)
     {
-        var found = new List<ImmutableArray<DemoNode>?>();
+        var found = new List<ImmutableArray<DemoNode>>();
         Take("node", static node => node.Record.Name);
         Take("zone", static node => node.Record.Zone);
         Take("region", static node => node.Record.Region);
         if (members.Error is null && found.Count != 1)
         {
             members.Refuse(members.Finish() ?? Refusal.Wrong(
-                kind, "one-target", $"'{kind}' must have exactly one target: node, zone or region."));
+                members.Path, "one-target", $"'{members.Path}' must have exactly one target: node, zone or region."));
         }
 
-        return members.Error is null ? found[0] : null;
+        return members.Error is null ? found[0] : [];
 
         void Take(string member, Func<DemoNode, string> labelOf)
         {
@@ -89,21 +80,7 @@ internal abstract record Fault
         }
     }
 
-    private static Pause? ReadPause(JsonMembers members, DemoCluster cluster)
-    {
-        var node = ReadNode(members, cluster);
-        var ms = Integer(members, "ms", 1, PauseMsMax);
-        return members.Error is null ? new(node!, TimeSpan.FromMilliseconds(ms)) : null;
-    }
-
-    private static Clock? ReadClock(JsonMembers members, DemoCluster cluster)
-    {
-        var node = ReadNode(members, cluster);
-        var ms = Integer(members, "jumpMs", -JumpMsMax, JumpMsMax);
-        return members.Error is null ? new(node!, TimeSpan.FromMilliseconds(ms)) : null;
-    }
-
-    private static Partition? ReadPartition(JsonMembers members, DemoCluster cluster)
+    private static Partition ReadPartition(JsonMembers members, DemoCluster cluster)
     {
         var regions = members.Texts("regions", required: true);
         for (var i = 0; i < regions.Length; i++)
@@ -114,27 +91,22 @@ internal abstract record Fault
         var distinct = regions.Distinct(StringComparer.Ordinal).Count();
         if (distinct != regions.Length)
         {
-            members.Refuse(Refusal.Wrong(members.PathOf("regions"), "duplicate-region", "'partition.regions' names a region twice."));
+            members.Refuse("regions", "duplicate-region", "names a region twice.");
         }
         else if (distinct == 0 || distinct == cluster.Regions.Length)
         {
-            members.Refuse(Refusal.Wrong(
-                members.PathOf("regions"), "no-other-side", "'partition.regions' must name at least one region, but not all of them."));
+            members.Refuse("regions", "no-other-side", "must name at least one region, but not all of them.");
         }
 
         var direction = members.Choice("direction", ("both", CutDirection.Both), ("in", CutDirection.In), ("out", CutDirection.Out));
-        return members.Error is null ? new(regions, direction ?? CutDirection.Both) : null;
+        return new(regions, direction ?? CutDirection.Both);
     }
 
-    private static DemoNode? ReadNode(JsonMembers members, DemoCluster cluster)
+    private static DemoNode ReadNode(JsonMembers members, DemoCluster cluster)
     {
-        if (members.Text("node", required: true) is not { } name)
-        {
-            return null;
-        }
-
+        var name = members.RequiredText("node");
         Known(members, "node", name, cluster.Nodes.Select(static node => node.Record.Name));
-        return cluster.Find(name);
+        return cluster.Find(name) ?? cluster.Nodes[0];
     }
 
     private static void Known(JsonMembers members, string member, string name, IEnumerable<string> names)
@@ -142,17 +114,15 @@ internal abstract record Fault
         var known = names.Distinct(StringComparer.Ordinal).ToArray();
         if (!known.Contains(name, StringComparer.Ordinal))
         {
-            members.Refuse(Refusal.Wrong(
-                members.PathOf(member), "unknown-name",
-                $"'{members.PathOf(member)}' must be one of {string.Join(", ", known)}, not {DatumText.Quote(name)}."));
+            members.Refuse(member, "unknown-name", $"must be one of {string.Join(", ", known)}, not {DatumText.Quote(name)}.");
         }
     }
 
-    private static long Integer(JsonMembers members, string member, long least, long most)
+    private static TimeSpan ReadMs(JsonMembers members, string member, long least, long most)
     {
         if (members.Element(member, required: true) is not { } element)
         {
-            return 0;
+            return TimeSpan.Zero;
         }
 
         if (element.ValueKind != JsonValueKind.Number)
@@ -161,14 +131,13 @@ internal abstract record Fault
         }
         else if (!element.TryGetInt64(out var value) || value < least || value > most)
         {
-            members.Refuse(Refusal.Wrong(members.PathOf(member), "out-of-range",
-                $"'{members.PathOf(member)}' must be a whole number between {least} and {most}."));
+            members.Refuse(member, "out-of-range", $"must be a whole number between {least} and {most}.");
         }
         else
         {
-            return value;
+            return TimeSpan.FromMilliseconds(value);
         }
 
-        return 0;
+        return TimeSpan.Zero;
     }
 }
