@@ -37,21 +37,14 @@ internal sealed class DemoCluster : ISiloEvents, IAsyncDisposable
         var identity = _data?.Open(records) ?? DemoIdentity.New();
         _backups = new(options.Backups);
         _backups.Create(records.Select(static node => node.Region));
-        var metrics = records.ToDictionary(
-            static node => node.Id, static node => new NodeMetrics(node.Name, node.Region, node.Zone, scope: new()));
-        _silos = new(
-            new(identity.ClusterId, identity.TokenSecret, records), folder, node => OptionsOf(node, options), node => metrics[node.Id],
-            this, new SiloLog(log), Unhandled);
-        Nodes =
-        [
-            .. records.Select(node => new DemoNode(_silos[node.Id], metrics[node.Id], options.Bind, options.HttpPort + node.Id.Value)),
-        ];
+        _silos = new(new(identity.ClusterId, identity.TokenSecret, records), folder, OptionsOf, this, new SiloLog(log), Unhandled);
+        Nodes = [.. records.Select(node => new DemoNode(_silos[node.Id], options.Bind, options.HttpPort + node.Id.Value))];
         Faults = new(this);
         Console = new(this);
         Watch = new(Console, TimeProvider.System);
     }
 
-    private NodeOptions OptionsOf(NodeRecord node, DemoOptions options)
+    private NodeOptions OptionsOf(NodeRecord node)
     {
         var own = new NodeOptions
         {
@@ -59,10 +52,10 @@ internal sealed class DemoCluster : ISiloEvents, IAsyncDisposable
             Region = node.Region,
             Zone = node.Zone,
             SnapshotChunkBytes = GeoNodeOptions.SnapshotChunkBytes,
-            TimeUntilDeadMicros = (long)options.TimeUntilDead.TotalMicroseconds,
+            TimeUntilDeadMicros = (long)_options.TimeUntilDead.TotalMicroseconds,
             BackupLocations = _backups.LocationsOf(node),
         };
-        return options.KeepVersions is { } kept ? own with { VersionRetentionMs = (long)kept.TotalMilliseconds } : own;
+        return _options.KeepVersions is { } kept ? own with { VersionRetentionMs = (long)kept.TotalMilliseconds } : own;
     }
 
     /// <summary>The nodes, by id.</summary>
@@ -162,11 +155,6 @@ internal sealed class DemoCluster : ISiloEvents, IAsyncDisposable
 
         await _silos.StopAsync();
         await Task.WhenAll(Nodes.Select(node => node.CloseAsync()));
-        foreach (var node in Nodes)
-        {
-            node.Metrics.Dispose();
-        }
-
         Watch.Dispose();
         _silos.Dispose();
         _backups.Dispose();

@@ -14,16 +14,13 @@ namespace OrleansGeo.Demo;
 
 /// <summary>A node of the demo with its REST port.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A SemaphoreSlim whose wait handle is not used holds no resources.")]
-internal sealed class DemoNode(DemoSilo silo, NodeMetrics metrics, IPAddress bind, int port)
+internal sealed class DemoNode(DemoSilo silo, IPAddress bind, int port)
 {
     private readonly SemaphoreSlim _starting = new(1);
     private Socket? _listener;
 
     /// <summary>The silo of the node.</summary>
     public DemoSilo Silo => silo;
-
-    /// <summary>The metrics of the node, over crashes and restarts.</summary>
-    public NodeMetrics Metrics => metrics;
 
     /// <summary>The name, id and location of the node.</summary>
     public NodeRecord Record => silo.Record;
@@ -75,7 +72,7 @@ internal sealed class DemoNode(DemoSilo silo, NodeMetrics metrics, IPAddress bin
             services =>
             {
                 services.AddSingleton(Store);
-                services.AddSingleton(new MeterScope(metrics.Scope!));
+                services.AddSingleton(new MeterScope(silo.Metrics.Scope!));
                 services.AddGeoApi();
                 services.AddSingleton<ClusterSource>(cluster.Console);
                 services.AddSingleton<IDemo>(cluster.Console);

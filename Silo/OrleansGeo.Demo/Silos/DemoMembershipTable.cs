@@ -1,5 +1,3 @@
-using Orleans;
-using Orleans.Runtime;
 using OrleansGeo.Clustering;
 
 namespace OrleansGeo.Demo.Silos;

@@ -2,8 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
-using Orleans.Hosting;
-using Orleans.Runtime;
 using OrleansGeo.Clustering;
 using OrleansGeo.Grains;
 using OrleansGeo.Hosting;
@@ -14,7 +12,7 @@ namespace OrleansGeo.Demo.Silos;
 
 /// <summary>A node of the demo with its own Orleans silo, over crashes and restarts.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The host is disposed when the silo stops.")]
-internal sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics, DemoSilos silos)
+internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
 {
     private const int MissedProbesMax = 15;
 
@@ -32,7 +30,10 @@ internal sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics,
     public NodeRecord Record => record;
 
     /// <summary>The port for other silos, on loopback.</summary>
-    public int Port => port;
+    public ReservedPort Port { get; } = new();
+
+    /// <summary>The metrics of the node, over crashes and restarts.</summary>
+    public NodeMetrics Metrics { get; } = new(record.Name, record.Region, record.Zone, scope: new());
 
     /// <summary>The running node, or null.</summary>
     public NodeHost? Node => _node?.Running;
@@ -100,7 +101,7 @@ internal sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics,
     /// <summary>Crashes the silo. It sends nothing more, and writes that were not synced may be lost.</summary>
     public void Crash()
     {
-        if (Take() is not { } host)
+        if (Interlocked.Exchange(ref _host, null) is not { } host)
         {
             return;
         }
@@ -116,7 +117,7 @@ internal sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics,
     public async Task StopAsync()
     {
         await _starting.WaitAsync();
-        if (Take() is { } host)
+        if (Interlocked.Exchange(ref _host, null) is { } host)
         {
             await (_node?.Running?.StopAsync() ?? Task.CompletedTask);
             _ending = EndAsync(host, _life);
@@ -127,13 +128,6 @@ internal sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics,
 
     /// <summary>Closes the connections to another silo.</summary>
     public void AbortConnectionTo(NodeId other) => _connection?.Abort(other);
-
-    private IHost? Take()
-    {
-        var host = _host;
-        _host = null;
-        return host;
-    }
 
     private static async Task EndAsync(IHost host, CancellationTokenSource life)
     {
@@ -165,7 +159,7 @@ internal sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics,
     {
         silo.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (silos.Seed.ClusterId, "orleansgeo"));
         silo.Configure<SiloOptions>(options => options.SiloName = record.Name);
-        silo.ConfigureEndpoints(IPAddress.Loopback, port, 0, listenOnAnyHostAddress: false);
+        silo.ConfigureEndpoints(IPAddress.Loopback, Port.Number, 0, listenOnAnyHostAddress: false);
         silo.Configure<SiloConnectionOptions>(connections =>
             connections.ConfigureSiloOutboundConnection(connection => connection.UseMiddleware(_connection!)));
 
@@ -187,7 +181,7 @@ internal sealed class DemoSilo(NodeRecord record, int port, NodeMetrics metrics,
         silo.Configure<ClusterMembershipOptions>(static membership => membership.NumMissedProbesLimit = MissedProbesMax);
 
         // The metrics outlive the silo, so that a restart does not hide them.
-        silo.Services.AddSingleton(metrics);
+        silo.Services.AddSingleton(Metrics);
     }
 
     // By default Orleans ends the process when the other silos have declared this silo dead.

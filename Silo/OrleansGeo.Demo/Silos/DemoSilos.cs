@@ -22,13 +22,12 @@ internal sealed class DemoSilos : IDisposable
     private const int FirstDatabase = 1_000;
 
     private readonly ImmutableSortedDictionary<NodeId, DemoSilo> _silos;
-    private readonly ImmutableSortedDictionary<NodeId, ReservedPort> _ports;
     private readonly CancellationTokenSource _ending = new();
 
     /// <summary>Prepares the silos; none runs yet.</summary>
     public DemoSilos(
-        ClusterSeed seed, string? folder, Func<NodeRecord, NodeOptions> optionsOf, Func<NodeRecord, NodeMetrics> metricsOf,
-        ISiloEvents events, ILoggerProvider log, Action<Exception> unhandled)
+        ClusterSeed seed, string? folder, Func<NodeRecord, NodeOptions> optionsOf, ISiloEvents events, ILoggerProvider log,
+        Action<Exception> unhandled)
     {
         (Seed, OptionsOf, Events, Log) = (seed, optionsOf, events, log);
         Machines = new(folder);
@@ -42,9 +41,7 @@ internal sealed class DemoSilos : IDisposable
 
         Links = new(network, unhandled);
         Membership = new(Links, seed.ClusterId, databases);
-        _ports = seed.Nodes.ToImmutableSortedDictionary(static node => node.Id, static _ => new ReservedPort());
-        _silos = seed.Nodes.ToImmutableSortedDictionary(
-            static node => node.Id, node => new DemoSilo(node, _ports[node.Id].Number, metricsOf(node), this));
+        _silos = seed.Nodes.ToImmutableSortedDictionary(static node => node.Id, node => new DemoSilo(node, this));
     }
 
     public ClusterSeed Seed { get; }
@@ -90,14 +87,15 @@ internal sealed class DemoSilos : IDisposable
     }
 
     /// <summary>Returns the node whose silo listens on a port.</summary>
-    public NodeId NodeOfPort(int port) => _silos.Values.First(silo => silo.Port == port).Record.Id;
+    public NodeId NodeOfPort(int port) => _silos.Values.First(silo => silo.Port.Number == port).Record.Id;
 
     public void Dispose()
     {
         Links.Dispose();
-        foreach (var port in _ports.Values)
+        foreach (var silo in _silos.Values)
         {
-            port.Dispose();
+            silo.Metrics.Dispose();
+            silo.Port.Dispose();
         }
 
         _ending.Dispose();

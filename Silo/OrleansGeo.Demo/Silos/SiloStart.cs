@@ -1,5 +1,3 @@
-using Orleans.Runtime;
-
 namespace OrleansGeo.Demo.Silos;
 
 /// <summary>Starts silos in a process that continues when a start fails.</summary>

@@ -24,7 +24,7 @@ internal sealed class DemoConsole : ClusterSource, IDemo, IDisposable
         _cluster = cluster;
         _watched = cluster.Nodes[0];
         _pulse = new(cluster);
-        _metrics = new(cluster.Nodes.Select(static node => new MeterScope(node.Metrics.Scope!)));
+        _metrics = new(cluster.Nodes.Select(static node => new MeterScope(node.Silo.Metrics.Scope!)));
         Traffic = new(_metrics, TimeProvider.System);
     }
 
