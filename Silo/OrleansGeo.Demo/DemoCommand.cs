@@ -126,15 +126,10 @@ public static class DemoCommand
         {
             return await RunAsync(options, DemoOutput.ForConsole(), stop.Token);
         }
-        catch (DemoRefusedException refused)
+        catch (Exception failure) when (failure is DemoRefusedException or DemoFailedException)
         {
-            await Console.Error.WriteLineAsync($"demo: {refused.Message}");
-            return Refused;
-        }
-        catch (DemoFailedException failed)
-        {
-            await Console.Error.WriteLineAsync($"demo: {failed.Message}");
-            return Failed;
+            await Console.Error.WriteLineAsync($"demo: {failure.Message}");
+            return failure is DemoRefusedException ? Refused : Failed;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {

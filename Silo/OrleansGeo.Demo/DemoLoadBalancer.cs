@@ -12,12 +12,11 @@ namespace OrleansGeo.Demo;
 /// One address for all nodes. Forwards each request to the nearest ready node and streams both ways. Tries another node only if the request
 /// was certainly not sent, or is idempotent.
 /// </summary>
-internal sealed class DemoLoadBalancer : IAsyncDisposable
+internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
 {
     /// <summary>The response header that names the node that handled the request.</summary>
     public const string ForwardedHeader = "Geo-Forwarded-To";
 
-    private readonly BackendHealth _health;
     private readonly HttpMessageInvoker _client = new(new SocketsHttpHandler
     {
         UseProxy = false,
@@ -30,10 +29,8 @@ internal sealed class DemoLoadBalancer : IAsyncDisposable
 
     private HttpPort? _port;
 
-    private DemoLoadBalancer(BackendHealth health) => _health = health;
-
     /// <summary>The nodes, nearest first.</summary>
-    public ImmutableArray<Backend> Backends => _health.Backends;
+    public ImmutableArray<Backend> Backends => health.Backends;
 
     /// <summary>Starts the load balancer on a port that is already bound.</summary>
     public static async Task<DemoLoadBalancer> StartAsync(DemoCluster cluster, DemoOptions options, Socket listener)
@@ -52,7 +49,7 @@ internal sealed class DemoLoadBalancer : IAsyncDisposable
             await _port.DisposeAsync();
         }
 
-        await _health.DisposeAsync();
+        await health.DisposeAsync();
         _client.Dispose();
     }
 
@@ -61,9 +58,9 @@ internal sealed class DemoLoadBalancer : IAsyncDisposable
         var names = new HostNames();
         app.Use((http, next) => ForeignPages.Refusal(http, names) is { } refusal ? refusal.ExecuteAsync(http) : next(http));
         app.MapGet("/livez", static () => Results.Text("ok"));
-        app.MapGet("/readyz", async http => await HealthEndpoints.Answer(http, await _health.CheckAnyNodeAsync()).ExecuteAsync(http));
+        app.MapGet("/readyz", async http => await HealthEndpoints.Answer(http, await health.CheckAnyNodeAsync()).ExecuteAsync(http));
         app.MapGet("/v1/cluster/health", async http =>
-            await HealthEndpoints.Answer(http, await _health.CheckClusterAsync()).ExecuteAsync(http));
+            await HealthEndpoints.Answer(http, await health.CheckClusterAsync()).ExecuteAsync(http));
         cluster.Faults.Map(app);
         app.MapFallback("{**path}", ForwardAsync);
     }
@@ -82,7 +79,7 @@ internal sealed class DemoLoadBalancer : IAsyncDisposable
         }
 
         var body = await ForwardedBody.ReadAsync(http.Request);
-        foreach (var backend in _health.Ranked().ToArray())
+        foreach (var backend in health.Ranked().ToArray())
         {
             switch (await TryAsync(http, backend, body))
             {

@@ -56,8 +56,7 @@ public abstract class DemoOutput
                     if (tenth > told)
                     {
                         told = tenth;
-                        writer.WriteLine($"  {title}: {done} of {total}");
-                        writer.Flush();
+                        Line($"  {title}: {done} of {total}");
                     }
                 }
             });
@@ -72,11 +71,7 @@ public abstract class DemoOutput
         public override void Table(IReadOnlyList<string> columns, IEnumerable<IReadOnlyList<string>> rows)
         {
             var table = new Table().Border(TableBorder.Rounded);
-            foreach (var column in columns)
-            {
-                table.AddColumn(new TableColumn(Markup.Escape(column)).NoWrap());
-            }
-
+            table.AddColumns([.. columns.Select(static column => new TableColumn(Markup.Escape(column)).NoWrap())]);
             foreach (var row in rows)
             {
                 table.AddRow([.. row.Select(Markup.Escape)]);

@@ -98,9 +98,12 @@ internal sealed class FaultInjector(DemoCluster cluster)
         }
 
         Wake();
-        foreach (var node in cluster.Nodes)
+        lock (_lock)
         {
-            Jump(node, -JumpOf(node));
+            foreach (var node in cluster.Nodes)
+            {
+                Jump(node, -_jumps.GetValueOrDefault(node.Record.Id.Value));
+            }
         }
 
         await cluster.RestartAsync(cluster.Nodes);
@@ -185,16 +188,8 @@ internal sealed class FaultInjector(DemoCluster cluster)
     {
         lock (_lock)
         {
-            _jumps[node.Record.Id.Value] = JumpOf(node) + by;
+            _jumps[node.Record.Id.Value] = _jumps.GetValueOrDefault(node.Record.Id.Value) + by;
             cluster.JumpClock(node, by);
-        }
-    }
-
-    private TimeSpan JumpOf(DemoNode node)
-    {
-        lock (_lock)
-        {
-            return _jumps.GetValueOrDefault(node.Record.Id.Value);
         }
     }
 

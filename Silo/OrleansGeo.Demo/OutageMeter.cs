@@ -19,16 +19,7 @@ public sealed class OutageMeter
     public static TimeSpan Now => Stopwatch.GetElapsedTime(s_began);
 
     /// <summary>True once a request was acknowledged.</summary>
-    public bool HasAcknowledged
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _last is not null;
-            }
-        }
-    }
+    public bool HasAcknowledged => HasAcknowledgedSince(TimeSpan.MinValue);
 
     /// <summary>Records an acknowledgement.</summary>
     public void Acknowledged(TimeSpan now)

@@ -1,4 +1,3 @@
-using OrleansGeo.Primitives;
 using OrleansGeo.WebConsole;
 
 namespace OrleansGeo.Demo.Watching;

@@ -5,7 +5,7 @@ using OrleansGeo.WebConsole;
 namespace OrleansGeo.Demo.Watching;
 
 /// <summary>The rows of the pulse: a counter at home in each region. Reads check that they have every acknowledged increment.</summary>
-internal sealed class PulseRows
+internal sealed class PulseRows(DemoCluster cluster)
 {
     private const string Column = "beats";
 
@@ -14,11 +14,8 @@ internal sealed class PulseRows
     private static readonly ReadBound s_stale = ReadBound.BoundedStaleness(TimeSpan.FromSeconds(10));
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(500);
 
-    private readonly DemoCluster _cluster;
     private readonly ConcurrentDictionary<string, long> _expected = new(StringComparer.Ordinal);
     private long _acknowledged;
-
-    private PulseRows(DemoCluster cluster) => _cluster = cluster;
 
     /// <summary>The number of acknowledged increments.</summary>
     public long Acknowledged => Interlocked.Read(ref _acknowledged);
@@ -74,20 +71,20 @@ internal sealed class PulseRows
 
     /// <summary>Returns the store of a running node of a region; null if there is none.</summary>
     public IGeoStore? StoreIn(string region) =>
-        _cluster.Nodes.FirstOrDefault(node => node.Record.Region == region && node.IsUp)?.Store;
+        cluster.Nodes.FirstOrDefault(node => node.Record.Region == region && node.IsUp)?.Store;
 
     // The home region follows from the key, so that a request finds the row without asking other regions.
     private async Task<bool> TryCreateAsync(CancellationToken stop)
     {
-        if (_cluster.Nodes.FirstOrDefault(static node => node.IsUp)?.Store is not { } store)
+        if (cluster.Nodes.FirstOrDefault(static node => node.IsUp)?.Store is not { } store)
         {
             return false;
         }
 
         var rule = new RegionRule(
         [
-            .. _cluster.Regions.SkipLast(1).Select(static region => new RegionCase(region, [new("home", [Datum.FromString(region)])])),
-            new(_cluster.Regions[^1], []),
+            .. cluster.Regions.SkipLast(1).Select(static region => new RegionCase(region, [new("home", [Datum.FromString(region)])])),
+            new(cluster.Regions[^1], []),
         ]);
         var spec = new TableSpec(
             s_table.Table, [new("home", DatumType.String, Nullable: false), new(Column, DatumType.Int64)], ["home"],
@@ -98,7 +95,7 @@ internal sealed class PulseRows
             return false;
         }
 
-        foreach (var home in _cluster.Regions)
+        foreach (var home in cluster.Regions)
         {
             ImmutableArray<Datum> key = [Datum.FromString(home)];
             var row = new RowWrite(WriteKind.Insert, key, [new(Column, Datum.FromInt64(0))], Precondition.None);
