@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using OrleansGeo.Requests;
 using OrleansGeo.Rest;
@@ -37,12 +38,22 @@ public sealed class DemoClient : IDisposable
         HttpMethod method, Uri node, string path, string? json, CancellationToken stop, params (string Name, string Value)[] headers) =>
         RepeatAsync(node, RequestOf(method, path, json, s_attemptTimeout, headers), static _ => false, stop);
 
+    /// <summary>Prints a request as a curl command, and repeats it until it is executed.</summary>
+    internal Task<RestReply> ShowAsync(
+        DemoOutput output, HttpMethod method, Uri node, string path, string? json, CancellationToken stop,
+        params (string Name, string Value)[] headers)
+    {
+        var options = string.Concat(headers.Select(header => $" -H '{header.Name}: {header.Value}'"));
+        output.Line("  " + Curl.Line(method, node, path, json, options));
+        return RepeatAsync(method, node, path, json, stop, headers);
+    }
+
     /// <summary>Writes rows as a batch.</summary>
     /// <exception cref="DemoFailedException">A write was rejected permanently, or not executed in time.</exception>
-    internal Task WriteRowsAsync(Uri node, string table, IEnumerable<JsonNode> writes, CancellationToken stop)
+    internal Task WriteRowsAsync(Uri node, string table, IEnumerable<DemoRow> rows, CancellationToken stop)
     {
-        var body = new JsonObject { ["writes"] = new JsonArray([.. writes]) };
-        var request = RequestOf(HttpMethod.Post, $"{table}/rows:batch", body.ToJsonString(), s_attemptTimeout, []);
+        var writes = rows.Select(static row => new { op = "put", key = row.Key, row = row.Columns });
+        var request = RequestOf(HttpMethod.Post, $"{table}/rows:batch", JsonSerializer.Serialize(new { writes }), s_attemptTimeout, []);
         return RepeatAsync(node, request with { IsBatch = true }, static _ => false, stop);
     }
 
@@ -60,6 +71,10 @@ public sealed class DemoClient : IDisposable
         node, RequestOf(HttpMethod.Post, path, json, s_createTimeout, []),
         static reply => reply.Error?.Kind == GeoErrorKind.AlreadyExists, stop);
 
+    /// <summary>Creates a database unless it exists. Its first region is the primary one.</summary>
+    internal Task CreateDatabaseAsync(Uri node, string name, IReadOnlyList<string> regions, string survive, CancellationToken stop) =>
+        CreateAsync(node, "/v1/databases", JsonSerializer.Serialize(new { name, primaryRegion = regions[0], regions, survive }), stop);
+
     private async Task<RestReply> RepeatAsync(Uri node, RestRequest request, Func<RestReply, bool> isExpected, CancellationToken stop)
     {
         var last = await request.RepeatAsync(s_policy, one => _client.SendAsync(node, one, stop), ErrorOf, stop);
@@ -74,6 +89,9 @@ public sealed class DemoClient : IDisposable
     private static RestRequest RequestOf(HttpMethod method, string path, string? json, TimeSpan timeout, (string, string)[] headers) =>
         new RestRequest(method, path, json) { Headers = [.. headers] }.Within(timeout) with { Timeout = timeout + s_grace };
 }
+
+/// <summary>A row to write: its key, and an object that is serialized as its columns.</summary>
+internal sealed record DemoRow(JsonArray Key, object Columns);
 
 /// <summary>A load or script cannot continue. The message is for the user.</summary>
 public sealed class DemoFailedException(string message) : Exception(message);

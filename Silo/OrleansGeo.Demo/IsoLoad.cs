@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.Json.Nodes;
 
 namespace OrleansGeo.Demo;
 
@@ -18,7 +17,12 @@ internal static class IsoLoad
     {
         var rows = IsoRows.Read();
         using var client = new DemoClient();
-        await CreateAsync(host, client, stop);
+        await client.CreateDatabaseAsync(host.Url, "world", host.Cluster.Regions, "region", stop);
+        foreach (var (_, body) in IsoRows.Tables)
+        {
+            await client.CreateAsync(host.Url, Database + "/tables", body, stop);
+        }
+
         var nodes = host.Cluster.Regions
             .Select(region => host.Cluster.Nodes.First(node => node.IsUp && node.Record.Region == region)).ToArray();
 
@@ -46,35 +50,17 @@ internal static class IsoLoad
         return mismatches == 0;
     }
 
-    private static async Task CreateAsync(DemoHost host, DemoClient client, CancellationToken stop)
-    {
-        var spec = new JsonObject
-        {
-            ["name"] = "world",
-            ["primaryRegion"] = host.Cluster.Regions[0],
-            ["regions"] = new JsonArray([.. host.Cluster.Regions.Select(region => (JsonNode)region)]),
-            ["survive"] = "region",
-        };
-        await client.CreateAsync(host.Url, "/v1/databases", spec.ToJsonString(), stop);
-        foreach (var (_, body) in IsoRows.Tables)
-        {
-            await client.CreateAsync(host.Url, Database + "/tables", body, stop);
-        }
-    }
-
     private static Task WriteAsync(DemoClient client, DemoNode node, ImmutableArray<IsoRow> rows, Action<int> done, CancellationToken stop)
     {
         var batches = rows.GroupBy(row => row.Table).SelectMany(table => table.Chunk(BatchRows));
         var options = new ParallelOptions { MaxDegreeOfParallelism = BatchesAtOnce, CancellationToken = stop };
         return Parallel.ForEachAsync(batches, options, async (batch, cancellation) =>
         {
-            await client.WriteRowsAsync(node.Address, $"{Database}/tables/{batch[0].Table}", batch.Select(ToWrite), cancellation);
+            var writes = batch.Select(static row => new DemoRow(row.Key, row.Columns));
+            await client.WriteRowsAsync(node.Address, $"{Database}/tables/{batch[0].Table}", writes, cancellation);
             done(batch.Length);
         });
     }
-
-    private static JsonNode ToWrite(IsoRow row) =>
-        new JsonObject { ["op"] = "put", ["key"] = row.Key.DeepClone(), ["row"] = row.Columns.DeepClone() };
 
     private static Task VerifyAsync(
         DemoClient client, DemoNode node, ImmutableArray<IsoRow> rows, Action<int> done, Action<IsoRow> mismatch, CancellationToken stop)

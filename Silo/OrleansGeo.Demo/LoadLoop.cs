@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
@@ -25,10 +24,6 @@ public sealed class LoadLoop(DemoClient client, Uri node, string table, LoadKind
     // Eighteen loops share the machine with nine nodes. The loops measure outages, not throughput.
     private static readonly TimeSpan s_pace = TimeSpan.FromMilliseconds(10);
 
-    private int _failed;
-    private int _unknown;
-    private int _missed;
-
     /// <summary>The delay before a client retries a request.</summary>
     public static TimeSpan RetryAfter { get; } = TimeSpan.FromMilliseconds(20);
 
@@ -39,36 +34,29 @@ public sealed class LoadLoop(DemoClient client, Uri node, string table, LoadKind
     public OutageMeter Meter { get; } = new();
 
     /// <summary>The number of requests that were certainly not executed.</summary>
-    public int Failed => Volatile.Read(ref _failed);
+    public int Failed { get; private set; }
 
     /// <summary>The number of requests with an unknown outcome.</summary>
-    public int Unknown => Volatile.Read(ref _unknown);
+    public int Unknown { get; private set; }
 
     /// <summary>The number of strong reads that missed a write acknowledged before they began. Must be 0.</summary>
-    public int Missed => Volatile.Read(ref _missed);
+    public int Missed { get; private set; }
 
-    /// <summary>Runs until it is cancelled.</summary>
+    /// <summary>Runs until it is cancelled. Read the numbers of requests only afterwards.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        try
+        for (var number = 1; ; number++)
         {
-            for (var number = 1L; ; number++)
+            while (!await TryAsync(number, stop))
             {
-                while (!await TryAsync(number, stop))
-                {
-                    await Task.Delay(RetryAfter, stop);
-                }
-
-                await Task.Delay(s_pace, stop);
+                await Task.Delay(RetryAfter, stop);
             }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // Stopped.
+
+            await Task.Delay(s_pace, stop);
         }
     }
 
-    private async Task<bool> TryAsync(long number, CancellationToken stop)
+    private async Task<bool> TryAsync(int number, CancellationToken stop)
     {
         var seen = log.LastAcknowledged;
         var reply = kind switch
@@ -84,7 +72,7 @@ public sealed class LoadLoop(DemoClient client, Uri node, string table, LoadKind
         return reply.Kind == ReplyKind.Acknowledged;
     }
 
-    private void Count(RestReply reply, long number, long seen)
+    private void Count(RestReply reply, int number, int seen)
     {
         switch (reply.Kind)
         {
@@ -92,33 +80,33 @@ public sealed class LoadLoop(DemoClient client, Uri node, string table, LoadKind
                 Meter.Acknowledged(OutageMeter.Now);
                 if (kind == LoadKind.Write)
                 {
-                    log.Acknowledge(number);
+                    log.LastAcknowledged = number;
                 }
                 else if (kind == LoadKind.StrongRead && reply.Json.GetProperty("value").GetInt64() != seen)
                 {
-                    Interlocked.Increment(ref _missed);
+                    Missed++;
                 }
 
                 break;
-            case ReplyKind.Failed:
+            case ReplyKind.Failed when reply.Status == 404 && kind == LoadKind.StrongRead:
                 // A strong read only asks for acknowledged rows, so the row must exist.
-                Interlocked.Increment(ref reply.Status == 404 && kind == LoadKind.StrongRead ? ref _missed : ref _failed);
+                Missed++;
+                break;
+            case ReplyKind.Failed:
+                Failed++;
                 break;
             default:
-                Interlocked.Increment(ref _unknown);
+                Unknown++;
                 break;
         }
     }
 
-    private string PathOf(long number) => $"{table}/rows/{log.RowPath}/{number}";
+    private string PathOf(int number) => $"{table}/rows/{log.RowPath}/{number}";
 }
 
 /// <summary>Records the acknowledged writes of one region to one table.</summary>
 public sealed class LoadLog(string run, string region, string table)
 {
-    private readonly ConcurrentDictionary<long, byte> _acknowledged = [];
-    private long _last;
-
     /// <summary>A name that is unique to this run, region and table.</summary>
     public string Name => $"{run}-{table}-{region}";
 
@@ -128,16 +116,6 @@ public sealed class LoadLog(string run, string region, string table)
     /// <summary>The region of the writer.</summary>
     public string Region => region;
 
-    /// <summary>The number of the last acknowledged row. Row 0 exists from the start.</summary>
-    public long LastAcknowledged => Interlocked.Read(ref _last);
-
-    /// <summary>The numbers of all acknowledged rows.</summary>
-    public IReadOnlyCollection<long> All => [.. _acknowledged.Keys.Order()];
-
-    /// <summary>Records an acknowledged row. The numbers of a loop ascend.</summary>
-    public void Acknowledge(long number)
-    {
-        _acknowledged[number] = 0;
-        Interlocked.Exchange(ref _last, number);
-    }
+    /// <summary>The number of the last acknowledged row. All earlier rows were acknowledged too. Row 0 exists from the start.</summary>
+    public int LastAcknowledged { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 }

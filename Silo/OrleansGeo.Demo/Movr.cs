@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using OrleansGeo.Rest;
 
 namespace OrleansGeo.Demo;
@@ -75,25 +74,23 @@ internal static class Movr
             return false;
         }
 
-        var regions = string.Join(',', s_cities.Select(static each => $"\"{each.Region}\""));
-        var spec = $$"""{"name":"movr","primaryRegion":"{{s_cities[0].Region}}","regions":[{{regions}}],"survive":"region"}""";
-        await client.CreateAsync(host.Url, "/v1/databases", spec, stop);
+        await client.CreateDatabaseAsync(host.Url, "movr", [.. s_cities.Select(static each => each.Region)], "region", stop);
         foreach (var (name, body) in Tables)
         {
             if (name == LastTable)
             {
                 await Task.WhenAll(s_cities.Select(each => FillAsync(host, client, each.Region, each.Cities, stop)));
                 await WriteAsync(
-                    "promo_codes", Enumerable.Range(1, 12).Select(i => Put([$"RIDE{i * 5}"], ("percent", i * 5), ("uses", 0))));
+                    "promo_codes", Enumerable.Range(1, 12).Select(i => new DemoRow([$"RIDE{i * 5}"], new { percent = i * 5, uses = 0 })));
             }
 
             await client.CreateAsync(host.Url, $"{Database}/tables", body, stop);
         }
 
-        await WriteAsync(LastTable, Enumerable.Range(0, PaymentsCount).Select(i => Put([i], ("cents", 250 + (i * 35)))));
+        await WriteAsync(LastTable, Enumerable.Range(0, PaymentsCount).Select(i => new DemoRow([i], new { cents = 250 + (i * 35) })));
         return true;
 
-        Task WriteAsync(string table, IEnumerable<JsonNode> writes) =>
+        Task WriteAsync(string table, IEnumerable<DemoRow> writes) =>
             client.WriteRowsAsync(host.Url, $"{Database}/tables/{table}", writes, stop);
     }
 
@@ -101,25 +98,18 @@ internal static class Movr
     private static async Task FillAsync(DemoHost host, DemoClient client, string region, string[] cities, CancellationToken stop)
     {
         var node = host.Cluster.Nodes.First(node => node.Record.Region == region).Address;
-        var users = Enumerable.Range(0, UsersPerRegion).Select(i => Put(
-            [UserIn(region, i)], ("name", $"{s_first[i % s_first.Length]} {s_last[i % s_last.Length]}"), ("rides", i), ("region", region)));
-        var vehicles = Enumerable.Range(0, VehiclesPerRegion).Select(i => Put(
-            [$"{cities[i % cities.Length][..3].ToUpperInvariant()}-{100 + i}"], ("kind", s_kinds[i % s_kinds.Length]), ("rides", i),
-            ("region", region)));
-        var rides = cities.SelectMany(city => Enumerable.Range(0, RidesPerCity).Select(i => Put(
-            [city, i], ("vehicle", $"{city[..3].ToUpperInvariant()}-{100 + (i % VehiclesPerRegion)}"), ("minutes", 5 + i))));
+        var users = Enumerable.Range(0, UsersPerRegion).Select(i => new DemoRow(
+            [UserIn(region, i)], new { name = $"{s_first[i % s_first.Length]} {s_last[i % s_last.Length]}", rides = i, region }));
+        var vehicles = Enumerable.Range(0, VehiclesPerRegion).Select(i => new DemoRow(
+            [$"{cities[i % cities.Length][..3].ToUpperInvariant()}-{100 + i}"],
+            new { kind = s_kinds[i % s_kinds.Length], rides = i, region }));
+        var rides = cities.SelectMany(city => Enumerable.Range(0, RidesPerCity).Select(i => new DemoRow(
+            [city, i], new { vehicle = $"{city[..3].ToUpperInvariant()}-{100 + (i % VehiclesPerRegion)}", minutes = 5 + i })));
         foreach (var (table, writes) in new[] { ("users", users), ("vehicles", vehicles), ("rides", rides) })
         {
             await client.WriteRowsAsync(node, $"{Database}/tables/{table}", writes, stop);
         }
     }
-
-    private static JsonObject Put(JsonArray key, params (string Column, JsonNode Value)[] columns) => new JsonObject
-    {
-        ["op"] = "put",
-        ["key"] = key,
-        ["row"] = new JsonObject(columns.Select(static column => KeyValuePair.Create<string, JsonNode?>(column.Column, column.Value))),
-    };
 
     private static string Table(string name, string key, string columns, string locality) =>
         $$"""{"name":"{{name}}","primaryKey":["{{key}}"],"locality":{{locality}},"columns":[{{columns.Trim()}}]}""";

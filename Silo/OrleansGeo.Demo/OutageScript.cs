@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 
 namespace OrleansGeo.Demo;
 
@@ -51,8 +50,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
 
         var outages = clients.Select(each => each.Loops.Select(loop => loop.Meter.Read(OutageMeter.Now)).ToArray()).ToArray();
         var healed = await HealAsync(clients, stop);
-        await ending.CancelAsync();
-        await Task.WhenAll(running);
+        await Scripts.StopAsync(ending, running);
 
         var lost = await Task.WhenAll(clients.Select(each => LostAsync(each, clients, stop)));
         Report(clients, outages, lost, healed);
@@ -62,13 +60,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
     private async Task<OutageScene> PrepareAsync(CancellationToken stop)
     {
         var home = Regions[0];
-        var spec = new JsonObject
-        {
-            ["name"] = "outage",
-            ["primaryRegion"] = home,
-            ["regions"] = new JsonArray([.. Regions.Select(region => (JsonNode)region)]),
-        };
-        await client.CreateAsync(stage.Url, "/v1/databases", spec.ToJsonString(), stop);
+        await client.CreateDatabaseAsync(stage.Url, "outage", Regions, "zone", stop);
         foreach (var goal in s_goals)
         {
             var table = $$"""
@@ -87,7 +79,9 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
     // Moves the leases of both tables to one node, so that the failure of one zone affects both.
     private async Task<OutageNode> MoveLeasesAsync(string home, CancellationToken stop)
     {
-        var ranges = (await RangesAsync(stop)).ToArray();
+        var reply = await client.RepeatAsync(HttpMethod.Get, stage.Url, "/v1/ranges", null, stop);
+        var ranges = reply.Json.GetProperty("ranges").EnumerateArray()
+            .Where(range => range.GetProperty("table").GetString()!.StartsWith("outage.", StringComparison.Ordinal)).ToArray();
         var common = ranges.Select(Voters).Aggregate((one, other) => [.. one.Intersect(other)]);
         var leader = stage.Nodes.First(node => node.Region == home && common.Contains(node.Name));
         foreach (var range in ranges)
@@ -101,13 +95,6 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
 
         output.Line($"Both tables, outage.zone_goal and outage.region_goal, are led by {leader.Name} in {leader.Zone}.");
         return leader;
-    }
-
-    private async Task<IEnumerable<JsonElement>> RangesAsync(CancellationToken stop)
-    {
-        var reply = await client.RepeatAsync(HttpMethod.Get, stage.Url, "/v1/ranges", null, stop);
-        return reply.Json.GetProperty("ranges").EnumerateArray()
-            .Where(range => range.GetProperty("table").GetString()!.StartsWith("outage.", StringComparison.Ordinal));
     }
 
     private static string[] Voters(JsonElement range) =>
@@ -174,7 +161,7 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
             page = reply.Json.GetProperty("next").GetString();
         }
         while (page is not null);
-        return writer.Log.All.Count(number => !found.TryGetValue(number, out var value) || value != number);
+        return Enumerable.Range(1, writer.Log.LastAcknowledged).Count(number => found.GetValueOrDefault(number) != number);
     }
 
     private void Report(
@@ -190,7 +177,8 @@ public sealed class OutageScript(OutagePlan plan, IOutageStage stage, DemoClient
             clients.Select((each, i) => (IReadOnlyList<string>)
             [
                 each.Node.Region, each.Node.Name, each.Goal, .. outages[i].Select(Text),
-                $"{each.Log.All.Count}", $"{each.Loops.Sum(loop => loop.Failed)}", $"{each.Loops.Sum(loop => loop.Unknown)}", $"{lost[i]}",
+                $"{each.Log.LastAcknowledged}", $"{each.Loops.Sum(loop => loop.Failed)}", $"{each.Loops.Sum(loop => loop.Unknown)}",
+                $"{lost[i]}",
             ]));
         output.Line("The columns acknowledged and LOST count writes; failed and unknown count writes and reads.");
         output.Line("All acknowledged writes were checked at the end.");

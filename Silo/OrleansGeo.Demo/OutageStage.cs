@@ -78,16 +78,11 @@ internal sealed class DemoStage(DemoHost host, DemoClient client, DemoOutput out
     {
         foreach (var body in Bodies(fault))
         {
-            Show(HttpMethod.Post, body);
-            await client.RepeatAsync(HttpMethod.Post, Url, FaultInjector.Path, body, stop);
+            await client.ShowAsync(output, HttpMethod.Post, Url, FaultInjector.Path, body, stop);
         }
     }
 
-    public async Task RepairAsync(CancellationToken stop)
-    {
-        Show(HttpMethod.Delete, null);
-        await client.RepeatAsync(HttpMethod.Delete, Url, FaultInjector.Path, null, stop);
-    }
+    public Task RepairAsync(CancellationToken stop) => client.ShowAsync(output, HttpMethod.Delete, Url, FaultInjector.Path, null, stop);
 
     private IEnumerable<string> Bodies(OutageFault fault) => fault.Kind switch
     {
@@ -102,6 +97,4 @@ internal sealed class DemoStage(DemoHost host, DemoClient client, DemoOutput out
 
     private static string Partition(OutageFault fault, string direction) =>
         $$$"""{"partition":{"regions":["{{{fault.Name}}}"],"direction":"{{{direction}}}"}}""";
-
-    private void Show(HttpMethod method, string? body) => output.Line("  " + Curl.Line(method, Url, FaultInjector.Path, body));
 }

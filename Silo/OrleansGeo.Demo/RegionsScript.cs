@@ -40,10 +40,9 @@ public sealed class RegionsScript(IOutageStage stage, DemoClient client, DemoOut
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var running = loops.Select(loop => loop.RunAsync(ending.Token)).ToArray();
         await Task.Delay(calm, stop);
-        await ChangeAsync(1, HttpMethod.Put, $"{Database}/regions/{guest}", null, stop);
-        await ChangeAsync(2, HttpMethod.Delete, $"{Database}/regions/{guest}", null, stop);
-        await ending.CancelAsync();
-        await Task.WhenAll(running);
+        await ChangeAsync(1, HttpMethod.Put, $"{Database}/regions/{guest}", stop);
+        await ChangeAsync(2, HttpMethod.Delete, $"{Database}/regions/{guest}", stop);
+        await Scripts.StopAsync(ending, running);
 
         Report(loops);
         var lost = 0;
@@ -62,9 +61,7 @@ public sealed class RegionsScript(IOutageStage stage, DemoClient client, DemoOut
 
     private async Task PrepareAsync(OutageNode[] callers, CancellationToken stop)
     {
-        var regions = string.Join(',', callers.Select(static node => $"\"{node.Region}\""));
-        await client.CreateAsync(
-            stage.Url, "/v1/databases", $$"""{"name":"growth","primaryRegion":"{{callers[0].Region}}","regions":[{{regions}}]}""", stop);
+        await client.CreateDatabaseAsync(stage.Url, "growth", [.. callers.Select(static node => node.Region)], "zone", stop);
         foreach (var (name, locality) in s_tables.Append(("empty", s_tables[0].Locality)))
         {
             await client.CreateAsync(stage.Url, $"{Database}/tables", $$"""
@@ -74,12 +71,12 @@ public sealed class RegionsScript(IOutageStage stage, DemoClient client, DemoOut
         }
     }
 
-    private async Task ChangeAsync(int phase, HttpMethod method, string path, string? body, CancellationToken stop)
+    private async Task ChangeAsync(int phase, HttpMethod method, string path, CancellationToken stop)
     {
-        var (time, line) = (Stopwatch.GetTimestamp(), Curl.Line(method, stage.Url, path, body));
-        output.Line(line);
+        var time = Stopwatch.GetTimestamp();
+        output.Line(Curl.Line(method, stage.Url, path, null));
         _phase = phase;
-        await FollowAsync(await client.RepeatAsync(method, stage.Url, path, body, stop), stop);
+        await FollowAsync(await client.RepeatAsync(method, stage.Url, path, null, stop), stop);
         var took = Stopwatch.GetElapsedTime(time);
         output.Line($"  done after {took.TotalSeconds:F1} s");
         await Task.Delay(took < calm ? calm - took : TimeSpan.Zero, stop);
@@ -88,14 +85,8 @@ public sealed class RegionsScript(IOutageStage stage, DemoClient client, DemoOut
     private async Task FollowAsync(RestReply begun, CancellationToken stop)
     {
         var path = $"/v1/operations/{begun.Json.GetProperty("id").GetString()}";
-        while (true)
+        while ((await client.RepeatAsync(HttpMethod.Get, stage.Url, path, null, stop)).Json.GetProperty("state").GetString() != "done")
         {
-            var reply = await client.RepeatAsync(HttpMethod.Get, stage.Url, path, null, stop);
-            if (reply.Json.GetProperty("state").GetString() == "done")
-            {
-                return;
-            }
-
             await Task.Delay(LoadLoop.RetryAfter, stop);
         }
     }
@@ -168,22 +159,15 @@ public sealed class PacedLoop(DemoClient client, OutageNode node, string path, s
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        try
+        for (var row = 0; row < Rows && !writes; row++)
         {
-            for (var row = 0; row < Rows && !writes; row++)
-            {
-                await client.RepeatAsync(HttpMethod.Put, node.Address, PathOf(row), """{"n":0}""", stop);
-            }
-
-            for (var number = 1L; ; number++)
-            {
-                await AskAsync(number, stop);
-                await Task.Delay(s_pace, stop);
-            }
+            await client.RepeatAsync(HttpMethod.Put, node.Address, PathOf(row), """{"n":0}""", stop);
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+
+        for (var number = 1L; ; number++)
         {
-            // Stopped.
+            await AskAsync(number, stop);
+            await Task.Delay(s_pace, stop);
         }
     }
 

@@ -56,25 +56,18 @@ internal sealed class RejoinScript(DemoHost host, DemoClient client, DemoOutput 
 
     private async Task PutAsync(DemoNode node, int value, CancellationToken stop)
     {
-        var body = $$"""{"value":{{value}}}""";
-        output.Line("  " + Curl.Line(HttpMethod.Put, node.Address, Row, body));
-        var reply = await client.RepeatAsync(HttpMethod.Put, node.Address, Row, body, stop);
+        var reply = await client.ShowAsync(output, HttpMethod.Put, node.Address, Row, $$"""{"value":{{value}}}""", stop);
         output.Line($"  {reply.Status} {reply.Body}");
     }
 
-    private async Task FaultAsync(string body, CancellationToken stop)
-    {
-        output.Line("  " + Curl.Line(HttpMethod.Post, host.Url, FaultInjector.Path, body));
-        await client.RepeatAsync(HttpMethod.Post, host.Url, FaultInjector.Path, body, stop);
-    }
+    private async Task FaultAsync(string body, CancellationToken stop) =>
+        await client.ShowAsync(output, HttpMethod.Post, host.Url, FaultInjector.Path, body, stop);
 
     // A strong read must return the value immediately. A replica that has just restarted may need a moment before it serves reads itself.
     private async Task ExpectAsync(DemoNode node, int value, (string Name, string Value)? bound, CancellationToken stop)
     {
         (string Name, string Value)[] headers = bound is { } header ? [header] : [];
-        var options = string.Concat(headers.Select(header => $" -H '{header.Name}: {header.Value}'"));
-        output.Line("  " + Curl.Line(HttpMethod.Get, node.Address, Row, null, options));
-        var reply = await client.RepeatAsync(HttpMethod.Get, node.Address, Row, null, stop, headers);
+        var reply = await client.ShowAsync(output, HttpMethod.Get, node.Address, Row, null, stop, headers);
         for (var attempt = 0; bound is not null && !IsExpected(reply) && attempt < 500; attempt++)
         {
             await Task.Delay(LoadLoop.RetryAfter, stop);

@@ -29,4 +29,18 @@ internal static class Scripts
             return false;
         }
     }
+
+    /// <summary>Cancels the loops of a script, and waits until they have ended.</summary>
+    public static async Task StopAsync(CancellationTokenSource ending, Task[] loops)
+    {
+        await ending.CancelAsync();
+        try
+        {
+            await Task.WhenAll(loops);
+        }
+        catch (OperationCanceledException)
+        {
+            // Stopped.
+        }
+    }
 }

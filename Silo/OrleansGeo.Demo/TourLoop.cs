@@ -24,27 +24,20 @@ public sealed class TourLoop(DemoClient client, OutageNode node, TourStep step, 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        try
+        for (var number = from; ; number++)
         {
-            for (var number = from; ; number++)
+            var request = step.Make(node.Region, number);
+            var reply = await request.SendAsync(client, node.Address, s_timeout, stop);
+            if (reply.Kind == ReplyKind.Acknowledged)
             {
-                var request = step.Make(node.Region, number);
-                var reply = await request.SendAsync(client, node.Address, s_timeout, stop);
-                if (reply.Kind == ReplyKind.Acknowledged)
+                Meter.Acknowledged(OutageMeter.Now);
+                if (request.Column is not null)
                 {
-                    Meter.Acknowledged(OutageMeter.Now);
-                    if (request.Column is not null)
-                    {
-                        _written[request.RowOf(reply)] = request;
-                    }
+                    _written[request.RowOf(reply)] = request;
                 }
-
-                await Task.Delay(reply.Kind == ReplyKind.Acknowledged ? s_pace : LoadLoop.RetryAfter, stop);
             }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // Stopped.
+
+            await Task.Delay(reply.Kind == ReplyKind.Acknowledged ? s_pace : LoadLoop.RetryAfter, stop);
         }
     }
 

@@ -60,8 +60,7 @@ public sealed class TourScript(IOutageStage stage, DemoClient client, DemoOutput
         await UntilAsync(() => loops.All(loop => loop.Meter.HasAcknowledgedSince(died)), stop);
         await Task.Delay(s_settleTime, stop);
         var outages = loops.ToDictionary(static loop => (loop.Step, loop.Region), static loop => loop.Meter.Read(OutageMeter.Now));
-        await ending.CancelAsync();
-        await Task.WhenAll(running);
+        await Scripts.StopAsync(ending, running);
 
         output.Line("Other regions have taken over. The same requests again, with the longest outage of each:");
         Report(await MeasureAsync(left, stop), outages);
