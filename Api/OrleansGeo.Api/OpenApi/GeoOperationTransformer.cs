@@ -114,7 +114,8 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
             var key = Parameter(
                 "key", ParameterLocation.Path,
                 "The values of the key's columns as percent-encoded path segments; a / within a value is %2F. As stored, a key has at most "
-                + $"{GeoLimits.KeyBytesMax} bytes.");
+                + $"{GeoLimits.KeyBytesMax} bytes.",
+                AnyText);
             key.Required = true;
             (operation.Parameters ??= []).Add(key);
         }
