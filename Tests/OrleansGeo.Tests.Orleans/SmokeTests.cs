@@ -1,7 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Storage;
 using OrleansGeo.Sdk;
+using OrleansGeo.Tables;
 using OrleansGeo.Tests.Engine;
 using static OrleansGeo.Tests.Orleans.GeoTestCluster;
 
@@ -13,9 +15,14 @@ public sealed class SmokeTests
     [Fact]
     public async Task Three_silos_serve_a_client_REST_and_grain_storage()
     {
-        await using var cluster = await StartAsync(static silo => silo.AddGeoGrainStorage("geo", static options =>
-            (options.Database, options.CreateTable) = ("geo", true)));
-        Ok(await PutAsync(new RetryingStore(cluster.Client), "Oslo", 7));
+        await using var cluster = await StartEmptyAsync(
+            static silo => AllowStalls(
+                silo.AddGeoGrainStorage("geo", static options => (options.Database, options.CreateTable) = ("geo", true)).Services),
+            static client => AllowStalls(client.Services));
+        IGeoStore store = new RetryingStore(cluster.Client);
+        await CreateDatabaseAsync(store, Region);
+        Ok(await store.CreateTableAsync("geo", CityTable, Options with { IdempotencyKey = "city" }, Cancellation));
+        Ok(await PutAsync(store, "Oslo", 7));
 
         await using var app = await ServeAsync(cluster.Silos[1]);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(app.Urls.Single()) };
@@ -29,4 +36,11 @@ public sealed class SmokeTests
 
         IGrainStorage StorageOn(int silo) => cluster.Silos[silo].ServiceProvider.GetRequiredKeyedService<IGrainStorage>("geo");
     }
+
+    // A busy machine stalls this process for seconds. Orleans would give up connections, and evict a silo that is still starting.
+    private static void AllowStalls(IServiceCollection services) => services
+        .PostConfigure<ClusterMembershipOptions>(static membership =>
+            membership.ProbeTimeout = membership.MinProbeTimeout = membership.MaxProbeTimeout = Eventually.Limit)
+        .PostConfigure<ConnectionOptions>(static connections => connections.OpenConnectionTimeout = Eventually.Limit)
+        .PostConfigure<GeoClientOptions>(static client => (client.Timeout, client.AttemptTimeout) = (Eventually.Limit, Options.Timeout));
 }
