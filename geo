@@ -433,6 +433,12 @@ check_format() {
   (cd "$root" && env "${BUILD_RUNTIME[@]}" dotnet format whitespace --folder --exclude artifacts --verify-no-changes) </dev/null >&2
 }
 
+# Adds the time since the last step to the file that .ci/run prints at its end.
+note_step() {
+  [[ -z ${GEO_TIMES:-} ]] || printf '%5d s    %s\n' $((SECONDS - ${step_began:-0})) "$1" >>"$GEO_TIMES"
+  step_began=$SECONDS
+}
+
 command_verify() {
   (($# == 0)) || die $EXIT_USAGE "'verify' takes no options."
   local before="" bad=0 has_git=1 restoring
@@ -440,12 +446,15 @@ command_verify() {
   restoring=$!
   check_format || { say "format: run 'dotnet format $(basename "$solution")'."; bad=1; }
   wait "$restoring"
+  note_step "download of the packages, and format"
   git -C "$root" rev-parse --is-inside-work-tree >/dev/null 2>&1 || has_git=0
   if ((has_git)); then before="$(tree_state)"; else say "this is not a git work tree, so changes by the build are not checked."; fi
   say "building all code with analyzers"
   run_build "$solution" Debug --no-restore -p:RunAnalyzersDuringBuild=true
+  note_step "build with analyzers"
   say "building the programs and packages without the planted bugs"
   run_build "$solution" Release --no-restore
+  note_step "build for release"
   if ((has_git)) && [[ $before != "$(tree_state)" ]]; then
     (cd "$root" && git status --short) >&2
     say "drift: the build changed files in git (listed above with your own changes); commit them."
