@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api.Access;
-using OrleansGeo.Client;
 using OrleansGeo.Requests;
 using OrleansGeo.Security;
 using OrleansGeo.Tests.Api.Client;
@@ -49,7 +48,7 @@ public sealed class AuditTests : IDisposable
         var reader = _keys.Add("reader", "read:*");
         var model = new ModelGeoStore();
         await using var node = await LoopbackNode.StartAsync(model, _keys.Path, services => services.AddSingleton<IRequestLog>(_log));
-        using var store = new HttpGeoStore(node.Options(reader));
+        using var store = node.Connect(reader);
         var dropped = await ((IGeoStore)store).DropDatabaseAsync("geo", RequestOptions.Default, TestContext.Current.CancellationToken);
         Assert.Equal("not-allowed", dropped.Error?.Code);
         var entry = Assert.Single(_log.Entries);

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api.Access;
-using OrleansGeo.Client;
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
 using OrleansGeo.Tables;
@@ -134,10 +133,10 @@ public sealed class StoreRightTests : IDisposable
     {
         string[] keys = [_keys.Add("admin", "admin:*"), _keys.Add("writer", $"write:{Database}"), _keys.Add("reader", $"read:{Database}")];
         await using var node = await LoopbackNode.StartAsync(new ModelGeoStore(), _keys.Path);
-        using var admin = new HttpGeoStore(node.Options(keys[0]));
-        using var writer = new HttpGeoStore(node.Options(keys[1]));
-        using var reader = new HttpGeoStore(node.Options(keys[2]));
-        using var stranger = new HttpGeoStore(node.Options("geo_none.x"));
+        using var admin = node.Connect(keys[0]);
+        using var writer = node.Connect(keys[1]);
+        using var reader = node.Connect(keys[2]);
+        using var stranger = node.Connect("geo_none.x");
         foreach (var name in new[] { Database, "other" })
         {
             await new GeoClient(admin).EnsureDatabaseAsync(new(name, "us-east1", ["us-east1"]), Cancellation);
@@ -160,7 +159,7 @@ public sealed class StoreRightTests : IDisposable
         var key = _keys.Add("reader", $"read:{Database}");
         var model = new ModelGeoStore();
         await using var node = await LoopbackNode.StartAsync(model, _keys.Path);
-        using var store = new HttpGeoStore(node.Options(key));
+        using var store = node.Connect(key);
         await ((IGeoStore)store).BeginTransactionAsync(Database, new(), RequestOptions.Default, Cancellation);
         Assert.Equal("the key reader", model.LastOpen.Begin?.Caller);
     }
@@ -179,8 +178,8 @@ public sealed class StoreRightTests : IDisposable
         Assert.Single(failed.Findings);
 
         await using var node = await LoopbackNode.StartAsync(model, _keys.Path);
-        using var observer = new HttpGeoStore(node.Options(keys[0]));
-        using var reader = new HttpGeoStore(node.Options(keys[1]));
+        using var observer = node.Connect(keys[0]);
+        using var reader = node.Connect(keys[1]);
         foreach (var seen in await OperationAsync(observer, failed.Id))
         {
             Assert.Empty(seen.Findings);

@@ -2,7 +2,6 @@ using System.Net.ServerSentEvents;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using OrleansGeo.Client;
 using OrleansGeo.Tables;
 using OrleansGeo.Tests.Api.Cli;
 using OrleansGeo.Tests.Api.Client;
@@ -58,7 +57,7 @@ public sealed class ChangeFeedTests(EngineApi engine) : IClassFixture<EngineApi>
     {
         await CreateWithChangesAsync("clients");
         await using var node = await LoopbackNode.StartAsync(engine.Api.Services.GetRequiredService<IGeoStore>());
-        using var store = new HttpGeoStore(node.Options());
+        using var store = node.Connect();
         var feed = new GeoClient(store).Database("d").Table<Counter>("clients").Changes(new ChangeStart.Since(new(1)), withBefore: true);
         Assert.Equal(
             [

@@ -23,7 +23,6 @@ public sealed class RegistrationTests
         {
             options.Endpoints.Add(new(node.Address));
             options.Region = "us-east1";
-            options.AnswerTimeout = TimeSpan.FromMinutes(1);
         });
         await host.StartAsync(Cancellation);
         var client = host.Services.GetRequiredService<GeoClient>();
@@ -43,7 +42,7 @@ public sealed class RegistrationTests
         var model = new ModelGeoStore();
         await using var node = await LoopbackNode.StartAsync(model);
         var handler = new CountingHandler();
-        var services = new ServiceCollection();
+        var services = new ServiceCollection().WithoutTimeouts();
         services.AddOrleansGeoClient(options => options.Endpoints.Add(new(node.Address))).AddHttpMessageHandler(() => handler);
         services.ConfigureHttpClientDefaults(static http => http.AddHttpMessageHandler(static () => new RepeatingHandler()));
         await using var provider = services.BuildServiceProvider();
@@ -116,7 +115,7 @@ public sealed class RegistrationTests
     private static IHost Host(Action<HttpGeoStoreOptions> configure)
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddOrleansGeoClient(configure);
+        builder.Services.WithoutTimeouts().AddOrleansGeoClient(configure);
         builder.Services.AddHealthChecks().AddOrleansGeo();
         return builder.Build();
     }

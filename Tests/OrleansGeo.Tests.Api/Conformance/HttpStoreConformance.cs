@@ -34,7 +34,7 @@ public sealed class HttpStoreConformance(HttpStoreConformance.Server server)
         public async ValueTask InitializeAsync()
         {
             _node = await LoopbackNode.StartAsync(new RestartableNodeStore("n1", () => Model));
-            _client = new(_node.Options());
+            _client = _node.Connect();
         }
 
         public async ValueTask DisposeAsync()

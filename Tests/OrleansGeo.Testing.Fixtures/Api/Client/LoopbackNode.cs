@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using OrleansGeo.Api;
 using OrleansGeo.Api.Access;
-using OrleansGeo.Client;
 
 namespace OrleansGeo.Tests.Api.Client;
 
@@ -38,10 +37,6 @@ internal sealed class LoopbackNode : IAsyncDisposable
         await app.StartAsync(TestContext.Current.CancellationToken);
         return new(app);
     }
-
-    /// <summary>Returns options for this node. A busy machine is no reason to give it up.</summary>
-    public HttpGeoStoreOptions Options(string? key = null) =>
-        new() { Endpoints = { new(Address) }, ApiKey = key, AnswerTimeout = TimeSpan.FromMinutes(1) };
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 }
