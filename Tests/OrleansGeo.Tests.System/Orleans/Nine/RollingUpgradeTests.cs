@@ -22,7 +22,7 @@ public sealed class RollingUpgradeTests(NineSilosFixture shared)
         var settings = silos.Silos[0].Settings;
         var cluster = ClusterFile.Read(settings.ClusterFile!).ClusterId;
         var seen = ReleasedBuild.Previous.RunClient([silos.Url.ToString(), cluster, .. settings.Clustering]);
-        Assert.Equal("4 2 copy orleans.products region us-east1 3\n4 2 copy http.products region us-east1 3", seen);
+        Assert.Equal("4 2 copy-table orleans.products region us-east1 3\n4 2 copy-table http.products region us-east1 3", seen);
     });
 
     private static async Task ShowsAsync(NineSilos silos, string expected)
