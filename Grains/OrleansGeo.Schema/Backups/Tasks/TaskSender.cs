@@ -66,7 +66,11 @@ internal sealed class TaskSender(GatewayServices core)
         var where = within.Length == 0 ? string.Empty : $" in {string.Join(", ", within)}";
         var lack = task.Location is null ? $"no node{where} is live"
             : $"no live node{where} has the backup location {DatumText.Quote(task.Location)}";
-        return new(task.Progress, live.Length < allowed.Length && scope is null ? TaskProblem.Delayed : TaskProblem.NoLocation, lack);
+
+        // A job waits for every node. A user gets a final answer only from a node that hears most of them; one that has just started or is
+        // cut off does not.
+        var isUncertain = live.Length <= allowed.Length / 2 || (scope is null && live.Length < allowed.Length);
+        return new(task.Progress, isUncertain ? TaskProblem.Delayed : TaskProblem.NoLocation, lack);
     }
 
     /// <summary>Executes a task on all live nodes.</summary>
