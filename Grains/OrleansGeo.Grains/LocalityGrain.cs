@@ -9,8 +9,8 @@ namespace OrleansGeo.Grains;
 /// Handles requests for a table or database on the silo that was called. It has no state.
 /// <para>
 /// A write continues in <see cref="RowWrites"/>, which selects the rules of the table's locality. <see cref="RangeRequestSender"/> then
-/// calls the <see cref="RangeGrain"/> of the leaseholder. Only the write of one row goes straight to a replica on this node. A request
-/// of several steps whose rows are in another region goes to the <see cref="HomeLocalityGrain"/> there.
+/// calls the <see cref="RangeGrain"/> of the leaseholder. If a request has several steps and its rows are in another region, it is
+/// forwarded to the <see cref="HomeLocalityGrain"/> there.
 /// </para>
 /// </summary>
 [StatelessWorker]

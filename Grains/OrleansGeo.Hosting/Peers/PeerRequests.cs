@@ -15,10 +15,9 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
     private readonly Dictionary<NodeId, InFlightLimit> _limits = [];
     private Dictionary<(NodeId, RangeId), SharedCall> _unsent = [];
 
-    // A change enters its range in the same way from every node. Only the write of one row, the most frequent one, is spared the call.
+    // A change enters its range in the same way from every node.
     public bool SendsOwn(RangeOperation operation) =>
-        operation.Unwrapped is not RangeOperation.Write { Writes.Length: 1 }
-        && RequestKinds.Of(operation, node.System.Version) != RequestKind.Other && carrier.ReachesOwnNode;
+        RequestKinds.Of(operation, node.System.Version) != RequestKind.Other && carrier.ReachesOwnNode;
 
     public bool TrySend(NodeId to, RangeRequest request, Task call, [NotNullWhen(true)] out Task<CallResult>? answer)
     {

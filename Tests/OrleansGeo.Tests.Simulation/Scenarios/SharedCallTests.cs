@@ -56,13 +56,14 @@ public sealed class SharedCallTests
     }
 
     [Fact]
-    public void A_leaseholder_calls_itself_for_a_transaction_but_not_for_the_write_of_one_row()
+    public void A_leaseholder_calls_itself_for_a_write_and_a_transaction_but_not_for_a_read()
     {
         var (leaseholder, before) = (_host.LeaseholderOf(s_table).Value, OwnCalls);
         Ok(_host.Write(leaseholder, s_table, "a", "v"));
-        Assert.Equal(before, OwnCalls);
-        Ok(_host.Ask(leaseholder, PutTwoAsync));
         Assert.Equal(before + 1, OwnCalls);
+        Ok(_host.Ask(leaseholder, PutTwoAsync));
+        Ok(_host.Read(leaseholder, s_table, "a"));
+        Assert.Equal(before + 2, OwnCalls);
     }
 
     // A reply that is lost makes its caller repeat the request after half a second.

@@ -45,13 +45,12 @@ public sealed class GrainCallTests
     }
 
     [Fact]
-    public async Task A_node_calls_its_own_grain_for_transactions_and_for_what_an_operator_does()
+    public async Task A_node_calls_its_own_grain_for_writes_and_for_what_an_operator_does()
     {
         await using var cluster = await TcpCluster.StartAsync(RecordCalls, s_home);
         var stores = cluster.Services.Select(static silo => silo.GetRequiredService<IGeoStore>()).ToList();
         await CreateCityAsync(stores[0]);
-        TransactionRequest twoRows = new(TransactionIsolation.Serializable, [], [], [Put("a"), Put("z")]);
-        await SeesOwnAsync(nameof(IRangeGrain.WriteAsync), (store, _) => store.TransactAsync("geo", twoRows, Options, Cancellation));
+        await SeesOwnAsync(nameof(IRangeGrain.WriteAsync), (store, _) => PutAsync(store, "a", 1));
         await SeesOwnAsync(nameof(IRangeGrain.TransferLeaseAsync), (store, range) =>
             store.TransferLeaderAsync(range.Id, s_home.First(node => node != range.Leaseholder), Options, Cancellation));
 
