@@ -48,18 +48,14 @@ internal sealed class PeerAnswers(Node node)
             var result = await ExecuteAsync(call.From, request, cancellation);
             if (result.Failure != CallFailure.NoAnswer)
             {
-                var reply = ReplyTo(request, result.Outcome ?? new RangeOutcome.Expired(false));
-                if (!isAnswered)
+                var outcome = result.Outcome ?? new RangeOutcome.Expired(false);
+                if (isAnswered)
                 {
-                    replies.Add(reply);
-                }
-                else if (call.From == node.Id)
-                {
-                    node.Calls.Complete(request.CallId, result);
+                    node.IncomingRequests.Deliver(call.From, request.CallId, request.Path, outcome);
                 }
                 else
                 {
-                    node.Send(call.From, reply);
+                    replies.Add(ReplyTo(request, outcome));
                 }
             }
 
@@ -77,14 +73,8 @@ internal sealed class PeerAnswers(Node node)
                 cancellation)
             : Task.FromResult(new CallResult(new RangeOutcome.Expired(false), node.Id, null, CallFailure.None));
 
-    private RangeReply ReplyTo(RangeRequest request, RangeOutcome outcome) => new()
-    {
-        CallId = request.CallId,
-        ServedBy = node.Id,
-        Clock = ((IGatewayHost)node).Clock,
-        Outcome = outcome,
-        Path = request.Path,
-    };
+    private RangeReply ReplyTo(RangeRequest request, RangeOutcome outcome) =>
+        node.IncomingRequests.MessageOf(request.CallId, request.Path, outcome);
 
     private byte[] Encode(Envelope call, IReadOnlyList<NodeMessage> replies) =>
         PeerEnvelopes.Encode(node, call.From, replies, call.FromIncarnation);

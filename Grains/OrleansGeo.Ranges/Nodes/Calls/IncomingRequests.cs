@@ -106,22 +106,30 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
             span.End(node.Time, name, isError);
         }
 
-        if (caller.From == node.Id)
+        Deliver(caller.From, caller.CallId, caller.Path, outcome);
+    }
+
+    /// <summary>Sends an answer that <see cref="Reply"/> has already counted.</summary>
+    public void Deliver(NodeId to, long call, WanPath? path, RangeOutcome outcome)
+    {
+        if (to == node.Id)
         {
-            node.Calls.Complete(caller.CallId, new(outcome, node.Id, caller.Path, CallFailure.None));
+            node.Calls.Complete(call, new(outcome, node.Id, path, CallFailure.None));
         }
         else
         {
-            node.Send(caller.From, new RangeReply
-            {
-                CallId = caller.CallId,
-                ServedBy = node.Id,
-                Clock = node.Clock.Peek(),
-                Outcome = outcome,
-                Path = caller.Path,
-            });
+            node.Send(to, MessageOf(call, path, outcome));
         }
     }
+
+    public RangeReply MessageOf(long call, WanPath? path, RangeOutcome outcome) => new()
+    {
+        CallId = call,
+        ServedBy = node.Id,
+        Clock = node.Clock.Peek(),
+        Outcome = outcome,
+        Path = path,
+    };
 
     // After an exception the request may have been executed, so it gets no answer. The scheduler reports the exception.
     private async Task ExecuteAsync(RangeId range, Caller caller, RangeOperation.Forward forward)
