@@ -36,7 +36,7 @@ internal sealed class GeoTestCluster : IAsyncDisposable, INodeFailure
 
     private readonly ConcurrentDictionary<string, MemoryDisk> _disks = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<Exception> _failures = new();
-    private readonly SiloWarnings _warnings = new();
+    private readonly LoggedLines _warnings = new(LogLevel.Warning);
     private readonly InProcessTestCluster _silos;
 
     private GeoTestCluster(Action<ISiloBuilder>? change, Action<IClientBuilder>? changeClient)

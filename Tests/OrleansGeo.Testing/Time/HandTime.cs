@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
+
 namespace OrleansGeo.Testing;
 
 /// <summary>A clock whose timers fire when the test says so. Only they move its timestamps.</summary>
 public sealed class HandTime : TimeProvider
 {
-    private readonly List<HandTimer> _timers = [];
+    private readonly ConcurrentQueue<HandTimer> _timers = [];
     private TimeSpan _now;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
@@ -13,7 +15,7 @@ public sealed class HandTime : TimeProvider
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         var timer = new HandTimer(() => callback(state), period);
-        _timers.Add(timer);
+        _timers.Enqueue(timer);
         return timer;
     }
 

@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Api.Client;
 /// <summary>Clients of a <see cref="LoopbackNode"/>. Their time stands still, so they give up no request on a busy machine.</summary>
 internal static class LoopbackClients
 {
-    private static readonly StillTime s_time = new();
+    private static readonly HandTime s_time = new();
 
     public static HttpGeoStore Connect(this LoopbackNode node, string? key = null) =>
         new(new() { Endpoints = { new(node.Address) }, ApiKey = key, AnswerTimeout = TimeSpan.FromMinutes(1) }, null, s_time);
@@ -17,22 +17,4 @@ internal static class LoopbackClients
         .AddSingleton<TimeProvider>(s_time)
         .Configure<GeoClientOptions>(static client => client.Time = s_time)
         .PostConfigure<HttpGeoStoreOptions>(static store => store.AnswerTimeout = TimeSpan.FromMinutes(1));
-
-    private sealed class StillTime : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => new NoTimer();
-    }
-
-    private sealed class NoTimer : ITimer
-    {
-        public bool Change(TimeSpan dueTime, TimeSpan period) => true;
-
-        public void Dispose()
-        {
-        }
-
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
-    }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
@@ -47,7 +46,7 @@ public sealed class OtherClusterTests : IDisposable
         }
 
         using var mistaken = await StartAsync("n2");
-        var log = new ErrorLog();
+        var log = new LoggedLines(LogLevel.Error);
         using var back = Build("n1", change: builder => builder.Logging.AddProvider(log));
         await back.StartAsync(Cancellation);
         var silo = mistaken.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
@@ -127,30 +126,5 @@ public sealed class OtherClusterTests : IDisposable
             membership.Refresh(minimumVersion, cancellationToken);
 
         public Task<bool> TryKill(SiloAddress siloAddress) => membership.TryKill(siloAddress);
-    }
-
-    private sealed class ErrorLog : ILoggerProvider, ILogger
-    {
-        public ConcurrentQueue<string> Lines { get; } = [];
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void Dispose()
-        {
-        }
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Error;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            if (IsEnabled(logLevel))
-            {
-                Lines.Enqueue(formatter(state, exception));
-            }
-        }
     }
 }
