@@ -378,8 +378,8 @@ internal sealed partial class Replica
         ReviewResumeTimer(now);
     }
 
-    // The leader that has this replica's promise may no longer lead, and its message about that may be lost. A leader that is no voter any
-    // more does not even repeat it, because its replica is removed. A majority of the voters has the entry that says so.
+    // The leader with this replica's promise may have stepped down, and its notice may be lost. A removed leader cannot repeat the notice.
+    // So a replica that knows no leader, or whose leader is no longer a voter, starts the timer itself.
     private void ReviewResumeTimer(MonoTime now)
     {
         if (_resumeAt == MonoTime.Forever && !IsLeader && (!_leader.IsSome || Configuration?.IsVoter(_leader) == false) && PromiseHolds)

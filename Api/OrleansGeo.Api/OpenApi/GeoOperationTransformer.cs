@@ -115,7 +115,7 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
                 "key", ParameterLocation.Path,
                 "The values of the key's columns as percent-encoded path segments; a / within a value is %2F. As stored, a key has at most "
                 + $"{GeoLimits.KeyBytesMax} bytes.",
-                AnyText);
+                AnyText());
             key.Required = true;
             (operation.Parameters ??= []).Add(key);
         }
@@ -128,12 +128,12 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         {
             operation.Parameters.Add(own.FirstOrDefault(option => option.Name == name) is { } option
                 ? Parameter(option)
-                : Parameter(name, ParameterLocation.Query, s_query[name], s_values.GetValueOrDefault(name, AnyText)));
+                : Parameter(name, ParameterLocation.Query, s_query[name], s_values.GetValueOrDefault(name, AnyText)()));
         }
 
         foreach (var header in RequestHeaders.All.Where(header => shape.Headers.HasFlag(header.Kind)))
         {
-            operation.Parameters.Add(Parameter(header.Name, ParameterLocation.Header, header.Description, header.Schema));
+            operation.Parameters.Add(Parameter(header.Name, ParameterLocation.Header, header.Description, header.Schema()));
         }
 
         if (shape.Headers.HasFlag(TakenHeaders.Preconditions) && shape.Query.IsEmpty)
@@ -170,14 +170,14 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
     }
 
     private static void Header(OpenApiOperation operation, string name, string description) =>
-        operation.Parameters!.Add(Parameter(name, ParameterLocation.Header, description, AnyText));
+        operation.Parameters!.Add(Parameter(name, ParameterLocation.Header, description, AnyText()));
 
-    private static OpenApiParameter Parameter(string name, ParameterLocation place, string description, Func<OpenApiSchema> schema) => new()
+    private static OpenApiParameter Parameter(string name, ParameterLocation place, string description, OpenApiSchema schema) => new()
     {
         Name = name,
         In = place,
         Description = description,
-        Schema = schema(),
+        Schema = schema,
     };
 
     private static OpenApiParameter Parameter(ImportOption option) => new()

@@ -5,7 +5,7 @@ using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Requests;
 
-/// <summary>What the headers of a request ask for.</summary>
+/// <summary>The options and the read bound from the headers of a request.</summary>
 internal record struct HeaderValues(RequestOptions Options, ReadBound Bound);
 
 /// <summary>Takes the value of a header. Returns why it is refused, or null.</summary>

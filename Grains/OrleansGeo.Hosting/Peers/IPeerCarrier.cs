@@ -9,7 +9,7 @@ namespace OrleansGeo.Hosting;
 /// </summary>
 internal interface IPeerCarrier
 {
-    /// <summary>Whether <see cref="TryAsk"/> can now call the node that uses this carrier.</summary>
+    /// <summary>Whether <see cref="TryAsk"/> can call this carrier's own node now.</summary>
     bool ReachesOwnNode => false;
 
     /// <summary>

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Hosting;
 
-/// <summary>What a request does. On silos, this selects the grain and its method.</summary>
+/// <summary>The kind of a request. On silos, it selects the grain and its method.</summary>
 internal enum RequestKind
 {
     /// <summary>A read or a question about the state of a node; also every request while the cluster has nodes of 0.1.0.</summary>

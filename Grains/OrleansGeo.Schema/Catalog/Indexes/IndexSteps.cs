@@ -66,7 +66,8 @@ internal static class IndexSteps
     }
 
     /// <summary>Returns the position of an index in its table; -1 when the index is gone.</summary>
-    public static int PositionOf(TableInfo table, long id) => table.IndexStates.ToList().FindIndex(state => state.Id == id);
+    public static int PositionOf(TableInfo table, long id) =>
+        table.IndexStates.FirstOrDefault(state => state.Id == id) is { } state ? table.IndexStates.IndexOf(state) : -1;
 
     /// <summary>Returns the next version of a table. Its ranges must reject all older versions before there can be another one.</summary>
     public static TableInfo Newer(TableInfo table) =>
