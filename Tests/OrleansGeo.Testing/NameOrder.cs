@@ -6,10 +6,14 @@ namespace OrleansGeo.Testing;
 /// <summary>Runs tests in the order of their names. xunit's own order changes with every build, and with the folder of the clone.</summary>
 public sealed class NameOrder : ITestCaseOrderer, ITestCollectionOrderer
 {
+    /// <summary>The collection for the longest class of a project. It starts first, so that it does not run alone at the end.</summary>
+    public const string First = "first";
+
     public IReadOnlyCollection<TTestCase> OrderTestCases<TTestCase>(IReadOnlyCollection<TTestCase> testCases)
         where TTestCase : notnull, ITestCase => [.. testCases.OrderBy(static test => test.TestCaseDisplayName, StringComparer.Ordinal)];
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : ITestCollection =>
-        [.. testCollections.OrderBy(static collection => collection.TestCollectionDisplayName, StringComparer.Ordinal)];
+        [.. testCollections.OrderBy(static collection => collection.TestCollectionDisplayName != First)
+            .ThenBy(static collection => collection.TestCollectionDisplayName, StringComparer.Ordinal)];
 }

@@ -206,9 +206,10 @@ internal sealed class SimWorld
     }
 
     // Work that leaked to the thread pool is noticed only when it runs. These markers are queued after it, so it has run when they are set.
+    // A marker must wait for a free core, so there is none while the pool has no work.
     private void Settle()
     {
-        for (var i = 0; i < 3; i++)
+        for (var i = 0; i < 3 && ThreadPool.PendingWorkItemCount > 0; i++)
         {
             using var passed = new ManualResetEventSlim();
             ThreadPool.UnsafeQueueUserWorkItem(static marker => marker.Set(), passed, preferLocal: false);

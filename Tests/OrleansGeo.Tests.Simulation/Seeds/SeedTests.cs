@@ -9,6 +9,7 @@ namespace OrleansGeo.Tests.Simulation.Seeds;
 /// Whole clusters with random faults. No answer to a client may be false, and the cluster must work again afterwards.
 /// <see cref="Scenario"/> describes what the seeds of a scenario do and what they test.
 /// </summary>
+[Collection(NameOrder.First)]
 public sealed partial class SeedTests(ITestOutputHelper output)
 {
     /// <summary>Each scenario with its first seed, and the number of seeds in which all its events happen.</summary>
