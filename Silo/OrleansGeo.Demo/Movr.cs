@@ -75,41 +75,41 @@ internal static class Movr
         }
 
         await client.CreateDatabaseAsync(host.Url, "movr", [.. s_cities.Select(static each => each.Region)], "region", stop);
+
+        // A table is filled while the next ones are created.
+        var fills = new List<Task>();
         foreach (var (name, body) in Tables)
         {
-            if (name == LastTable)
-            {
-                await Task.WhenAll(s_cities.Select(each => FillAsync(host, client, each.Region, each.Cities, stop)));
-                await WriteAsync(
-                    "promo_codes", Enumerable.Range(1, 12).Select(i => new DemoRow([$"RIDE{i * 5}"], new { percent = i * 5, uses = 0 })));
-            }
-
+            await Task.WhenAll(name == LastTable ? fills : []);
             await client.CreateAsync(host.Url, $"{Database}/tables", body, stop);
+            fills.AddRange(RowsOf(name, host)
+                .Select(rows => client.WriteRowsAsync(rows.Node, $"{Database}/tables/{name}", rows.Rows, stop)));
         }
 
-        await WriteAsync(LastTable, Enumerable.Range(0, PaymentsCount).Select(i => new DemoRow([i], new { cents = 250 + (i * 35) })));
+        await Task.WhenAll(fills);
         return true;
-
-        Task WriteAsync(string table, IEnumerable<DemoRow> writes) =>
-            client.WriteRowsAsync(host.Url, $"{Database}/tables/{table}", writes, stop);
     }
 
-    // Writes through a node of the region, so that the rows are created in their home region.
-    private static async Task FillAsync(DemoHost host, DemoClient client, string region, string[] cities, CancellationToken stop)
+    // Rows of a table that is regional by row are written through a node of their home region.
+    private static IEnumerable<(Uri Node, IEnumerable<DemoRow> Rows)> RowsOf(string table, DemoHost host) => table switch
     {
-        var node = host.Cluster.Nodes.First(node => node.Record.Region == region).Address;
-        var users = Enumerable.Range(0, UsersPerRegion).Select(i => new DemoRow(
-            [UserIn(region, i)], new { name = $"{s_first[i % s_first.Length]} {s_last[i % s_last.Length]}", rides = i, region }));
-        var vehicles = Enumerable.Range(0, VehiclesPerRegion).Select(i => new DemoRow(
+        "promo_codes" =>
+            [(host.Url, Enumerable.Range(1, 12).Select(static i => new DemoRow([$"RIDE{i * 5}"], new { percent = i * 5, uses = 0 })))],
+        LastTable => [(host.Url, Enumerable.Range(0, PaymentsCount).Select(static i => new DemoRow([i], new { cents = 250 + (i * 35) })))],
+        _ => s_cities.Select(each => (
+            host.Cluster.Nodes.First(node => node.Record.Region == each.Region).Address, RowsIn(table, each.Region, each.Cities))),
+    };
+
+    private static IEnumerable<DemoRow> RowsIn(string table, string region, string[] cities) => table switch
+    {
+        "users" => Enumerable.Range(0, UsersPerRegion).Select(i => new DemoRow(
+            [UserIn(region, i)], new { name = $"{s_first[i % s_first.Length]} {s_last[i % s_last.Length]}", rides = i, region })),
+        "vehicles" => Enumerable.Range(0, VehiclesPerRegion).Select(i => new DemoRow(
             [$"{cities[i % cities.Length][..3].ToUpperInvariant()}-{100 + i}"],
-            new { kind = s_kinds[i % s_kinds.Length], rides = i, region }));
-        var rides = cities.SelectMany(city => Enumerable.Range(0, RidesPerCity).Select(i => new DemoRow(
-            [city, i], new { vehicle = $"{city[..3].ToUpperInvariant()}-{100 + (i % VehiclesPerRegion)}", minutes = 5 + i })));
-        foreach (var (table, writes) in new[] { ("users", users), ("vehicles", vehicles), ("rides", rides) })
-        {
-            await client.WriteRowsAsync(node, $"{Database}/tables/{table}", writes, stop);
-        }
-    }
+            new { kind = s_kinds[i % s_kinds.Length], rides = i, region })),
+        _ => cities.SelectMany(static city => Enumerable.Range(0, RidesPerCity).Select(i => new DemoRow(
+            [city, i], new { vehicle = $"{city[..3].ToUpperInvariant()}-{100 + (i % VehiclesPerRegion)}", minutes = 5 + i }))),
+    };
 
     private static string Table(string name, string key, string columns, string locality) =>
         $$"""{"name":"{{name}}","primaryKey":["{{key}}"],"locality":{{locality}},"columns":[{{columns.Trim()}}]}""";
