@@ -11,6 +11,7 @@ internal sealed class ColumnNames(FileTable table)
     public const int CharsMax = 1_000;
 
     private const int NameCharsMax = 63;
+    private const string Percent = "_pct";
     private const string Accented = "àáâãäåąçćčďèéêëěęìíîïłñńňòóôõöøőřśšşťùúûüůűýÿźżž";
     private const string Unaccented = "aaaaaaacccdeeeeeeiiiilnnnooooooorssstuuuuuuyyzzz";
 
@@ -26,19 +27,45 @@ internal sealed class ColumnNames(FileTable table)
             return -1;
         }
 
+        // A table with the columns change and change_pct gets "Change %" in the second.
+        if (name.Contains('%', StringComparison.Ordinal) && _loose[KeyOf(WithSuffix(valid, Percent))].ToArray() is [var share])
+        {
+            return share;
+        }
+
         var key = KeyOf(valid);
         var found = _exact.Contains(valid) ? _exact[valid] : _loose.Contains(key) ? _loose[key] : _looseFormer[key];
         return found.ToArray() is [var only] ? only : -1;
     }
 
-    /// <summary>
-    /// Returns the position of the column that was proposed for a field. Only for the table that was proposed from the same file: in
-    /// another file, the field with this number can have any meaning.
-    /// </summary>
-    public int FindProposed(string name, int field) => name.Length is 0 or > CharsMax ? -1 : Find(Propose(name, field));
-
     /// <summary>Returns a name that a column can have. A name in another script is replaced by the number of its field.</summary>
     public static string Propose(string name, int field) => ToValid(name) ?? $"column_{field + 1}";
+
+    /// <summary>
+    /// Returns a different name for each field. Of names that differ only in their signs, the shortest is kept and the others get a
+    /// suffix, whatever their order.
+    /// </summary>
+    public static string[] Propose(IReadOnlyList<string> names)
+    {
+        string[] proposed = [.. names.Select(Propose)];
+        var taken = proposed.ToHashSet(StringComparer.Ordinal);
+        foreach (var same in Enumerable.Range(0, names.Count).ToLookup(field => proposed[field], StringComparer.Ordinal))
+        {
+            var number = 2;
+            foreach (var field in same.OrderBy(one => names[one].Length).ThenBy(one => names[one], StringComparer.Ordinal).Skip(1))
+            {
+                proposed[field] = names[field].Contains('%', StringComparison.Ordinal) ? WithSuffix(same.Key, Percent) : same.Key;
+                while (!taken.Add(proposed[field]))
+                {
+                    proposed[field] = WithSuffix(same.Key, $"_{number++}");
+                }
+            }
+        }
+
+        return proposed;
+    }
+
+    private static string WithSuffix(string valid, string suffix) => valid[..Math.Min(valid.Length, NameCharsMax - suffix.Length)] + suffix;
 
     private static ILookup<string, int> Index(FileTable table, Func<FileColumn, IEnumerable<string>> keys) => table.Columns.Index()
         .SelectMany(one => keys(one.Item), static (one, key) => (Key: key, one.Index))

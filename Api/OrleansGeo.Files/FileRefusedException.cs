@@ -27,8 +27,8 @@ public sealed class FileRefusedException(string code, string message) : Exceptio
     /// <summary>The two readings of an ambiguous file; otherwise empty.</summary>
     public ImmutableArray<string> Readings { get; private init; } = [];
 
-    internal static FileRefusedException Unreadable(long line, string reason, string code = "unreadable-file") =>
-        new(code, $"line {line}: {reason}") { Line = line };
+    internal static FileRefusedException Unreadable(long line, string reason, string code = "unreadable-file", string? option = null) =>
+        new(code, $"line {line}: {reason}") { Line = line, Option = option };
 
     internal static FileRefusedException WrongOption(string option, string reason) => new(OptionCode, reason) { Option = option };
 

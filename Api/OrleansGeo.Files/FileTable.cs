@@ -14,6 +14,9 @@ public enum FileFormat
 
     /// <summary>A JSON array of objects.</summary>
     Json,
+
+    /// <summary>A workbook of Excel. It is only imported.</summary>
+    Xlsx,
 }
 
 /// <summary>A column of a table.</summary>

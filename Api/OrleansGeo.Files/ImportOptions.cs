@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using OrleansGeo.Files.Records;
 using OrleansGeo.Files.Text;
 using OrleansGeo.Files.Values;
 
@@ -37,9 +38,14 @@ internal sealed class ImportOptions
             ? TextFile.FindEncoding(encoding) ?? throw Wrong("encoding", "use a name such as utf-8, utf-16 or windows-1252")
             : null;
         Delimiter = ReadDelimiter() ?? (Format == FileFormat.Tsv ? '\t' : null);
-        Header = given("header") is not { } header ? null
-            : int.TryParse(header, NumberStyles.None, CultureInfo.InvariantCulture, out var line) && line > 0 ? line
-            : throw Wrong("header", "use the number of a line; the first line is 1");
+        Header = ReadLine("header");
+        LastLine = ReadLine("lastLine") ?? long.MaxValue;
+        if (LastLine < Header)
+        {
+            throw Wrong("lastLine", "the line is above the header");
+        }
+
+        Escapes = given("escapes") is { } escapes ? Enum.Parse<Escapes>(escapes, ignoreCase: true) : null;
         TimeZone = given("timeZone") is { } zone
             ? TimeText.FindZone(zone) ?? throw Wrong("timeZone", "use UTC, an offset such as +01:00, or a name such as Europe/Berlin")
             : null;
@@ -61,20 +67,30 @@ internal sealed class ImportOptions
             "the key columns of a new table, separated by commas; by default the column id, or else the first column. If that repeats in "
                 + "the file, further columns are added, or the key is generated"),
         new("types", "the types of columns of a new table, such as zip:string,price:decimal; by default found from the values"),
-        new("format", "the format of the file; by default found from its content", "csv", "tsv", "ndjson", "json"),
+        new("format", "the format of the file; by default found from its content", "csv", "tsv", "ndjson", "json", "xlsx"),
+        new("sheet", "the name of the sheet of a workbook"),
+        new("rows", "the member of a JSON object that has the rows, such as results or data.items; * for a row from each member"),
         new("encoding", "the encoding of a file without a byte order mark, such as windows-1250"),
-        new("delimiter", "the character between values, or one of comma, semicolon, tab and pipe"),
+        new("delimiter", "the character between values, or one of comma, semicolon, tab, pipe and space"),
         new("header", "the number of the line with the column names; the lines above it are left out"),
+        new("lastLine", "the number of the last line with a row; the lines below it are left out"),
         new("names", "the column names, separated by commas, for a file without a header or instead of it; - leaves a column out"),
         new("ignoreUnknown", "leave out the columns of the file that the table does not have", "false", "true"),
         new("decimal", "the decimal mark of numbers", "point", "comma"),
         new("dateOrder", "the order of day and month in dates such as 01/02/2024", "dmy", "mdy"),
+        new("bytes", "how the values of bytes columns are written", "base64", "hex"),
         new("timeZone", "the time zone of timestamps that have none: UTC, an offset such as +01:00, or a name such as Europe/Berlin"),
         new("null", "the words that stand for null when they have no quotes, separated by commas, such as NA,NULL"),
         new("comment", "the text that begins lines which are left out, such as #"),
-        new("totals", "whether a last row that begins with the word Total is a row of the table", "skip", "keep"),
+        new("totals", "whether rows with a word such as Total and the sums of other rows are rows of the table", "skip", "keep"),
         new("trim", "remove spaces around texts that have no quotes", "false", "true"),
         new("shortRows", "accept lines with too few values; the missing values are empty", "false", "true"),
+        new("quote", "the quotes around values", "double", "single"),
+        new(
+            "escapes",
+            @"backslash: \N is null, and \n, \t and \\ are characters, as in dumps of databases; apostrophe: ' before = + - or @ is "
+                + "removed, as by default in files with a byte order mark; none: texts are taken as they are",
+            "none", "backslash", "apostrophe"),
         new("noQuotes", "read quotes as ordinary characters", "false", "true"),
     ];
 
@@ -104,7 +120,17 @@ internal sealed class ImportOptions
 
     internal char? Delimiter { get; }
 
-    internal int? Header { get; }
+    internal long? Header { get; }
+
+    internal long LastLine { get; }
+
+    internal Escapes? Escapes { get; }
+
+    internal string? Sheet => _given("sheet");
+
+    internal string? Rows => _given("rows") is { Length: > 0 } rows ? rows : null;
+
+    internal char? Quote => _given("quote") switch { "double" => '"', "single" => '\'', _ => null };
 
     internal TimeZoneInfo? TimeZone { get; }
 
@@ -124,6 +150,8 @@ internal sealed class ImportOptions
 
     internal Reading DateOrder => _given("dateOrder") switch { "dmy" => Reading.First, "mdy" => Reading.Second, _ => Reading.None };
 
+    internal Reading Bytes => _given("bytes") switch { "base64" => Reading.First, "hex" => Reading.Second, _ => Reading.None };
+
     internal bool IgnoresUnknown => IsOn("ignoreUnknown");
 
     internal bool Trims => IsOn("trim");
@@ -134,7 +162,7 @@ internal sealed class ImportOptions
 
     /// <summary>Returns the word for a delimiter, or the character itself if it has none.</summary>
     public static string WordOf(char delimiter) =>
-        delimiter switch { ',' => "comma", ';' => "semicolon", '\t' => "tab", '|' => "pipe", _ => $"{delimiter}" };
+        delimiter switch { ',' => "comma", ';' => "semicolon", '\t' => "tab", '|' => "pipe", ' ' => "space", _ => $"{delimiter}" };
 
     internal string Spell(string name, string value = "true") => _spell(name, value);
 
@@ -166,6 +194,10 @@ internal sealed class ImportOptions
     private ImmutableArray<string> List(string name) =>
         _given(name) is { } text ? [.. text.Split(',', StringSplitOptions.TrimEntries)] : [];
 
+    private long? ReadLine(string name) => _given(name) is not { } text ? null
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var line) && line > 0 ? line
+        : throw Wrong(name, "use the number of a line; the first line is 1");
+
     private char? ReadDelimiter() => _given("delimiter") switch
     {
         null => null,
@@ -173,8 +205,9 @@ internal sealed class ImportOptions
         "semicolon" => ';',
         "tab" or "\\t" => '\t',
         "pipe" => '|',
+        "space" => ' ',
         [var one] when one is not ('"' or '\r' or '\n' or ' ' or '\0') => one,
-        _ => throw Wrong("delimiter", "use one character other than a quote or a space, or comma, semicolon, tab or pipe"),
+        _ => throw Wrong("delimiter", "use one character other than a quote or a space, or comma, semicolon, tab, pipe or space"),
     };
 
     private (string, DatumType) ReadType(string text) => text.Split(':') is [var name, var word] && ColumnType.Find(word) is { } found

@@ -5,7 +5,7 @@ internal static class KeyGuess
 {
     // Together they keep a key below its limit of 4 KiB.
     private const int ColumnsMax = 4;
-    private const int CharsMax = 256;
+    public const int CharsMax = 256;
 
     // Most keys that repeat do so early, which saves reading the whole file.
     private const int SampleRows = 10_000;

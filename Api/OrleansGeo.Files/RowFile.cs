@@ -10,24 +10,26 @@ namespace OrleansGeo.Files;
 /// </summary>
 internal sealed class RowFile
 {
-    private const int Unknown = -1;
-    private const int LeftOut = -2;
-
     private readonly RecordSource _source;
     private readonly ImportOptions _options;
-    private readonly ColumnNames _names;
+    private readonly FieldMap _fields;
+    private readonly FileSurvey _survey;
     private readonly ColumnReader[] _readers;
     private readonly string _mode;
-    private readonly bool _isProposed;
-    private readonly List<int> _positions = [];
     private readonly List<string> _notes = [];
 
-    private RowFile(TextFile text, RecordSource source, FileTable table, bool isProposed, ImportOptions options)
+    private RowFile(
+        TextFile text, RecordSource source, FileTable table, bool isProposed, ImportOptions options, CancellationToken cancellation)
     {
-        (_source, _options, _names, Table) = (source, options, new(table), table);
+        (_source, _options, Table, Encoding) = (source, options, table, text.Encoding.WebName);
         _mode = isProposed && table.Columns[table.Key[0]].HasDefault ? "insert" : options.Mode;
-        (_isProposed, Encoding) = (isProposed, text.Encoding.WebName);
         _readers = [.. table.Columns.Select(column => new ColumnReader(column, options, isPointUsual: Delimiter is null or ','))];
+        _fields = new(source, table, isProposed, options);
+        _survey = new(source, _fields, _readers, options);
+        CheckHeader();
+        var log = _survey.Run(isProposed, cancellation);
+        Skipped = [.. log.Skipped];
+        _notes.AddRange([.. Skipped.Select(DescribeSkipped).OfType<string>(), .. log.Notes]);
     }
 
     /// <summary>The table that the rows are for.</summary>
@@ -39,14 +41,17 @@ internal sealed class RowFile
     /// <summary>The name of the encoding.</summary>
     public string Encoding { get; }
 
-    /// <summary>The character between values; null for JSON.</summary>
-    public char? Delimiter => (_source as CsvSource)?.Layout.Dialect.Delimiter;
+    /// <summary>The character between values; null for JSON and workbooks.</summary>
+    public char? Delimiter => Format == FileFormat.Xlsx ? null : (_source as CsvSource)?.Layout.Dialect.Delimiter;
 
     /// <summary>The line with the column names; null if there is none.</summary>
     public long? HeaderLine => (_source as CsvSource)?.Layout.Header?.Line;
 
     /// <summary>Sentences about what was left out or kept, although the user may not expect it.</summary>
     public IReadOnlyList<string> Notes => _notes;
+
+    /// <summary>All lines of CSV, and rows of a sheet, that are neither the header nor a row.</summary>
+    public ImmutableArray<SkippedLines> Skipped { get; }
 
     /// <summary>The number of rows that have the key of an earlier row. Increments are not counted, because each takes effect.</summary>
     public long Repeated { get; private set; }
@@ -56,91 +61,109 @@ internal sealed class RowFile
     /// <param name="table">The table.</param>
     /// <param name="options">The options.</param>
     /// <param name="cancellation">Cancels the reading.</param>
-    public static RowFile Open(Stream content, FileTable table, ImportOptions options, CancellationToken cancellation) =>
-        Open(content, table.Name, table, options, cancellation);
+    public static RowFile Open(Stream content, FileTable table, ImportOptions options, CancellationToken cancellation)
+    {
+        options.CheckFit(table);
+        var text = TextFile.Open(content, options, cancellation);
+        var file = new RowFile(text, OpenSource(text, table, options, cancellation), table, isProposed: false, options, cancellation);
+        return file.Noting(file.FindRepeated(cancellation));
+    }
 
     /// <summary>Opens a file for a table that does not exist yet. <see cref="Table"/> is then the proposal for it.</summary>
-    public static RowFile OpenForNewTable(Stream content, string table, ImportOptions options, CancellationToken cancellation) =>
-        Open(content, table, null, options, cancellation);
+    public static RowFile OpenForNewTable(Stream content, string table, ImportOptions options, CancellationToken cancellation)
+    {
+        var text = TextFile.Open(content, options, cancellation);
+        var source = OpenSource(text, null, options, cancellation);
+        var guess = new TableGuess(table, source, options, cancellation);
+        var file = ChooseKey();
+        file._notes.AddRange(guess.Notes);
+        return file;
+
+        RowFile ChooseKey()
+        {
+            var isFree = options.PrimaryKey.IsEmpty && !options.MayRepeatKey;
+            if (isFree && guess.DescribeUnfitKey(guess.FirstKey[0]) is { } unfit)
+            {
+                return Propose([]).NotingOtherKey(unfit);
+            }
+
+            var first = Propose(guess.FirstKey);
+            var repeated = first.FindRepeated(cancellation);
+            return repeated.Count == 0 || !isFree ? first.Noting(repeated)
+                : (KeyGuess.Extend(first, options, cancellation) is { } extended ? OpenFor(extended) : Propose([]))
+                    .NotingOtherKey(repeated.Describe(first.Table));
+        }
+
+        RowFile Propose(ImmutableArray<int> key)
+        {
+            var wide = OpenFor(guess.Make(key));
+            return guess.Narrow(wide, cancellation) is { } narrower ? OpenFor(narrower) : wide;
+        }
+
+        RowFile OpenFor(FileTable target) => new(text, source, target, isProposed: true, options, cancellation);
+    }
 
     /// <summary>Returns the name that the file has for the column at a position of the table; null if the file lacks the column.</summary>
-    public string? SourceOf(int position) => _positions.IndexOf(position) is >= 0 and var field ? _source.Names[field] : null;
+    public string? SourceOf(int position) => _fields.FieldOf(position) is >= 0 and var field ? _source.Names[field] : null;
 
     /// <summary>Reads all rows from the beginning. Only one enumeration may run at a time.</summary>
-    public IEnumerable<FileRow> Read() => _source.Read().Where(record => !IsEmptyRow(record)).Select(ToRow);
+    public IEnumerable<FileRow> Read() => _source.Read().Where(record => !_survey.IsEmptyRow(record)).Select(ToRow);
 
-    private static RowFile Open(Stream content, string name, FileTable? table, ImportOptions options, CancellationToken cancellation)
+    private static RecordSource OpenSource(TextFile text, FileTable? table, ImportOptions options, CancellationToken cancellation)
     {
-        if (table is not null)
-        {
-            options.CheckFit(table);
-        }
-
-        var text = TextFile.Open(content, options, cancellation);
         var head = text.ReadHead();
-        RecordSource source = options.Format is FileFormat.Json or FileFormat.Ndjson
-            || (options.Format is null && JsonSource.Recognises(head))
-            ? new JsonSource(text, head, table, options)
-            : new CsvSource(text, new CsvLayoutFinder(head, table, options).Find());
-        var file = table is null ? Propose(generatesKey: false) : OpenFor(table);
-        var repeated = options.Mode == "increment" ? default : RepeatedKeys.Find(file.Read(), file.Table.Key, options, cancellation);
-        if (repeated.Count == 0)
+        if (!text.IsSheet)
         {
-            return file;
+            if (options.Format is FileFormat.Json or FileFormat.Ndjson || (options.Format is null && JsonLayout.Recognises(head)))
+            {
+                return new JsonSource(text, JsonLayout.Find(head, table, options), table, options);
+            }
+
+            ForeignFiles.RefuseOtherText(head, options);
         }
 
-        var other = table is not null || !options.PrimaryKey.IsEmpty || options.MayRepeatKey ? null
-            : KeyGuess.Extend(file, options, cancellation) is { } extended ? OpenFor(extended)
-            : Propose(generatesKey: true);
-        file.Repeated = repeated.Count;
-        (other ?? file)._notes.Add($"{repeated.Describe(file.Table)} {other?.DescribeOtherKey() ?? file.DescribeLostRows()}");
-        return other ?? file;
-
-        RowFile Propose(bool generatesKey)
-        {
-            var wide = OpenFor(TableGuess.Make(name, source, generatesKey, options, cancellation));
-            return TableGuess.Narrow(wide, options, cancellation) is { } narrower ? OpenFor(narrower) : wide;
-        }
-
-        RowFile OpenFor(FileTable target)
-        {
-            var opened = new RowFile(text, source, target, isProposed: table is null, options);
-            opened.CheckHeader();
-            opened.Survey(cancellation);
-            return opened;
-        }
+        return new CsvSource(text, new CsvLayoutFinder(text, head, table, options).Find(), cancellation);
     }
 
-    private string DescribeOtherKey() =>
-        (Table.Columns[Table.Key[0]].HasDefault
-            ? $"So the key is the generated column {Table.DescribeKey()}, and later imports need {_options.Spell("mode", "insert")}."
-            : $"So the key is ({Table.DescribeKey()}).")
-        + $" To choose another key, use {_options.Spell("primaryKey", "NAME,NAME")}.";
+    private RepeatedKeys FindRepeated(CancellationToken cancellation) =>
+        _mode == "increment" ? default : RepeatedKeys.Find(Read(), Table.Key, _options, cancellation);
 
-    private string DescribeLostRows() => _mode switch
+    private RowFile Noting(RepeatedKeys repeated)
     {
-        "insert" => "Only the first line with each key is written; the others fail.",
-        "merge" => "The values of the last line with each key replace those of the others.",
-        _ => "The last line with each key replaces the others, so the table gets fewer rows than the file has.",
-    };
-
-    private int PositionOf(int field)
-    {
-        while (_positions.Count <= field)
+        var effect = _mode switch
         {
-            var name = _source.Names[_positions.Count];
-            var position = name == "-" && !_options.Names.IsEmpty ? LeftOut
-                : _isProposed ? _names.FindProposed(name, _positions.Count)
-                : _names.Find(name);
-            _positions.Add(position == Unknown && _options.IgnoresUnknown ? LeftOut : position);
-        }
-
-        return _positions[field];
+            "insert" => "Only the first line with each key is written; the others fail.",
+            "merge" => "The values of the last line with each key replace those of the others.",
+            _ => "The last line with each key replaces the others, so the table gets fewer rows than the file has.",
+        };
+        Repeated = repeated.Count;
+        _notes.AddRange(Repeated == 0 ? [] : [$"{repeated.Describe(Table)} {effect}"]);
+        return this;
     }
 
-    private string DescribeUnknown(int field) => $"{Table.Name} has no column {DatumText.Quote(_source.Names[field])}; its columns are "
-        + $"{string.Join(", ", Table.Columns.Select(static column => column.Name))}. "
-        + $"To leave it out, use {_options.Spell("ignoreUnknown")}";
+    private RowFile NotingOtherKey(string reason)
+    {
+        var key = Table.Columns[Table.Key[0]].HasDefault
+            ? $"the generated column {Table.DescribeKey()}, and later imports need {_options.Spell("mode", "insert")}"
+            : $"({Table.DescribeKey()})";
+        _notes.Add($"{reason} So the key is {key}. To choose another key, use {_options.Spell("primaryKey", "NAME,NAME")}.");
+        return this;
+    }
+
+    // Returns null for lines without text, and for those that an option names by their number.
+    private string? DescribeSkipped(SkippedLines lines)
+    {
+        var which = lines.Count == 1 ? $"Line {lines.FirstLine} is" : $"{lines.Count} lines, from line {lines.FirstLine} on, are";
+        return lines.Reason switch
+        {
+            SkipReason.Title when (_source as CsvSource)?.Layout.Title is { } title =>
+                $"The text above the header in line {HeaderLine} is left out. It begins with {DatumText.Quote(title)}.",
+            SkipReason.Comment => $"{which} left out because of {_options.Spell("comment", _options.Comment!)}.",
+            SkipReason.Totals => $"{which} left out as totals.",
+            SkipReason.Rule => $"{which} left out as a rule.",
+            _ => null,
+        };
+    }
 
     private void CheckHeader()
     {
@@ -152,16 +175,16 @@ internal sealed class RowFile
         var line = HeaderLine ?? layout.FirstLine;
         for (var field = 0; field < _source.Names.Count; field++)
         {
-            var position = PositionOf(field);
-            if (position == Unknown && _source.Names[field].Length > 0)
+            var position = _fields.PositionOf(field);
+            if (position == FieldMap.Unknown && _source.Names[field].Length > 0)
             {
                 var advice = _options.Names.IsEmpty
                     ? $"; to give other names, use {_options.Spell("names", "NAME,NAME")} with {_options.Spell("header", $"{line}")}"
                     : "";
-                throw FileRefusedException.Unreadable(line, DescribeUnknown(field) + advice, "unknown-column");
+                throw FileRefusedException.Unreadable(line, _fields.DescribeUnknown(field) + advice, "unknown-column");
             }
 
-            if (position >= 0 && _positions.IndexOf(position) < field && Table.Columns[position].FormerNames.IsEmpty)
+            if (position >= 0 && _fields.FieldOf(position) < field && Table.Columns[position].FormerNames.IsEmpty)
             {
                 throw FileRefusedException.Unreadable(line, $"the header names the column {Table.Columns[position].Name} twice");
             }
@@ -172,12 +195,7 @@ internal sealed class RowFile
             throw FileRefusedException.Unreadable(line, missing, "missing-column");
         }
 
-        if (layout.HasTitle)
-        {
-            _notes.Add($"The text above the header in line {line} is left out.");
-        }
-
-        string? FindMissingKey(int position) => _positions.Contains(position) ? null : DescribeMissingKey(position);
+        string? FindMissingKey(int position) => _fields.FieldOf(position) >= 0 ? null : DescribeMissingKey(position);
     }
 
     // Returns null if the store generates the value.
@@ -187,64 +205,6 @@ internal sealed class RowFile
         { HasDefault: true, Name: var name } => $"the key column {name} is missing; to generate it, use {_options.Spell("mode", "insert")}",
         { Name: var name } => $"the key column {name} is missing",
     };
-
-    private void Survey(CancellationToken cancellation)
-    {
-        var totals = new TotalsRow(Table.Columns.Length);
-        var hasSpaces = false;
-        foreach (var record in _source.Read())
-        {
-            cancellation.ThrowIfCancellationRequested();
-            totals.Begin(record);
-            foreach (var cell in record.Cells)
-            {
-                if (PositionOf(cell.Field) is not (>= 0 and var position) || cell.Text is not { Length: > 0 } text)
-                {
-                    continue;
-                }
-
-                var reader = _readers[position];
-                var readings = reader.Observe(record.Line, text);
-                if (reader.IsNumber)
-                {
-                    totals.Add(position, readings);
-                }
-                else if (!hasSpaces && cell.Kind == CellKind.Plain && reader.Column.Type == DatumType.String
-                    && text is [' ', ..] or [.., ' '])
-                {
-                    hasSpaces = true;
-                    _notes.Add($"Texts keep the spaces around them, as in line {record.Line}, column {reader.Column.Name}. "
-                        + $"To remove them, use {_options.Spell("trim")}.");
-                }
-            }
-        }
-
-        foreach (var reader in _readers)
-        {
-            reader.Settle(_readers.Where(other => other.IsTime == reader.IsTime)
-                .Aggregate(Reading.None, static (all, one) => all | one.Shown));
-        }
-
-        // In a column of another type, the word fails like any wrong value.
-        if (_source is CsvSource && _options.Totals is null && totals.Find() is var (line, word)
-            && PositionOf(word.Field) is var at && (at < 0 || Table.Columns[at].Type == DatumType.String))
-        {
-            throw FileRefusedException.Ambiguous(
-                line, _source.Names[word.Field], word.Text!, "totals", ("the sum of the rows above", _options.Spell("totals", "skip")),
-                ("a row of the table", _options.Spell("totals", "keep")));
-        }
-
-        if (_source.Names.Where((_, field) => PositionOf(field) == LeftOut).Take(20).ToArray() is [_, ..] left && _options.IgnoresUnknown)
-        {
-            _notes.Add($"These columns are left out: {string.Join(", ", left.Select(static name => DatumText.Quote(name)))}.");
-        }
-    }
-
-    // A program that puts quotes around all values also does so in empty rows. But an empty text in quotes can be a key.
-    private bool IsEmptyRow(FileRecord record) => record.Cells is [{ Kind: not CellKind.Json, Text: null or "" }, ..]
-        && record.Cells.All(static cell => cell.Text is null or "")
-        && record.Cells.Any(cell => cell.Text is "" && PositionOf(cell.Field) is >= 0 and var at
-            && Table.Columns[at].Type is not (DatumType.String or DatumType.Bytes));
 
     private FileRow ToRow(FileRecord record)
     {
@@ -258,15 +218,15 @@ internal sealed class RowFile
         Span<bool> isSeen = stackalloc bool[Table.Columns.Length];
         foreach (var cell in record.Cells)
         {
-            var position = PositionOf(cell.Field);
+            var position = _fields.PositionOf(cell.Field);
             if (position < 0)
             {
-                if (position == LeftOut || (cell.Kind != CellKind.Json && string.IsNullOrWhiteSpace(cell.Text)))
+                if (position == FieldMap.LeftOut || (cell.Kind != CellKind.Json && string.IsNullOrWhiteSpace(cell.Text)))
                 {
                     continue;
                 }
 
-                return new(record.Line, [], DescribeUnknown(cell.Field));
+                return new(record.Line, [], _fields.DescribeUnknown(cell.Field));
             }
 
             var column = Table.Columns[position];

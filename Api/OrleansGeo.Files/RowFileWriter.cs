@@ -2,12 +2,18 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using OrleansGeo.Files.Records;
+using OrleansGeo.Files.Values;
 
 namespace OrleansGeo.Files;
 
 /// <summary>Writes rows as UTF-8 in a form that <see cref="RowFile"/> reads again without loss.</summary>
 internal sealed class RowFileWriter : IDisposable
 {
+    /// <summary>The description of the option for spreadsheets.</summary>
+    public const string SpreadsheetOption =
+        "write CSV or TSV for a spreadsheet: with a byte order mark, and with an apostrophe before texts that it would run as formulas";
+
     private static readonly SearchValues<char> s_specialInCsv = SearchValues.Create(",\"\r\n");
     private static readonly SearchValues<char> s_specialInTsv = SearchValues.Create("\t\"\r\n");
 
@@ -15,13 +21,17 @@ internal sealed class RowFileWriter : IDisposable
     private readonly FileFormat _format;
     private readonly ImmutableArray<string> _names;
     private readonly Utf8JsonWriter _json;
+    private readonly bool _isForSpreadsheet;
     private bool _hasRows;
+    private bool _showsDecimalMark;
 
-    /// <summary>Writes the beginning of a file with these columns.</summary>
-    public RowFileWriter(IBufferWriter<byte> output, FileFormat format, ImmutableArray<string> names)
+    /// <summary>Writes the beginning of a file with these columns. See also <see cref="SpreadsheetOption"/>.</summary>
+    public RowFileWriter(IBufferWriter<byte> output, FileFormat format, ImmutableArray<string> names, bool isForSpreadsheet = false)
     {
         (_output, _format, _names) = (output, format, names);
+        _isForSpreadsheet = isForSpreadsheet && format is FileFormat.Csv or FileFormat.Tsv;
         _json = new(output, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
+        Append(_isForSpreadsheet ? "\uFEFF" : "");
         Append(format switch
         {
             FileFormat.Csv => string.Join(',', names) + "\n",
@@ -74,19 +84,54 @@ internal sealed class RowFileWriter : IDisposable
     private void WriteLine(ReadOnlySpan<Datum> row)
     {
         var (delimiter, special) = _format == FileFormat.Csv || row.Length == 1 ? (",", s_specialInCsv) : ("\t", s_specialInTsv);
+        var isFirst = true;
         for (var i = 0; i < row.Length; i++)
         {
             if (!row[i].IsNull)
             {
-                var text = DatumText.Format(row[i]);
+                var text = TextOf(row[i]);
                 var needsQuotes = text.Length == 0 || text.AsSpan().ContainsAny(special) || text.AsSpan().Trim().Length < text.Length
-                    || (i == 0 && (text == _names[0] || text[0] == '\uFEFF'))
-                    || (row.Length == 1 && text.Contains('\t', StringComparison.Ordinal));
+                    || (i == 0 && text == _names[0]) || (row.Length == 1 && text.Contains('\t', StringComparison.Ordinal))
+                    || (row[i].Type is DatumType.String or DatumType.Bytes && IsDoubted(text, isFirst, row[(i + 1)..]));
                 Append(needsQuotes ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text);
+                isFirst = isFirst && IsBlank(row.Slice(i, 1));
             }
 
             Append(i == row.Length - 1 ? "\n" : delimiter);
         }
+    }
+
+    private string TextOf(Datum value)
+    {
+        var text = DatumText.Format(value);
+        if (_format == FileFormat.Tsv && !_showsDecimalMark && value.Type is DatumType.Float64 or DatumType.Decimal
+            && text.Contains('.', StringComparison.Ordinal))
+        {
+            // Between tabs, 1.234 can be 1234. One number that has only one reading settles the whole file.
+            _showsDecimalMark = true;
+            return NumberText.Read(text).IsAmbiguous ? $"{text}e+0" : text;
+        }
+
+        return _isForSpreadsheet && value.Type is DatumType.String or DatumType.Bytes && TextForms.IsFormula(text) ? $"'{text}" : text;
+    }
+
+    // Without quotes, an import would ask whether such a text is a value.
+    private bool IsDoubted(string text, bool isFirst, ReadOnlySpan<Datum> rest) =>
+        text[0] is '\uFEFF' or '\'' || (_format == FileFormat.Tsv ? text.Contains('\\', StringComparison.Ordinal) : text == @"\N")
+        || (isFirst && !_hasRows && TextForms.IsRule(text))
+        || (isFirst && (TextForms.IsTotalLabel(text) || (IsBlank(rest) && TextForms.IsRemark(text))));
+
+    private static bool IsBlank(ReadOnlySpan<Datum> values)
+    {
+        foreach (var value in values)
+        {
+            if (!value.IsNull && !string.IsNullOrWhiteSpace(DatumText.Format(value)))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private void Append(string text) => Encoding.UTF8.GetBytes(text, _output);

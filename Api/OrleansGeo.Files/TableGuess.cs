@@ -4,56 +4,84 @@ using OrleansGeo.Files.Values;
 namespace OrleansGeo.Files;
 
 /// <summary>Proposes a table for a file: a column for each name, with the type that all its values have.</summary>
-internal static class TableGuess
+internal sealed class TableGuess
 {
-    /// <summary>Reads the whole file, and returns the table. Its key is generated, given in the options, or the first choice.</summary>
-    public static FileTable Make(string name, RecordSource source, bool generatesKey, ImportOptions options, CancellationToken cancellation)
+    private const int NotesMax = 10;
+
+    private readonly string _name;
+    private readonly ImportOptions _options;
+    private readonly List<Field> _fields;
+    private readonly ColumnNames _names;
+    private readonly ILookup<int, DatumType> _givenTypes;
+    private readonly long _rows;
+
+    /// <summary>Reads the whole file. Throws if it has no columns, or if none of its rows can be read.</summary>
+    public TableGuess(string name, RecordSource source, ImportOptions options, CancellationToken cancellation)
     {
-        var guesses = new Dictionary<int, TypeGuess>();
-        foreach (var cell in source.Read().SelectMany(static record => record.Cells))
+        (_name, _options) = (name, options);
+        var (guesses, wrong) = (new List<TypeGuess>(), default(FileRecord?));
+        foreach (var record in source.Read())
         {
             cancellation.ThrowIfCancellationRequested();
-            if (!guesses.TryGetValue(cell.Field, out var guess))
-            {
-                guesses[cell.Field] = guess = new();
-            }
-
-            guess.Observe(cell);
+            wrong ??= record.Error is null ? null : record;
+            _rows += record.Cells.Any(static cell => cell.Kind == CellKind.Json || cell.HasText) ? 1 : 0;
+            guesses.AddRange(source.Names.Skip(guesses.Count).Select(static _ => new TypeGuess()));
+            Array.ForEach(record.Cells, cell => guesses[cell.Field].Observe(record.Line, cell));
         }
 
-        var fields = source.Names.Index().Where(static one => one.Item is not ("-" or ""))
-            .Select(static one => (Field: one.Index, Name: ColumnNames.Propose(one.Item, one.Index)))
-            .DistinctBy(static one => one.Name).ToArray();
-        if (fields.Length == 0)
+        if (_rows == 0 && wrong is { } first)
+        {
+            throw FileRefusedException.Unreadable(first.Line, first.Error!);
+        }
+
+        _fields = [.. ColumnNames.Propose(source.Names)
+            .Select((proposed, field) => new Field(source.Names[field], proposed, guesses.ElementAtOrDefault(field) ?? new()))
+            .Where(field => field.Source == "-" ? options.Names.IsEmpty : field.Source.Length > 0 || field.Guess.CharsMax > 0)];
+        if (_fields.Count == 0)
         {
             throw FileRefusedException.Unreadable(1, "the file has no columns to make a table from", "no-header");
         }
 
-        var names = new ColumnNames(new(name, [.. fields.Select(static one => new FileColumn(one.Name, DatumType.String))], []));
-        ImmutableArray<int> key = generatesKey ? []
-            : options.PrimaryKey.IsEmpty ? [Math.Max(0, names.Find("id"))]
-            : [.. options.PrimaryKey.Select(column => Find("primaryKey", column)).Distinct()];
-        var given = options.Types.ToLookup(one => Find("types", one.Name), static one => one.Type);
+        _names = new(new(name, [.. _fields.Select(static field => new FileColumn(field.Name, DatumType.String))], []));
+        _givenTypes = options.Types.ToLookup(one => Find("types", one.Name), static one => one.Type);
+    }
+
+    /// <summary>The positions of the key columns that the options name; otherwise that of the column id, or of the first column.</summary>
+    public ImmutableArray<int> FirstKey => _options.PrimaryKey.IsEmpty
+        ? [Math.Max(0, _names.Find("id"))]
+        : [.. _options.PrimaryKey.Select(column => Find("primaryKey", column)).Distinct()];
+
+    /// <summary>Sentences about the columns that are strings because of a few of their values.</summary>
+    public IEnumerable<string> Notes =>
+        _fields.Where((_, at) => !_givenTypes.Contains(at)).Select(DescribeStrayText).OfType<string>().Take(NotesMax);
+
+    /// <summary>Returns a sentence that says why a column cannot be a key; null if it can.</summary>
+    public string? DescribeUnfitKey(int at) => _fields[at] switch
+    {
+        var field when field.Guess.Count < _rows => $"Column {field.Name} is empty in some rows.",
+        var field when TypeOf(at, isKey: true) == DatumType.Json => $"Column {field.Name} has JSON.",
+        var field when field.Guess.CharsMax > KeyGuess.CharsMax * 4 => $"Column {field.Name} has long texts.",
+        _ => null,
+    };
+
+    /// <summary>Returns the table with this key; with an empty one, the key is generated.</summary>
+    public FileTable Make(ImmutableArray<int> key)
+    {
         var table = new FileTable(
-            name, [.. fields.Select((one, at) => new FileColumn(one.Name, TypeOf(one.Field, at), !key.Contains(at)))], key);
-        return generatesKey ? KeyGuess.AddGenerated(table) : table;
-
-        DatumType TypeOf(int field, int at) => given[at].LastOrDefault(guesses.GetValueOrDefault(field, new()).TypeFor(key.Contains(at)));
-
-        int Find(string option, string column) => names.FindProposed(column, source.Names.IndexOf(column)) is >= 0 and var at
-            ? at
-            : throw options.Wrong(option, $"the file has the columns {string.Join(", ", fields.Select(static one => one.Name))}");
+            _name, [.. _fields.Select((field, at) => new FileColumn(field.Name, TypeOf(at, key.Contains(at)), !key.Contains(at)))], key);
+        return key.IsEmpty ? KeyGuess.AddGenerated(table) : table;
     }
 
     /// <summary>
     /// Returns the table with int64 for decimal columns that have only whole numbers; null if there are none. Whether 1,200 is a whole
     /// number is known only after the decimal mark is settled.
     /// </summary>
-    public static FileTable? Narrow(RowFile file, ImportOptions options, CancellationToken cancellation)
+    public FileTable? Narrow(RowFile file, CancellationToken cancellation)
     {
-        var (table, names) = (file.Table, new ColumnNames(file.Table));
-        var whole = Enumerable.Range(0, table.Columns.Length).Where(at => table.Columns[at].Type == DatumType.Decimal)
-            .Where(at => !options.Types.Any(one => names.Find(one.Name) == at || one.Name == file.SourceOf(at))).ToHashSet();
+        var table = file.Table;
+        var whole = Enumerable.Range(0, table.Columns.Length)
+            .Where(at => table.Columns[at].Type == DatumType.Decimal && !_givenTypes.Contains(_names.Find(table.Columns[at].Name)))
+            .ToHashSet();
         foreach (var (at, value) in file.Read().TakeWhile(_ => whole.Count > 0).SelectMany(static row => row.Values))
         {
             cancellation.ThrowIfCancellationRequested();
@@ -68,4 +96,19 @@ internal static class TableGuess
             Columns = [.. table.Columns.Select((column, at) => whole.Contains(at) ? column with { Type = DatumType.Int64 } : column)],
         };
     }
+
+    private string? DescribeStrayText(Field field) => field.Guess.StrayText is var (line, text)
+        ? $"Column {field.Name} is a string because of {DatumText.Quote(text)} in line {line}, although most of its values are not texts. "
+            + $"If that stands for null, create the table with {_options.Spell("null", text.Length <= 20 ? text : "WORD")}."
+        : null;
+
+    private DatumType TypeOf(int at, bool isKey) => _givenTypes[at].LastOrDefault(_fields[at].Guess.TypeFor(isKey));
+
+    // Options can use the name in the file or in the table.
+    private int Find(string option, string column) =>
+        _fields.FindIndex(field => field.Source == column) is >= 0 and var exact ? exact
+        : _names.Find(column) is >= 0 and var at ? at
+        : throw _options.Wrong(option, $"the file has the columns {string.Join(", ", _fields.Select(static field => field.Name))}");
+
+    private sealed record Field(string Source, string Name, TypeGuess Guess);
 }

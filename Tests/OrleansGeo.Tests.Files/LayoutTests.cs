@@ -129,7 +129,7 @@ public sealed class LayoutTests
     [InlineData("[{\"id\":\"a\"}\n{\"id\":\"b\"}]", "line 2: a comma is missing")]
     [InlineData("[{\"id\":\"a\"}]\n[{\"id\":\"b\"}]", "line 2: the file must end after its array")]
     [InlineData("// Rows of May\n[{\"id\":\"a\"}]", "line 1: JSON cannot have comments")]
-    [InlineData("PK\u0003\u0004", "line 1: the file is a workbook")]
+    [InlineData("PK\u0003\u0004", "line 1: the file is not a workbook")]
     public void File_whose_rows_are_not_certain_is_refused(string text, string message) =>
         Assert.StartsWith(message, Sample.Refusal(text).Message, StringComparison.Ordinal);
 

@@ -8,6 +8,7 @@ public sealed class NewTableTests
     [InlineData("3|1,200|1,234,567", "int64")]
     [InlineData("0,5|1,200", "decimal")]
     [InlineData("1|2.50", "decimal")]
+    [InlineData(".097|-.25", "decimal")]
     [InlineData("1.234,5|2", "decimal")]
     [InlineData("true|FALSE", "bool")]
     [InlineData("2024-01-31|31.01.2024", "date")]
@@ -48,6 +49,11 @@ public sealed class NewTableTests
     [InlineData("# Source: a, b\nname,名前\na,b\n", "", "name:string,column_2:string")]
     [InlineData("version,n\n1.1,1\n1.10,2\n", "", "version:string,n:int64")]
     [InlineData("name\nAda\n", "", "name:string")]
+    [InlineData(",name,v\n0,a,1\n1,b,2\n", "", "column_1:int64,name:string,v:int64")]
+    [InlineData(",v\n0,1\n1,2\n", "", "column_1:int64,v:int64")]
+    [InlineData("id,Change %,Change\n1,2.5,5\n", "", "id:int64,Change_pct:decimal,Change:int64")]
+    [InlineData("a,a,a_2\n1,2,3\n", "", "a:int64,a_3:int64,a_2:int64")]
+    [InlineData("{\"_id\":\"a\",\"id\":5}", "", "id_2:string,id:int64")]
     [InlineData("name,zip\na,12345\n", "types=ZIP:string", "name:string,zip:string")]
     public void Columns_get_valid_names(string text, string options, string columns) =>
         Assert.Equal(columns, Describe(Sample.Open(text, null, options)));
@@ -79,6 +85,33 @@ public sealed class NewTableTests
         Assert.Contains(" repeats line ", Assert.Single(file.Notes), StringComparison.Ordinal);
         Assert.All(file.Read(), static row => Assert.Null(row.Error));
     }
+
+    [Theory]
+    [InlineData(",name,v\n0,a,1\n")]
+    [InlineData("id,Change %,Change,Change\n1,2.5,5,6\n")]
+    [InlineData("{\"_id\":\"a\",\"id\":5}")]
+    public void File_fits_the_table_that_was_made_from_it(string text)
+    {
+        var proposed = Sample.Open(text, null);
+        using var content = new MemoryStream(System.Text.Encoding.UTF8.GetBytes(text));
+        var again = RowFile.Open(content, proposed.Table, new(static _ => null), TestContext.Current.CancellationToken);
+        Assert.Equal(Assert.Single(proposed.Read()).Values, Assert.Single(again.Read()).Values);
+        Assert.Equal(proposed.Table.Columns.Length, Assert.Single(again.Read()).Values.Length);
+    }
+
+    [Theory]
+    [InlineData("a,b\nx,1\n,5\ny,2\n", "is empty in some rows")]
+    [InlineData("{\"a\":[1],\"b\":1}\n{\"a\":[2],\"b\":1}", "has JSON")]
+    public void Key_is_generated_if_the_first_column_cannot_be_one(string text, string reason)
+    {
+        var file = Sample.Open(text, null);
+        Assert.StartsWith($"Column a {reason}. So the key is the generated column id", Assert.Single(file.Notes), StringComparison.Ordinal);
+        Assert.All(file.Read(), static row => Assert.Null(row.Error));
+    }
+
+    [Fact]
+    public void Text_among_numbers_has_a_note() => Assert.Matches(
+        "Column n is a string because of \"NA\" in line 3.* null=NA", Assert.Single(Sample.Open("id,n\n1,5\n2,NA\n3,12\n", null).Notes));
 
     [Fact]
     public void Increments_may_repeat_their_key()

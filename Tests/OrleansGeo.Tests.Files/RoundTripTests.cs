@@ -6,7 +6,10 @@ public sealed class RoundTripTests
     private const string Columns = "id:string,s:string,n:int64,f:float64,d:decimal,b:bool,t:timestamp,day:date,at:datetime,x:bytes,j:json";
 
     private static readonly string[] s_texts =
-        ["", " ", "id", "s", "NA", "null", "#", "\"", "a,b", "a;b", "a\tb", "\r", "\n", "\r\n", "é😀", "\0", "\uFEFF", "{", "007", "sep=;"];
+    [
+        "Total", "Source: a", "--", "\\N", "\\n", "'", "=1", "@",
+        "", " ", "id", "s", "NA", "null", "#", "\"", "a,b", "a;b", "a\tb", "\r", "\n", "\r\n", "é😀", "\0", "\uFEFF", "{", "007", "sep=;",
+    ];
 
     private static readonly Dictionary<DatumType, string[]> s_values = new()
     {
@@ -17,11 +20,11 @@ public sealed class RoundTripTests
         [DatumType.Timestamp] = ["0001-01-01T00:00:00Z", "2024-02-29T12:00:00.123456789Z"],
         [DatumType.Date] = ["0001-01-01", "2024-01-02"],
         [DatumType.DateTime] = ["2024-01-02T03:04:05.000000006"],
-        [DatumType.Bytes] = ["", "AP8="],
+        [DatumType.Bytes] = ["", "AP8=", "AAAA", "+AA="],
         [DatumType.Json] = ["\"\"", "\"a,\\n\"", "{\"a\":[1,null]}", "1.234"],
     };
 
-    public static TheoryData<FileFormat> Formats => [.. Enum.GetValues<FileFormat>()];
+    public static TheoryData<FileFormat> Formats => [FileFormat.Csv, FileFormat.Tsv, FileFormat.Ndjson, FileFormat.Json];
 
     [Theory]
     [MemberData(nameof(Formats))]
@@ -35,6 +38,39 @@ public sealed class RoundTripTests
             Assert.Equal(rows.Select(Show), read.Select(static row => row.Error ?? Show(row.Values.Select(static one => one.Value))));
         }
     }
+
+    // In a short file, few other values show what a doubtful one means.
+    [Theory]
+    [InlineData(FileFormat.Csv, false)]
+    [InlineData(FileFormat.Csv, true)]
+    [InlineData(FileFormat.Tsv, false)]
+    [InlineData(FileFormat.Tsv, true)]
+    [InlineData(FileFormat.Ndjson, false)]
+    [InlineData(FileFormat.Json, false)]
+    public void Short_export_needs_no_option(FileFormat format, bool isForSpreadsheet)
+    {
+        var prng = new Prng(2);
+        string[] tables = [Columns, "id:string", "id:string,n:int64", "id:string,d:decimal", "id:bytes,s:string", "id:int64,j:json"];
+        for (var i = 0; i < 900; i++)
+        {
+            var columns = tables[i % tables.Length];
+            var table = Sample.Table(columns);
+            var rows = MakeRows(table, prng, 1 + prng.Below(3));
+            var read = Sample.Open(Sample.Write(format, table, rows, isForSpreadsheet), columns).Read();
+            Assert.Equal(rows.Select(Show), read.Select(static row => row.Error ?? Show(row.Values.Select(static one => one.Value))));
+        }
+    }
+
+    [Theory]
+    [InlineData("=1+1", "\"'=1+1\"")]
+    [InlineData("+49 30", "\"'+49 30\"")]
+    [InlineData(" @A1", "\"' @A1\"")]
+    [InlineData("'-x", "\"''-x\"")]
+    [InlineData("a=b", "a=b")]
+    public void Spreadsheet_gets_no_formula_but_negative_numbers(string text, string written) => Assert.Equal(
+        $"\uFEFFid,n\n{written},-5\n",
+        System.Text.Encoding.UTF8.GetString(
+            Sample.Write(FileFormat.Csv, Sample.Table("id:string,n:int64"), [[Datum.FromString(text), Datum.FromInt64(-5)]], true)));
 
     [Theory]
     [MemberData(nameof(Formats))]

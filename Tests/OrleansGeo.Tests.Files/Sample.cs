@@ -46,10 +46,10 @@ internal static class Sample
     public static FileRefusedException Refusal(string text, string? columns = Columns, string options = "") =>
         Assert.Throws<FileRefusedException>(() => Open(text, columns, options).Show());
 
-    public static byte[] Write(FileFormat format, FileTable table, IEnumerable<Datum[]> rows)
+    public static byte[] Write(FileFormat format, FileTable table, IEnumerable<Datum[]> rows, bool isForSpreadsheet = false)
     {
         var output = new ArrayBufferWriter<byte>();
-        using var writer = new RowFileWriter(output, format, [.. table.Columns.Select(static column => column.Name)]);
+        using var writer = new RowFileWriter(output, format, [.. table.Columns.Select(static column => column.Name)], isForSpreadsheet);
         foreach (var row in rows)
         {
             writer.Write(row);

@@ -18,6 +18,8 @@ public sealed class ValueTests
     [InlineData("datetime", "2024-02-01 12:30|1/31/2024 12:05:01 AM", "2024-02-01T12:30:00|2024-01-31T00:05:01")]
     [InlineData("timestamp", "2024-02-01 12:00:00,5+0530|2024-02-01 12:00:00-05", "2024-02-01T06:30:00.5Z|2024-02-01T17:00:00Z")]
     [InlineData("timestamp", "Thu, 01 Feb 2024 1:00 pm GMT", "2024-02-01T13:00:00Z")]
+    [InlineData("bytes", "\\x010203|0x0102|0x010203", "AQID|AQI=|AQID")]
+    [InlineData("bytes", "AQID|deadbeef|AAAA", "AQID|deadbeef|AAAA")]
     [InlineData("uuid", "{123E4567-E89B-12D3-A456-426614174000}", "123e4567-e89b-12d3-a456-426614174000")]
     public void Clear_values_are_read(string type, string values, string expected) => Assert.Equal(expected, Read(type, values));
 
@@ -63,6 +65,30 @@ public sealed class ValueTests
         Assert.Equal("decimal", Sample.Refusal("id,v\n1,1.234\n2,\"0,5\"", "id:int64,v:decimal").Option);
         Assert.Equal("decimal", Sample.Refusal("id,v\n1,\"1,234\"", "id:int64,v:decimal").Option);
     }
+
+    [Fact]
+    public void Whole_numbers_have_no_usual_decimal_mark()
+    {
+        const string Text = "id,n\na,25.000\nb,730\n";
+        Assert.Equal("decimal", Sample.Refusal(Text).Option);
+        Assert.Equal("a|25000 / b|730", Sample.Open(Text, options: "decimal=comma").Show());
+    }
+
+    [Theory]
+    [InlineData("0x010203", "AQID")]
+    [InlineData("deadbeef", "3q2+7w==")]
+    public void Bytes_that_can_be_hexadecimal_or_base64_need_the_option(string text, string decoded)
+    {
+        Assert.Equal("bytes", Sample.Refusal(FileOf(text), "id:int64,v:bytes").Option);
+        Assert.Equal((decoded, text), (Read("bytes", text, "bytes=hex"), Read("bytes", text, "bytes=base64")));
+    }
+
+    [Theory]
+    [InlineData("id:int64")]
+    [InlineData("id:string")]
+    [InlineData(null)]
+    public void Number_that_a_spreadsheet_has_rounded_has_a_note(string? columns) =>
+        Assert.Contains("digits are missing", Assert.Single(Sample.Open("id\n4.00638E+12\n", columns).Notes), StringComparison.Ordinal);
 
     [Fact]
     public void Column_follows_its_own_values_before_those_of_others()

@@ -33,7 +33,7 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
         new(
             "format", "the format of the file; by default the one that Accept names, or else ndjson",
             [.. Formats.Select(static one => one.Word)]),
-        new("bom", "begin CSV or TSV with a byte order mark, by which spreadsheets recognise UTF-8", "false", "true"),
+        new("bom", RowFileWriter.SpreadsheetOption, "false", "true"),
     ];
 
     /// <summary>Executes the request.</summary>
@@ -83,8 +83,10 @@ internal sealed class Export(HttpContext http, IGeoStore store, TableRef name)
         var isText = format is FileFormat.Csv or FileFormat.Tsv;
         var columns = scan.Columns.IsEmpty ? [.. table.Spec.Columns.Select(static column => column.Name)] : scan.Columns;
         var buffer = new ArrayBufferWriter<byte>();
-        buffer.Write(isText && _request.Query["bom"] == "true" ? "\uFEFF"u8 : []);
-        using var writer = new RowFileWriter(buffer, format, columns) { WritesInt64AsString = Int64Header.WantsStrings(http) };
+        using var writer = new RowFileWriter(buffer, format, columns, isForSpreadsheet: _request.Query["bom"] == "true")
+        {
+            WritesInt64AsString = Int64Header.WantsStrings(http),
+        };
         while (true)
         {
             if (await CheckAsync(table, columns) is { } changed)

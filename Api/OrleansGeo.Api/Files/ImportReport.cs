@@ -103,6 +103,7 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
             preview)
         {
             Repeated = file.Repeated,
+            Skipped = [.. file.Skipped.Select(static lines => new ImportSkippedView(lines.Word, lines.Count, lines.FirstLine))],
         };
         await SendAsync(new(Report: view));
         return _isStream

@@ -20,7 +20,13 @@ internal sealed record ImportView(
 {
     /// <summary>The number of rows that have the key of an earlier row of the file; 0 for increments.</summary>
     public long Repeated { get; init; }
+
+    /// <summary>All lines of CSV, and rows of a sheet, that are neither the header nor a row.</summary>
+    public ImmutableArray<ImportSkippedView> Skipped { get; init; } = [];
 }
+
+/// <summary>Lines that are left out for one reason: title, empty, comment, rule, totals or footer.</summary>
+internal sealed record ImportSkippedView(string Reason, long Lines, long FirstLine);
 
 /// <summary>A row that failed. The column is null if no single one is the cause.</summary>
 internal sealed record ImportFailureView(long Line, string? Column, string Code, string Detail);

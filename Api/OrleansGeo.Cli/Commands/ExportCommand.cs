@@ -32,12 +32,13 @@ internal static class ExportCommand
             DefaultValueFactory = static _ => "json",
         };
         format.AcceptOnlyFromAmong([.. s_formats.Keys]);
+        var bom = new Option<bool>("--bom") { Description = RowFileWriter.SpreadsheetOption };
         return cli.New("export", "print all rows of a table, as they were at one time", async session =>
         {
             var schema = await TableSchema.ReadAsync(session, session.Get(table));
             var buffer = new ArrayBufferWriter<byte>();
             using var writer = new RowFileWriter(
-                buffer, s_formats[session.Get(format)!], [.. schema.Columns.Select(static one => one.Name)]);
+                buffer, s_formats[session.Get(format)!], [.. schema.Columns.Select(static one => one.Name)], session.Get(bom));
             using var progress = new ProgressLine(session.Host);
             var (count, page) = (0, (string?)null);
             do
@@ -67,7 +68,7 @@ internal static class ExportCommand
                 buffer.ResetWrittenCount();
             }
             while (page is not null);
-        }, [table, format, .. read.All]);
+        }, [table, format, bom, .. read.All]);
     }
 
     private static Datum[] ValuesOf(JsonElement row, TableSchema schema) =>

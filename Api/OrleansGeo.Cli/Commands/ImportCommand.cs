@@ -18,7 +18,7 @@ internal static class ImportCommand
     public static Command Make(CommandFactory cli)
     {
         var table = cli.Table();
-        var file = new Argument<string>("FILE") { Description = "CSV, TSV, JSON Lines or a JSON array; - for standard input" };
+        var file = new Argument<string>("FILE") { Description = "CSV, TSV, JSON Lines, JSON or .xlsx; - for standard input" };
         var given = new FileOptionSet();
         var lines = new Option<string?>("--lines") { Description = "import only these lines, as in 17,20-25,100-", HelpName = "LINES" };
         var run = new Option<string?>("--run")

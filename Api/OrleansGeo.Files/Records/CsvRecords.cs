@@ -5,20 +5,14 @@ using OrleansGeo.Files.Text;
 
 namespace OrleansGeo.Files.Records;
 
-/// <summary>The rules that separate the values of a CSV file.</summary>
-/// <param name="Delimiter">The character between two values.</param>
-/// <param name="IsPadded">True if spaces around a value do not belong to it.</param>
-/// <param name="Options">The options for quotes and comments.</param>
-internal sealed record CsvDialect(char Delimiter, bool IsPadded, ImportOptions Options);
-
 /// <summary>Splits text into records, and counts its lines. Empty lines, lines of only delimiters, and comments are left out.</summary>
 internal static class CsvRecords
 {
     /// <summary>The maximum length of a record. The largest row fits even if it has only quotes, which are doubled.</summary>
     public const int CharsMax = 2_200_000;
 
-    /// <summary>Reads the records from a line on. Returns each with the number of the line after it.</summary>
-    public static IEnumerable<(FileRecord Record, long NextLine)> Read(TextReader text, CsvDialect dialect, long firstLine)
+    /// <summary>Reads the records from a line on, up to the option <c>lastLine</c>. The log gets the lines that are left out.</summary>
+    public static IEnumerable<FileRecord> Read(TextReader text, CsvDialect dialect, long firstLine, ReadLog log)
     {
         for (var skipped = 1; skipped < firstLine && text.ReadLine() is not null; skipped++)
         {
@@ -28,11 +22,11 @@ internal static class CsvRecords
         using var limited = new LimitedReader(text) { Line = firstLine };
         using var parser = new CsvParser(limited, Configure(dialect), leaveOpen: true);
         var comment = dialect.Options.Comment;
-        while (parser.Read())
+        while (limited.Line <= dialect.Options.LastLine && parser.Read())
         {
             var (line, raw) = (limited.Line, parser.RawRecord);
             var content = raw.AsSpan().TrimEnd("\r\n");
-            limited.BeginRecord(line + TextFile.CountLineEnds(raw));
+            limited.BeginRecord(line + TextFile.CountLineEnds(content) + 1);
             var hasSeveralLines = content.ContainsAny('\r', '\n');
             var isComment = comment is not null && raw.StartsWith(comment, StringComparison.Ordinal);
             if (parser.Count > RecordSource.FieldsMax)
@@ -47,13 +41,23 @@ internal static class CsvRecords
                     + $"be told apart. If quotes are ordinary characters in this file, use {dialect.Options.Spell("noQuotes")}");
             }
 
-            if (cells is null && !isComment)
+            cells = cells is null ? null : dialect.Clean(cells);
+            if (isComment || (cells is not null && Array.TrueForAll(cells, IsBlank)))
             {
-                yield return (new(line, [], "a quote is not closed, or there is text after the closing quote of a value"), limited.Line);
+                log.Skip(isComment ? SkipReason.Comment : SkipReason.Empty, line, limited.Line - line);
             }
-            else if (cells is not null && !Array.TrueForAll(cells, IsBlank))
+            else if (dialect.Escapes == Escapes.Backslash && content is @"\.")
             {
-                yield return (new(line, cells), limited.Line);
+                log.Skip(SkipReason.Rule, line, 1);
+            }
+            else if (dialect.Escapes == Escapes.Backslash && BackslashEscapes.EndsOpen(content))
+            {
+                throw FileRefusedException.Unreadable(line, @"the line ends with a backslash; write a line break in a value as \n");
+            }
+            else
+            {
+                var error = cells is null ? "a quote is not closed, or there is text after the closing quote of a value" : null;
+                yield return new(line, cells ?? [], error) { NextLine = limited.Line };
             }
         }
     }
@@ -63,8 +67,11 @@ internal static class CsvRecords
     private static CsvConfiguration Configure(CsvDialect dialect) => new(CultureInfo.InvariantCulture)
     {
         Delimiter = $"{dialect.Delimiter}",
-        Mode = dialect.Options.HasQuotes ? CsvMode.RFC4180 : CsvMode.NoEscape,
-        TrimOptions = dialect.IsPadded && dialect.Options.HasQuotes ? TrimOptions.Trim : TrimOptions.None,
+        Mode = dialect.Quote is null ? CsvMode.NoEscape : CsvMode.RFC4180,
+        Quote = dialect.Quote ?? '"',
+        Escape = dialect.Quote ?? '"',
+        TrimOptions = dialect is { IsPadded: true, Quote: not null } ? TrimOptions.Trim : TrimOptions.None,
+        WhiteSpaceChars = dialect.Delimiter == ' ' ? [] : [' '],
         IgnoreBlankLines = false,
         BadDataFound = null,
     };
@@ -74,13 +81,13 @@ internal static class CsvRecords
     private static Cell[]? ToCells(CsvParser parser, ReadOnlySpan<char> rest, CsvDialect dialect)
     {
         var cells = new Cell[parser.Count];
-        var hasQuotes = dialect.Options.HasQuotes;
+        var (quote, doubled) = dialect.Quote == '\'' ? ("'", "''") : ("\"", "\"\"");
         for (var i = 0; i < cells.Length; i++)
         {
             rest = dialect.IsPadded ? rest.TrimStart(' ') : rest;
-            var isQuoted = hasQuotes && rest is ['"', ..];
+            var isQuoted = !rest.IsEmpty && rest[0] == dialect.Quote;
             var value = dialect.IsPadded && !isQuoted ? parser[i].Trim(' ') : parser[i];
-            var written = isQuoted ? $"\"{value.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : value;
+            var written = isQuoted ? $"{quote}{value.Replace(quote, doubled, StringComparison.Ordinal)}{quote}" : value;
             if (!rest.StartsWith(written, StringComparison.Ordinal))
             {
                 return null;

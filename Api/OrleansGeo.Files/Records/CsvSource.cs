@@ -1,3 +1,4 @@
+using OrleansGeo.Files.Doubts;
 using OrleansGeo.Files.Text;
 
 namespace OrleansGeo.Files.Records;
@@ -5,16 +6,13 @@ namespace OrleansGeo.Files.Records;
 /// <summary>The records below the header of a CSV or TSV file. Each has as many values as the file has names.</summary>
 internal sealed class CsvSource : RecordSource
 {
-    private static readonly HashSet<string> s_totalWords = new(StringComparer.OrdinalIgnoreCase)
-    {
-        "total", "totals", "grand total", "sum", "summe", "gesamt", "totale", "totaal", "suma", "итого", "合計", "合计",
-    };
-
     private readonly TextFile _file;
     private readonly ImportOptions _options;
     private readonly int _width;
+    private readonly HashSet<long> _totals = [];
+    private readonly long _lines;
 
-    public CsvSource(TextFile file, CsvLayout layout)
+    public CsvSource(TextFile file, CsvLayout layout, CancellationToken cancellation)
     {
         (_file, Layout, _options) = (file, layout, layout.Dialect.Options);
         var header = layout.Header?.Cells ?? [];
@@ -26,39 +24,53 @@ internal sealed class CsvSource : RecordSource
         {
             Names.RemoveAt(Names.Count - 1);
         }
+
+        _lines = _options.LastLine == long.MaxValue ? 0 : file.CountLines(cancellation);
+        if (_options.Totals == "skip")
+        {
+            _totals = TotalRows.LinesOf(Read(), layout, cancellation);
+        }
     }
 
     public CsvLayout Layout { get; }
 
-    public override FileFormat Format => Layout.Dialect.Delimiter == '\t' ? FileFormat.Tsv : FileFormat.Csv;
-
-    /// <summary>Returns the cell with which a row of totals begins; null if the record does not begin like one.</summary>
-    public static Cell? FindTotalWord(FileRecord record) =>
-        Array.Find(record.Cells, static cell => !string.IsNullOrWhiteSpace(cell.Text)) is { Text: { } text } first
-        && s_totalWords.Contains(text.Trim().TrimEnd(':')) ? first : null;
+    public override FileFormat Format =>
+        _file.IsSheet ? FileFormat.Xlsx : Layout.Dialect.Delimiter == '\t' ? FileFormat.Tsv : FileFormat.Csv;
 
     public override IEnumerable<FileRecord> Read()
     {
         using var text = _file.Read();
-        var nulls = _options.Nulls;
-        FileRecord? last = null;
-        foreach (var (record, _) in CsvRecords.Read(text, Layout.Dialect, Layout.FirstLine))
+        var (log, nulls, next, lastRow) = (new ReadLog(), _options.Nulls, Layout.FirstLine, 0L);
+        log.Skip(SkipReason.Title, 1, (Layout.Header?.Line ?? Layout.FirstLine) - 1);
+        foreach (var record in CsvRecords.Read(text, Layout.Dialect, Layout.FirstLine, log))
         {
-            if (last is { } earlier)
+            next = record.NextLine;
+            var isRule = record.Line == Layout.Header?.NextLine && IsRule(record);
+            if (isRule || _totals.Contains(record.Line))
             {
-                yield return earlier;
+                log.Skip(isRule ? SkipReason.Rule : SkipReason.Totals, record.Line, next - record.Line);
+                continue;
             }
 
-            last = record.Error is null ? Fit(record, nulls) : record;
+            var fitted = record.Error is null ? Fit(record, nulls, lastRow, log) with { NextLine = next } : record;
+            lastRow = fitted.Error is null ? next - 1 : lastRow;
+            yield return fitted;
         }
 
-        if (last is { } final && !(_options.Totals == "skip" && FindTotalWord(final) is not null))
+        var last = Math.Max(_options.LastLine, next - 1);
+        log.Skip(SkipReason.Footer, last + 1, _lines - last);
+        if (_file.HasErrorCells)
         {
-            yield return final;
+            log.Note("errors", "The workbook has cells with errors, such as #N/A or #DIV/0!. They are read as empty.");
         }
+
+        Log = log;
     }
 
-    private FileRecord Fit(FileRecord record, ImmutableArray<string> nulls)
+    private static bool IsRule(FileRecord record) => record.Cells.Any(static cell => cell.Text?.Trim().Length > 1)
+        && record.Cells.All(static cell => !cell.HasText || (cell.Kind == CellKind.Plain && TextForms.IsRule(cell.Text!)));
+
+    private FileRecord Fit(FileRecord record, ImmutableArray<string> nulls, long lastRow, ReadLog log)
     {
         var (line, cells, count) = (record.Line, record.Cells, record.Cells.Length);
         if (IsHeader(cells))
@@ -75,13 +87,12 @@ internal sealed class CsvSource : RecordSource
         // Further empty values are not harmless: a delimiter without quotes in a text moves an empty last value there.
         if (count > _width || (count < Names.Count && !_options.AllowsShortRows))
         {
-            var advice = count > _width ? "" : $"; if the missing values are empty, use {_options.Spell("shortRows")}";
-            return new(line, [], $"the line has {count} values, but the header has {Names.Count} columns{advice}");
+            return new(line, [], $"the line has {count} values, but the header has {Names.Count} columns{AdviseOn(record, lastRow)}");
         }
 
         if (count != Names.Count)
         {
-            if (cells.Skip(Names.Count).FirstOrDefault(static cell => !string.IsNullOrWhiteSpace(cell.Text)) is { Text: not null } extra)
+            if (cells.Skip(Names.Count).FirstOrDefault(static cell => cell.HasText) is { Text: not null } extra)
             {
                 return new(line, [], $"the value {DatumText.Quote(extra.Text)} is in column {extra.Field + 1}, which has no name");
             }
@@ -95,10 +106,22 @@ internal sealed class CsvSource : RecordSource
             {
                 cells[i] = new(i, CellKind.Plain, null);
             }
+            else if (Layout.Dialect.Escapes == Escapes.Apostrophe && cells[i].Text is ['\'', ..] guarded && TextForms.IsFormula(guarded))
+            {
+                cells[i] = new(i, CellKind.Quoted, guarded[1..]);
+                log.Note("apostrophe", $"The apostrophe that keeps a spreadsheet from running a text is removed, as in line {line}. "
+                    + $"To keep it, use {_options.Spell("escapes", "none")}.");
+            }
         }
 
         return new(line, cells);
     }
+
+    private string AdviseOn(FileRecord record, long lastRow) =>
+        CsvSample.IsComment(record) ? $"; to leave out such lines, use {_options.Spell("comment", "#")}"
+        : record.Cells.Length > _width ? lastRow == 0 ? $"; to name all columns, use {_options.Spell("names", "NAME,NAME")}" : ""
+        : $"; if the missing values are empty, use {_options.Spell("shortRows")}"
+            + (lastRow == 0 ? "" : $"; if the rows end above, use {_options.Spell("lastLine", $"{lastRow}")}");
 
     // Files that were joined have several headers. An export puts quotes around a text that equals the name of its column.
     private bool IsHeader(Cell[] cells) => Layout.Header is { } header

@@ -75,7 +75,7 @@ internal sealed class JsonScanner(TextReader text)
                 depth += next switch { '{' or '[' => 1, '}' or ']' => -1, _ => 0 };
             }
 
-            if (depth <= 0 && !isInString && (next is '}' or ']' || Peek() is < 0 or ',' or ']' or '\r' or '\n'))
+            if (depth <= 0 && !isInString && (next is '}' or ']' || Peek() is < 0 or ',' or ':' or ']' or '}' or '\r' or '\n'))
             {
                 return _buffer.AsSpan(_rowStart.._next);
             }

@@ -1,15 +1,13 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using OrleansGeo.Files.Text;
 
 namespace OrleansGeo.Files.Records;
 
-/// <summary>
-/// The records of a JSON file: objects on one line each, indented objects after each other, an array of objects, or an object whose only
-/// member is such an array.
-/// </summary>
-internal sealed partial class JsonSource : RecordSource
+/// <summary>The records of a JSON file, at the place that its <see cref="JsonLayout"/> names.</summary>
+internal sealed class JsonSource(TextFile file, JsonLayout layout, FileTable? table, ImportOptions options) : RecordSource
 {
+    private const int NamedMembersMax = 10;
+
     private static readonly JsonDocumentOptions s_json = new()
     {
         AllowDuplicateProperties = false,
@@ -17,92 +15,168 @@ internal sealed partial class JsonSource : RecordSource
         MaxDepth = DatumJson.DepthMax + 2,
     };
 
-    private readonly TextFile _file;
-    private readonly Shape _shape;
-    private readonly int _start;
-    private readonly ImportOptions _options;
     private readonly Dictionary<string, int> _fields = new(StringComparer.Ordinal);
+    private readonly DatabaseJson _typed = new(table);
 
-    public JsonSource(TextFile file, string head, FileTable? table, ImportOptions options)
-    {
-        (_file, _options) = (file, options);
-        if (Remark().IsMatch(head))
-        {
-            throw FileRefusedException.Unreadable(1, "JSON cannot have comments or the fences of Markdown; remove these lines");
-        }
-
-        var wrapper = Wrapper().Match(head);
-        var isWrapped = wrapper.Success && options.Format != FileFormat.Ndjson
-            && (table is null || new ColumnNames(table).Find(wrapper.Groups["name"].Value) < 0);
-        (_shape, _start) = isWrapped ? (Shape.WrappedArray, wrapper.Length)
-            : head.AsSpan().TrimStart() is ['[', ..] ? (Shape.Array, head.IndexOf('[', StringComparison.Ordinal) + 1)
-            : (IndentedObject().IsMatch(head) ? Shape.Objects : Shape.Lines, 0);
-    }
-
-    private enum Shape
-    {
-        Lines,
-        Objects,
-        Array,
-        WrappedArray,
-    }
-
-    public override FileFormat Format => _shape == Shape.Lines ? FileFormat.Ndjson : FileFormat.Json;
-
-    /// <summary>Returns whether a text begins like JSON. A header of CSV may begin with a name in brackets.</summary>
-    public static bool Recognises(string head) => Beginning().IsMatch(head) || Remark().IsMatch(head);
+    public override FileFormat Format => layout.Shape == JsonShape.Lines ? FileFormat.Ndjson : FileFormat.Json;
 
     public override IEnumerable<FileRecord> Read()
     {
-        using var text = _file.Read();
-        var scanner = new JsonScanner(text);
-        scanner.Skip(_start);
-        var isArray = _shape is Shape.Array or Shape.WrappedArray;
-        while (scanner.PeekAfterSpaces() is >= 0 and var next && !(isArray && next == ']'))
+        using var text = file.Read();
+        var pass = new Pass(new(text), new(), []);
+        var scanner = pass.Scanner;
+        for (var isFirst = true; scanner.PeekAfterSpaces() >= 0; isFirst = false)
         {
-            var line = scanner.Line;
-            yield return Parse(line, _shape == Shape.Lines ? scanner.TakeLine() : scanner.TakeValue());
-            if (isArray && !scanner.TryTake(',') && scanner.PeekAfterSpaces() is >= 0 and not ']')
+            if (layout.Shape is JsonShape.Lines or JsonShape.Objects)
             {
-                throw FileRefusedException.Unreadable(scanner.Line, "a comma is missing between two rows");
+                yield return Parse(scanner.Line, layout.Shape == JsonShape.Lines ? scanner.TakeLine() : scanner.TakeValue(), pass.Log);
+                continue;
+            }
+
+            if (!isFirst && options.Rows is null)
+            {
+                throw layout.Shape == JsonShape.Array
+                    ? FileRefusedException.Unreadable(scanner.Line, "the file must end after its array of rows")
+                    : JsonLayout.Ambiguous(1, file.ReadHead(), layout.Path, options);
+            }
+
+            foreach (var record in ReadAt(layout.Path, pass))
+            {
+                yield return record;
             }
         }
 
-        if (isArray && !scanner.TryTake(']'))
+        if (pass.LeftOut.Count > 0)
         {
-            throw FileRefusedException.Unreadable(scanner.Line, "the file ends before its array is closed, so it is incomplete");
+            pass.Log.Note("members", $"These members beside the rows are left out: {string.Join(", ", pass.LeftOut)}.");
         }
 
-        if ((_shape == Shape.WrappedArray && !scanner.TryTake('}')) || scanner.PeekAfterSpaces() >= 0)
+        Log = pass.Log;
+    }
+
+    // Reads the rows at a path below the next value.
+    private IEnumerable<FileRecord> ReadAt(string path, Pass pass) =>
+        path.Length > 0 ? ReadMembers(path, pass)
+        : pass.Scanner.TryTake('[') ? ReadArray(pass)
+        : [Parse(pass.Scanner.Line, pass.Scanner.TakeValue(), pass.Log)];
+
+    private IEnumerable<FileRecord> ReadArray(Pass pass)
+    {
+        var scanner = pass.Scanner;
+        while (scanner.PeekAfterSpaces() is >= 0 and not ']')
         {
-            throw FileRefusedException.Unreadable(scanner.Line, "the file must end after its array of rows"
-                + (_shape == Shape.Array ? "" : $". If the outer object is a row, use {_options.Spell("format", "ndjson")}"));
+            yield return Parse(scanner.Line, scanner.TakeValue(), pass.Log);
+            TakeComma(scanner, ']');
+        }
+
+        TakeEnd(scanner, ']');
+    }
+
+    private IEnumerable<FileRecord> ReadMembers(string path, Pass pass)
+    {
+        var (scanner, line, isFound) = (pass.Scanner, pass.Scanner.Line, path == JsonLayout.EachMember);
+        var isObject = scanner.TryTake('{');
+        while (isObject && scanner.PeekAfterSpaces() is >= 0 and not '}')
+        {
+            var name = TakeName(scanner);
+            if (path == JsonLayout.EachMember)
+            {
+                yield return Parse(scanner.Line, scanner.TakeValue(), pass.Log, name);
+            }
+            else if (path == name || path.StartsWith($"{name}.", StringComparison.Ordinal))
+            {
+                isFound = true;
+                foreach (var record in ReadAt(path[name.Length..].TrimStart('.'), pass))
+                {
+                    yield return record;
+                }
+            }
+            else
+            {
+                LeaveOut(name, pass);
+            }
+
+            TakeComma(scanner, '}');
+        }
+
+        if (!isObject || !isFound)
+        {
+            throw FileRefusedException.Unreadable(line, $"expected an object with the member {DatumText.Quote(path)}", option: "rows");
+        }
+
+        TakeEnd(scanner, '}');
+    }
+
+    private void LeaveOut(string member, Pass pass)
+    {
+        if (options.Rows is null)
+        {
+            throw JsonLayout.Ambiguous(1, file.ReadHead(), layout.Path, options);
+        }
+
+        pass.Scanner.TakeValue();
+        if (pass.LeftOut.Count < NamedMembersMax)
+        {
+            pass.LeftOut.Add(DatumText.Quote(member));
         }
     }
 
-    private FileRecord Parse(long line, ReadOnlySpan<char> text)
+    private static string TakeName(JsonScanner scanner)
+    {
+        var line = scanner.Line;
+        try
+        {
+            if (JsonElement.Parse(scanner.TakeValue()).GetString() is { } name && scanner.TryTake(':') && scanner.PeekAfterSpaces() >= 0)
+            {
+                return name;
+            }
+        }
+        catch (Exception wrong) when (wrong is JsonException or InvalidOperationException or ArgumentException)
+        {
+            // The error below says what is expected.
+        }
+
+        throw FileRefusedException.Unreadable(line, "expected a name in quotes, a colon and a value");
+    }
+
+    private static void TakeComma(JsonScanner scanner, char end)
+    {
+        if (!scanner.TryTake(',') && scanner.PeekAfterSpaces() is >= 0 and var next && next != end)
+        {
+            throw FileRefusedException.Unreadable(scanner.Line, $"a comma is missing between two {(end == ']' ? "rows" : "members")}");
+        }
+    }
+
+    private static void TakeEnd(JsonScanner scanner, char end)
+    {
+        if (!scanner.TryTake(end))
+        {
+            throw FileRefusedException.Unreadable(
+                scanner.Line, $"the file ends before its {(end == ']' ? "array" : "object")} is closed, so it is incomplete");
+        }
+    }
+
+    // A row that is a member of an object has the name of the member as its key.
+    private FileRecord Parse(long line, ReadOnlySpan<char> text, ReadLog log, string? key = null)
     {
         try
         {
             var row = JsonElement.Parse(text, s_json);
-            if (row.ValueKind != JsonValueKind.Object)
+            var members = row.ValueKind switch
             {
-                return new(line, [], "a row must be a JSON object, such as {\"id\": \"ada\"}");
+                JsonValueKind.Object => _typed.MembersOf(row, line, log),
+                JsonValueKind.Array when row.GetArrayLength() == options.Names.Length => options.Names.Zip(row.EnumerateArray(), Member.Of),
+                _ => key is null ? null : [Member.Of("value", row)],
+            };
+            if (members is null)
+            {
+                var advice = row.ValueKind == JsonValueKind.Array
+                    ? $"; to read arrays, give {row.GetArrayLength()} names with {options.Spell("names", "NAME,NAME")}"
+                    : "";
+                return new(line, [], $"a row must be a JSON object, such as {{\"id\": \"ada\"}}{advice}");
             }
 
-            var (cells, count) = (new Cell[Math.Min(row.GetPropertyCount(), FieldsMax)], 0);
-            foreach (var member in row.EnumerateObject())
-            {
-                if (FieldOf(member.Name) is not { } field)
-                {
-                    return new(line, [], $"the file has more than {FieldsMax:N0} names of members, or a very long one");
-                }
-
-                var content = member.Value.ValueKind == JsonValueKind.String ? member.Value.GetString() : null;
-                cells[count++] = new(field, CellKind.Json, content, member.Value);
-            }
-
-            return new(line, cells);
+            return ToRecord(line, key is null ? members : members.Prepend(Member.Of("_key", DatabaseJson.StringOf(key))));
         }
         catch (JsonException wrong)
         {
@@ -115,31 +189,28 @@ internal sealed partial class JsonSource : RecordSource
         }
     }
 
-    private int? FieldOf(string name)
+    private FileRecord ToRecord(long line, IEnumerable<Member> members)
     {
-        if (!_fields.TryGetValue(name, out var field))
+        var cells = new List<Cell>();
+        foreach (var (name, cell) in members)
         {
-            if (Names.Count == FieldsMax || name.Length > ColumnNames.CharsMax)
+            if (!_fields.TryGetValue(name, out var field))
             {
-                return null;
+                if (Names.Count == FieldsMax || name.Length > ColumnNames.CharsMax)
+                {
+                    return new(line, [], $"the file has more than {FieldsMax:N0} names of members, or a very long one");
+                }
+
+                _fields[name] = field = Names.Count;
+                Names.Add(name);
             }
 
-            _fields[name] = field = Names.Count;
-            Names.Add(name);
+            cells.Add(cell with { Field = field });
         }
 
-        return field;
+        return new(line, [.. cells]);
     }
 
-    [GeneratedRegex("""^\s*(?:\{|\[\s*[\[\]{"0-9]|\[\s*$)""")]
-    private static partial Regex Beginning();
-
-    [GeneratedRegex("""^(?:(?://|/\*|#|```)[^\r\n]*[\r\n]+)+(?:\[\s*)?\{\s*["}]""")]
-    private static partial Regex Remark();
-
-    [GeneratedRegex("""^\s*\{\s*"(?<name>[^"\\]*)"\s*:\s*\[(?=\s*\{)""")]
-    private static partial Regex Wrapper();
-
-    [GeneratedRegex("""^\s*\{[^\r\n]*(?<=[{\[,])[ \t]*[\r\n]\s*["}]""")]
-    private static partial Regex IndentedObject();
+    /// <summary>The state of one pass over the file.</summary>
+    private sealed record Pass(JsonScanner Scanner, ReadLog Log, HashSet<string> LeftOut);
 }

@@ -18,10 +18,21 @@ internal enum CellKind
 internal readonly record struct Cell(int Field, CellKind Kind, string? Text, JsonElement Json = default)
 {
     public bool IsNull => Kind == CellKind.Json ? Json.ValueKind == JsonValueKind.Null : Text is null;
+
+    public bool HasText => !string.IsNullOrWhiteSpace(Text);
 }
 
 /// <summary>The values of one row of a file, or the reason why they cannot be told apart.</summary>
-internal readonly record struct FileRecord(long Line, Cell[] Cells, string? Error = null);
+internal readonly record struct FileRecord(long Line, Cell[] Cells, string? Error = null)
+{
+    /// <summary>The line after the record. Only CSV sets it.</summary>
+    public long NextLine { get; init; }
+
+    /// <summary>The first cell that has more than spaces; its text is null if there is none.</summary>
+    public Cell FirstValue => Array.Find(Cells, static cell => cell.HasText);
+
+    public int CountValues() => Cells.Count(static cell => cell.HasText);
+}
 
 /// <summary>The records of a file in one format. They can be read several times.</summary>
 internal abstract class RecordSource
@@ -33,6 +44,9 @@ internal abstract class RecordSource
 
     /// <summary>The names of the columns as the file writes them. In JSON, the list grows while records are read.</summary>
     public List<string> Names { get; } = [];
+
+    /// <summary>The log of the last pass that has reached the end of the file.</summary>
+    public ReadLog Log { get; protected set; } = new();
 
     /// <summary>Reads all records. Throws <see cref="FileRefusedException"/> if it is not known where the next one begins.</summary>
     public abstract IEnumerable<FileRecord> Read();

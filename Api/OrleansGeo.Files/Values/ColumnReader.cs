@@ -16,9 +16,12 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
         .Concat("false f no n off 0 falsch nein faux non falso".Split(' ').Select(static word => (word, false)))
         .ToDictionary(StringComparer.OrdinalIgnoreCase);
 
-    private readonly Reading _given = column.Type is DatumType.Timestamp or DatumType.Date or DatumType.DateTime
-        ? options.DateOrder
-        : options.Decimal;
+    private readonly Reading _given = column.Type switch
+    {
+        DatumType.Timestamp or DatumType.Date or DatumType.DateTime => options.DateOrder,
+        DatumType.Bytes => options.Bytes,
+        _ => options.Decimal,
+    };
 
     // The first value with two readings that has a usual convention, and the first that has none.
     private Doubt? _withUsual;
@@ -32,16 +35,22 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
 
     public bool IsTime => column.Type is DatumType.Timestamp or DatumType.Date or DatumType.DateTime;
 
+    /// <summary>The option that chooses between two readings of a value, with its two words.</summary>
+    public (string Option, string First, string Second) Convention =>
+        IsTime ? ("dateOrder", "dmy", "mdy") : IsBytes ? ("bytes", "base64", "hex") : ("decimal", "point", "comma");
+
     /// <summary>The conventions that values of this column require.</summary>
     public Reading Shown { get; private set; }
 
-    /// <summary>Notes what a text shows about the convention of the column. Returns its readings.</summary>
-    public Readings Observe(long line, string text)
+    private bool IsBytes => column.Type == DatumType.Bytes;
+
+    /// <summary>Notes what a text shows about the convention of the column.</summary>
+    public void Observe(long line, string text)
     {
         // TryRead converts the text without its spaces.
-        text = IsTime || IsNumber ? text.Trim() : text;
+        text = IsTime || IsNumber || IsBytes ? text.Trim() : text;
         var time = IsTime && !IsRfc3339(text) ? TimeText.Read(text) : null;
-        var readings = IsNumber ? NumberText.Read(text) : time?.Date ?? default;
+        var readings = IsNumber ? NumberText.Read(text) : IsBytes ? BytesText.Read(text) : time?.Date ?? default;
         if (time is { Offset: null } && column.Type == DatumType.Timestamp && options.TimeZone is null)
         {
             _withoutZone ??= new(line, text, readings);
@@ -51,7 +60,7 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
         {
             Shown |= readings.Possible == Reading.Both ? Reading.None : readings.Possible;
         }
-        else if (time?.HasPoints ?? (isPointUsual && text.Contains('.', StringComparison.Ordinal)))
+        else if (time?.HasPoints ?? HasUsualReading(text))
         {
             _withUsual ??= new(line, text, readings);
         }
@@ -59,8 +68,6 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
         {
             _withoutUsual ??= new(line, text, readings);
         }
-
-        return readings;
     }
 
     /// <summary>
@@ -81,10 +88,11 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
         _settled = shown == Reading.None ? Reading.First : shown;
         if (open is { } doubt)
         {
-            var (option, first, second) = IsTime ? ("dateOrder", "dmy", "mdy") : ("decimal", "point", "comma");
+            var (option, first, second) = Convention;
+            var readings = IsBytes ? new("base64", "hexadecimal digits") : doubt.Readings;
             throw FileRefusedException.Ambiguous(
-                doubt.Line, column.Name, doubt.Text, option, (doubt.Readings.First!, options.Spell(option, first)),
-                (doubt.Readings.Second!, options.Spell(option, second)));
+                doubt.Line, column.Name, doubt.Text, option, (readings.First!, options.Spell(option, first)),
+                (readings.Second!, options.Spell(option, second)));
         }
 
         if (_withoutZone is { } local)
@@ -120,10 +128,16 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
             ? $"expected {DatumText.Expected(column.Type)}, got {DatumText.Quote(text)}"
             : why;
         var isNullWord = cell.Kind == CellKind.Plain
-            && text.ToUpperInvariant() is "NA" or "N/A" or "#N/A" or "NULL" or "\\N" or "NAN" or "-";
+            && text.ToUpperInvariant() is "NA" or "N/A" or "#N/A" or "NULL" or "\\N" or "NAN" or "NONE"
+                or "-" or "--" or "." or ".." or "?";
         why += isNullWord ? $"; if this stands for null, use {options.Spell("null", text)}" : "";
         return false;
     }
+
+    // A column of whole numbers has no usual decimal mark: its 25.000 is more likely 25000 than 25.
+    private bool HasUsualReading(string text) => IsBytes
+        ? !BytesText.LooksHexadecimal(text)
+        : isPointUsual && column.Type != DatumType.Int64 && text.Contains('.', StringComparison.Ordinal);
 
     // Most files have times in this form, which needs no pattern.
     private bool IsRfc3339(string text) => column.Type == DatumType.Timestamp
@@ -137,6 +151,7 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
         _ when IsTime => IsRfc3339(text) ? text
             : TimeText.Read(text) is { } parts && Choose(parts.Date) is { } date ? Join(text, date, parts, ref why)
             : null,
+        DatumType.Bytes when text.Length > 0 => Choose(BytesText.Read(text)),
         DatumType.Bool => s_truths.TryGetValue(text, out var truth) ? truth ? "true" : "false" : null,
         DatumType.Uuid => text is ['{', .. var inner, '}'] ? inner
             : text.Length == 32 && text.All(char.IsAsciiHexDigit) ? Guid.ParseExact(text, "N").ToString()

@@ -74,6 +74,8 @@ internal static class NumberText
             whole = whole.ToString().Replace($"{separator}", "", StringComparison.Ordinal);
         }
 
+        // An exponent would remove the zeros at the end of a decimal.
+        exponent = exponent is "e+0" ? [] : exponent;
         return $"{sign}{(whole.IsEmpty ? "0" : whole)}{(fraction.IsEmpty ? "" : ".")}{fraction}{exponent}";
     }
 

@@ -1,15 +1,15 @@
 namespace OrleansGeo.Files.Values;
 
-/// <summary>The two conventions by which a number or a date can be read.</summary>
+/// <summary>The two conventions by which a number, a date or bytes can be read.</summary>
 [Flags]
 internal enum Reading
 {
     None = 0,
 
-    /// <summary>With a decimal point, or with the day before the month.</summary>
+    /// <summary>With a decimal point, with the day before the month, or in base64.</summary>
     First = 1,
 
-    /// <summary>With a decimal comma, or with the month before the day.</summary>
+    /// <summary>With a decimal comma, with the month before the day, or in hexadecimal digits.</summary>
     Second = 2,
 
     Both = First | Second,

@@ -18,24 +18,46 @@ internal sealed partial class TypeGuess
         DatumType.Timestamp, DatumType.String, DatumType.Json,
     ];
 
+    // So many more texts than other values show that a column has texts.
+    private const int TextsSure = 100;
+
     private int _possible = -1;
+    private long _texts;
+    private long _typed;
+    private (long Line, string Text)? _firstText;
+
+    /// <summary>The number of values that are not null.</summary>
+    public long Count { get; private set; }
+
+    /// <summary>The length of the longest text.</summary>
+    public int CharsMax { get; private set; }
+
+    /// <summary>The first text of a column in which most values are numbers or times; null if the column is not like this.</summary>
+    public (long Line, string Text)? StrayText => _typed > _texts ? _firstText : null;
 
     /// <summary>Returns the type. A key drops the zeros at the end of a decimal, so that 1.10 and 1.1 would be one row.</summary>
     public DatumType TypeFor(bool isKey)
     {
         var possible = isKey && Has(_possible, DatumType.String) ? _possible & ~Bit(DatumType.Decimal) : _possible;
-        return _possible == -1 ? DatumType.String : Array.Find(s_types, type => Has(possible, type));
+        return _possible is -1 or 0 ? DatumType.String : Array.Find(s_types, type => Has(possible, type));
     }
 
-    public void Observe(Cell cell)
+    public void Observe(long line, Cell cell)
     {
+        Count += cell.IsNull ? 0 : 1;
+        CharsMax = Math.Max(CharsMax, cell.Text?.Length ?? 0);
         if (cell.Kind == CellKind.Json && !cell.IsNull)
         {
             _possible &= TypesOf(cell.Json) | Bit(DatumType.Json);
         }
-        else if (cell.Text is { Length: > 0 } text && _possible != Bit(DatumType.String))
+        else if (cell.Text is { Length: > 0 } text && _texts < _typed + TextsSure)
         {
-            _possible &= TypesOf(text.Trim()) | Bit(DatumType.String);
+            var types = TypesOf(text.Trim());
+            _possible &= types | Bit(DatumType.String);
+            (_typed, _texts) = types == 0 ? (_typed, _texts + 1) : (_typed + 1, _texts);
+
+            // Digits such as 007 are a code, as the user knows.
+            _firstText ??= types == 0 && text.AsSpan().ContainsAnyExceptInRange('0', '9') ? (line, text) : null;
         }
     }
 
@@ -93,6 +115,7 @@ internal sealed partial class TypeGuess
         ^(?!-0$) [-\u2212]?
         (?: (?:0|[1-9][0-9]*) (?:[.,][0-9]+)? (?:[eE][-+][0-9]+)?
           | [0-9][.,][0-9]+[eE][0-9]+
+          | \.[0-9]+ (?:[eE][-+][0-9]+)?
           | [1-9][0-9]{0,2} (?: (?:,[0-9]{3})+ (?:\.[0-9]+)? | (?:\.[0-9]{3})+ ,[0-9]+ | (?:[\u00A0\u202F][0-9]{3})+ (?:[.,][0-9]+)? ) )$
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Quantity();

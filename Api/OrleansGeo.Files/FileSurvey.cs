@@ -1,0 +1,78 @@
+using System.Text.RegularExpressions;
+using OrleansGeo.Files.Doubts;
+using OrleansGeo.Files.Records;
+using OrleansGeo.Files.Values;
+
+namespace OrleansGeo.Files;
+
+/// <summary>The first pass over a file for a table. It settles the conventions of the columns, or refuses the file as ambiguous.</summary>
+internal sealed partial class FileSurvey(RecordSource source, FieldMap fields, ColumnReader[] readers, ImportOptions options)
+{
+    /// <summary>Reads the whole file. Returns the lines that are left out, and the notes.</summary>
+    public ReadLog Run(bool isProposed, CancellationToken cancellation)
+    {
+        var log = new ReadLog();
+        var doubts = source is CsvSource csv ? new CsvDoubts(csv, isProposed, TakesText) : null;
+        foreach (var record in source.Read())
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (IsEmptyRow(record))
+            {
+                log.Skip(SkipReason.Empty, record.Line, 1);
+                continue;
+            }
+
+            doubts?.Observe(record);
+            foreach (var cell in record.Cells)
+            {
+                if (fields.PositionOf(cell.Field) is >= 0 and var position && cell.Text is { Length: > 0 } text)
+                {
+                    readers[position].Observe(record.Line, text);
+                    NoteText(record.Line, cell.Kind, text, readers[position].Column, log);
+                }
+            }
+        }
+
+        doubts?.Check(log);
+        foreach (var reader in readers)
+        {
+            reader.Settle(readers.Where(other => other.Convention == reader.Convention)
+                .Aggregate(Reading.None, static (all, one) => all | one.Shown));
+        }
+
+        if (options.IgnoresUnknown && fields.LeftOutNames.Select(static name => DatumText.Quote(name)).ToArray() is [_, ..] left)
+        {
+            log.Note("columns", $"These columns are left out: {string.Join(", ", left)}.");
+        }
+
+        log.Add(source.Log);
+        return log;
+    }
+
+    /// <summary>Whether a record has only empty values in quotes. In a table of texts, that can be a row.</summary>
+    public bool IsEmptyRow(FileRecord record) => record.Cells is [{ Kind: not CellKind.Json, Text: null or "" }, ..]
+        && record.Cells.All(static cell => cell.Kind != CellKind.Json && cell.Text is null or "")
+        && record.Cells.Any(cell => cell.Text is "" && fields.PositionOf(cell.Field) is >= 0 and var at
+            && readers[at].Column.Type is not (DatumType.String or DatumType.Bytes));
+
+    private bool TakesText(int field) => fields.PositionOf(field) is var at && (at < 0 || readers[at].Column.Type == DatumType.String);
+
+    private void NoteText(long line, CellKind kind, string text, FileColumn column, ReadLog log)
+    {
+        if (kind == CellKind.Plain && column.Type == DatumType.String && text is [' ', ..] or [.., ' '] && !log.HasNote("spaces"))
+        {
+            log.Note("spaces", $"Texts keep the spaces around them, as in line {line}, column {column.Name}. "
+                + $"To remove them, use {options.Spell("trim")}.");
+        }
+
+        if (column.Type is DatumType.Int64 or DatumType.String && text is [.., 'E', '+', _, _] && Rounded().IsMatch(text))
+        {
+            log.Note($"rounded {column.Name}", $"Column {column.Name} has numbers such as {text} in line {line}. If a spreadsheet has "
+                + "rounded them, their last digits are missing; format the column as text there, and save the file again.");
+        }
+    }
+
+    // A spreadsheet shows numbers with twelve or more digits in this form, and saves what it shows.
+    [GeneratedRegex(@"^-?[1-9](?:[.,][0-9]{1,9})?E\+(?:1[1-9]|[2-9][0-9])$")]
+    private static partial Regex Rounded();
+}
