@@ -58,7 +58,11 @@ public static class GeoConsole
         MapPage<OperationsPage>(group, "operations", LiveMs, EndpointRight.Observe);
         MapPage<RangesPage>(group, "ranges", LiveMs, EndpointRight.Observe);
         MapPage<MetricsPage>(group, "metrics", LiveMs, EndpointRight.Observe);
-        MapPage<PatternsPage>(group, "patterns", 0, EndpointRight.AnyKey);
+        if (endpoints.ServiceProvider.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IDemo)))
+        {
+            MapPage<PatternsPage>(group, "patterns", 0, EndpointRight.AnyKey);
+        }
+
         MapPage<TablesPage>(group, "tables", SlowMs, EndpointRight.AnyKey);
         MapPage<TablesPage>(group, "tables/{db}/{table?}", SlowMs, EndpointRight.Read);
 
@@ -75,7 +79,8 @@ public static class GeoConsole
     {
         http.Response.Headers.ContentSecurityPolicy = Policy;
         http.Response.Headers.CacheControl = "no-cache";
-        return Results.Text("<!doctype html>" + await HtmlAsync<Shell>(http, []), Html);
+        var isDemo = http.RequestServices.GetService<IDemo>() is not null;
+        return Results.Text("<!doctype html>" + await HtmlAsync<Shell>(http, new() { [nameof(Shell.IsDemo)] = isDemo }), Html);
     }
 
     private static async Task<IResult> RenderAsync<T>(HttpContext http, ClusterWatch watch, int refreshMs)

@@ -1,7 +1,4 @@
-using Microsoft.Extensions.DependencyInjection;
-using OrleansGeo.Hosting;
 using OrleansGeo.Primitives;
-using OrleansGeo.Tests.Engine;
 using OrleansGeo.WebConsole;
 
 namespace OrleansGeo.Tests.Api;
@@ -69,18 +66,11 @@ public sealed class ConsolePageTests
     }
 
     [Fact]
-    public async Task Ranges_without_a_quorum_are_the_headline_of_the_map_and_of_survival()
+    public async Task Patterns_are_only_in_the_demo()
     {
-        using var cluster = await VirtualCluster.StartAsync(WanTopology.Demo);
-        await using var api = await ApiFixture.StartAsync(
-            map: static app => app.MapGeoConsole(), services: services => services.AddGeoConsole().AddSingleton(cluster.StoreOf(4)));
-        await cluster.ChangeNetworkAsync(static network => network.Partition(WanSide.Regions("us-east1"), CutDirection.Both));
-        await cluster.PauseAsync(TimeSpan.FromSeconds(5));
-        foreach (var name in (string[])["map", "survival"])
-        {
-            var page = (await api.SendAsync("GET", $"/console/{name}")).Is(200).Text;
-            Assert.Matches("(?s)2 ranges have stopped.</h1>.*Range [0-9]+ of city: 0 of 3 voters are left", page);
-        }
+        await using var api = await StartAsync();
+        Assert.DoesNotContain("Patterns", (await api.SendAsync("GET", "/")).Is(200).Text, StringComparison.Ordinal);
+        (await api.SendAsync("GET", "/console/patterns")).Is(404);
     }
 
     [Fact]

@@ -41,7 +41,8 @@ internal static class Display
     internal static string Table(RangeOwner owner) => owner switch
     {
         { Kind: RangeOwnerKind.System } => "system data",
-        { Table: { } table } => (UnfinishedTableView.Of(table) is { } unfinished ? Table(unfinished) : table)
+        { Table: { } table } => (UnfinishedTableView.Of(table) is { } unfinished ? Table(unfinished)
+            : owner.Database is null ? table : $"{owner.Database}.{table}")
             + (owner.Kind == RangeOwnerKind.DroppedTable ? " (dropped)" : ""),
         _ => "a dropped table",
     };
@@ -49,6 +50,15 @@ internal static class Display
     /// <summary>Returns the name that is shown for a table while a restore or copy fills it.</summary>
     internal static string Table(UnfinishedTableView table) =>
         string.Create(CultureInfo.InvariantCulture, $"unfinished table {table.Number}");
+
+    /// <summary>Formats a number of bytes.</summary>
+    internal static string Bytes(long bytes) => bytes switch
+    {
+        < 1_000 => string.Create(CultureInfo.InvariantCulture, $"{bytes} B"),
+        < 1_000_000 => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e3:0} kB"),
+        < 1_000_000_000 => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:0.#} MB"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e9:0.#} GB"),
+    };
 
     /// <summary>Formats a timestamp as a time in UTC, to the second.</summary>
     internal static string Time(HlcTimestamp at) =>

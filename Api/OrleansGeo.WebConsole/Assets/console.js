@@ -8,11 +8,15 @@ let timer = 0, loading = null;
 
 // --- requests -----------------------------------------------------------------------------------------------------------
 
-async function ask(method, path, body, headers = {}) {
+function call(path, { headers, ...options } = {}) {
   const key = sessionStorage.getItem('key');
-  const response = await fetch(path.replace(/^\//, ''), {
+  return fetch(path.replace(/^\//, ''), { ...options, headers: { ...(key ? { Authorization: `Bearer ${key}` } : {}), ...headers } });
+}
+
+async function ask(method, path, body, headers = {}) {
+  const response = await call(path, {
     method,
-    headers: { ...(body === undefined ? {} : { 'Content-Type': 'application/json' }), ...(key ? { Authorization: `Bearer ${key}` } : {}), ...headers },
+    headers: { ...(body === undefined ? {} : { 'Content-Type': 'application/json' }), ...headers },
     body: body === undefined ? undefined : JSON.stringify(body),
     signal: AbortSignal.timeout(15000),
   });
@@ -221,6 +225,7 @@ async function send(element, body) {
       return refuse(element, changed || (content.detail ?? `The request failed with ${response.status}.`), content.field);
     }
     if (element.dataset.done) showMessage(element.dataset.done + cost(response));
+    if ('reset' in element.dataset) element.reset();
     if (element.dataset.then) location.hash = element.dataset.then.replace('{name}', body?.name);
     load();
   } catch {
@@ -262,11 +267,13 @@ function patch(old, now) {
 const unescaped = text => text.replace(/\\(?:u[0-9a-fA-F]{4}|[r\\])/g, escape => JSON.parse(`"${escape}"`));
 
 // An empty field of a type other than string is null. Numbers are sent as text, so that the browser does not round them.
-function valueOf({ value, defaultValue, dataset: { type = 'string' } }) {
+// A whole value is not merged into an earlier one.
+function valueOf({ value, defaultValue, form, dataset: { type = 'string', whole = form.dataset.whole } }) {
+  if (whole !== undefined && value === '') return null;
   if (type === 'string') return value;
   if (type === 'escaped') return unescaped(value);
   if (value.trim() === '') return null;
-  if (type === 'json') return patch(defaultValue ? exact(defaultValue) : null, exact(value));
+  if (type === 'json') return whole !== undefined ? exact(value) : patch(defaultValue ? exact(defaultValue) : null, exact(value));
   return type === 'bool' && /^\s*(true|false)\s*$/.test(value) ? JSON.parse(value) : value.trim();
 }
 
@@ -310,7 +317,8 @@ function creation(form) {
 
 function preview(form) {
   const [method, path] = form.dataset.send.split(' ');
-  $('.sent', form).textContent = curl({ method, path, body: JSON.stringify(creation(form)) });
+  const sent = $('.sent', form);
+  if (sent) sent.textContent = curl({ method, path, body: JSON.stringify(creation(form)) });
 }
 
 // There is always an empty column at the end.
@@ -340,13 +348,13 @@ document.addEventListener('submit', event => {
   } else if (form.dataset.send) {
     const body = 'create' in form.dataset ? creation(form) : changes(form);
     if (!body) return;
-    if (Object.keys(body).length) send(form, body); else showMessage('Nothing was changed.');
+    if (Object.keys(body).length || 'whole' in form.dataset) send(form, body); else showMessage('Nothing was changed.');
   }
 });
 
 document.addEventListener('click', event => {
   const button = event.target.closest('button[data-send]');
-  if (button) send(button, button.dataset.body && JSON.parse(button.dataset.body));
+  if (button && (!button.dataset.confirm || confirm(button.dataset.confirm))) send(button, button.dataset.body && JSON.parse(button.dataset.body));
 });
 
 // --- keys, theme, and the list of places -----------------------------------------------------------------------------------
@@ -355,7 +363,7 @@ const palette = $('#palette'), list = $('ul', palette), input = $('input', palet
 let places = [], chosen = 0;
 
 async function openPalette() {
-  const actions = $$('button[data-send]').map(button => [button.firstChild.textContent.trim(), () => button.click()]);
+  const actions = $$('button[data-send]:not([data-confirm])').map(button => [button.firstChild.textContent.trim(), () => button.click()]);
   const pages = $$('#nav a').map(link => [link.textContent.replace(/[!\d]+$/, ''), () => link.click()]);
   places = [...pages, ...actions];
   input.value = '';

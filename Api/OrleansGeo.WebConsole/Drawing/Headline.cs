@@ -15,17 +15,16 @@ internal sealed record Headline(string Title, string Text)
         var unnoticed = faults.Crashed.Where(name => state.Node(name) is { } node && ClusterState.IsUp(node)).ToArray();
         var leaderless = state.Ranges.Count(range => !state.IsLed(range));
         var survives = state.Survival.Cluster;
+        if (Stopped(state) is { } stopped)
+        {
+            return stopped;
+        }
+
         if (unnoticed.Length > 0)
         {
             return new(
                 $"{Display.List(Places(state, faults.Crashed))} just stopped.",
                 "The other nodes have not noticed yet. They wait for its heartbeats.");
-        }
-
-        if (Stopped(survives) is { } stopped)
-        {
-            var cause = silent.Length > 0 ? $"{Display.List(places)} {Verb(places.Length, "is", "are")} down. " : "";
-            return stopped with { Title = cause + stopped.Title };
         }
 
         if (leaderless > 0)
@@ -72,11 +71,22 @@ internal sealed record Headline(string Title, string Text)
     }
 
     /// <summary>Describes the ranges that have no quorum; null if there are none.</summary>
-    public static Headline? Stopped(SurvivalReport cluster) =>
-        cluster.Shortfalls.FirstOrDefault(static one => one.Lost?.Kind == LossKind.Nothing) is not { } stopped ? null
-        : new(
-            $"{Display.Many(stopped.Ranges, "range")} {Verb(stopped.Ranges, "has", "have")} stopped.",
-            $"Range {stopped.Range} of {Display.Table(stopped.Owner)}: {stopped.Reason}.");
+    public static Headline? Stopped(ClusterState state)
+    {
+        if (state.Survival.Cluster.Shortfalls.FirstOrDefault(static one => one.Lost?.Kind == LossKind.Nothing) is not { } stopped)
+        {
+            return null;
+        }
+
+        var places = Places(state, state.Nodes.Where(static node => !ClusterState.IsUp(node)).Select(static node => node.Name));
+        var cause = places.Length > 0 ? $"{Display.List(places)} {Verb(places.Length, "is", "are")} down. " : "";
+        var heard = state.Nodes.Count(static node => node.Live);
+        return new(
+            $"{cause}{Display.Many(stopped.Ranges, "range")} {Verb(stopped.Ranges, "has", "have")} stopped.",
+            "They have no majority of their voters, so they take no writes and no strong reads."
+            + (2 * heard > state.Nodes.Count(static node => node.Standing != "left") ? ""
+                : $" This node hears only {Display.Many(heard, "node")}. If it is cut off, ask a node in another region."));
+    }
 
     /// <summary>Says what can be lost next.</summary>
     public static string CanLose(SurvivalReport cluster) =>
@@ -101,8 +111,8 @@ internal sealed record Headline(string Title, string Text)
         _ => "Until the lost replicas are rebuilt, one more loss would stop something.",
     };
 
-    // Names whole regions instead of all their nodes.
-    private static string[] Places(ClusterState state, IEnumerable<string> names)
+    /// <summary>Names whole regions instead of all their nodes.</summary>
+    public static string[] Places(ClusterState state, IEnumerable<string> names)
     {
         var nodes = names.ToHashSet(StringComparer.Ordinal);
         var regions = state.Regions.Where(region => state.NodesOf(region).All(node => nodes.Contains(node.Name))).ToArray();

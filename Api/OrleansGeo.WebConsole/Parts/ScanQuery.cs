@@ -7,7 +7,7 @@ namespace OrleansGeo.WebConsole.Parts;
 internal static class ScanQuery
 {
     private static readonly (string Chosen, string Parameter)[] s_parameters =
-        [("index", "index"), ("prefix", "prefix"), ("where", "where"), ("in", "region"), ("page", "page")];
+        [("index", "index"), ("prefix", "prefix"), ("where", "where"), ("in", "region"), ("order", "order"), ("page", "page")];
 
     /// <summary>Returns the query string of the REST request that reads the same rows.</summary>
     public static string TextOf(int rowsMax, PageContext page)
@@ -15,6 +15,14 @@ internal static class ScanQuery
         var given = s_parameters.Where(one => page[one.Chosen] is not null)
             .Select(one => $"{one.Parameter}={Uri.EscapeDataString(page[one.Chosen]!)}");
         return $"?{string.Join('&', given.Prepend($"limit={rowsMax}"))}";
+    }
+
+    /// <summary>Returns the query string that chooses the same rows on all pages, with further parameters.</summary>
+    public static string FilterOf(PageContext page, params string[] more)
+    {
+        var given = s_parameters.Where(one => one.Chosen is not ("order" or "page") && page[one.Chosen] is not null)
+            .Select(one => $"{one.Parameter}={Uri.EscapeDataString(page[one.Chosen]!)}");
+        return $"?{string.Join('&', given.Concat(more))}";
     }
 
     public static ScanRequest? Read(TableInfo table, int rowsMax, PageContext page, out GeoError? error) =>

@@ -23,10 +23,10 @@ public sealed class DescriptionTests
 
     [Theory]
     [InlineData("system", "system data")]
-    [InlineData("d.system", "system")]
+    [InlineData("d.system", "d.system")]
     [InlineData("t", "t")]
     [InlineData("d._restoring-61d9-12", "unfinished table 12")]
-    [InlineData("dropped table t@7 of d", "t@7 (dropped)")]
+    [InlineData("dropped table t@7 of d", "d.t@7 (dropped)")]
     [InlineData("dropped table _restoring-61d9-1 of d", "unfinished table 1 (dropped)")]
     [InlineData("dropped table 7", "a dropped table")]
     public void The_console_shows_a_short_name_for_each_owner(string text, string shown) =>

@@ -27,6 +27,13 @@ public sealed partial class ModelGeoStore
         Do(options, () => WithTable(table, found => Reading<Listing<VersionedRow?>>(bound, (timestamp, meta) =>
             new(new([.. keys.Select(key => found.At(key, timestamp))]), null, meta))));
 
+    public async Task<GeoResult<RowEstimate>> EstimateRowsAsync(
+        TableRef table, ScanRequest scan, RequestOptions options, CancellationToken cancellation)
+    {
+        var page = await ScanAsync(table, scan with { Limit = GeoLimits.PageRowsMax }, ReadBound.Strong, options, cancellation);
+        return new(page.IsOk ? new(page.Value.Rows.Length) : null, page.Error, page.Meta);
+    }
+
     public Task<GeoResult<ScanPage>> ScanAsync(
         TableRef table, ScanRequest scan, ReadBound bound, RequestOptions options, CancellationToken cancellation) =>
         Do(options, () => WithTable(table, found =>

@@ -301,7 +301,10 @@ public sealed class ConsoleTests(BrowserFixture browser)
     {
         await using var window = await browser.OpenAsync("map", width);
         string[] pages =
-            ["map", "survival", "tables/movr/payments", "tables/movr/vehicles/rows", "operations", "ranges", "metrics", "patterns"];
+        [
+            "map", "survival", "tables", "tables/movr/payments", "tables/movr/vehicles/rows", "tables/movr/vehicles/columns", "operations",
+            "ranges", "metrics", "patterns",
+        ];
         foreach (var page in pages)
         {
             await window.Page.EvaluateAsync($"location.hash = '#/{page}'");
