@@ -105,7 +105,9 @@ internal static class GeoCli
         // An unknown command also lacks a known one.
         foreach (var error in parsed.UnmatchedTokens.Count > 0 ? parsed.Errors.TakeLast(1) : parsed.Errors)
         {
-            host.Error.WriteLine($"{Name}: {error.Message}");
+            host.Error.WriteLine(error.SymbolResult is ArgumentResult { Tokens: [], Parent: CommandResult, Argument: var missing }
+                ? $"{Name}: {missing.Name} is missing: {missing.Description}"
+                : $"{Name}: {error.Message}");
         }
 
         host.Error.WriteLine($"next: {PathOf(parsed.CommandResult)} --help");

@@ -73,7 +73,15 @@ internal static class ClusterCommands
     /// <summary>Creates <c>geo survival</c>.</summary>
     public static Command Survival(CommandFactory cli) => cli.New(
         "survival", "show which failures the cluster and each database survive now, and why not more",
-        static session => session.AnswerAsync(RestRequest.Get(RestPath.Of("survival")), PrintSurvival));
+        static async session =>
+        {
+            var request = RestRequest.Get(RestPath.Of("survival"));
+            if (!session.PrintsCurl(request))
+            {
+                var down = session.IsJson ? [] : RegionsDown((await session.SendAsync(RestRequest.Get(RestPath.Of("nodes")))).Json);
+                await session.AnswerAsync(request, (output, root) => PrintSurvival(output, root, down));
+            }
+        });
 
     private static Command Change(CommandFactory cli, string name, string description, HttpMethod method, string action)
     {
@@ -84,8 +92,9 @@ internal static class ClusterCommands
 
     private static void PrintNodes(TextWriter output, IEnumerable<JsonElement> nodes) => TextTable.WriteItems(output, nodes,
     [
-        new("node", "name"), "region", "zone", new("status", "standing"), "replicas", "leaseholders",
-        new("rtt ms", static node => node.Has("rttMs") ? $"{node.GetProperty("rttMs").GetDouble():F1}" : ""),
+        new("node", "name"), "region", "zone", new("status", "standing"), "replicas",
+        new("leaseholders", static node => node.IsTrue("live") ? node.Text("leaseholders") : ""),
+        new("rtt ms", static node => node.IsTrue("live") && node.Has("rttMs") ? $"{node.GetProperty("rttMs").GetDouble():F1}" : ""),
         new("address", "httpAddress"),
     ]);
 
@@ -98,20 +107,31 @@ internal static class ClusterCommands
     private static string DescribeReplicas(JsonElement range) => string.Join(
         ", ", range.Items("replicas").Select(static replica => replica.Text("node") + (replica.IsTrue("live") ? "" : " (silent)")));
 
-    private static void PrintSurvival(TextWriter output, JsonElement root)
+    private static void PrintSurvival(TextWriter output, JsonElement root, string[] down)
     {
         TextTable.WriteItems(output, [root.GetProperty("cluster"), root.GetProperty("system"), .. root.Items("databases")],
         [
             new("what", "name"), TextColumn.YesOrNo("any node", "anyNode"), TextColumn.YesOrNo("any zone", "anyZone"),
-            new("any region", DescribeRegions), TextColumn.YesOrNo("goals met", "goalsMet"),
+            new("any region", report => DescribeRegions(report, down)), TextColumn.YesOrNo("goals met", "goalsMet"),
         ]);
         TextTable.AppendItems(output, root.GetProperty("cluster").Items("shortfalls"),
         [
-            new("not survived", "loss"), new("ranges that stop", "ranges"),
+            new("not survived", static loss => loss.Text("loss") == "nothing" ? "already stopped" : loss.Text("loss")),
+            new("ranges that stop", "ranges"),
             new("such as", static loss => $"{loss.Text("table")}, range {loss.Text("range")}"), new("because", "reason"),
         ]);
     }
 
-    private static string DescribeRegions(JsonElement report) =>
-        report.IsTrue("anyRegion") ? "yes" : report.Items("regions").Any() ? $"only {report.Text("regions")}" : "no";
+    private static string[] RegionsDown(JsonElement root) =>
+    [
+        .. root.Items("nodes").Where(static node => node.Text("standing") != "left").GroupBy(static node => node.Text("region"))
+            .Where(static region => !region.Any(static node => node.IsTrue("live"))).Select(static region => region.Key),
+    ];
+
+    private static string DescribeRegions(JsonElement report, string[] down)
+    {
+        var regions = string.Join(", ", report.Items("regions").Select(static region => region.GetString()).Except(down));
+        return (report.IsTrue("anyRegion") ? "yes" : regions.Length > 0 ? $"only {regions}" : "no")
+            + (down.Length > 0 ? $"; already down: {string.Join(", ", down)}" : "");
+    }
 }

@@ -36,20 +36,21 @@ internal static class ScanCommand
             var path = session.Get(transaction) is { } id
                 ? OpenTransactionCommands.PathOf(name.Database, id, "tables", name.Table, "rows")
                 : name.Path("rows");
-            string? page = null;
+            var (page, isEmpty) = (default(string), true);
             do
             {
-                var isFirst = page is null;
+                var isFirst = isEmpty;
                 var request = RestRequest.Get(RestPath.WithQuery(path, [.. parameters, ("page", page)]))
                     .With("Geo-Consistency", read.Of(session, transaction));
                 var reply = await session.AnswerAsync(request, (output, root) => Print(output, root, isFirst));
                 page = reply is not null && reply.Json.Has("next") ? reply.Json.Text("next") : null;
+                isEmpty &= reply?.Json.Items("rows").Any() == false;
             }
             while (isAll && page is not null);
 
-            if (page is not null && !session.IsJson)
+            if ((page is not null || isEmpty) && !session.IsJson)
             {
-                session.WriteMessage("There are more rows: --all lists them, --limit N lists more.");
+                session.WriteMessage(page is null ? "0 rows" : "There are more rows: --all lists them, --limit N lists more.");
             }
         }, [table, .. filters, descending, limit, all, .. read.All, .. explains ? [] : new[] { transaction }]);
     }

@@ -143,6 +143,10 @@ public sealed class CommandTests(VirtualNodes nodes) : IClassFixture<VirtualNode
     }
 
     [Fact]
+    public async Task Missing_argument_is_named() =>
+        Assert.Contains("DATABASE is missing", await _geo.FailAsync(ExitCodes.Usage, "table", "list"), StringComparison.Ordinal);
+
+    [Fact]
     public async Task Nodes_ranges_survival_and_operations_are_listed()
     {
         Assert.Matches("n9 +europe-west1 +[a-z0-9-]+ +live", await _geo.OkAsync("nodes"));
