@@ -153,6 +153,7 @@ missing_for_tests() {
   has_postgres || echo postgresql
   has_chromium || echo chromium
   has_iso_codes || echo iso-codes
+  [[ $(type -P npm) ]] || echo npm
   [[ $(type -P zsh) ]] || echo zsh
   [[ $(type -P fish) ]] || echo fish
   [[ $(id -u) -ne 0 || $(PATH="$PATH:/usr/sbin:/sbin" type -P ip) ]] || echo iproute2 # Only root can use it to cut regions off.

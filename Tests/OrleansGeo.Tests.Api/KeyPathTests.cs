@@ -65,7 +65,9 @@ public sealed class KeyPathTests : IAsyncLifetime
     [InlineData("../-1", "..", -1)]
     [InlineData("%2E%2E/1", "..", 1)]
     [InlineData("a%2Fb/%2D1", "a/b", -1)]
-    public async Task Composite_key_has_one_segment_per_column(string segments, string a, long b)
+    [InlineData("x%2F1", "x", 1)]
+    [InlineData("a%252Fb%2525%2F1", "a/b%", 1)]
+    public async Task Composite_key_has_one_segment_per_column_or_is_encoded_as_one(string segments, string a, long b)
     {
         var put = (await _api.SendAsync("PUT", $"{ApiFixture.Pairs}/{segments}", "{}")).Is(201);
         Assert.Equal(a, put.Json.GetProperty("a").GetString());
@@ -75,6 +77,7 @@ public sealed class KeyPathTests : IAsyncLifetime
 
     [Theory]
     [InlineData("x", 422, "wrong-key-length", "key")]
+    [InlineData("x%2F1%2F2", 422, "wrong-key-length", "key")]
     [InlineData("x/1/2", 422, "wrong-key-length", "key")]
     [InlineData("x/", 422, "wrong-type", "b")]
     [InlineData("x/one", 422, "wrong-type", "b")]

@@ -61,7 +61,7 @@ public sealed class ResourceTests : IAsyncLifetime
     {
         var created = (await _api.SendAsync("POST", "/v1/databases/geo/tables", """
             {"name":"t","columns":[{"name":"id","type":"uuid","default":"gen_random_uuid()"},
-             {"name":"Note","type":"string","default":"gen_random_uuid()"},
+             {"name":"Note","type":"string","default":"none (yet)"},
              {"name":"n","type":"decimal","nullable":false,"default":1.50}],"primaryKey":["id"],
              "locality":{"type":"regional","region":"us-west1"},"survive":"region"}
             """)).Is(201);
@@ -76,7 +76,7 @@ public sealed class ResourceTests : IAsyncLifetime
 
         var row = (await _api.SendAsync("POST", "/v1/databases/geo/tables/t/rows", "{}")).Is(201);
         Assert.Equal($"/v1/databases/geo/tables/t/rows/{row.Json.GetProperty("id").GetString()}", row.Headers.Location.ToString());
-        Assert.Equal("gen_random_uuid()", row.Json.GetProperty("Note").GetString());
+        Assert.Equal("none (yet)", row.Json.GetProperty("Note").GetString());
 
         var changed = (await _api.SendAsync("PATCH", "/v1/databases/geo/tables/t", """{"addColumns":[{"name":"x","type":"bool"}]}"""))
             .Is(200);

@@ -36,13 +36,16 @@ internal static class GeoOpenApi
             {
                 Title = "OrleansGeo",
                 Version = DocumentName,
+                License = new() { Name = "MIT", Identifier = "MIT" },
                 Description = "A geo-distributed table store. Errors are problem+json (RFC 9457). Their `type` is "
                     + $"`{ProblemKind.TypeBase}` and a word that each operation lists by status; `code` gives the exact reason. "
                     + "Unknown parameters, headers and members are errors. The parameter 'pretty', without a value, indents any response.",
             };
 
             // Every node serves the whole interface at its own address.
-            document.Servers = [];
+            document.Servers = [new() { Url = "/" }];
+            Sections.Describe(document);
+            BodySchemas.Correct(document);
             document.AddComponent<IOpenApiSecurityScheme>(KeyScheme, new OpenApiSecurityScheme
             {
                 Type = SecuritySchemeType.Http,
@@ -54,19 +57,6 @@ internal static class GeoOpenApi
             return Task.CompletedTask;
         });
         options.AddOperationTransformer(new GeoOperationTransformer());
-        options.AddSchemaTransformer(new VocabularyTransformer());
-        options.AddSchemaTransformer(new LimitTransformer());
-
-        // By default the framework also accepts numbers as strings. This interface does not.
-        options.AddSchemaTransformer(static (schema, _, _) =>
-        {
-            if (schema.Type is { } type && (type.HasFlag(JsonSchemaType.Integer) || type.HasFlag(JsonSchemaType.Number)))
-            {
-                (schema.Type, schema.Pattern) = (type & ~JsonSchemaType.String, null);
-            }
-
-            return Task.CompletedTask;
-        });
     });
 
     /// <summary>Maps the document. The first request renders it, which takes long; later ones get the same bytes.</summary>

@@ -1,5 +1,7 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.OpenApi;
+using Microsoft.Net.Http.Headers;
 using Microsoft.OpenApi;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Requests;
@@ -72,6 +74,12 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         ("Geo-Session", "A session token. Send it with a later request, which then sees what this request read and wrote."),
     ];
 
+    private static readonly (string Name, string Description)[] s_ownHeaders =
+    [
+        (HeaderNames.ETag, "The version of the row in quotes, for If-Match and If-None-Match."),
+        (HeaderNames.Location, "The path of what was created, or of the operation that was begun."),
+    ];
+
     public async Task TransformAsync(
         OpenApiOperation operation, OpenApiOperationTransformerContext context, CancellationToken cancellationToken)
     {
@@ -80,30 +88,25 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         var shape = path.StartsWith("v1/", StringComparison.Ordinal) ? metadata.OfType<RequestShape>().FirstOrDefault() : null;
         AddDescription(operation, context);
         AddKey(operation, path);
+        DescribeJsonFile(operation, context.Document!);
         if (shape is not null)
         {
             DefineHeaders(context.Document!);
             AddParameters(operation, shape, metadata.OfType<ImportOption>());
-            AddHeaders(operation.Responses ??= [], context.Document!);
+            AddHeaders(operation, context.Document!, metadata.OfType<ReturnsVersion>().Any());
         }
 
         await ProblemResponses.AddAsync(operation, shape, context, cancellationToken);
     }
 
-    // The first sentence is the title of the operation. The others are its description, followed by the right that it needs.
+    // The title is short, for lists of operations: listRows is "List rows". The description ends with the right that is needed.
     private static void AddDescription(OpenApiOperation operation, OpenApiOperationTransformerContext context)
     {
-        var sentences = (operation.Summary ?? "").Split(". ", 2);
-        var description = sentences.Length > 1 ? sentences[1] + "." : "";
         var right = context.Description.ActionDescriptor.EndpointMetadata.OfType<EndpointRight>().FirstOrDefault();
-        if (right is { Right: not null })
-        {
-            description += $" Needs {right.Describe("the database")}.";
-            operation.Security = [new() { [new(GeoOpenApi.KeyScheme, context.Document)] = [] }];
-        }
-
-        operation.Summary = sentences[0];
-        operation.Description = description.Length == 0 ? null : description.TrimStart();
+        var title = JsonNamingPolicy.KebabCaseLower.ConvertName(operation.OperationId!).Replace('-', ' ');
+        operation.Description = $"{operation.Summary}.{(right?.Right is null ? "" : $" Needs {right.Describe("the database")}.")}";
+        operation.Summary = char.ToUpperInvariant(title[0]) + title[1..];
+        operation.Security = right?.Right is null ? [[]] : [new() { [new(GeoOpenApi.KeyScheme, context.Document)] = [] }];
     }
 
     // The key is the rest of the path. Handlers read it from there, so the framework does not know it as a parameter.
@@ -113,11 +116,22 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         {
             var key = Parameter(
                 "key", ParameterLocation.Path,
-                "The values of the key's columns as percent-encoded path segments; a / within a value is %2F. As stored, a key has at most "
-                + $"{GeoLimits.KeyBytesMax} bytes.",
+                "The value of the key. For a key of several columns, percent-encode each value and join them with /, as in paris/17; that "
+                + "text may be percent-encoded once more, as generated clients do. "
+                + $"As stored, a key has at most {GeoLimits.KeyBytesMax} bytes.",
                 AnyText());
             key.Required = true;
             (operation.Parameters ??= []).Add(key);
+        }
+    }
+
+    // An endpoint has one type for all formats of a file. Clients parse the format JSON, and get an array of rows.
+    private static void DescribeJsonFile(OpenApiOperation operation, OpenApiDocument document)
+    {
+        if (operation.Responses?.GetValueOrDefault("200")?.Content is { } formats && formats.ContainsKey("text/csv"))
+        {
+            formats["application/json"].Schema =
+                new OpenApiSchema { Type = JsonSchemaType.Array, Items = new OpenApiSchemaReference(nameof(JsonObject), document) };
         }
     }
 
@@ -145,11 +159,16 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
         }
     }
 
-    private static void AddHeaders(OpenApiResponses responses, OpenApiDocument document)
+    private static void AddHeaders(OpenApiOperation operation, OpenApiDocument document, bool hasVersion)
     {
-        foreach (var response in responses.Values.OfType<OpenApiResponse>())
+        foreach (var (status, response) in operation.Responses ?? [])
         {
-            response.Headers = HeadersOf(document);
+            var headers = ((OpenApiResponse)response).Headers = HeadersOf(document);
+            foreach (var name in s_ownHeaders.Select(static header => header.Name)
+                .Where(name => name == HeaderNames.ETag ? hasVersion : status is "201" or "202"))
+            {
+                headers[name] = new OpenApiHeaderReference(name, document);
+            }
         }
     }
 
@@ -159,7 +178,7 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
 
     private static void DefineHeaders(OpenApiDocument document)
     {
-        foreach (var (name, description) in s_answerHeaders)
+        foreach (var (name, description) in s_answerHeaders.Concat(s_ownHeaders))
         {
             document.AddComponent<IOpenApiHeader>(name, new OpenApiHeader
             {

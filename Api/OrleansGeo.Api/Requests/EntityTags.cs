@@ -9,7 +9,7 @@ internal static class EntityTags
     /// <summary>Returns the entity tag of a version.</summary>
     public static string Of(HlcTimestamp version) => $"\"{version}\"";
 
-    /// <summary>Parses one of the headers: <c>*</c> or a list. Returns false if it is malformed.</summary>
+    /// <summary>Parses one of the headers: <c>*</c>, a list, or a version without quotes. Returns false if it is malformed.</summary>
     /// <param name="text">The header's value. Several header lines are joined by commas.</param>
     /// <param name="strong">True for If-Match, which a weak tag never matches.</param>
     /// <param name="any">True for <c>*</c>.</param>
@@ -19,6 +19,12 @@ internal static class EntityTags
     /// </param>
     public static bool TryParse(string text, bool strong, out bool any, out ImmutableArray<HlcTimestamp> versions)
     {
+        if (HlcTimestamp.TryParse(text, out var version))
+        {
+            (any, versions) = (false, [version]);
+            return true;
+        }
+
         versions = [];
         any = EntityTagHeaderValue.TryParseStrictList([text], out var tags) && tags is [{ Tag.Value: "*" }];
         if (any)

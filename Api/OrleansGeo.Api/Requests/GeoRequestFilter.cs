@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Metadata;
 using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Resources;
 
 namespace OrleansGeo.Api.Requests;
 
@@ -13,7 +14,8 @@ internal sealed class GeoRequestFilter : IEndpointFilter
     public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
         var http = context.HttpContext;
-        if (!GeoRequest.TryRead(http, out var request, out var problem))
+        var problem = RowEndpoints.RefuseWithoutKey(http);
+        if (problem is not null || !GeoRequest.TryRead(http, out var request, out problem))
         {
             return ValueTask.FromResult<object?>(problem);
         }

@@ -24,9 +24,9 @@ internal static class OpenTransactionReader
             return null;
         }
 
-        if (!HlcTimestamp.TryParse(text, out var timestamp))
+        if (!ConsistencyHeader.TryTimestamp(text, out var timestamp))
         {
-            members.Refuse("asOf", "bad-timestamp", $"must be a timestamp from an earlier response, not {DatumText.Quote(text)}.");
+            members.Refuse("asOf", "bad-timestamp", $"must be a version or an RFC 3339 time, not {DatumText.Quote(text)}.");
         }
 
         return timestamp;

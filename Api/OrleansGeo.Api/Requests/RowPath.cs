@@ -25,6 +25,12 @@ internal static class RowPath
             return Refusal.Malformed("key", "key-expected", "The path of a row is /rows/ followed by its key.");
         }
 
+        // Generated clients encode a whole parameter, with the slashes between its values.
+        if (columns.Length > 1 && !text.Contains('/') && PercentText.TryDecode(text, plusIsSpace: false, out var segments))
+        {
+            text = segments;
+        }
+
         var count = text.Count('/') + 1;
         if (count != columns.Length)
         {

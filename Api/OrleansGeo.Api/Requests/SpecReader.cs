@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using OrleansGeo.Api.Views;
 using OrleansGeo.Primitives;
 
@@ -8,7 +9,7 @@ namespace OrleansGeo.Api.Requests;
 /// Reads databases, tables and changes of them from JSON. It checks structure and names. The store checks regions and survival goals,
 /// because it knows the nodes.
 /// </summary>
-internal static class SpecReader
+internal static partial class SpecReader
 {
     private const string UuidFunction = "gen_random_uuid()";
 
@@ -89,6 +90,13 @@ internal static class SpecReader
         var type = members.Choice("type", SchemaWords.Types) ?? DatumType.None;
         var isKey = primaryKey.Contains(name, StringComparer.Ordinal);
         var nullable = members.Flag("nullable");
+        if (members.Has("unique"))
+        {
+            members.Refuse(
+                "unique", "unknown-member",
+                $$"""is unknown. Add {"name": "by-{{name}}", "columns": ["{{name}}"], "unique": true} to 'indexes'.""");
+        }
+
         if (isKey && nullable is true)
         {
             members.Refuse(
@@ -102,9 +110,19 @@ internal static class SpecReader
     /// <summary>Reads the default of a column: a value, or a function.</summary>
     internal static (Datum? Value, string? Function) Default(JsonElement given, DatumType type, JsonMembers members)
     {
-        if (type == DatumType.Uuid && given.ValueKind == JsonValueKind.String && given.ValueEquals(UuidFunction))
+        var text = given.ValueKind == JsonValueKind.String ? given.GetRawText()[1..^1] : "";
+        if (type == DatumType.Uuid && text.Length > 0 && given.ValueEquals(UuidFunction))
         {
             return (null, UuidFunction);
+        }
+
+        // Every row would get the name of the function.
+        if (Function().IsMatch(text))
+        {
+            members.Refuse(Refusal.Wrong(
+                members.PathOf("default"), "unknown-function",
+                $"'{members.PathOf("default")}' looks like a function. The only one is {UuidFunction}, for a column of the type uuid."));
+            return default;
         }
 
         if (DatumJson.TryRead(type, given, out var value, out var why))
@@ -116,4 +134,7 @@ internal static class SpecReader
         members.Refuse(Refusal.Wrong(members.PathOf("default"), "wrong-type", $"'{members.PathOf("default")}': {why}{also}."));
         return default;
     }
+
+    [GeneratedRegex(@"^ *(?:\w+\( *\)|current_(?:timestamp|date)) *$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Function();
 }

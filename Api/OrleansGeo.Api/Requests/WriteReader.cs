@@ -122,17 +122,12 @@ internal static class WriteReader
         return exists || absent || !match.IsEmpty || !noneMatch.IsEmpty ? new(match, exists, absent, noneMatch) : Precondition.None;
     }
 
-    // Accepts the format of the header with the same name, and also a version without quotes, which would need escapes in JSON.
+    // Accepts the format of the header with the same name.
     private static (bool Any, ImmutableArray<HlcTimestamp> Versions) ReadTags(JsonMembers write, string name, bool strong)
     {
         if (write.Text(name) is not { } text)
         {
             return (false, []);
-        }
-
-        if (HlcTimestamp.TryParse(text, out var version))
-        {
-            return (false, [version]);
         }
 
         if (EntityTags.TryParse(text, strong, out var any, out var versions))

@@ -65,7 +65,27 @@ internal static class ExplainEndpoints
         }
 
         var explained = await store.ExplainAsync(asked!, http.Options(), http.RequestAborted);
-        return Answer.Of(explained with { Meta = MetaHeaders.Then(meta, explained.Meta) }, static plan => plan);
+        return Answer.Of(
+            explained with { Meta = MetaHeaders.Then(meta, explained.Meta) },
+            plan => asked is ExplainRequest.Scan scan ? WithAdvice(plan, scan.Query, tables.Values.Single()) : plan);
+    }
+
+    // Round trips do not show how many rows a scan reads.
+    private static Explanation WithAdvice(Explanation plan, ScanRequest scan, TableInfo table)
+    {
+        if (scan is not { Where.IsEmpty: false, Prefix.IsEmpty: true, From: null, To: null })
+        {
+            return plan;
+        }
+
+        var advice = IsCompared(table.Spec.PrimaryKey[0]) ? $" Give the value of {table.Spec.PrimaryKey[0]} as 'prefix' instead."
+            : table.Spec.Indexes.FirstOrDefault(index => IsCompared(index.Columns[0])) is { } fit
+            ? $" Use the index {fit.Name} instead, with the value of {fit.Columns[0]} as 'prefix'."
+            : "";
+        return plan with { Why = $"{plan.Why.TrimEnd('.')}. To test its conditions, the scan may read the whole table.{advice}" };
+
+        bool IsCompared(string column) =>
+            scan.Where.Any(condition => condition.Column == column && condition.Operator == ScanOperator.Equal);
     }
 
     private static ExplainRequest? Read(JsonMembers members, Operation operation, TableInfo table)
@@ -77,6 +97,11 @@ internal static class ExplainEndpoints
                 return new ExplainRequest.Read(name, ReadKeys(members, table), ReadBoundOf(members));
             case Operation.Scan:
                 var text = members.Text("query");
+                foreach (var parameter in ScanEndpoints.Parameters.Where(members.Has))
+                {
+                    members.Refuse(parameter, "unknown-member", $"is unknown. Write it inside 'query', as in \"{parameter}=…\".");
+                }
+
                 if (!QueryParameters.TryRead(text is null ? null : $"?{text}", [.. ScanEndpoints.Parameters], out var query, out var error)
                     || ScanEndpoints.Read(query, table, out error) is not { } scan)
                 {

@@ -17,7 +17,7 @@ internal static class RowEndpoints
     /// <summary>Maps the endpoints.</summary>
     public static void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/v1/databases/{db}/tables/{table}/rows").WithTags("Rows");
+        var group = routes.MapGroup("/v1/databases/{db}/tables/{table}/rows").WithTags("Rows").WithMetadata(new ReturnsVersion());
         group.MapGet(KeyPattern, Get).Describe("getRow", "Returns a row", RequestShape.RowRead)
             .Needs(EndpointRight.Read).Produces<JsonObject>().Produces(StatusCodes.Status304NotModified);
         group.MapPut(KeyPattern, Write(WriteKind.Put))
@@ -34,6 +34,21 @@ internal static class RowEndpoints
         group.MapPost("", Write(WriteKind.Insert))
             .Describe("insertRow", "Creates a row. The status is 409 if its key exists", RequestShape.Write)
             .Needs(EndpointRight.Write).Accepts<JsonObject>("application/json").Produces<JsonObject>(StatusCodes.Status201Created);
+    }
+
+    /// <summary>Refuses a write of one row whose path has no key. Returns null for all other requests.</summary>
+    internal static GeoProblem? RefuseWithoutKey(HttpContext http)
+    {
+        if (!ReferenceEquals(http.GetEndpoint()?.Metadata.GetMetadata<RequestShape>(), RequestShape.RowWrite) || RowPath.HasKey(http))
+        {
+            return null;
+        }
+
+        http.Response.Headers.Allow = "GET, POST";
+        return GeoProblem.OfStatus(
+            StatusCodes.Status405MethodNotAllowed,
+            $"{http.Request.Method} needs a key after /rows/. POST …/rows:delete deletes rows by a condition, and POST …/rows:batch writes "
+            + "many rows.", "key");
     }
 
     // Also called for the row whose key is the empty string.
@@ -85,12 +100,6 @@ internal static class RowEndpoints
     private static async Task<IResult> WriteAsync(string db, string table, WriteKind kind, HttpContext http, IGeoStore store)
     {
         var request = GeoRequest.Of(http);
-        if (kind != WriteKind.Insert && !RowPath.HasKey(http))
-        {
-            http.Response.Headers.Allow = "GET, POST";
-            return GeoProblem.OfStatus(StatusCodes.Status405MethodNotAllowed, $"{http.Request.Method} needs a key after /rows/.", "key");
-        }
-
         var found = await store.FindTableAsync(new(db, table), ReadBound.Strong, request.Options, http.RequestAborted);
         if (!found.IsOk)
         {

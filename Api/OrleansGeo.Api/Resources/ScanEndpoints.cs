@@ -90,7 +90,7 @@ internal static class ScanEndpoints
         error = query switch
         {
             _ when query["index"] is { } name && index is null =>
-                Refusal.Wrong("index", "unknown-index", $"{table.Spec.Name} has no index {DatumText.Quote(name)}."),
+                Refusal.Wrong("index", "unknown-index", $"{table.Spec.Name} has no index {DatumText.Quote(name)}. {ListIndexes(table)}"),
             _ when query["region"] is not null && table.Spec.Locality is not TableLocality.RegionalByRow =>
                 Refusal.NotSupported("region", $"{table.Spec.Name} is not regional by row: all its rows have the same home region."),
             _ => null,
@@ -103,7 +103,10 @@ internal static class ScanEndpoints
         var order = query["order"] ?? "asc";
         if (order is not ("asc" or "desc"))
         {
-            error ??= Refusal.Malformed("order", "bad-parameter", $"'order' must be asc or desc, not {DatumText.Quote(order)}.");
+            error ??= Refusal.Malformed(
+                "order", "bad-parameter",
+                $"'order' must be asc or desc, not {DatumText.Quote(order)}. Rows are ordered by their key, or by the 'index' that is "
+                + $"given. {ListIndexes(table)}");
         }
 
         var limit = LimitOf(query, out var wrong);
@@ -113,7 +116,9 @@ internal static class ScanEndpoints
             {
                 Region = query["region"],
                 Index = index?.Name,
-                Columns = query["columns"] is { Length: > 0 } columns ? [.. columns.Split(',').Distinct(StringComparer.Ordinal)] : [],
+                Columns = query["columns"] is { Length: > 0 } columns
+                    ? [.. columns.Split(',', StringSplitOptions.TrimEntries).Distinct(StringComparer.Ordinal)]
+                    : [],
             }
             : null;
     }
@@ -138,6 +143,10 @@ internal static class ScanEndpoints
             $"'limit' must be a whole number between 1 and {GeoLimits.PageRowsMax}, not {DatumText.Quote(text)}.");
         return null;
     }
+
+    private static string ListIndexes(TableInfo table) => table.Spec.Indexes.IsEmpty
+        ? "The table has no indexes."
+        : $"Indexes: {string.Join(", ", table.Spec.Indexes.Select(static one => $"{one.Name} ({string.Join(", ", one.Columns)})"))}.";
 
     private static ImmutableArray<Datum>? KeyValues(
         QueryParameters query, string name, TableInfo table, ImmutableArray<string> columns, ref GeoError? error)

@@ -66,7 +66,7 @@ internal sealed record ColumnView(string Name, string Type, bool Nullable, JsonE
 
 /// <summary>A region, and the conditions for a row to be in it: the columns that must have a value, or one of several values.</summary>
 internal sealed record RegionCaseView(
-    string Region, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JsonObject? When)
+    string Region, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JsonObject? When = null)
 {
     /// <summary>Creates the view.</summary>
     public static RegionCaseView Of(RegionCase region)

@@ -119,7 +119,7 @@ public sealed class ApiFixture : IAsyncDisposable
 
         if (Store.FailWith is null)
         {
-            await DescribedResponses.CheckAsync(http);
+            await DescribedResponses.CheckAsync(http, content.ToArray());
         }
 
         return new(http.Response.StatusCode, http.Response.Headers, content.ToArray(), http.Response.ContentType);

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using Json.Schema;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using OrleansGeo.Api.OpenApi;
@@ -8,32 +10,85 @@ namespace OrleansGeo.Tests.Api;
 /// <summary>Compares responses with the OpenAPI description.</summary>
 public static class DescribedResponses
 {
-    private static readonly Lazy<Task<JsonElement>> s_document = new(static async () => JsonElement.Parse(await GeoOpenApi.RenderAsync()));
+    // Longer bodies repeat the items of shorter ones.
+    private const int BodyBytesMax = 16 * 1024;
+    private const string SchemasId = "https://schemas.invalid/all";
 
-    private static readonly Lazy<Task<Dictionary<string, HashSet<string>>>> s_statuses = new(static async () =>
-        (await DocumentAsync()).GetProperty("paths").EnumerateObject().SelectMany(static path => path.Value.EnumerateObject())
-            .ToDictionary(
-                static operation => operation.Value.GetProperty("operationId").GetString()!,
-                static operation => operation.Value.GetProperty("responses").EnumerateObject().Select(static one => one.Name).ToHashSet()));
+    private static readonly Lazy<Task<JsonElement>> s_document = new(static async () => JsonElement.Parse(await GeoOpenApi.RenderAsync()));
+    private static readonly Lazy<Task<Description>> s_description = new(static async () => new(await DocumentAsync()));
 
     /// <summary>Returns the description.</summary>
     public static Task<JsonElement> DocumentAsync() => s_document.Value;
 
-    /// <summary>Fails the test if the description of the called operation does not have the status of the response.</summary>
-    public static async Task CheckAsync(HttpContext http)
+    /// <summary>Fails the test if the description lacks the status or a header of the response, or if its JSON does not fit.</summary>
+    public static async Task CheckAsync(HttpContext http, byte[] body)
     {
         // Paths that do not take the method are not described.
-        if (http.Response.StatusCode == StatusCodes.Status405MethodNotAllowed)
+        var (description, status) = (await s_description.Value, http.Response.StatusCode);
+        var operation = http.GetEndpoint()?.Metadata.GetMetadata<IEndpointNameMetadata>()?.EndpointName;
+        if (status == StatusCodes.Status405MethodNotAllowed || operation is null || !description.Has(operation))
         {
             return;
         }
 
-        var operation = http.GetEndpoint()?.Metadata.GetMetadata<IEndpointNameMetadata>()?.EndpointName;
-        if (operation is not null && (await s_statuses.Value).TryGetValue(operation, out var statuses))
+        // Routing takes the row whose key is the empty string for the list.
+        operation = operation == "listRows" && http.Request.Path.Value!.EndsWith('/') ? "getRow" : operation;
+        var what = $"the status {status} of {operation} in {GeoOpenApi.DocumentPath}";
+        var response = description.Find(operation, status);
+        Assert.True(response is not null, $"{what} is missing");
+        foreach (var header in new[] { "ETag", "Location" }.Where(http.Response.Headers.ContainsKey))
         {
-            Assert.True(
-                statuses.Contains($"{http.Response.StatusCode}"),
-                $"{GeoOpenApi.DocumentPath} does not have the status {http.Response.StatusCode} of {operation}");
+            Assert.True(response["headers"]?[header] is not null, $"{what} lacks the header {header}");
+        }
+
+        var type = http.Response.ContentType?.Split(';')[0];
+        if (body.Length is > 0 and <= BodyBytesMax && type is "application/json" or "application/problem+json"
+            && response["content"]?[type]?["schema"] is { } schema && description.Validate(schema, body) is { } errors)
+        {
+            Assert.Fail($"the body does not fit {what}: {errors}");
+        }
+    }
+
+    private sealed class Description
+    {
+        private readonly Lock _gate = new();
+        private readonly JsonNode _root;
+        private readonly Dictionary<string, JsonNode> _operations;
+        private readonly Dictionary<JsonNode, JsonSchema> _schemas = [];
+        private readonly EvaluationOptions _options = new() { EvaluateAs = SpecVersion.Draft202012 };
+
+        public Description(JsonElement document)
+        {
+            _root = JsonNode.Parse(
+                document.GetRawText().Replace("#/components/schemas/", $"{SchemasId}#/$defs/", StringComparison.Ordinal))!;
+            _operations = _root["paths"]!.AsObject().SelectMany(static path => path.Value!.AsObject())
+                .ToDictionary(static one => (string)one.Value!["operationId"]!, static one => one.Value!["responses"]!);
+            var all = new JsonObject { ["$id"] = SchemasId, ["$defs"] = _root["components"]!["schemas"]!.DeepClone() };
+            _options.SchemaRegistry.Register(JsonSchema.FromText(all.ToJsonString()));
+        }
+
+        public bool Has(string operation) => _operations.ContainsKey(operation);
+
+        public JsonNode? Find(string operation, int status) => _operations[operation][$"{status}"] is var response
+            && (string?)response?["$ref"] is { } reference ? _root["components"]!["responses"]![reference.Split('/')[^1]] : response;
+
+        // Returns null if the body is valid.
+        public string? Validate(JsonNode described, byte[] body)
+        {
+            var instance = JsonNode.Parse(body, documentOptions: new() { MaxDepth = 256 });
+            lock (_gate)
+            {
+                var schema = _schemas[described] = _schemas.GetValueOrDefault(described) ?? JsonSchema.FromText(described.ToJsonString());
+                if (schema.Evaluate(instance, _options).IsValid)
+                {
+                    return null;
+                }
+
+                var detailed = EvaluationOptions.From(_options);
+                detailed.OutputFormat = OutputFormat.List;
+                return string.Join("; ", schema.Evaluate(instance, detailed).Details.Where(static one => one.HasErrors)
+                    .Select(static one => $"{one.InstanceLocation}: {string.Join(", ", one.Errors!.Values)}"));
+            }
         }
     }
 }

@@ -16,7 +16,7 @@ public sealed class ApiReferenceTests(BrowserFixture browser)
         await page.EvaluateAsync("sessionStorage.setItem('key', 'my-key')");
         await page.GetByRole(AriaRole.Link, new() { Name = "API", Exact = true }).ClickAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "Rows", Exact = true }).ClickAsync();
-        await page.GetByRole(AriaRole.Link, new() { Name = "Returns a row" }).First.ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Get row" }).First.ClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "(get /v1/databases/{db}/tables/{table}/rows/{key})" }).ClickAsync();
 
         var client = page.GetByRole(AriaRole.Dialog);

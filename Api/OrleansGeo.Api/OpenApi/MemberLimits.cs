@@ -1,0 +1,51 @@
+using Microsoft.OpenApi;
+using OrleansGeo.Api.Views;
+
+namespace OrleansGeo.Api.OpenApi;
+
+/// <summary>Adds the limits of the members of requests: the length of names, and the number of items of lists.</summary>
+internal static class MemberLimits
+{
+    private static readonly HashSet<(string Body, string Member)> s_names =
+    [
+        (nameof(DatabaseBody), "name"), (nameof(TableBody), "name"), (nameof(ColumnBody), "name"), (nameof(IndexBody), "name"),
+        (nameof(SavepointBody), "name"),
+    ];
+
+    private static readonly Dictionary<(string Body, string Member), int> s_itemsMax = new()
+    {
+        [(nameof(TableBody), "columns")] = GeoLimits.ColumnsMax,
+        [(nameof(TableBody), "primaryKey")] = GeoLimits.KeyColumnsMax,
+        [(nameof(TableBody), "indexes")] = GeoLimits.IndexesMax,
+        [(nameof(TableChangeBody), "addColumns")] = GeoLimits.ColumnsMax,
+        [(nameof(IndexBody), "columns")] = GeoLimits.KeyColumnsMax,
+        [(nameof(BatchBody), "writes")] = GeoLimits.BatchWritesMax,
+        [(nameof(TransactionBody), "reads")] = GeoLimits.TransactionStepsMax,
+        [(nameof(TransactionBody), "conditions")] = GeoLimits.TransactionStepsMax,
+        [(nameof(TransactionBody), "writes")] = GeoLimits.TransactionStepsMax,
+        [(nameof(TransactionReadsBody), "reads")] = GeoLimits.TransactionStepsMax,
+        [(nameof(TransactionWritesBody), "writes")] = GeoLimits.TransactionStepsMax,
+        [(nameof(ExplainBody), "keys")] = GeoLimits.PageRowsMax,
+        [(nameof(ExplainBody), "reads")] = GeoLimits.TransactionStepsMax,
+        [(nameof(ExplainBody), "conditions")] = GeoLimits.TransactionStepsMax,
+        [(nameof(ExplainBody), "writes")] = GeoLimits.TransactionStepsMax,
+    };
+
+    public static void Add((string Body, string Member) member, OpenApiSchema schema)
+    {
+        if (s_names.Contains(member))
+        {
+            (schema.MinLength, schema.MaxLength) = (1, GeoLimits.NameCharsMax);
+        }
+
+        if (s_itemsMax.TryGetValue(member, out var itemsMax))
+        {
+            schema.MaxItems = itemsMax;
+        }
+
+        if (member == (nameof(TransactionBeginBody), "idleTimeoutMs"))
+        {
+            (schema.Minimum, schema.Maximum) = ("1", $"{(long)GeoLimits.IdleTimeoutMax.TotalMilliseconds}");
+        }
+    }
+}
