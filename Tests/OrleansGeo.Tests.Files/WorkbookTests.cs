@@ -51,6 +51,10 @@ public sealed class WorkbookTests
         Assert.Contains("an archive", Refusal(Zip([("rows.csv", "id\na\n")])).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Small_workbook_that_unpacks_to_a_huge_one_is_refused() => Assert.Contains(
+        "too large", Refusal(Workbook(("S", [Texts("id"), Texts(new string('x', 24 << 20))]))).Message, StringComparison.Ordinal);
+
     private static FileRefusedException Refusal(byte[] content, string options = "") =>
         Assert.Throws<FileRefusedException>(() => Sample.Open(content, options: options));
 

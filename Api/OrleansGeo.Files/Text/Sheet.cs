@@ -13,7 +13,11 @@ internal sealed class Sheet(Stream content, int position, int firstColumn, int l
 {
     // The library keeps the shared texts and the styles in memory, and one row of a sheet. These limits are for unpacked parts.
     private const long KeptBytesMax = 128L << 20;
-    private const long SheetBytesMax = 2L << 30;
+    private const long SheetBytesMax = 512L << 20;
+
+    // Workbooks unpack to about ten times their size. A small upload must not take much memory.
+    private const long UnpackedFactorMax = 100;
+    private const long UnpackedBytesFree = 16L << 20;
 
     private static readonly (string, string)[] s_escapes = [(@"\", @"\\"), ("\t", @"\t"), ("\n", @"\n"), ("\r", @"\r")];
 
@@ -101,7 +105,8 @@ internal sealed class Sheet(Stream content, int position, int firstColumn, int l
 
         var sizes = archive?.Entries.ToLookup(static part => part.FullName.Contains("/worksheets/", StringComparison.Ordinal));
         if ((sizes?[false].Sum(static part => part.Length) ?? content.Length) > KeptBytesMax
-            || sizes?[true].Sum(static part => part.Length) > SheetBytesMax)
+            || sizes?[true].Sum(static part => part.Length) > SheetBytesMax
+            || archive?.Entries.Sum(static part => part.Length) > UnpackedBytesFree + (UnpackedFactorMax * content.Length))
         {
             throw FileRefusedException.Unreadable(1, "the workbook is too large; save the sheet as CSV");
         }
