@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Hosting;
 using OrleansGeo.Primitives;
@@ -36,7 +35,7 @@ public sealed class HeadlineTests
         await cluster.PauseAsync(TimeSpan.FromSeconds(8));
 
         var map = (await api.SendAsync("GET", "/console/map")).Is(200).Text;
-        Assert.Equal(title, Regex.Match(map, "<h1[^>]*>(.*?)</h1>", RegexOptions.None, Timeout.InfiniteTimeSpan).Groups[1].Value);
+        Assert.Equal(title, map.Split("</h1>")[0].Split('>')[^1]);
         var works = (await api.SendAsync("PUT", $"{ApiFixture.Rows}/Oslo", "{}")).Status == 201;
         foreach (var page in new[] { map, (await api.SendAsync("GET", "/console/survival")).Is(200).Text })
         {

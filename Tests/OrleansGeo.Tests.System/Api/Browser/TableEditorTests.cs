@@ -11,7 +11,7 @@ public sealed class TableEditorTests(BrowserFixture browser)
     {
         await using var window = await browser.OpenAsync("tables");
         var page = window.Page;
-        page.Dialog += (_, dialog) => dialog.AcceptAsync();
+        page.Dialog += (sender, dialog) => _ = dialog.AcceptAsync();
         await Assertions.Expect(page.Locator("table.list")).ToContainTextAsync("movr.payments");
         await Link("Create a database").ClickAsync();
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("atlas");
