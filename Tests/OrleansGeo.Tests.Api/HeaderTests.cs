@@ -233,6 +233,20 @@ public sealed class HeaderTests : IAsyncLifetime
             && kind != GeoErrorKind.AlreadyExists, retryable.ValueKind == System.Text.Json.JsonValueKind.True);
     }
 
+    [Theory]
+    [InlineData("GET", "strong", true)]
+    [InlineData("GET", "exact;ms=10", false)]
+    [InlineData("DELETE", null, false)]
+    public async Task Only_a_strong_read_without_quorum_suggests_a_stale_read(string method, string? consistency, bool isSuggested)
+    {
+        var facts = ImmutableSortedDictionary<string, string>.Empty.Add("table", "city");
+        _api.Store.FailWith = new(GeoErrorKind.QuorumUnavailable, "quorum-unavailable", "no quorum", Facts: facts);
+        var reply = await _api.SendAsync(
+            method, $"{ApiFixture.Rows}/Oslo", (string?)null, consistency is null ? [] : [("Geo-Consistency", consistency)]);
+        reply.IsProblem(503, "quorum-unavailable", null);
+        Assert.Equal(isSuggested, reply.Problem.GetProperty("detail").GetString()!.Contains("Geo-Consistency", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void No_kind_of_error_lacks_a_status() =>
         Assert.All(Enum.GetValues<GeoErrorKind>(), kind => Assert.InRange(OrleansGeo.Api.Problems.ProblemKinds.Of(kind).Status, 400, 507));

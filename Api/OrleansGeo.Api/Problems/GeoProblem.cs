@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Microsoft.Net.Http.Headers;
 using OrleansGeo.Api.Answers;
+using OrleansGeo.Api.Requests;
 
 namespace OrleansGeo.Api.Problems;
 
@@ -11,6 +12,8 @@ internal sealed class GeoProblem(ProblemKind kind, GeoError error, ResponseMeta?
 {
     /// <summary>The media type of all errors.</summary>
     public const string ContentType = "application/problem+json";
+
+    private const string StaleReadAdvice = "a stale read may still work: send Geo-Consistency: bounded;max-ms=3600000";
 
     /// <summary>Creates the problem for an error of the store.</summary>
     public GeoProblem(GeoError error, ResponseMeta? meta = null)
@@ -38,7 +41,7 @@ internal sealed class GeoProblem(ProblemKind kind, GeoError error, ResponseMeta?
         }
 
         return JsonBuffer.SendAsync(
-            response, ContentType, (Problem: this, Trace: Activity.Current?.Id ?? httpContext.TraceIdentifier),
+            response, ContentType, (Problem: WithAdvice(httpContext), Trace: Activity.Current?.Id ?? httpContext.TraceIdentifier),
             static (writer, state) => state.Problem.Write(writer, state.Trace));
     }
 
@@ -84,4 +87,12 @@ internal sealed class GeoProblem(ProblemKind kind, GeoError error, ResponseMeta?
 
         writer.WriteEndObject();
     }
+
+    // Any replica can answer a stale read of rows, so it needs neither a quorum nor the leaseholder.
+    private GeoProblem WithAdvice(HttpContext http) =>
+        error.Kind is GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable && error.Facts?.ContainsKey("table") == true
+        && http.GetEndpoint()?.Metadata.GetMetadata<RequestShape>()?.Headers.HasFlag(TakenHeaders.Consistency) == true
+        && http.Features.Get<GeoRequest>()?.Bound == ReadBound.Strong
+            ? new(kind, error with { Detail = $"{error.Detail}; {StaleReadAdvice}" }, meta)
+            : this;
 }

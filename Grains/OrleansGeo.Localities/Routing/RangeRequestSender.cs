@@ -444,7 +444,7 @@ internal sealed class RangeRequestSender
                 GeoErrorKind.OutcomeUnknown,
                 "outcome-unknown",
                 "the write was sent and its outcome is not known; retry with the same idempotency key to find out",
-                Facts: range is null ? null : ImmutableSortedDictionary<string, string>.Empty.Add("range", range.Id.Value.ToString())),
+                Facts: range is null ? null : _core.View.FactsOf(range)),
                 true);
         }
 
@@ -460,7 +460,10 @@ internal sealed class RangeRequestSender
 
         return new(null, _noQuorumThisRound > 0 && _noQuorumThisRound == _answeredThisRound ? WithEffect(_core.Availability.NoQuorum(range))
             : _hadTime && !_anyAnswer ? WithEffect(_core.Availability.Unreachable(range, "the leaseholder"))
-            : GatewayServices.Deadline($"the deadline passed before range {range.Id} answered"));
+            : GatewayServices.Deadline($"the deadline passed before {_core.View.Describe(range)} answered") with
+            {
+                Facts = _core.View.FactsOf(range),
+            });
     }
 
     // Only for a write does it matter that nothing was written.

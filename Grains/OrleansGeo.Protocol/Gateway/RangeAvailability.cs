@@ -62,7 +62,7 @@ internal sealed class RangeAvailability(IGatewayHost host)
     public GeoError NoQuorum(RangeDescriptor range) => new(
         GeoErrorKind.QuorumUnavailable,
         "quorum-unavailable",
-        $"range {range.Id} has no quorum: {Names(range, lostOnly: true)} of its voters "
+        $"{host.System.Describe(range)} has no quorum: {Names(range, lostOnly: true)} of its voters "
         + $"{Names(range, lostOnly: false)} do not answer",
         RetryAfterMs: 1000,
         Facts: Facts(range));
@@ -71,7 +71,7 @@ internal sealed class RangeAvailability(IGatewayHost host)
     public GeoError Unreachable(RangeDescriptor range, string target) => new(
         GeoErrorKind.RegionUnavailable,
         "region-unavailable",
-        $"node {host.Self.Name} in {host.Self.Region} cannot reach {target} of range {range.Id}",
+        $"node {host.Self.Name} in {host.Self.Region} cannot reach {target} of {host.System.Describe(range)}",
         RetryAfterMs: 1000,
         Facts: Facts(range));
 
@@ -156,8 +156,7 @@ internal sealed class RangeAvailability(IGatewayHost host)
     {
         var regions = range.Configuration.Voters.Where(IsLost).Select(voter => host.System.Nodes.GetValueOrDefault(voter)?.Region)
             .OfType<string>().Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
-        return ImmutableSortedDictionary<string, string>.Empty
-            .Add("range", range.Id.Value.ToString())
+        return host.System.FactsOf(range)
             .Add("nodes", Names(range, lostOnly: true))
             .Add("regions", string.Join(",", regions))
             .Add("voters", Names(range, lostOnly: false));

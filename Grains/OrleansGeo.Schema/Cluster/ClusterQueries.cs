@@ -139,7 +139,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
             }
             else if (LeaderOf(range) is not { IsSome: true } leader || !core.Host.IsLive(leader))
             {
-                reasons.Add($"range {range.Id} of {NameOf(range)} has no leaseholder known to this node");
+                reasons.Add($"{core.View.Describe(range)} has no leaseholder known to this node");
             }
         }
 
@@ -148,7 +148,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
             var end = await call;
             if (end.Error is { } error)
             {
-                reasons.Add($"range {range.Id} of {NameOf(range)}: {error.Detail}");
+                reasons.Add(error.Facts?.ContainsKey("range") == true ? error.Detail : $"{core.View.Describe(range)}: {error.Detail}");
             }
             else
             {
@@ -205,8 +205,8 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
 
         if (!range.Configuration.IsVoter(target.Id) || range.Configuration.IsWitness(target.Id))
         {
-            return scope.Fail<RangeInfo>(new(
-                GeoErrorKind.Unprocessable, "not-a-voter", $"{node} cannot lead range {range.Id}: it is not a voter with data", "node"));
+            var detail = $"{node} cannot lead {core.View.Describe(range)}: it is not a voter with data";
+            return scope.Fail<RangeInfo>(new(GeoErrorKind.Unprocessable, "not-a-voter", detail, "node"));
         }
 
         var result = await AdministerAsync(scope, range, range.Span.Start, new RangeOperation.TransferLeader(target.Id));
@@ -329,7 +329,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
         var leader = LeaderOf(range);
         return new(
             range.Id.Value,
-            NameOf(range),
+            core.View.OwnerNameOf(range),
             Readable(range.Span.Start),
             Readable(range.Span.End),
             range.Generation,
@@ -345,8 +345,8 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
                 : Math.Max(0, core.Host.Clock.WallMillis - local.Resolved.WallMillis),
             (placement ?? CheckPlacement()).Difference(range))
         {
-            HomeRegion = core.View.TableOf(range.PartitionId)?.Info.HomeOf(range.PartitionId),
-            Owner = OwnerOf(range),
+            HomeRegion = core.View.HomeOf(range),
+            Owner = core.View.OwnerOf(range),
         };
     }
 
@@ -370,13 +370,6 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
         core.Host.LocalReplica(range.Id) is { HasLease: true }
         || (_provenLeases.TryGetValue(range.Id, out var proven) && core.Host.IsLive(proven.Leader)
             && core.Host.Time.GetElapsedTime(proven.At) < s_leaseProofValidity);
-
-    internal string NameOf(RangeDescriptor range) => OwnerOf(range).Format(range.PartitionId);
-
-    internal RangeOwner OwnerOf(RangeDescriptor range) => range.PartitionId == 0 ? new(RangeOwnerKind.System)
-        : core.View.TableOf(range.PartitionId)?.Info is not { } table ? new(RangeOwnerKind.DroppedTable)
-        : core.View.Dropped.ContainsKey(table.Id) ? new(RangeOwnerKind.DroppedTable, table.Database, table.Spec.Name)
-        : new(RangeOwnerKind.Table, table.Database, table.Spec.Name);
 
     private static string Readable(Key key)
     {

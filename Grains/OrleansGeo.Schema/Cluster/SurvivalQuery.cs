@@ -3,7 +3,7 @@ using OrleansGeo.Placement;
 namespace OrleansGeo.Schema.Cluster;
 
 /// <summary>Collects the input of <see cref="SurvivalCheck"/>: every range with its voters, as this node knows them.</summary>
-internal sealed class SurvivalQuery(GatewayServices core, ClusterQueries cluster)
+internal sealed class SurvivalQuery(GatewayServices core)
 {
     private const string System = "system";
 
@@ -31,12 +31,12 @@ internal sealed class SurvivalQuery(GatewayServices core, ClusterQueries cluster
 
     private SurvivalRange Describe(RangeDescriptor range) => new(
         range.Id,
-        cluster.NameOf(range),
+        core.View.OwnerNameOf(range),
         range.Goal,
         core.Availability.FitPlaces(range.Id, range.Configuration.Voters),
         range.Configuration.IsJoint ? core.Availability.FitPlaces(range.Id, range.Configuration.OutgoingVoters) : [])
     {
         IsWitnessLogTruncated = range.IsWitnessLogTruncated,
-        Owner = cluster.OwnerOf(range),
+        Owner = core.View.OwnerOf(range),
     };
 }

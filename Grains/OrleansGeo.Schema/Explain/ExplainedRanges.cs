@@ -83,7 +83,8 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
                 && GlobalReadLeaseRules.ResponderOf(core.View, range, region, core.Host.IsLive, core.Host.IsDraining).IsSome);
         var outgoing = range.Configuration.IsJoint ? core.Availability.Places(range.Configuration.OutgoingVoters) : [];
         return new(
-            range.Id.Value, cluster.NameOf(range), core.View.NameOf(leader), home, core.Availability.Places(range.Configuration.Voters),
+            range.Id.Value, core.View.OwnerNameOf(range), core.View.NameOf(leader), home,
+            core.Availability.Places(range.Configuration.Voters),
             outgoing, [.. others.Order(StringComparer.Ordinal)]);
     }
 

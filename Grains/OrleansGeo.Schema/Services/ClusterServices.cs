@@ -11,7 +11,7 @@ internal sealed class ClusterServices
     {
         Joins = new(core, catalog.Reader);
         var cluster = new ClusterQueries(core, catalog.Changes);
-        var (nodes, survival) = (new NodeLifecycleChanges(core, catalog.Reader, cluster), new SurvivalQuery(core, cluster));
+        var (nodes, survival) = (new NodeLifecycleChanges(core, catalog.Reader, cluster), new SurvivalQuery(core));
         var known = new LastKnownRows(core, rows.FixedReads);
         var explanations = new Explanations(
             core, catalog.Reader, cluster, new(core, rows.FixedReads, known, rows.Scans), new(core, rows.TransactionReads, known));

@@ -165,6 +165,9 @@ public sealed class RoutingTests
         Assert.Equal("n1,n2", write.Error.Facts!["nodes"]);
         Assert.Equal("east", write.Error.Facts["regions"]);
         Assert.Equal(cluster.TableRange().Id.Value.ToString(), write.Error.Facts["range"]);
+        var (database, table) = (write.Error.Facts["database"], write.Error.Facts["table"]);
+        Assert.Equal("east", write.Error.Facts["homeRegion"]);
+        Assert.StartsWith($"range {cluster.TableRange().Id} of {database}.{table} in east ", write.Error.Detail, StringComparison.Ordinal);
         Assert.Empty(cluster.Calls);
         var read = cluster.Read("a");
         Assert.Equal(GeoErrorKind.QuorumUnavailable, read.Error!.Kind);
