@@ -240,10 +240,17 @@ internal static class TransactionRefusals
     public static GeoError Condition(int position, TransactionCondition condition, HlcTimestamp found)
     {
         var what = found == HlcTimestamp.Zero ? "absent" : found.ToString();
+        var why = found == HlcTimestamp.Zero ? "does not exist" : condition switch
+        {
+            TransactionCondition.Existence => "exists",
+            TransactionCondition.VersionIs => $"has the version {found}",
+            _ => "exists, but does not match",
+        };
         return new(
             GeoErrorKind.PreconditionFailed,
             "condition-failed",
-            $"conditions[{position}] on a row of {condition.Table} does not hold; nothing was written",
+            $"conditions[{position}] does not hold: the row {string.Join('/', condition.Key)} of {condition.Table} {why}; "
+            + "nothing was written",
             $"conditions[{position}]",
             Facts: ImmutableSortedDictionary<string, string>.Empty.Add("table", condition.Table).Add("found", what));
     }

@@ -118,7 +118,8 @@ internal sealed class TransactionReads(GatewayServices core)
         return new(
             first.Holds && second.Holds,
             (first.Holds || first.MayHoldLater) && (second.Holds || second.MayHoldLater),
-            first.Error ?? second.Error);
+            first.Error ?? second.Error,
+            first.Changed ?? second.Changed);
     }
 
     private async Task<Refreshed> RefreshKeysAsync(
@@ -150,6 +151,7 @@ internal sealed class TransactionReads(GatewayServices core)
     private static Refreshed Summed(List<CallEnd> ends, GeoError? error)
     {
         var (holds, mayHoldLater) = (true, true);
+        Key? changed = null;
         foreach (var end in ends)
         {
             if (end.Outcome is not RangeOutcome.ConditionChecked check)
@@ -159,9 +161,10 @@ internal sealed class TransactionReads(GatewayServices core)
 
             holds &= check.Holds;
             mayHoldLater &= check.Holds || check.MayHoldLater;
+            changed = check.MayHoldLater ? changed ?? check.Changed : check.Changed ?? changed;
         }
 
-        return new(holds, mayHoldLater, error);
+        return new(holds, mayHoldLater, error, changed);
     }
 
     /// <summary>
@@ -217,4 +220,5 @@ internal readonly record struct RangeReads(
 /// <param name="Holds">All reads are valid at the later timestamp.</param>
 /// <param name="MayHoldLater">They are valid, or may still be: only undecided transactions are in the way.</param>
 /// <param name="Error">The reason why this is not known.</param>
-internal readonly record struct Refreshed(bool Holds, bool MayHoldLater, GeoError? Error);
+/// <param name="Changed">A key that is in the way, if one is known.</param>
+internal readonly record struct Refreshed(bool Holds, bool MayHoldLater, GeoError? Error, Key? Changed = null);

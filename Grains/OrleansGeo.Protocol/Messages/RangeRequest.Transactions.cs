@@ -213,5 +213,10 @@ internal abstract partial record RangeOutcome
     /// <param name="Holds">True if it holds.</param>
     /// <param name="MayHoldLater">True if it does not hold only because a transaction is undecided. It may hold later.</param>
     [Encoded(20)]
-    public sealed record ConditionChecked(bool Holds, bool MayHoldLater = false) : RangeOutcome;
+    public sealed record ConditionChecked(bool Holds, bool MayHoldLater = false) : RangeOutcome
+    {
+        /// <summary>For a refresh that does not hold, a key that another transaction has written or is writing, if one is known.</summary>
+        [Since(2)]
+        internal Key? Changed { get; init; }
+    }
 }

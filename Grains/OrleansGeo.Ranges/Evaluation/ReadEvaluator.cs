@@ -245,7 +245,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         var limits = new MvccScanLimits(scan.RowsMax, scan.BytesMax);
         var span = scan.Span.Intersect(view.Descriptor.Span);
         var read = data.Rows.Scan(span, scan.AtLeast, limits, scan.Descending, _rows).Read;
-        return data.Rows.HasVersion(read, scan.AtLeast, upTo) ? upTo : scan.AtLeast;
+        return data.Rows.FindChanged(read, scan.AtLeast, upTo) is null ? scan.AtLeast : upTo;
     }
 
     private RangeOutcome ReadForTransaction(RangeOperation.TransactionalScan operation, HlcTimestamp at)
@@ -290,30 +290,30 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         }
 
         var upTo = refresh.IsNewest ? HlcTimestamp.Max : refresh.To;
-        var isLocked = false;
+        Key? locked = null;
         foreach (var key in refresh.Keys)
         {
-            if (data.Rows.HasVersion(KeySpan.Of(key), refresh.From, upTo))
+            if (data.Rows.FindChanged(KeySpan.Of(key), refresh.From, upTo) is not null)
             {
-                return new(false);
+                return new(false) { Changed = key };
             }
 
-            isLocked |= data.Intents.TryGet(key, out var intent) && IsInTheWay(intent);
+            locked ??= data.Intents.TryGet(key, out var intent) && IsInTheWay(intent) ? key : null;
         }
 
         foreach (var span in PlantedBug.Is(BugNoSpans) ? [] : refresh.Spans)
         {
-            if (data.Rows.HasVersion(span, refresh.From, upTo))
+            if (data.Rows.FindChanged(span, refresh.From, upTo) is { } changed)
             {
-                return new(false);
+                return new(false) { Changed = changed };
             }
 
-            isLocked |= data.Intents.In(span).Any(IsInTheWay);
+            locked ??= data.Intents.In(span).FirstOrDefault(IsInTheWay)?.Key;
         }
 
-        if (isLocked)
+        if (locked is not null)
         {
-            return new(false, MayHoldLater: true);
+            return new(false, MayHoldLater: true) { Changed = locked };
         }
 
         foreach (var span in refresh.Spans)

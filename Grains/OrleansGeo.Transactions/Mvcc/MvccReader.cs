@@ -30,8 +30,8 @@ internal sealed class MvccReader
         return cursor.SeekAtOrAfter(_start.Written) ? MvccKey.TimestampOf(cursor.Key) : HlcTimestamp.Zero;
     }
 
-    /// <summary>True if a key of a span has a version, or a tombstone, above one timestamp and at or below another.</summary>
-    public bool HasVersion(IOrderedReader reader, KeySpan span, HlcTimestamp above, HlcTimestamp upTo)
+    /// <summary>Returns the first key of a span with a version, or a tombstone, above one timestamp and at or below another.</summary>
+    public Key? FindChanged(IOrderedReader reader, KeySpan span, HlcTimestamp above, HlcTimestamp upTo)
     {
         MvccKey.EncodePrefix(_start, span.Start);
         MvccKey.EncodePrefix(_end, span.End);
@@ -42,7 +42,7 @@ internal sealed class MvccReader
             var timestamp = MvccKey.TimestampOf(cursor.Key);
             if (timestamp > above && timestamp <= upTo)
             {
-                return true;
+                return MvccKey.Decode(cursor.Key).Key;
             }
 
             // The older versions of a key come last. After a few of them, seek to the next key.
@@ -50,7 +50,7 @@ internal sealed class MvccReader
             valid = old < OldBeforeSeek ? cursor.MoveNext() : SeekPastKey(cursor, ref old);
         }
 
-        return false;
+        return null;
     }
 
     /// <summary>

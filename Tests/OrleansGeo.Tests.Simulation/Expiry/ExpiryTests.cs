@@ -130,6 +130,7 @@ public sealed class ExpiryTests
         var error = step(new TransactionStep.Commit()).Error;
         Assert.Equal("transaction-conflict", error?.Code);
         Assert.Contains("has expired", error!.Detail, StringComparison.Ordinal);
+        Assert.Equal((Table.Table, "old"), (error.Facts?["table"], error.Facts?["key"]));
         Assert.Empty(story.Scan(All));
     }
 

@@ -326,6 +326,29 @@ public sealed class OpenTransactionStoryTests
         Assert.Equal("transaction-not-found", Step(1, id, new TransactionStep.Commit()).Error?.Code);
     }
 
+    [Theory]
+    [InlineData(false, false, "k")]
+    [InlineData(false, true, "k")]
+    [InlineData(true, false, "k")]
+    [InlineData(true, false, "new")]
+    [InlineData(true, true, "new")]
+    public void A_conflict_names_the_row_that_was_changed(bool isScanned, bool isAtCommit, string changed)
+    {
+        var id = Begin(West);
+        Expect(Step(West, id, isScanned ? Scan(TransactionStory.Far) : Read(TransactionStory.Far)));
+        if (isAtCommit)
+        {
+            Expect(Step(West, id, Add(TransactionStory.Near)));
+        }
+
+        Expect(_story.Put(1, TransactionStory.Far, changed, 5));
+        Expect(_story.Put(1, TransactionStory.Wide, "k", 5));
+        var error = Step(West, id, isAtCommit ? new TransactionStep.Commit() : Read(TransactionStory.Wide)).Error;
+        Assert.Equal("transaction-conflict", error?.Code);
+        Assert.StartsWith($"the row {changed} of {TransactionStory.Far.Table} was changed", error!.Detail, StringComparison.Ordinal);
+        Assert.Equal((TransactionStory.Far.Table, changed), (error.Facts?["table"], error.Facts?["key"]));
+    }
+
     [Fact]
     public void A_repeated_commit_names_no_row_when_more_rows_were_read()
     {

@@ -20,6 +20,7 @@ public sealed class VersionedFieldTests
     {
         Assert.Equal(isKept, Send(new RangeOutcome.Unsuitable("why") { IsTemporary = true }, version).IsTemporary);
         Assert.Equal(isKept, Send(new RangeOutcome.Overloaded("queue") { IsDiskFull = true }, version).IsDiskFull);
+        Assert.Equal(isKept, Send(new RangeOutcome.ConditionChecked(false) { Changed = Key.Max }, version).Changed == Key.Max);
         Assert.False(Send(new RangeOutcome.Unsuitable("why"), version).IsTemporary);
     }
 

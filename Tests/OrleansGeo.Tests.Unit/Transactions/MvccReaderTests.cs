@@ -157,16 +157,17 @@ public sealed class MvccReaderTests
             rows.Select(row => $"{row.Key} {row.Timestamp} {Convert.ToHexString(row.Value)}"));
 
     [Fact]
-    public void HasVersion_agrees_with_the_model()
+    public void FindChanged_agrees_with_the_model()
     {
         var (chance, reader, found) = (new Prng(23), new MvccReader(), 0);
         for (var round = 0; round < 3_000; round++)
         {
             var model = VersionModel.Random(chance, chance.Chance(0.5) ? 20 : 120);
             var (span, above, upTo) = (Draw.Span(chance, 2), Draw.Timestamp(chance, 13), Draw.Timestamp(chance, 13));
-            var expected = model.Versions.Any(v => span.Contains(v.Key) && v.Timestamp > above && v.Timestamp <= upTo);
-            Assert.Equal(expected, reader.HasVersion(model.Storage, span, above, upTo));
-            found += expected ? 1 : 0;
+            var expected = model.Versions.Where(v => span.Contains(v.Key) && v.Timestamp > above && v.Timestamp <= upTo)
+                .Min(static v => (Key?)v.Key);
+            Assert.Equal(expected, reader.FindChanged(model.Storage, span, above, upTo));
+            found += expected is null ? 0 : 1;
         }
 
         Assert.InRange(found, 300, 2_700);

@@ -10,6 +10,7 @@ internal sealed class OpenBody : ITransactionBody
     private readonly OpenReads _reads;
     private readonly OpenTransaction _transaction;
     private bool _wasCalled;
+    private GeoError? _conflict;
 
     public OpenBody(GatewayServices core, OpenReads reads, OpenTransaction transaction)
     {
@@ -44,15 +45,16 @@ internal sealed class OpenBody : ITransactionBody
             return new(readAt, found, null, null);
         }
 
-        var error = await _reads.RefreshAsync(scope, new(ReadOnlyKeys, Spans, null), readAt, at, false);
-        return error is { Kind: GeoErrorKind.Conflict } ? new(at, [], Changed, null) : new(at, found, null, error);
+        var error = await _reads.RefreshAsync(scope, _transaction, new(ReadOnlyKeys, Spans, null), readAt, at, false);
+        _conflict = error is { Kind: GeoErrorKind.Conflict } ? error : null;
+        return _conflict is null ? new(at, found, null, error) : new(at, [], Changed, null);
     }
 
     public GeoError Refusal(RangeOutcome.Refused refused)
     {
         if (refused with { IsRecorded = false } == RangeOutcome.Refused.RowExpires)
         {
-            return OpenTransactionErrors.RowExpired();
+            return OpenTransactionErrors.RowExpired(_core.View, _transaction, _transaction.FirstToExpire);
         }
 
         if (refused.Reason == RefusalReason.EntryTooLarge)
@@ -61,14 +63,9 @@ internal sealed class OpenBody : ITransactionBody
         }
 
         // The refusal of an earlier commit has a position in the plan of that commit, and the transaction may have read more since.
-        if (refused is not { Reason: RefusalReason.Check, Position: >= 0, IsRecorded: false } check)
-        {
-            return OpenTransactionErrors.Conflict("rows that the transaction has read were changed by others");
-        }
-
-        var row = _transaction.Rows[Plan.Checks[check.Position].Key];
-        return OpenTransactionErrors.Conflict(
-            $"the row {string.Join('/', row.Key)} of {row.Table} was changed by others since it was read");
+        return refused is { Reason: RefusalReason.Check, Position: >= 0, IsRecorded: false }
+            ? OpenTransactionErrors.RowChanged(_core.View, _transaction, Plan.Checks[refused.Position].Key)
+            : _conflict ?? OpenTransactionErrors.RowChanged(_core.View, _transaction, null);
     }
 
     public TransactionResult Result(HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) =>

@@ -86,11 +86,11 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         RequestState scope, OpenTransaction transaction, ScanPageBuilder page, KeySpan span)
     {
         // The transaction depends only on the life of rows that it sees. One of them may have expired while other partitions were read.
-        var hasExpired = false;
+        Key? expired = null;
         page.OnTaken = transaction.Tables.HasExpiry
-            ? row => hasExpired |= !transaction.Writes.ContainsKey(row.Key) && NoteExpiry(transaction, row) : null;
+            ? row => expired = !transaction.Writes.ContainsKey(row.Key) && NoteExpiry(transaction, row) ? row.Key : expired : null;
         KeySpan? rest = span;
-        while (rest is { IsEmpty: false } todo && !page.IsFull && !hasExpired && !RowRemoval.IsBatchFull(scope))
+        while (rest is { IsEmpty: false } todo && !page.IsFull && expired is null && !RowRemoval.IsBatchFull(scope))
         {
             // Read one partition after the other: each answer may move the transaction's timestamp up, which refreshes the earlier reads.
             var parts = new List<(ImmutableArray<FoundValue> Rows, KeySpan? Resume)>();
@@ -119,7 +119,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             rest = page.Take(rows, left, todo, behind.Keys.ToDictionary(key => key, key => transaction.Seen(there[key])));
         }
 
-        return (rest, hasExpired ? OpenTransactionErrors.RowExpired() : null);
+        return (rest, expired is null ? null : OpenTransactionErrors.RowExpired(core.View, transaction, expired));
     }
 
     private async Task<(ImmutableArray<FoundValue> Rows, KeySpan? Resume, GeoError? Error)> ScanRangeAsync(
@@ -182,8 +182,9 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
     /// Checks whether all reads are valid at a later timestamp, or also now. Returns null, or the error that ends the transaction.
     /// </summary>
     public async Task<GeoError?> RefreshAsync(
-        RequestState scope, ReadSet reads, HlcTimestamp from, HlcTimestamp to, bool isNewest)
+        RequestState scope, OpenTransaction transaction, ReadSet reads, HlcTimestamp from, HlcTimestamp to, bool isNewest)
     {
+        Key? changed = null;
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)
         {
             var refresh = await transactionReads.RefreshAsync(scope, reads, from, to, isNewest);
@@ -192,6 +193,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
                 return refresh.Error;
             }
 
+            changed = refresh.Changed;
             if (!refresh.MayHoldLater)
             {
                 break;
@@ -200,7 +202,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             await core.BackOffAsync(scope, round);
         }
 
-        return OpenTransactionErrors.Conflict("rows that the transaction has read were changed by others");
+        return OpenTransactionErrors.RowChanged(core.View, transaction, changed);
     }
 
     // Returns true if a row is expired. Otherwise the transaction now depends on the row being alive.
@@ -212,7 +214,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             return true;
         }
 
-        transaction.ExpiresAt = HlcTimestamp.Earlier(transaction.ExpiresAt, expiresAt);
+        transaction.NoteExpiry(found.Key, expiresAt);
         return false;
     }
 
@@ -221,12 +223,12 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         core.Host.TryObserve(to);
         if (to >= transaction.ExpiresAt)
         {
-            return OpenTransactionErrors.RowExpired();
+            return OpenTransactionErrors.RowExpired(core.View, transaction, transaction.FirstToExpire);
         }
 
         if (transaction.ReadAt is { } from && to > from && !PlantedBug.Is(BugMovesUnseen)
             && await RefreshAsync(
-                scope, new([.. transaction.Rows.Keys.Order()], [.. transaction.Spans], null), from, to, false) is { } error)
+                scope, transaction, new([.. transaction.Rows.Keys.Order()], [.. transaction.Spans], null), from, to, false) is { } error)
         {
             return error;
         }

@@ -305,7 +305,8 @@ internal sealed class OpenSteps(
 
         var at = transaction.ReadAt ?? transaction.AsOf ?? core.Host.Clock;
         if (transaction.IsStrict && transaction.ReadAt is not null
-            && await _reads.RefreshAsync(scope, new(body.ReadOnlyKeys, body.Spans, null), at, at, isNewest: true) is { } error)
+            && await _reads.RefreshAsync(
+                scope, transaction, new(body.ReadOnlyKeys, body.Spans, null), at, at, isNewest: true) is { } error)
         {
             return Fail(scope, error);
         }

@@ -68,7 +68,10 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public HlcTimestamp? ReadAt { get; set; }
 
     /// <summary>The time at which the first of the rows that it has seen expires. Its reads are valid only below that.</summary>
-    public HlcTimestamp ExpiresAt { get; set; } = HlcTimestamp.Max;
+    public HlcTimestamp ExpiresAt { get; private set; } = HlcTimestamp.Max;
+
+    /// <summary>The key that expires at <see cref="ExpiresAt"/>.</summary>
+    public Key? FirstToExpire { get; private set; }
 
     /// <summary>The expired rows that the current step has met, if that step writes; else null.</summary>
     public SortedDictionary<Key, FoundValue>? ExpiredInStep { get; set; }
@@ -101,6 +104,15 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         if (_rows.TryAdd(key, row))
         {
             _readBytes += EntryBytes + HeapSize.Of(key) + HeapSize.Of(row.Key);
+        }
+    }
+
+    /// <summary>Records that the transaction depends on a row being alive.</summary>
+    public void NoteExpiry(Key key, HlcTimestamp expiresAt)
+    {
+        if (expiresAt < ExpiresAt)
+        {
+            (ExpiresAt, FirstToExpire) = (expiresAt, key);
         }
     }
 
@@ -266,44 +278,4 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         _savepoints.Clear();
         _readBytes = 0;
     }
-}
-
-/// <summary>Errors of open transactions.</summary>
-internal static class OpenTransactionErrors
-{
-    /// <summary>The error code of a transaction that has ended because of a conflict.</summary>
-    public const string ConflictCode = "transaction-conflict";
-
-    public static GeoError Conflict(string what) => new(
-        GeoErrorKind.Conflict, ConflictCode, $"{what}; nothing was written, and the transaction has ended: begin it again");
-
-    public static GeoError RowExpired() => Conflict("a row that the transaction has read has expired since");
-
-    public static GeoError Lost(string node, string why) => new(
-        GeoErrorKind.Conflict,
-        "transaction-lost",
-        $"the transaction was open on node {node}, which {why}; its uncommitted writes are lost: begin it again",
-        "id",
-        Facts: ImmutableSortedDictionary<string, string>.Empty.Add("node", node));
-
-    public static GeoError Unknown() => new(
-        GeoErrorKind.NotFound, "transaction-not-found", "there is no such transaction: it has ended, or was idle for too long", "id");
-
-    public static GeoError Ended(string how) => new(
-        GeoErrorKind.Unprocessable, "transaction-ended", $"the transaction is already {how}", "id");
-
-    public static GeoError InDoubt() => new(
-        GeoErrorKind.Unprocessable,
-        "transaction-in-doubt",
-        "the commit of the transaction was sent and its outcome is not known; send the commit again to find out",
-        "id");
-
-    public static GeoError ReadOnly() => new(
-        GeoErrorKind.Unprocessable, "transaction-read-only", "the transaction is read-only", "writes");
-
-    public static GeoError Busy() => new(
-        GeoErrorKind.Conflict, "transaction-busy", "an earlier step of the transaction is still running", "id", RetryAfterMs: 50);
-
-    public static GeoError TooMany(string field, string what, int limit) => new(
-        GeoErrorKind.TooLarge, "too-many-steps", $"{what}; the limit is {limit}", field);
 }

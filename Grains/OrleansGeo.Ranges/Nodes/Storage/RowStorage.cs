@@ -36,8 +36,8 @@ internal sealed class RowStorage
     /// <inheritdoc cref="MvccReader.NewestTimestamp"/>
     public HlcTimestamp NewestTimestamp(Key key) => Mvcc.NewestTimestamp(Storage, key);
 
-    /// <inheritdoc cref="MvccReader.HasVersion"/>
-    public bool HasVersion(KeySpan span, HlcTimestamp above, HlcTimestamp upTo) => Mvcc.HasVersion(Storage, span, above, upTo);
+    /// <inheritdoc cref="MvccReader.FindChanged"/>
+    public Key? FindChanged(KeySpan span, HlcTimestamp above, HlcTimestamp upTo) => Mvcc.FindChanged(Storage, span, above, upTo);
 
     /// <inheritdoc cref="MvccReader.MadeBy"/>
     public HlcTimestamp? MadeBy(Key key, TransactionId id, HlcTimestamp notBelow) => Mvcc.MadeBy(Storage, key, id, notBelow);

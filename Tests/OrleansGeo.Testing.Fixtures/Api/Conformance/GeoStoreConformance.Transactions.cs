@@ -149,11 +149,12 @@ public abstract partial class GeoStoreConformance
     public async Task Failed_condition_is_reported_with_the_found_value_and_nothing_is_written()
     {
         var put = Ok(await WriteAsync(WriteKind.Put, "Oslo", values: ("pop", Number(1))));
-        foreach (var (failing, table, found) in new (TransactionCondition, string, string)[]
+        foreach (var (failing, table, found, why) in new (TransactionCondition, string, string, string)[]
         {
-            (If("Oslo", ScanOperator.Greater, 1), "city", put.Version.ToString()),
-            (If("Bern", exists: true), "city", "absent"),
-            (new TransactionCondition.Existence("pair", [Text("x"), Number(1)], true), "pair", "absent"),
+            (If("Oslo", ScanOperator.Greater, 1), "city", put.Version.ToString(), "exists, but does not match"),
+            (If("Bern", ScanOperator.Greater, 1), "city", "absent", "does not exist"),
+            (If("Bern", exists: true), "city", "absent", "does not exist"),
+            (new TransactionCondition.Existence("pair", [Text("x"), Number(1)], true), "pair", "absent", "does not exist"),
         })
         {
             var error = Refused(GeoErrorKind.PreconditionFailed, await TransactAsync(s_nothing with
@@ -163,6 +164,7 @@ public abstract partial class GeoStoreConformance
             }));
             Assert.Equal(("condition-failed", "conditions[2]"), (error.Code, error.Field));
             Assert.Equal((table, found), (error.Facts!["table"], error.Facts["found"]));
+            Assert.Contains($"of {table} {why};", error.Detail, StringComparison.Ordinal);
         }
 
         Assert.Equal(put.Version, Ok(await ReadAsync("Oslo")).Version);
