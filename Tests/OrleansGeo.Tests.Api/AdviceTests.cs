@@ -39,6 +39,11 @@ public sealed class AdviceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Text_with_parentheses_is_an_ordinary_default() => (await _api.SendAsync("POST", Tables, """
+        {"name":"calls","primaryKey":["id"],"columns":[{"name":"id","type":"string"},{"name":"at","type":"string","default":"main()"}]}
+        """)).Is(201);
+
+    [Fact]
     public async Task Version_and_entity_tag_are_accepted_for_each_other()
     {
         var tag = (await _api.SendAsync("PUT", $"{Tables}/posts/rows/a", "{}")).Is(201).Headers.ETag.ToString();

@@ -110,14 +110,14 @@ internal static partial class SpecReader
     /// <summary>Reads the default of a column: a value, or a function.</summary>
     internal static (Datum? Value, string? Function) Default(JsonElement given, DatumType type, JsonMembers members)
     {
-        var text = given.ValueKind == JsonValueKind.String ? given.GetRawText()[1..^1] : "";
-        if (type == DatumType.Uuid && text.Length > 0 && given.ValueEquals(UuidFunction))
+        var isText = given.ValueKind == JsonValueKind.String;
+        if (type == DatumType.Uuid && isText && given.ValueEquals(UuidFunction))
         {
             return (null, UuidFunction);
         }
 
-        // Every row would get the name of the function.
-        if (Function().IsMatch(text))
+        // Every row would get the name of the function. Other texts with parentheses are ordinary values.
+        if (isText && SqlFunction().IsMatch(given.GetRawText()))
         {
             members.Refuse(Refusal.Wrong(
                 members.PathOf("default"), "unknown-function",
@@ -135,6 +135,8 @@ internal static partial class SpecReader
         return default;
     }
 
-    [GeneratedRegex(@"^ *(?:\w+\( *\)|current_(?:timestamp|date)) *$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Function();
+    [GeneratedRegex(
+        """^" *(?:(?:\w*uuid\w*|newid|now|getdate|getutcdate|\w+_timestamp|unique_rowid)\( *\)|current_(?:timestamp|date)) *"$""",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex SqlFunction();
 }
