@@ -9,6 +9,10 @@ internal static class EntityTags
     /// <summary>Returns the entity tag of a version.</summary>
     public static string Of(HlcTimestamp version) => $"\"{version}\"";
 
+    /// <summary>Parses a version, with or without the quotes of its entity tag.</summary>
+    public static bool TryParseVersion(string text, out HlcTimestamp version) =>
+        HlcTimestamp.TryParse(text is ['"', .. var tag, '"'] ? tag : text, out version);
+
     /// <summary>Parses one of the headers: <c>*</c>, a list, or a version without quotes. Returns false if it is malformed.</summary>
     /// <param name="text">The header's value. Several header lines are joined by commas.</param>
     /// <param name="strong">True for If-Match, which a weak tag never matches.</param>
@@ -19,7 +23,7 @@ internal static class EntityTags
     /// </param>
     public static bool TryParse(string text, bool strong, out bool any, out ImmutableArray<HlcTimestamp> versions)
     {
-        if (HlcTimestamp.TryParse(text, out var version))
+        if (TryParseVersion(text, out var version))
         {
             (any, versions) = (false, [version]);
             return true;

@@ -137,7 +137,7 @@ internal sealed class TransactionReader
 
         if (version is not null)
         {
-            if (!HlcTimestamp.TryParse(version is ['"', .. var tag, '"'] ? tag : version, out var timestamp))
+            if (!EntityTags.TryParseVersion(version, out var timestamp))
             {
                 members.Refuse("version", "bad-version", $"must be a version from an earlier response, not {DatumText.Quote(version)}.");
             }

@@ -10,23 +10,19 @@ internal static class ScanQuery
         [("index", "index"), ("prefix", "prefix"), ("where", "where"), ("in", "region"), ("order", "order"), ("page", "page")];
 
     /// <summary>Returns the query string of the REST request that reads the same rows.</summary>
-    public static string TextOf(int rowsMax, PageContext page)
-    {
-        var given = s_parameters.Where(one => page[one.Chosen] is not null)
-            .Select(one => $"{one.Parameter}={Uri.EscapeDataString(page[one.Chosen]!)}");
-        return $"?{string.Join('&', given.Prepend($"limit={rowsMax}"))}";
-    }
+    public static string TextOf(int rowsMax, PageContext page) => Join([$"limit={rowsMax}", .. Given(page, s_parameters)]);
 
     /// <summary>Returns the query string that chooses the same rows on all pages, with further parameters.</summary>
-    public static string FilterOf(PageContext page, params string[] more)
-    {
-        var given = s_parameters.Where(one => one.Chosen is not ("order" or "page") && page[one.Chosen] is not null)
-            .Select(one => $"{one.Parameter}={Uri.EscapeDataString(page[one.Chosen]!)}");
-        return $"?{string.Join('&', given.Concat(more))}";
-    }
+    public static string FilterOf(PageContext page, params string[] more) =>
+        Join([.. Given(page, s_parameters.Where(static one => one.Chosen is not ("order" or "page"))), .. more]);
 
     public static ScanRequest? Read(TableInfo table, int rowsMax, PageContext page, out GeoError? error) =>
         QueryParameters.TryRead(TextOf(rowsMax, page), [.. ScanEndpoints.Parameters], out var query, out error)
             ? ScanEndpoints.Read(query, table, out error)
             : null;
+
+    private static IEnumerable<string> Given(PageContext page, IEnumerable<(string Chosen, string Parameter)> parameters) =>
+        parameters.Where(one => page[one.Chosen] is not null).Select(one => $"{one.Parameter}={Uri.EscapeDataString(page[one.Chosen]!)}");
+
+    private static string Join(string[] parameters) => $"?{string.Join('&', parameters)}";
 }
