@@ -265,6 +265,13 @@ internal sealed class NodeHost : IDisposable
         }
     }
 
+    /// <summary>Like <see cref="Dispose"/>. Completes when the node's last turn has ended, so that its storage can be closed.</summary>
+    public Task KillAsync()
+    {
+        Dispose();
+        return _scheduler.HaltAsync();
+    }
+
     private static async Task<NodeHost> StartAsync(
         NodeHostSettings settings, SerialTaskScheduler scheduler, CancellationToken cancellation)
     {

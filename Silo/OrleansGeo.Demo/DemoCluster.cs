@@ -161,7 +161,7 @@ internal sealed class DemoCluster : ISiloEvents, IAsyncDisposable
         _changeLock.Dispose();
     }
 
-    // The node's own scheduler makes this call, and a crash waits for that scheduler. So crash the node on another thread.
+    // The node's own scheduler makes this call. The crash is no work of the node, so it runs on another thread.
     void ISiloEvents.Failed(DemoSilo silo, Exception reason)
     {
         _log($"{silo.Record.Name} stopped itself: {reason.Message}");

@@ -11,6 +11,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled) : NodeSch
     /// <summary>After this many work items, a busy node queues behind other work of the pool, so that all nodes get their share.</summary>
     public const int DrainMax = 256;
 
+    private readonly TaskCompletionSource _halted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<NodeWork> _queue = new();
 
     // Each piece is a work item of its own, so the drain of a node never waits in the pool behind more than one.
@@ -32,9 +33,23 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled) : NodeSch
         _queue.Clear();
     }
 
+    /// <summary>Stops the scheduler. Completes when the work that is running has ended.</summary>
+    public Task HaltAsync()
+    {
+        Stop();
+        Wake();
+        return _halted.Task;
+    }
+
     void IThreadPoolWorkItem.Execute()
     {
         Enter();
+        if (_stopped)
+        {
+            _halted.TrySetResult();
+            return;
+        }
+
         if (!_queue.IsEmpty)
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
@@ -44,7 +59,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled) : NodeSch
         // The exchange is a full fence. If other work is enqueued now, either this thread sees it, or the other thread sees 0 and queues a
         // drain.
         Interlocked.Exchange(ref _active, 0);
-        if (!_queue.IsEmpty)
+        if (!_queue.IsEmpty || _stopped)
         {
             Wake();
         }

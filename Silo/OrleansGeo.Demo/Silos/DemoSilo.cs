@@ -20,8 +20,14 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(15);
 
     private readonly SemaphoreSlim _starting = new(1);
+
+    // A start that finds no host must also find the end of the previous one.
+    private readonly Lock _crashing = new();
     private IHost? _host;
     private LocalNode? _node;
+
+    // Unlike the running node, this one is kept when it stops itself.
+    private NodeHost? _started;
     private CancellationTokenSource _life = new();
     private WanConnection? _connection;
     private Task _ending = Task.CompletedTask;
@@ -50,10 +56,10 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
         await _starting.WaitAsync();
         try
         {
-            if (_host is null)
+            if (Ending() is { } ending)
             {
-                // The port is free once the previous silo has stopped.
-                await _ending;
+                // The port and the storage are free once the previous silo has stopped.
+                await ending;
                 await RunAsync();
             }
         }
@@ -68,6 +74,15 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
     {
         await _starting.WaitAsync();
         _starting.Release();
+    }
+
+    // Null while the silo runs.
+    private Task? Ending()
+    {
+        lock (_crashing)
+        {
+            return _host is null ? _ending : null;
+        }
     }
 
     private async Task RunAsync()
@@ -95,22 +110,20 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
             throw;
         }
 
-        (_host, _life, _node) = (host, life, host.Services.GetRequiredService<LocalNode>());
+        _node = host.Services.GetRequiredService<LocalNode>();
+        (_started, _life, _host) = (_node.Running, life, host);
     }
 
     /// <summary>Crashes the silo. It sends nothing more, and writes that were not synced may be lost.</summary>
     public void Crash()
     {
-        if (Interlocked.Exchange(ref _host, null) is not { } host)
+        lock (_crashing)
         {
-            return;
+            if (Interlocked.Exchange(ref _host, null) is { } host)
+            {
+                _ending = CrashAsync(host, _life);
+            }
         }
-
-        _node?.Running?.Dispose();
-        _connection!.Abort();
-        silos.AbortConnectionsTo(record.Id);
-        silos.Machines.CrashStorage(record.Id);
-        _ending = Task.WhenAll(EndAsync(host, _life), silos.Membership.DeclareDeadAsync(record.Name));
     }
 
     /// <summary>Closes the node's storage and stops the silo. It does not hand over its leases, because all silos stop together.</summary>
@@ -128,6 +141,19 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
 
     /// <summary>Closes the connections to another silo.</summary>
     public void AbortConnectionTo(NodeId other) => _connection?.Abort(other);
+
+    private async Task CrashAsync(IHost host, CancellationTokenSource life)
+    {
+        var lastTurn = _started?.KillAsync() ?? Task.CompletedTask;
+        _connection!.Abort();
+        silos.AbortConnectionsTo(record.Id);
+        var declared = silos.Membership.DeclareDeadAsync(record.Name);
+
+        // A turn that lost its storage would fail, and its failure would stop the next start of the node.
+        await lastTurn;
+        silos.Machines.CrashStorage(record.Id);
+        await Task.WhenAll(EndAsync(host, life), declared);
+    }
 
     private static async Task EndAsync(IHost host, CancellationTokenSource life)
     {

@@ -161,6 +161,29 @@ public sealed class SchedulingTests
     }
 
     [Fact]
+    public async Task Halt_completes_when_the_running_work_has_ended()
+    {
+        await NewScheduler(out _).HaltAsync().WaitAsync(s_timeout, Cancellation);
+
+        var scheduler = NewScheduler(out _);
+        var began = NewSignal();
+        using var release = new ManualResetEventSlim();
+        scheduler.Post(
+            _ =>
+            {
+                began.SetResult();
+                release.Wait();
+            },
+            null);
+        await began.Task.WaitAsync(s_timeout, Cancellation);
+        var halted = scheduler.HaltAsync();
+        var wasEarly = halted.IsCompleted;
+        release.Set();
+        await halted.WaitAsync(s_timeout, Cancellation);
+        Assert.False(wasEarly);
+    }
+
+    [Fact]
     public async Task Tasks_from_other_threads_run_on_the_scheduler()
     {
         var scheduler = NewScheduler(out _);

@@ -128,6 +128,29 @@ public sealed class DemoTests(DemoFixture demo)
     }
 
     [Fact]
+    public async Task Turn_that_runs_during_a_crash_keeps_its_storage()
+    {
+        var node = demo.Host.Cluster.Find("n8")!;
+        var running = node.Silo.Node!;
+        var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var failure = new TaskCompletionSource<Exception?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var crashed = new ManualResetEventSlim();
+        running.Post(() =>
+        {
+            began.SetResult();
+            crashed.Wait();
+            failure.SetResult(Record.Exception(() => running.Node.Storage.TryGet([1], out _)));
+        });
+        await began.Task;
+        await demo.Host.Cluster.CrashAsync([node]);
+        crashed.Set();
+
+        var thrown = await failure.Task;
+        await demo.HealAsync();
+        Assert.Null(thrown);
+    }
+
+    [Fact]
     public async Task Limit_of_open_transactions_applies_to_each_caller()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "NOT TESTED: two callers without keys, which loopback has on Linux only.");
