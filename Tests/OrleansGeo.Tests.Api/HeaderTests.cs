@@ -234,12 +234,14 @@ public sealed class HeaderTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("GET", "strong", true)]
-    [InlineData("GET", "exact;ms=10", false)]
-    [InlineData("DELETE", null, false)]
-    public async Task Only_a_strong_read_without_quorum_suggests_a_stale_read(string method, string? consistency, bool isSuggested)
+    [InlineData("GET", "strong", "n4", true)]
+    [InlineData("GET", "strong", "", false)]
+    [InlineData("GET", "exact;ms=10", "n4", false)]
+    [InlineData("DELETE", null, "n4", false)]
+    public async Task Only_a_strong_read_without_quorum_suggests_a_stale_read(
+        string method, string? consistency, string left, bool isSuggested)
     {
-        var facts = ImmutableSortedDictionary<string, string>.Empty.Add("table", "city");
+        var facts = ImmutableSortedDictionary<string, string>.Empty.Add("table", "city").Add("replicasLeft", left);
         _api.Store.FailWith = new(GeoErrorKind.QuorumUnavailable, "quorum-unavailable", "no quorum", Facts: facts);
         var reply = await _api.SendAsync(
             method, $"{ApiFixture.Rows}/Oslo", (string?)null, consistency is null ? [] : [("Geo-Consistency", consistency)]);

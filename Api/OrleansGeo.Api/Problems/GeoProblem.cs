@@ -90,7 +90,8 @@ internal sealed class GeoProblem(ProblemKind kind, GeoError error, ResponseMeta?
 
     // Any replica can answer a stale read of rows, so it needs neither a quorum nor the leaseholder.
     private GeoProblem WithAdvice(HttpContext http) =>
-        error.Kind is GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable && error.Facts?.ContainsKey("table") == true
+        error.Kind is GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable && error.Facts is { } facts
+        && facts.ContainsKey("table") && facts.GetValueOrDefault("replicasLeft") is [_, ..]
         && http.GetEndpoint()?.Metadata.GetMetadata<RequestShape>()?.Headers.HasFlag(TakenHeaders.Consistency) == true
         && http.Features.Get<GeoRequest>()?.Bound == ReadBound.Strong
             ? new(kind, error with { Detail = $"{error.Detail}; {StaleReadAdvice}" }, meta)

@@ -156,7 +156,10 @@ internal sealed class RangeAvailability(IGatewayHost host)
     {
         var regions = range.Configuration.Voters.Where(IsLost).Select(voter => host.System.Nodes.GetValueOrDefault(voter)?.Region)
             .OfType<string>().Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+        var left = range.Configuration.Members()
+            .Where(member => !range.Configuration.IsWitness(member) && (member == host.Self.Id || !IsLost(member)));
         return host.System.FactsOf(range)
+            .Add("replicasLeft", string.Join(",", left.Select(host.System.NameOf)))
             .Add("nodes", Names(range, lostOnly: true))
             .Add("regions", string.Join(",", regions))
             .Add("voters", Names(range, lostOnly: false));

@@ -33,6 +33,8 @@ public sealed class QuorumLossTests
                 Assert.Equal(_host.RangeOf(ScenarioHost.Zonal).Id.Value.ToString(), error.Facts!["range"]);
                 Assert.Equal(string.Join(',', lost.Select(id => id.ToString())), error.Facts["nodes"]);
                 Assert.Equal(ScenarioHost.Home, error.Facts["regions"]);
+                var left = _host.RangeOf(ScenarioHost.Zonal).Configuration.Members().Except(lost);
+                Assert.Equal(string.Join(',', left.Select(id => id.ToString())), error.Facts["replicasLeft"]);
             }
         }
 
