@@ -13,12 +13,13 @@ internal sealed class TableGuess
     private readonly List<Field> _fields;
     private readonly ColumnNames _names;
     private readonly ILookup<int, DatumType> _givenTypes;
+    private readonly CsvLayout? _layout;
     private readonly long _rows;
 
     /// <summary>Reads the whole file. Throws if it has no columns, or if none of its rows can be read.</summary>
     public TableGuess(string name, RecordSource source, ImportOptions options, CancellationToken cancellation)
     {
-        (_name, _options) = (name, options);
+        (_name, _options, _layout) = (name, options, (source as CsvSource)?.Layout);
         var (guesses, wrong) = (new List<TypeGuess>(), default(FileRecord?));
         foreach (var record in source.Read())
         {
@@ -51,9 +52,9 @@ internal sealed class TableGuess
         ? [Math.Max(0, _names.Find("id"))]
         : [.. _options.PrimaryKey.Select(column => Find("primaryKey", column)).Distinct()];
 
-    /// <summary>Sentences about the columns that are strings because of a few of their values.</summary>
-    public IEnumerable<string> Notes =>
-        _fields.Where((_, at) => !_givenTypes.Contains(at)).Select(DescribeStrayText).OfType<string>().Take(NotesMax);
+    /// <summary>Sentences about guesses that the user may not expect, and that the file cannot confirm.</summary>
+    public IEnumerable<string> Notes => _fields.Where((_, at) => !_givenTypes.Contains(at))
+        .Select(one => DescribeStrayText(one) ?? DescribeDecimalComma(one)).Prepend(DescribeHeader()).OfType<string>().Take(NotesMax);
 
     /// <summary>Returns a sentence that says why a column cannot be a key; null if it can.</summary>
     public string? DescribeUnfitKey(int at) => _fields[at] switch
@@ -101,6 +102,20 @@ internal sealed class TableGuess
         ? $"Column {field.Name} is a string because of {DatumText.Quote(text)} in line {line}, although most of its values are not texts. "
             + $"If that stands for null, create the table with {_options.Spell("null", text.Length <= 20 ? text : "WORD")}."
         : null;
+
+    // Where the decimal mark is a comma, the delimiter is usually a semicolon.
+    private string? DescribeDecimalComma(Field field) => _options.Decimal == Reading.None && _layout?.Dialect.Delimiter != ';'
+        && field.Guess.TypeFor(isKey: false) == DatumType.Decimal && field.Guess.FirstWithComma is var (line, text)
+            ? $"Column {field.Name} is read with a decimal comma because of {DatumText.Quote(text)} in line {line}. "
+                + $"If that is a list or a code, create the table with {_options.Spell("types", $"{field.Name}:string")}."
+            : null;
+
+    // A text above numbers or times is a name, and so is one like home_town. Other texts above texts could be a row.
+    private string? DescribeHeader() => _options.Header is null && _layout?.Header is { Line: var line } && _rows > 0
+        && _fields.All(static field => field.Guess.TypeFor(isKey: false) == DatumType.String)
+        && !_fields.All(static field => field.Source == field.Name && char.IsAsciiLetterLower(field.Name[0]))
+            ? $"Line {line} is read as the names of the columns. If it is a row, use {_options.Spell("names", "NAME,NAME")}."
+            : null;
 
     private DatumType TypeOf(int at, bool isKey) => _givenTypes[at].LastOrDefault(_fields[at].Guess.TypeFor(isKey));
 

@@ -33,6 +33,51 @@ public sealed class NewTableTests
     }
 
     [Theory]
+    [InlineData("Nord 262,ND2,N262\nCaravelle,CRV,S210\nBoeing,,\n")]
+    [InlineData("Andorra,AD\nAlbania,AL\nAngola,AO\n")]
+    public void First_line_with_a_code_like_those_below_it_is_ambiguous(string text) =>
+        Assert.Equal("header", Sample.Refusal(text, null).Option);
+
+    [Theory]
+    [InlineData("Ann,Oslo\nBob,Rome\n", "", "use names=NAME,NAME")]
+    [InlineData("Ann,Oslo\nBob,Rome\n", "header=1", null)]
+    [InlineData("name,homeTown\nBob,Rome\n", "", null)]
+    [InlineData("Name,Age\nBob,7\n", "", null)]
+    [InlineData("country,digits\nBhutan,\"2,2\"\nFrance,2\n", "", "types=digits:string")]
+    [InlineData("gene\texons\nA\t1,2\nB\t3\n", "", "types=exons:string")]
+    [InlineData("country,digits\nBhutan,\"2,2\"\n", "decimal=comma", null)]
+    [InlineData("country,digits\nBhutan,\"2,2\"\n", "types=digits:decimal", null)]
+    [InlineData("town;area\nBerlin;891,12\n", "", null)]
+    public void Guess_that_the_file_cannot_confirm_gets_a_note(string text, string options, string? cure)
+    {
+        var notes = Sample.Open(text, null, options).Notes;
+        Assert.Equal(cure is null ? 0 : 1, notes.Count);
+        Assert.All(notes, note => Assert.Contains(cure!, note, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Last_column_without_a_name_is_kept_if_it_has_values()
+    {
+        const string Text = "country,rate,n,,\nAlbania,5,1,y,\nAlgeria,4,2,,\n";
+        const string Table = "country:string,rate:int64,n:int64,column_4:string";
+        Assert.Equal(Table, Describe(Sample.Open(Text, null)));
+        Assert.Equal("Albania|5|1|y / Algeria|4|2|null", Sample.Open(Text, Table).Show());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("names=id,note")]
+    public void Commas_in_a_text_of_several_lines_are_not_taken_as_delimiters(string options) =>
+        Assert.Equal("delimiter", Sample.Refusal("1\t\"a, b\nc, d\ne, f\"\n", null, options).Option);
+
+    [Fact]
+    public void Columns_of_fixed_width_get_no_advice_that_shifts_values()
+    {
+        var rows = Sample.Open("Rank Team    Conf\n   1 Ohio St B10\n   2 Oregon  P12\n", null, "delimiter=space").Read();
+        Assert.EndsWith("save columns of fixed width as CSV first", rows.First().Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("1|null", "int64")]
     [InlineData("1|0.1", "float64")]
     [InlineData("9007199254740993|0.5", "decimal")]

@@ -15,6 +15,7 @@ internal static class ExportCommand
     private static readonly Dictionary<string, FileFormat> s_formats = new(StringComparer.Ordinal)
     {
         ["json"] = FileFormat.Ndjson,
+        ["ndjson"] = FileFormat.Ndjson,
         ["csv"] = FileFormat.Csv,
         ["tsv"] = FileFormat.Tsv,
         ["json-array"] = FileFormat.Json,
@@ -28,7 +29,7 @@ internal static class ExportCommand
         var (table, read) = (cli.Table(), new ReadOptions());
         var format = new Option<string>("--format")
         {
-            Description = "json: one row on each line; csv; tsv; json-array: one JSON array",
+            Description = "json or ndjson: one row on each line; csv; tsv; json-array: one JSON array",
             DefaultValueFactory = static _ => "json",
         };
         format.AcceptOnlyFromAmong([.. s_formats.Keys]);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using OrleansGeo.Cli.Requests;
 using OrleansGeo.Files;
 
 namespace OrleansGeo.Cli.Commands;
@@ -14,7 +15,13 @@ internal sealed class FileOptionSet
     /// <summary>Returns the given options. Throws <see cref="FileRefusedException"/> if one is wrong.</summary>
     public ImportOptions Of(CliSession session) => new(
         name => _options[name] is Option<bool> on ? session.Get(on) ? "true" : null : session.Get((Option<string?>)_options[name]),
-        (name, value) => _options[name] is Option<bool> ? FlagOf(name) : $"{FlagOf(name)} {value}");
+        (name, value) => _options[name] is Option<bool> ? FlagOf(name) : $"{FlagOf(name)} {ShellWordOf(value)}");
+
+    // A value in double quotes is one that a message repeats.
+    private static string ShellWordOf(string value) =>
+        value is ['"', .., '"'] || value.All(static c => char.IsLetterOrDigit(c) || "-_.,:/+".Contains(c))
+            ? value
+            : CurlCommand.Quote(value);
 
     private static string FlagOf(string name) => $"--{JsonNamingPolicy.KebabCaseLower.ConvertName(name)}";
 

@@ -44,7 +44,7 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
         if (!options.Names.IsEmpty)
         {
             var sample = (options is { Header: not null, Names.Length: 1 } ? FindWithEmptyName(samples) : null)
-                ?? Best(all, one => one.Records.Count(record => record.Cells.Length == options.Names.Length)) ?? samples[0];
+                ?? Best(all, one => one.CountLines(options.Names.Length)) ?? samples[0];
             return options.Header is null ? new(sample.Dialect, null, FirstLine) : Layout(sample, 0);
         }
 
@@ -93,8 +93,7 @@ internal sealed partial class CsvLayoutFinder(TextFile file, string head, FileTa
             throw TwoHeaders(doubtful, FindDoubtfulTitle(doubtful), FindFullRecord(doubtful));
         }
 
-        var chosen = Best(
-            clear, sample => sample.Records.Count(one => one.Cells.Length == sample.Records[FindFullRecord(sample)].Cells.Length));
+        var chosen = Best(clear, sample => sample.CountLines(sample.Records[FindFullRecord(sample)].Cells.Length));
         var narrow = FindWithEmptyName(samples) ?? samples[0];
         var at = chosen is not null ? FindFullRecord(chosen)
             : options.Header is null ? narrow.Records.FindIndex(static record => !CsvSample.IsComment(record))

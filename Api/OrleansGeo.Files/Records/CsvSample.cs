@@ -41,8 +41,8 @@ internal sealed class CsvSample
     public string TextOf(FileRecord record) => string.Join(Dialect.Delimiter, record.Cells.Select(static cell => cell.Text));
 
     /// <summary>
-    /// Whether a record looks like the rows below it: one of its cells is a value, occurs again in its column, or has the same pattern of
-    /// digits and letters as all others there.
+    /// Whether a record looks like the rows below it: one of its cells is a value, occurs again in its column, or has the form of the
+    /// texts there.
     /// </summary>
     public bool LooksLikeRow(int at)
     {
@@ -51,9 +51,12 @@ internal sealed class CsvSample
             .Select(static record => record.Cells).ToArray();
         return first.Cells.Any(cell => cell.Text is { } text && (TextForms.IsValue(text)
             || (cell.HasText && below.Any(row => row[cell.Field] == cell))
-            || (below.Length > 0 && text.Count(char.IsAsciiDigit) > 1
-                && below.All(row => PatternOf(row[cell.Field].Text ?? "").SequenceEqual(PatternOf(text))))));
+            || HasFormOf(text, [.. below.Select(row => row[cell.Field].Text).OfType<string>()])));
     }
+
+    /// <summary>Returns the number of lines in the records that have so many cells. A text in quotes can have several.</summary>
+    public int CountLines(int width) =>
+        (int)Records.Where(record => record.Cells.Length == width).Sum(static record => record.NextLine - record.Line);
 
     /// <summary>
     /// Returns the position of a record soon after a header that is more like one; -1 if there is none. It has only texts, and they name
@@ -101,6 +104,15 @@ internal sealed class CsvSample
         var alike = words.Skip(1).Count(
             line => line.Length > 1 && line.Count(TextForms.IsValue) >= (line.Length == words[0].Length ? 1 : 3));
         return 10 * alike >= 8 * (words.Length - 1);
+    }
+
+    // All texts have its pattern of digits and letters. Or it is a code such as ND2: most are as long, and one has its pattern.
+    private static bool HasFormOf(string text, string[] others)
+    {
+        var alike = others.Count(other => PatternOf(other).SequenceEqual(PatternOf(text)));
+        var isCode = text.Length > 1 && text.All(static c => char.IsAsciiLetterUpper(c) || char.IsAsciiDigit(c));
+        return alike > 0 && ((alike == others.Length && text.Count(char.IsAsciiDigit) > 1)
+            || (isCode && 10 * others.Count(other => other.Length == text.Length) >= 9 * others.Length));
     }
 
     private static IEnumerable<char> PatternOf(string text) =>

@@ -20,7 +20,8 @@ internal sealed class CsvSource : RecordSource
 
         // A delimiter at the end of each line is not a column.
         _width = Math.Max(Names.Count, header.Length);
-        while (Names is [.., ""])
+        var filled = Names is [.., ""] ? CountFilledColumns(cancellation) : 0;
+        while (Names is [.., ""] && Names.Count > filled)
         {
             Names.RemoveAt(Names.Count - 1);
         }
@@ -36,6 +37,9 @@ internal sealed class CsvSource : RecordSource
 
     public override FileFormat Format =>
         _file.IsSheet ? FileFormat.Xlsx : Layout.Dialect.Delimiter == '\t' ? FileFormat.Tsv : FileFormat.Csv;
+
+    private string NamesAdvice => $"to name all columns, use {_options.Spell("names", "NAME,NAME")}"
+        + (Layout.Header is { Line: var line } ? $" with {_options.Spell("header", $"{line}")}" : "");
 
     public override IEnumerable<FileRecord> Read()
     {
@@ -70,6 +74,27 @@ internal sealed class CsvSource : RecordSource
     private static bool IsRule(FileRecord record) => record.Cells.Any(static cell => cell.Text?.Trim().Length > 1)
         && record.Cells.All(static cell => !cell.HasText || (cell.Kind == CellKind.Plain && TextForms.IsRule(cell.Text!)));
 
+    // Returns the width up to the last column with a value. Returns 0 if a line is shorter than the header, because then a delimiter
+    // without quotes in a text may have moved the value there.
+    private int CountFilledColumns(CancellationToken cancellation)
+    {
+        using var text = _file.Read();
+        var filled = 0;
+        foreach (var record in CsvRecords.Read(text, Layout.Dialect, Layout.FirstLine, new()).Where(static one => one.Error is null))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (record.Cells.Length < _width)
+            {
+                return 0;
+            }
+
+            var used = Array.FindLastIndex(record.Cells, static cell => cell.HasText) + 1;
+            filled = record.Cells.Length == _width ? Math.Max(filled, used) : filled;
+        }
+
+        return filled;
+    }
+
     private FileRecord Fit(FileRecord record, ImmutableArray<string> nulls, long lastRow, ReadLog log)
     {
         var (line, cells, count) = (record.Line, record.Cells, record.Cells.Length);
@@ -94,7 +119,8 @@ internal sealed class CsvSource : RecordSource
         {
             if (cells.Skip(Names.Count).FirstOrDefault(static cell => cell.HasText) is { Text: not null } extra)
             {
-                return new(line, [], $"the value {DatumText.Quote(extra.Text)} is in column {extra.Field + 1}, which has no name");
+                var place = $"the value {DatumText.Quote(extra.Text)} is in column {extra.Field + 1}, which has no name";
+                return new(line, [], $"{place}; {NamesAdvice}");
             }
 
             Array.Resize(ref cells, Names.Count);
@@ -119,7 +145,9 @@ internal sealed class CsvSource : RecordSource
 
     private string AdviseOn(FileRecord record, long lastRow) =>
         CsvSample.IsComment(record) ? $"; to leave out such lines, use {_options.Spell("comment", "#")}"
-        : record.Cells.Length > _width ? lastRow == 0 ? $"; to name all columns, use {_options.Spell("names", "NAME,NAME")}" : ""
+        : record.Cells.Length > _width && Layout.Dialect.Delimiter == ' '
+            ? "; a space divides a text without quotes too, so save columns of fixed width as CSV first"
+        : record.Cells.Length > _width ? lastRow == 0 ? $"; {NamesAdvice}" : ""
         : $"; if the missing values are empty, use {_options.Spell("shortRows")}"
             + (lastRow == 0 ? "" : $"; if the rows end above, use {_options.Spell("lastLine", $"{lastRow}")}");
 

@@ -35,6 +35,9 @@ internal sealed partial class TypeGuess
     /// <summary>The first text of a column in which most values are numbers or times; null if the column is not like this.</summary>
     public (long Line, string Text)? StrayText => _typed > _texts ? _firstText : null;
 
+    /// <summary>The first value that is a number only with a decimal comma, and could as well be a list; null if there is none.</summary>
+    public (long Line, string Text)? FirstWithComma { get; private set; }
+
     /// <summary>Returns the type. A key drops the zeros at the end of a decimal, so that 1.10 and 1.1 would be one row.</summary>
     public DatumType TypeFor(bool isKey)
     {
@@ -55,6 +58,8 @@ internal sealed partial class TypeGuess
             var types = TypesOf(text.Trim());
             _possible &= types | Bit(DatumType.String);
             (_typed, _texts) = types == 0 ? (_typed, _texts + 1) : (_typed + 1, _texts);
+
+            FirstWithComma ??= types != 0 && text.Contains(',') && NumberText.Read(text).Possible == Reading.Second ? (line, text) : null;
 
             // Digits such as 007 are a code, as the user knows.
             _firstText ??= types == 0 && text.AsSpan().ContainsAnyExceptInRange('0', '9') ? (line, text) : null;

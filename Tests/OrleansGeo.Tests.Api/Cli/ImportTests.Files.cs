@@ -24,6 +24,10 @@ public sealed partial class ImportTests
         await _geo.FailAsync(ExitCodes.Failed, "table", "show", "dry.t");
         await _geo.OkAsync("import", "dry.t", file, "--dry-run", "--create", "--date-order", "mdy");
         Assert.Equal("Id\tDay\n", await _geo.OkAsync("export", "dry.t", "--format", "tsv"));
+        Assert.Empty(await _geo.OkAsync("export", "dry.t", "--format", "ndjson"));
+        var members = _geo.File("t.json", """{"a": {"n": 1}, "b": {"n": 2}, "c": {"n": 3}}""");
+        Assert.Contains(
+            "--rows '*'", await _geo.FailAsync(ExitCodes.Usage, "import", "dry.u", members, "--create"), StringComparison.Ordinal);
     }
 
     [Fact]
