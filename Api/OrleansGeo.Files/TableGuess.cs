@@ -98,10 +98,18 @@ internal sealed class TableGuess
         };
     }
 
+    // The option null takes a list, and a text with digits is hardly a word for null.
     private string? DescribeStrayText(Field field) => field.Guess.StrayText is var (line, text)
-        ? $"Column {field.Name} is a string because of {DatumText.Quote(text)} in line {line}, although most of its values are not texts. "
-            + $"If that stands for null, create the table with {_options.Spell("null", text.Length <= 20 ? text : "WORD")}."
+        ? $"Column {field.Name} is a string because of {DatumText.Quote(text)} in line {line}, although most of its values are not texts."
+            + (text.Any(static c => c == ',' || char.IsDigit(c))
+                ? ""
+                : $" If that stands for null, create the table with {_options.Spell("null", text.Length <= 20 ? text : "WORD")}.")
+            + (_layout?.Header is not null && field.Guess.EndOfLeadingTexts is not null
+                ? $" If the header has several lines, create the table with {_options.Spell("header", $"{EndOfLeadingTexts()}")}."
+                : "")
         : null;
+
+    private long? EndOfLeadingTexts() => _fields.Max(static field => field.Guess.EndOfLeadingTexts);
 
     // Where the decimal mark is a comma, the delimiter is usually a semicolon.
     private string? DescribeDecimalComma(Field field) => _options.Decimal == Reading.None && _layout?.Dialect.Delimiter != ';'

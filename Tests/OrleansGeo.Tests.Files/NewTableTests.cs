@@ -55,6 +55,20 @@ public sealed class NewTableTests
         Assert.All(notes, note => Assert.Contains(cure!, note, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(";G;G\n;m;w\n1980;1;2\n1981;3;4\n1982;5;6\n", "header=1", "header=2", 3)]
+    [InlineData(",a\nUnit,$\nNo. Obs,3\nID,A1\n2020-01-01,1\n2020-02-01,2\n2020-03-01,3\n2020-04-01,4\n", "", "header=4", 4)]
+    public void Texts_above_all_values_may_belong_to_the_header(string text, string options, string cure, int rows)
+    {
+        Assert.Contains(Sample.Open(text, null, options).Notes, note => note.EndsWith($"{cure}.", StringComparison.Ordinal));
+        var cured = Sample.Open(text, null, cure);
+        Assert.Equal((rows, 0), (cured.Read().Count(), cured.Notes.Count));
+    }
+
+    [Fact]
+    public void Amount_of_money_is_not_proposed_as_a_word_for_null() => Assert.DoesNotContain(
+        "null", Assert.Single(Sample.Open("k,v\na,500\nb,\"$1,000\"\nc,300\n", null).Notes), StringComparison.Ordinal);
+
     [Fact]
     public void Last_column_without_a_name_is_kept_if_it_has_values()
     {

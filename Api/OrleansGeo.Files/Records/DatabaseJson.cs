@@ -45,7 +45,8 @@ internal sealed partial class DatabaseJson(FileTable? table)
 
             if (!log.HasNote("MongoDB"))
             {
-                log.Note("MongoDB", $"Values in the format of MongoDB are read without their types, such as {tag} in line {line}.");
+                log.Note("MongoDB", $"Values in the format of MongoDB are read without their types, such as {tag} in line {line}. "
+                    + "Inside objects and arrays they keep them.");
             }
 
             return new(member.Name, cell);

@@ -24,6 +24,8 @@ internal sealed partial class TypeGuess
     private int _possible = -1;
     private long _texts;
     private long _typed;
+    private long _lastTextLine;
+    private long _firstTypedLine = long.MaxValue;
     private (long Line, string Text)? _firstText;
 
     /// <summary>The number of values that are not null.</summary>
@@ -34,6 +36,9 @@ internal sealed partial class TypeGuess
 
     /// <summary>The first text of a column in which most values are numbers or times; null if the column is not like this.</summary>
     public (long Line, string Text)? StrayText => _typed > _texts ? _firstText : null;
+
+    /// <summary>The line of the last text if all other values are below it, and most are numbers or times; otherwise null.</summary>
+    public long? EndOfLeadingTexts => _typed > _texts && _lastTextLine > 0 && _lastTextLine < _firstTypedLine ? _lastTextLine : null;
 
     /// <summary>The first value that is a number only with a decimal comma, and could as well be a list; null if there is none.</summary>
     public (long Line, string Text)? FirstWithComma { get; private set; }
@@ -58,6 +63,7 @@ internal sealed partial class TypeGuess
             var types = TypesOf(text.Trim());
             _possible &= types | Bit(DatumType.String);
             (_typed, _texts) = types == 0 ? (_typed, _texts + 1) : (_typed + 1, _texts);
+            (_lastTextLine, _firstTypedLine) = types == 0 ? (line, _firstTypedLine) : (_lastTextLine, Math.Min(_firstTypedLine, line));
 
             FirstWithComma ??= types != 0 && text.Contains(',') && NumberText.Read(text).Possible == Reading.Second ? (line, text) : null;
 
