@@ -56,7 +56,7 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
         await _starting.WaitAsync();
         try
         {
-            if (Ending() is { } ending)
+            if (IsDown(out var ending))
             {
                 // The port and the storage are free once the previous silo has stopped.
                 await ending;
@@ -76,12 +76,12 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
         _starting.Release();
     }
 
-    // Null while the silo runs.
-    private Task? Ending()
+    private bool IsDown(out Task ending)
     {
         lock (_crashing)
         {
-            return _host is null ? _ending : null;
+            ending = _ending;
+            return _host is null;
         }
     }
 
