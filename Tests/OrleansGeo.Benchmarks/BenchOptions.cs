@@ -6,22 +6,23 @@ namespace OrleansGeo.Benchmarks;
 internal sealed record BenchOptions
 {
     private const string Usage = """
-        usage: bench kv|bank|idle|scale|feeds|backup [options]
+        usage: bench kv|bank|idle|scale|feeds|backup|aged [options]
           kv     durable replicated puts/s and strong gets/s, three nodes, through the gateway and through REST
           bank   transactions: transfers between accounts, one-row transactions beside puts, all clients on one account
           backup the speed of backup, verify and restore of 1 GiB (--rows, --value-bytes), and the latency of puts beside a backup
           idle   the cost of unused ranges
           scale  puts, gets, takeover and start with many ranges, and with more data than the caches hold
           feeds  puts while readers follow the change feed of the table
+          aged   counts of a large table beside puts, and the first row of a queue
           --seconds N          length of each measurement after the warm-up (5; idle: 10)
           --warmup N           seconds before it (2)
           --clients A,B,...    closed-loop clients (1,64,1000)
-          --rate N             feeds, backup: puts a second of the load with a fixed rate (1000)
+          --rate N             feeds, backup, aged: puts a second of the load with a fixed rate (1000)
           --rounds N           feeds, backup: how often each case is measured (5)
           --ranges A,B,...     kv: ranges of the table, one run each (64,1); idle: how many (10000);
                                scale: one line each (10,1000,10000)
           --table WORD         idle: regional, or global with two more nodes in regions of their own (regional)
-          --rows N             kv: rows of the table (100000); scale: 20000
+          --rows N             kv: rows of the table (100000); scale: 20000; aged: 1000000
           --large-rows N       scale: rows in the last line, or 0 to leave it out (640000)
           --value-bytes N      scale: bytes of a value (1000)
           --cache-mb N         cache of a node for uncompressed data (64)
@@ -68,6 +69,7 @@ internal sealed record BenchOptions
     public static BenchOptions? Parse(string[] args, TextWriter error)
     {
         var options = args.Length == 0 || args[0] == "kv" ? new BenchOptions { Name = "kv" }
+            : args[0] == "aged" ? new BenchOptions { Name = "aged", Rows = 1_000_000 }
             : args[0] == "backup" ? new BenchOptions { Name = "backup", Ranges = [16], Clients = [1, 64], Rows = 1_050_000 }
             : args[0] == "bank" ? new BenchOptions { Name = "bank", Ranges = [64] }
             : args[0] == "feeds" ? new BenchOptions { Name = "feeds", Ranges = [8], Clients = [1, 64], Rows = 20_000 }

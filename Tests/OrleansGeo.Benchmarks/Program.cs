@@ -16,6 +16,7 @@ try
 {
     await (options.Name switch
     {
+        "aged" => AgedBench.RunAsync(options),
         "backup" => BackupBench.RunAsync(options),
         "idle" => IdleBench.RunAsync(options),
         "scale" => ScaleBench.RunAsync(options),

@@ -49,6 +49,16 @@ internal static class Report
         Write($"At the end there were {ranges.Length} ranges, led by {parts}.");
     }
 
+    public static void FigureHead()
+    {
+        Write(string.Empty);
+        Write("| what | figure |");
+        Write("|---|---:|");
+    }
+
+    public static void Figure(string what, double value, string unit) =>
+        Write(string.Create(CultureInfo.InvariantCulture, $"| {what} | {value:#,0.##} {unit}").TrimEnd() + " |");
+
     public static void IdleHead()
     {
         Write(string.Empty);
