@@ -32,7 +32,7 @@ internal sealed class RowServices
 
     private void AddReads(GatewayServices core, RequestHandlers handlers)
     {
-        var (counts, estimates) = (new RowCounts(core, Catalog, Scans), new RowEstimates(core, Catalog));
+        var (counts, estimates) = (new RowCounts(core, Scans, new(core, FixedReads)), new RowEstimates(core, Catalog));
         var feeds = new ChangeFeeds(core, Catalog, new(core, FixedReads));
         handlers.Add("read-row", (RequestState scope, Requests.ReadRow request) =>
             Reads.ReadAsync(scope, request.Table, request.Key, request.Bound));
@@ -42,8 +42,9 @@ internal sealed class RowServices
         handlers.Add("scan", (RequestState scope, Scan request) => core.Forwarder.ReadAsync(
             scope, request, table => core.Homes.OfScan(table, request.Query, request.Bound),
             () => Scans.ScanAsync(scope, request.Table, request.Query, request.Bound)));
-        handlers.Add("count", (RequestState scope, CountRows request) =>
-            counts.CountAsync(scope, request.Table, request.Query, request.Bound));
+        handlers.Add("count", (RequestState scope, CountRows request) => core.Forwarder.ReadAsync(
+            scope, request, table => core.Homes.OfScan(table, request.Query, request.Bound),
+            () => counts.CountAsync(scope, request.Table, request.Query, request.Bound)));
         handlers.Add("estimate", (RequestState scope, EstimateRows request) =>
             estimates.EstimateAsync(scope, request.Table, request.Query));
         handlers.Add("read-changes", (RequestState scope, ReadChanges request) => feeds.ReadAsync(scope, request.Request));

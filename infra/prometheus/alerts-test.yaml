@@ -155,6 +155,22 @@ tests:
               summary: 'one in a hundred syncs of n1 takes 0.7475 s'
               runbook: docs/metrics.md#alert-syncs-slow
 
+  - name: one node stands still for 0.5 s again and again, another did so once
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_node_turn_longest_seconds{node="n1",region="us-east1",zone="us-east1-a"}'
+        values: '0.5x40'
+      - series: 'orleansgeo_node_turn_longest_seconds{node="n2",region="us-east1",zone="us-east1-b"}'
+        values: '0.005x20 0.5x3 0.005x20'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: GeoTurnsLong
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n1}
+            exp_annotations:
+              summary: 'n1 repeatedly stands still for 0.5 s'
+              runbook: docs/metrics.md#alert-turns-long
+
   - name: the disk of one node has a quarter of the space it wants, another 1.5 times as much, a third enough
     interval: 15s
     input_series:

@@ -75,6 +75,14 @@ groups:
         annotations:
           summary: 'one in a hundred syncs of {{ $labels.node }} takes {{ $value }} s'
           runbook: docs/metrics.md#alert-syncs-slow
+      - alert: GeoTurnsLong
+        expr: 'max by (node) (orleansgeo_node_turn_longest_seconds) > 0.25'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.node }} repeatedly stands still for {{ $value }} s'
+          runbook: docs/metrics.md#alert-turns-long
       - alert: GeoDiskFillsUp
         expr: 'min by (node) (orleansgeo_storage_free_bytes / orleansgeo_storage_free_min_bytes) < 2'
         for: 5m

@@ -6,16 +6,21 @@ namespace OrleansGeo.Hosting;
 /// <summary>
 /// Runs the work of a node on the thread pool, on one thread at a time. An idle node uses no thread.
 /// </summary>
-internal sealed class SerialTaskScheduler(Action<Exception> unhandled) : NodeScheduler(unhandled), IThreadPoolWorkItem
+/// <param name="unhandled">Receives the exceptions of posted actions.</param>
+/// <param name="besideThreads">The threads for work beside the scheduler; null for all cores but one.</param>
+internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besideThreads = null)
+    : NodeScheduler(unhandled), IThreadPoolWorkItem
 {
     /// <summary>After this many work items, a busy node queues behind other work of the pool, so that all nodes get their share.</summary>
     public const int DrainMax = 256;
 
     private readonly TaskCompletionSource _halted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<NodeWork> _queue = new();
+    private readonly RecentMaximum _longestTurn = new(30 * TimeProvider.System.TimestampFrequency);
 
-    // Each piece is a work item of its own, so the drain of a node never waits in the pool behind more than one.
-    private readonly TaskScheduler _beside = new ConcurrentExclusiveSchedulerPair(Default, 1, maxItemsPerTask: 1).ExclusiveScheduler;
+    // Each piece is a work item of its own, so the drain of a node never waits in the pool for longer than one takes.
+    private readonly TaskScheduler _beside = new ConcurrentExclusiveSchedulerPair(
+        Default, besideThreads ?? Math.Max(1, Environment.ProcessorCount - 1), maxItemsPerTask: 1).ConcurrentScheduler;
 
     // 1 from when a drain is queued on the pool until it finds no more work.
     private int _active;
@@ -23,6 +28,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled) : NodeSch
 
     /// <summary>The number of waiting work items.</summary>
     public int Waiting => _queue.Count;
+
+    public override TimeSpan LongestTurn => TimeProvider.System.GetElapsedTime(0, _longestTurn.Value);
 
     public override Task<T> RunBesideAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside);
@@ -83,9 +90,13 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled) : NodeSch
 
     protected override void Drain()
     {
+        var began = TimeProvider.System.GetTimestamp();
         for (var i = 0; i < DrainMax && !_stopped && _queue.TryDequeue(out var work); i++)
         {
             Execute(work);
+            var ended = TimeProvider.System.GetTimestamp();
+            _longestTurn.Add(ended - began, ended);
+            began = ended;
         }
 
         if (_stopped)

@@ -53,8 +53,7 @@ internal sealed class StoredSystemData
 
     private static List<SystemChange> ChangesOf(IStorageEngine storage, StoredReplica system)
     {
-        var rows = new List<MvccRow>();
-        new MvccReader().Scan(storage, SystemKeys.Span, HlcTimestamp.Max, new(int.MaxValue, long.MaxValue), false, rows);
+        var rows = new MvccReader().ReadAll(storage, SystemKeys.Span, HlcTimestamp.Max);
         return
         [
             .. rows.Select(static row => new SystemChange(row.Key, row.Value, row.Timestamp)),

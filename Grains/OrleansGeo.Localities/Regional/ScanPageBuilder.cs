@@ -96,12 +96,39 @@ internal sealed class ScanPageBuilder
 
     public bool IsFull => _isFull || _rows.Count >= _scan.Limit || _examined >= ExaminedRowsMax || IsTimeUp?.Invoke() is true;
 
-    // Most rows may fail the conditions or be expired, so ask for more rows than the page needs.
-    public int RowsWanted => Math.Min(
-        _scan.Where.IsEmpty ? _scan.Limit - _rows.Count + _expired : GeoLimits.PageRowsMax,
-        NeedsRows ? LookedUpMax : GeoLimits.PageRowsMax);
+    /// <summary>The number of rows to ask for if replicas do not apply the conditions.</summary>
+    public int RowsWanted => RowsWantedIf(areAllTaken: _scan.Where.IsEmpty);
 
     public int BytesWanted => GeoLimits.PageBytesMax;
+
+    /// <summary>True if replicas have all that they need to decide which rows belong to the scan.</summary>
+    public bool CanReplicasCount => !NeedsRows && CanReplicasSelect;
+
+    private bool CanReplicasSelect => (_index is null || _filtersEntries) && _host.System.Version >= ClusterVersion.TaggedFields;
+
+    /// <summary>Returns the operation that reads the next rows of a stored span.</summary>
+    public RangeOperation.Scan ScanOf(KeySpan place, HlcTimestamp? at) => _scan.Where.IsEmpty || !CanReplicasSelect
+        ? new(place, at, Descending, RowsWanted, BytesWanted)
+        : new(place, at, Descending, RowsWantedIf(areAllTaken: true), BytesWanted)
+        {
+            Selector = RowSelector.Of(_layout, _index, _scan.Where, place.Start) with
+            {
+                // What one partition examines beyond the end of the page is examined again for the next one.
+                SkippedMax = Math.Clamp(ExaminedRowsMax - _examined, 1, Partitions.Length > 1 ? GeoLimits.PageRowsMax : int.MaxValue),
+            },
+        };
+
+    /// <summary>Returns the operation that counts the rows of a stored span. Only if <see cref="CanReplicasCount"/>.</summary>
+    public RangeOperation.Scan CountOf(KeySpan place, HlcTimestamp at) => new(place, at, false, 1, 1)
+    {
+        IsCount = true,
+        Selector = _scan.Where.IsEmpty && _layout.Expiry is null
+            ? null
+            : RowSelector.Of(_layout, _index, _scan.Where, place.Start) with { Expiry = _layout.Expiry },
+    };
+
+    /// <summary>Counts rows as examined that a replica has left out.</summary>
+    public void NoteSkipped(int rows) => _examined += rows;
 
     /// <summary>Plans the first or next page of a scan. Returns null, or the error that prevents it.</summary>
     /// <param name="table">The table.</param>
@@ -295,6 +322,10 @@ internal sealed class ScanPageBuilder
             ? (key, found.Version, _layout.Decode(key.AsSpan(), found.Key, value), found.Key.Length + value.Length)
             : null;
     }
+
+    // Most rows may fail the conditions or be expired, so ask for more rows than the page needs.
+    private int RowsWantedIf(bool areAllTaken) => Math.Min(
+        areAllTaken ? _scan.Limit - _rows.Count + _expired : GeoLimits.PageRowsMax, NeedsRows ? LookedUpMax : GeoLimits.PageRowsMax);
 
     private Key NameOf(Key stored) => _layout.Regions?.NameOf(stored) ?? stored;
 

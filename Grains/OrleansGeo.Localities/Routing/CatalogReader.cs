@@ -85,7 +85,7 @@ internal sealed class CatalogReader(GatewayServices core)
             }
 
             rows.AddRange(scanned.Rows);
-            rest = scanned.Resume;
+            (rest, at) = (scanned.Resume, scanned.ReadAt);
         }
 
         return (rows, null);

@@ -365,7 +365,9 @@ internal sealed class RangeRequestSender
             rtt += rtt + farthest;
         }
 
-        var attempt = TimeSpan.FromMicroseconds(500_000 + (3 * rtt)) * (1 << Math.Min(_timeouts, 4));
+        // A replica counts for half of this time, and each further call may cross the wide-area network.
+        var workMicros = _operation is RangeOperation.Scan { IsCount: true } ? 2_000_000 : 500_000;
+        var attempt = TimeSpan.FromMicroseconds(workMicros + (3 * rtt)) * (1 << Math.Min(_timeouts, 4));
         var remaining = _scope.Remaining;
         _hadTime |= TimeSpan.FromMicroseconds(50_000 + (3 * rtt)) <= remaining;
         return attempt < remaining && !_isOnce ? attempt : remaining;

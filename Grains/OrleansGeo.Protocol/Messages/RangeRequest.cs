@@ -1,5 +1,6 @@
 using OrleansGeo.Compatibility;
 using OrleansGeo.Consensus;
+using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Protocol;
 
@@ -62,7 +63,8 @@ internal abstract partial record RangeOperation
     public sealed record Get(ImmutableArray<Key> Keys, HlcTimestamp? At, bool LocalOnly = false) : RangeOperation;
 
     /// <summary>
-    /// Reads rows of a span. <paramref name="At"/> as for <see cref="Get"/>. Stops at a limit and returns where to continue.
+    /// Reads rows of a span. <paramref name="At"/> as for <see cref="Get"/>. Stops at a limit, or after much work, and returns where to
+    /// continue. So an answer may have no rows although the rest has some.
     /// </summary>
     [Encoded(2, 60)]
     public sealed record Scan(
@@ -80,6 +82,14 @@ internal abstract partial record RangeOperation
         /// <see cref="LocalOnly"/> and a timestamp, so that the answer comes at once.
         /// </summary>
         internal bool IsBulk { get; init; }
+
+        /// <summary>Chooses the rows; null for all.</summary>
+        [Since(2)]
+        internal RowSelector? Selector { get; init; }
+
+        /// <summary>Asks for <see cref="RangeOutcome.Counted"/> instead of rows. The limits do not apply.</summary>
+        [Since(2)]
+        internal bool IsCount { get; init; }
     }
 
     /// <summary>
@@ -192,6 +202,9 @@ internal sealed record KeyWrite(
 [Encoded]
 internal sealed record FoundValue(Key Key, HlcTimestamp Version, byte[]? Value);
 
+/// <summary>A scan of which a replica has done the first piece.</summary>
+internal sealed record UnfinishedScan(RangeId Range, RowScan Scan);
+
 /// <summary>The effect of a write on one key.</summary>
 [Encoded]
 internal sealed record KeyWritten(bool Created, byte[]? Value);
@@ -215,7 +228,18 @@ internal abstract partial record RangeOutcome
     {
         /// <summary>The answer to <see cref="RangeOperation.Scan.IsBulk"/>. The caller must dispose it.</summary>
         internal IStoredRows? Stored { get; init; }
+
+        /// <summary>The number of rows that <see cref="RangeOperation.Scan.Selector"/> did not take.</summary>
+        [Since(2)]
+        internal int Skipped { get; init; }
+
+        /// <summary>If set, this is not the answer yet: the node that has admitted the scan continues it before it replies.</summary>
+        internal UnfinishedScan? Unfinished { get; init; }
     }
+
+    /// <summary>The answer to <see cref="RangeOperation.Scan.IsCount"/>; <paramref name="Resume"/> is the part not counted.</summary>
+    [Encoded(78)]
+    public sealed record Counted(long Rows, KeySpan? Resume) : RangeOutcome;
 
     /// <summary>The write is durable at a quorum and applied at the leaseholder.</summary>
     /// <param name="Version">The commit timestamp of all its keys.</param>

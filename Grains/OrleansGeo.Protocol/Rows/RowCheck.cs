@@ -25,17 +25,20 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
     private bool IsPlain => Operator <= ScanOperator.GreaterOrEqual && Path.IsEmpty;
 
     /// <summary>Returns the check of a valid condition on the row with a key.</summary>
-    public static RowCheck Of(RowLayout layout, ScanCondition condition, ImmutableArray<Datum> key)
+    public static RowCheck Of(RowLayout layout, ScanCondition condition, ImmutableArray<Datum> key) => Of(layout, condition, position => (
+        layout.Table.ColumnIds[position],
+        Array.IndexOf(layout.KeyPositions, position) is >= 0 and var inKey ? key[inKey] : layout.Missing(position)));
+
+    /// <summary>Returns the check of a valid condition, given the id and the default for each position of a column.</summary>
+    public static RowCheck Of(RowLayout layout, ScanCondition condition, Func<int, (int Id, Datum Default)> sourceOf)
     {
         if (condition.IsGroup)
         {
-            return new(new(0, condition.Operator, default, default), [], [.. condition.Operands.Select(one => Of(layout, one, key))]);
+            return new(new(0, condition.Operator, default, default), [], [.. condition.Operands.Select(one => Of(layout, one, sourceOf))]);
         }
 
-        var position = layout.PositionOf(condition.Column);
-        var inKey = Array.IndexOf(layout.KeyPositions, position);
-        var missing = inKey >= 0 ? key[inKey] : layout.Missing(position);
-        return new(new(layout.Table.ColumnIds[position], condition.Operator, condition.Literal, missing), condition.Path, []);
+        var (id, missing) = sourceOf(layout.PositionOf(condition.Column));
+        return new(new(id, condition.Operator, condition.Literal, missing), condition.Path, []);
     }
 
     /// <summary>Returns the same check with the value of a column that rows do not store.</summary>
@@ -45,17 +48,22 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
         : this;
 
     /// <summary>True when the row satisfies the check. Throws <see cref="CodecException"/> unless the bytes are a row.</summary>
-    public bool Holds(ReadOnlySpan<byte> storedRow)
+    /// <param name="storedRow">The row.</param>
+    /// <param name="keyColumnIds">The columns that are taken from the key instead.</param>
+    /// <param name="key">Their values.</param>
+    public bool Holds(ReadOnlySpan<byte> storedRow, ReadOnlySpan<int> keyColumnIds = default, ReadOnlySpan<Datum> key = default)
     {
         if (Operator is not (ScanOperator.Or or ScanOperator.And))
         {
-            return RowFilter.Holds(RowCodec.DecodeColumns(storedRow, [ColumnId], [Default])[0], Path, Operator, Literal);
+            var inKey = keyColumnIds.IndexOf(ColumnId);
+            var value = inKey >= 0 ? key[inKey] : RowCodec.DecodeColumns(storedRow, [ColumnId], [Default])[0];
+            return RowFilter.Holds(value, Path, Operator, Literal);
         }
 
         var decisive = Operator == ScanOperator.Or;
         foreach (var operand in Operands)
         {
-            if (operand.Holds(storedRow) == decisive)
+            if (operand.Holds(storedRow, keyColumnIds, key) == decisive)
             {
                 return decisive;
             }

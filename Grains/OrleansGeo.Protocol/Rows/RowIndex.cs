@@ -75,6 +75,9 @@ internal sealed class RowIndex
     /// <summary>True when values that are unique in each partition are unique in the whole table.</summary>
     public bool IsUniqueInPartition { get; }
 
+    /// <summary>The position of the column of each value that the key of every entry has; -1 for a folded text.</summary>
+    public int[] KeyPositions => [.. _columns.Select((position, i) => _isFolded[i] ? -1 : position), .. Spec.Unique ? [] : _restOfKey];
+
     /// <summary>True when an entry contains the column at a position.</summary>
     public bool Holds(int position) => _contains[position] || position == _layout.Regions?.Position;
 

@@ -9,6 +9,9 @@ internal interface IMeasuredNode
     /// <summary>Its counters since it started.</summary>
     NodeCounters Counters { get; }
 
+    /// <summary>The longest piece of work on its thread in the last 30 to 60 seconds.</summary>
+    TimeSpan LongestTurn { get; }
+
     /// <summary>Its latest statistics; null before the first ones, and while the metrics are not read.</summary>
     NodeStatistics? Figures { get; }
 }

@@ -61,6 +61,9 @@ internal sealed partial class NodeMetrics
         Gauge("storage.free", "By", "Free space on the disk of the storage.", static f => f.Disk is { } disk ? One(disk.FreeBytes) : []);
         Gauge("storage.free.min", "By", "Free space below which ranges that need this node's disk accept no new data.",
             static f => f.Disk is { } disk ? One(disk.LimitBytes) : []);
+        _meter.CreateObservableGauge<double>(
+            "orleansgeo.node.turn.longest", () => Volatile.Read(ref _node) is { } node ? [new(node.LongestTurn.TotalSeconds, _self)] : [],
+            "s", "Longest piece of work on the node's thread in the last 30 to 60 s. Heartbeats and all requests waited for it.");
         ObservePeers();
         ObserveRanges();
         ObserveBackups();

@@ -34,8 +34,6 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     /// </summary>
     public const string BugIntentsAreNews = "transactions.intents-are-news";
 
-    private readonly List<MvccRow> _rows = [];
-
     /// <summary>Evaluates a strong read of one key without a latch, below the undecided write of that key if there is one.</summary>
     public NextStep EvaluateOne(in Caller caller, RangeOperation.Get get, HlcTimestamp? undecided)
     {
@@ -221,44 +219,52 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
                 : view.ReadChanges(scan, at);
         }
 
-        _rows.Clear();
-        var limits = new MvccScanLimits(scan.RowsMax, scan.BytesMax);
-        var end = data.Rows.Scan(span, at, limits, scan.Descending, _rows);
-        Record(record, end.Read, at);
-        view.NoteScanned(end.Read);
-        var rows = ImmutableArray.CreateBuilder<FoundValue>(_rows.Count);
-        foreach (var row in _rows)
-        {
-            rows.Add(new(row.Key, row.Timestamp, row.Value));
-        }
-
-        var rest = scan.Descending
-            ? new KeySpan(scan.Span.Start, end.Rest?.End ?? span.Start)
-            : new KeySpan(end.Rest?.Start ?? span.End, scan.Span.End);
-        return new RangeOutcome.Scanned(rows.MoveToImmutable(), rest.IsEmpty ? null : rest, at, strong, lease.Leader);
+        // Gateways of cluster version 1 read each page of the system data at another timestamp, so it must not end early.
+        var isWhole = view.Version < ClusterVersion.TaggedFields && view.Descriptor.Id == SystemKeys.RangeId;
+        var rows = data.Rows.Begin(Plan(scan, at), isWhole ? int.MaxValue : data.Rows.Limits.FirstWork);
+        Record(record, rows.IsDone ? rows.Read : span, at);
+        view.NoteScanned(rows.Read);
+        return rows.IsDone
+            ? ScanAnswers.Of(rows, scan.Span, strong, lease.Leader)
+            : new RangeOutcome.Scanned([], scan.Span, at, strong, lease.Leader) { Unfinished = new(view.Descriptor.Id, rows) };
     }
 
+    private RowScan Plan(RangeOperation.Scan scan, HlcTimestamp at) =>
+        new(scan.Span.Intersect(view.Descriptor.Span), at, scan.Descending, new(scan.RowsMax, scan.BytesMax))
+        {
+            Deleted = data.Rows.Deleted.Spans,
+            Selector = scan.Selector,
+            IsCount = scan.IsCount,
+        };
+
     // If a row that the scan answers, or would answer, has a later version, the whole scan moves up to the highest allowed timestamp.
+    // This trial must not add deleted spans: the scan that answers would skip them, and get further than was checked.
     private HlcTimestamp TimeOf(RangeOperation.TransactionalScan scan, HlcTimestamp upTo)
     {
-        _rows.Clear();
-        var limits = new MvccScanLimits(scan.RowsMax, scan.BytesMax);
-        var span = scan.Span.Intersect(view.Descriptor.Span);
-        var read = data.Rows.Scan(span, scan.AtLeast, limits, scan.Descending, _rows).Read;
-        return data.Rows.FindChanged(read, scan.AtLeast, upTo) is null ? scan.AtLeast : upTo;
+        var trial = data.Rows.Mvcc.Continue(data.Storage, Plan(PlainScanOf(scan), scan.AtLeast), data.Rows.Limits.PieceWork);
+        return data.Rows.FindChanged(trial.Read, scan.AtLeast, upTo) is null ? scan.AtLeast : upTo;
     }
 
     private RangeOutcome ReadForTransaction(RangeOperation.TransactionalScan operation, HlcTimestamp at)
     {
-        var scan = new RangeOperation.Scan(operation.Span, at, operation.Descending, operation.RowsMax, operation.BytesMax);
-        return Scan(scan, at, strong: true, record: true) is RangeOutcome.Scanned scanned
-            ? new RangeOutcome.TransactionalRows(
-                scanned.Rows, scanned.Resume, at, SettledAround(operation.Span.Intersect(view.Descriptor.Span).Start))
-            {
-                Clock = clock.Now(),
-            }
-            : view.MovedFrom(operation.Descending ? operation.Span.End : operation.Span.Start);
+        if (Refuse(PlainScanOf(operation)) is { } refusal)
+        {
+            return refusal;
+        }
+
+        // It stays on the node's thread, because its timestamp depends on its rows. So it ends after one piece.
+        var rows = data.Rows.Begin(Plan(PlainScanOf(operation), at), data.Rows.Limits.PieceWork);
+        data.Reads.Record(rows.Read, at);
+        view.NoteScanned(rows.Read);
+        var settled = SettledAround(operation.Span.Intersect(view.Descriptor.Span).Start);
+        return new RangeOutcome.TransactionalRows(ScanAnswers.RowsOf(rows), ScanAnswers.RestOf(rows, operation.Span), at, settled)
+        {
+            Clock = clock.Now(),
+        };
     }
+
+    private static RangeOperation.Scan PlainScanOf(RangeOperation.TransactionalScan scan) =>
+        new(scan.Span, null, scan.Descending, scan.RowsMax, scan.BytesMax);
 
     private FoundValue ReadForTransaction(Key key, HlcTimestamp at)
     {

@@ -126,7 +126,7 @@ internal sealed class GroupCommitBatch(Node node)
         {
             node.Counters.StorageBytesWritten += Batch.Bytes;
             node.Storage.Write(Batch);
-            node.Rows.Newest.Apply(Batch);
+            node.Rows.NoteWritten(Batch);
             Batch.Clear();
         }
     }

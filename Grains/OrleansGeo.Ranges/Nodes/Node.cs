@@ -24,7 +24,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Identity = identity;
         Incarnation = incarnation;
         Storage = parts.Storage;
-        Rows = new(Storage, options.NewestVersionsBytes);
+        Rows = new(Storage, options.NewestVersionsBytes, options.ScanLimits);
         _scheduler = parts.Scheduler;
         Prng = new(parts.Seed);
         Clock = new(parts.Time, limit);
@@ -194,7 +194,10 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     /// <summary>The number of scans for changes that wait for <see cref="RunBesideAsync"/>.</summary>
     internal int ScansBeside { get; set; }
+
     NodeCounters IMeasuredNode.Counters => Counters;
+
+    TimeSpan IMeasuredNode.LongestTurn => _scheduler.LongestTurn;
 
     NodeStatistics? IMeasuredNode.Figures => Housekeeping.Figures;
 

@@ -31,6 +31,9 @@ internal abstract class NodeScheduler : TaskScheduler
     /// <summary>True while the calling thread runs this scheduler's work.</summary>
     public bool IsCurrent => ReferenceEquals(s_running, this);
 
+    /// <summary>The longest time for which one piece of work has recently kept all others waiting. Any thread may read it.</summary>
+    public abstract TimeSpan LongestTurn { get; }
+
     public sealed override int MaximumConcurrencyLevel => 1;
 
     /// <summary>
@@ -39,8 +42,8 @@ internal abstract class NodeScheduler : TaskScheduler
     public void Post(Action<object?> action, object? state) => Enqueue(new(action, state));
 
     /// <summary>
-    /// Runs work that needs no state of the node beside the scheduler, so that requests do not wait for it. Such work runs one piece at a
-    /// time, so it never takes more than one core. A piece should take a few milliseconds at most.
+    /// Runs work that needs no state of the node beside the scheduler, so that requests do not wait for it. Several pieces may run at
+    /// once, but they leave a core to the node. A piece should take a few milliseconds at most.
     /// </summary>
     public abstract Task<T> RunBesideAsync<T>(Func<T> work);
 

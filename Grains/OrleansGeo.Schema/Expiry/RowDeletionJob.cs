@@ -127,7 +127,7 @@ internal sealed class RowDeletionJob(
         TryPlan(table, rows, out var page, out _);
         page.IsTimeUp = () => throttle.IsOver;
         page.IncludesExpired = true;
-        var found = await scans.FirstStrongPageAsync(scope, page, span);
+        var found = await scans.FirstPageAsync(scope, page, span, ReadBound.Strong);
         if (!found.IsOk)
         {
             return (0, span.Start, found.Error);

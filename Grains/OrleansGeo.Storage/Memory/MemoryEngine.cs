@@ -329,8 +329,14 @@ internal sealed class MemorySnapshot(MemoryEngine engine, TreeNode root, long ge
 /// <summary>A cursor over a captured root, limited to its bounds.</summary>
 internal sealed class MemoryCursor(MemoryEngine engine, TreeNode root, long generation, byte[] start, byte[] end) : IOrderedCursor
 {
+    [ThreadStatic]
+    private static long s_moves;
+
     private readonly TreeCursor _cursor = new(root);
     private bool _disposed;
+
+    /// <summary>How often the calling thread has moved any of these cursors. A simulation derives the duration of work from it.</summary>
+    public static long MovesOfThread => s_moves;
 
     public bool IsValid { get; private set; }
 
@@ -374,6 +380,7 @@ internal sealed class MemoryCursor(MemoryEngine engine, TreeNode root, long gene
 
     private bool UpdateIsValid(bool found)
     {
+        s_moves++;
         IsValid = false;
         if (!found)
         {

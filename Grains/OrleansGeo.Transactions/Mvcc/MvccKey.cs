@@ -66,6 +66,10 @@ internal static class MvccKey
     public static HlcTimestamp TimestampOf(ReadOnlySpan<byte> storageKey) =>
         new(~BinaryPrimitives.ReadUInt64BigEndian(storageKey[^TimestampLength..]));
 
+    /// <summary>True if versions can lie between two storage keys, of which the second is excluded.</summary>
+    public static bool HasVersionsBetween(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) =>
+        start.SequenceCompareTo([(byte)(Prefix + 1)]) < 0 && end.SequenceCompareTo([Prefix]) > 0;
+
     /// <summary>Bounds of all versions of one key.</summary>
     public static StorageBounds VersionsOf(Key key)
     {

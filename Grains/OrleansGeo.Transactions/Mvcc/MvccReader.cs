@@ -77,13 +77,30 @@ internal sealed class MvccReader
         return null;
     }
 
-    /// <summary>
-    /// Adds the rows of a span as of a timestamp to <paramref name="rows"/>, in ascending or descending order, until a limit is reached.
-    /// The first row is returned even if it exceeds the limit.
-    /// </summary>
-    public MvccScanEnd Scan(
-        IOrderedReader reader, KeySpan span, HlcTimestamp at, MvccScanLimits limits, bool reverse, List<MvccRow> rows) =>
-        _scan.Run(reader, span, at, limits, reverse, rows);
+    /// <summary>Returns all rows of a span that is known to be small.</summary>
+    public List<MvccRow> ReadAll(IOrderedReader reader, KeySpan span, HlcTimestamp at) =>
+        Continue(reader, new(span, at, isReverse: false, new(int.MaxValue, long.MaxValue)), int.MaxValue).Rows;
+
+    /// <summary>Does the next piece of a scan, and returns the scan.</summary>
+    public RowScan Continue(IOrderedReader reader, RowScan scan, int workMax)
+    {
+        if (scan.IsDone)
+        {
+            return scan;
+        }
+
+        MvccKey.EncodePrefix(_start, scan.Rest.Start);
+        MvccKey.EncodePrefix(_end, scan.Rest.End);
+        using var cursor = reader.OpenCursor(_start.Written, _end.Written);
+        return Continue(cursor, scan, workMax);
+    }
+
+    /// <summary>Does the same with a cursor whose bounds contain the rest of the scan.</summary>
+    public RowScan Continue(IOrderedCursor cursor, RowScan scan, int workMax)
+    {
+        _scan.Continue(cursor, scan, workMax);
+        return scan;
+    }
 
     /// <summary>
     /// Visits the versions of a span above a timestamp, by key and then newest first. The visitor returns false to skip the older versions

@@ -1,19 +1,7 @@
 namespace OrleansGeo.Transactions;
 
-/// <summary>A row as of a timestamp: its key, the version that was current, and the value.</summary>
-internal readonly record struct MvccRow(Key Key, HlcTimestamp Timestamp, byte[] Value);
-
-/// <summary>The limits of one scan: rows, and bytes of keys and values.</summary>
-internal readonly record struct MvccScanLimits(int RowsMax, long BytesMax);
-
 /// <summary>Receives a version of a row. The spans are valid only during the call; the value of a deletion is empty.</summary>
 internal delegate void MvccRowVisitor(ReadOnlySpan<byte> key, HlcTimestamp version, bool isDeletion, ReadOnlySpan<byte> value);
-
-/// <summary>The result of a scan.</summary>
-/// <param name="Read">The part of the span whose rows were all returned; the timestamp cache must record it.</param>
-/// <param name="Rest">The part that is left to scan, with at least one more row; null if the span was read to its end.</param>
-/// <param name="Bytes">The number of bytes of the returned keys and values.</param>
-internal readonly record struct MvccScanEnd(KeySpan Read, KeySpan? Rest, long Bytes);
 
 /// <summary>Scans the versions of a span; one scan at a time. It steps over a few invisible versions, then seeks past the rest.</summary>
 internal sealed class MvccScan
@@ -24,19 +12,22 @@ internal sealed class MvccScan
     private readonly CodecWriter _key = new();
     private readonly CodecWriter _target = new();
     private readonly CodecWriter _value = new();
+    private readonly CodecWriter _bound = new();
 
-    public MvccScanEnd Run(
-        IOrderedReader reader, KeySpan span, HlcTimestamp at, MvccScanLimits limits, bool reverse, List<MvccRow> rows)
+    public void Continue(IOrderedCursor cursor, RowScan scan, int workMax)
     {
-        Invariant.Holds(limits.RowsMax > 0);
-        if (span.IsEmpty)
+        scan.BeginPiece(workMax);
+        foreach (var part in scan.Deleted.Outside(scan.Rest, scan.At, scan.IsReverse))
         {
-            return new(span, null, 0);
+            if (!scan.BeginPart(part) || !(scan.IsReverse ? Backward(cursor, part, scan) : Forward(cursor, part, scan)))
+            {
+                return;
+            }
+
+            scan.EndPart(part);
         }
 
-        using var cursor = Open(reader, span);
-        var page = new Page(limits, rows);
-        return reverse ? Backward(cursor, span, at, page) : Forward(cursor, span, at, page);
+        scan.End();
     }
 
     public Key FindVersionsAbove(IOrderedReader reader, KeySpan span, HlcTimestamp above, int stepsMax, Func<Key, HlcTimestamp, bool> visit)
@@ -102,46 +93,49 @@ internal sealed class MvccScan
         return reader.OpenCursor(_key.Written, _target.Written);
     }
 
-    private MvccScanEnd Forward(IOrderedCursor cursor, KeySpan span, HlcTimestamp at, Page page)
+    // Returns false if the scan has stopped inside the part.
+    private bool Forward(IOrderedCursor cursor, KeySpan part, RowScan scan)
     {
-        cursor.SeekAtOrAfter(_key.Written);
-        while (cursor.IsValid)
+        MvccKey.EncodePrefix(_target, part.Start);
+        MvccKey.EncodePrefix(_bound, part.End);
+        for (cursor.SeekAtOrAfter(_target.Written); cursor.IsValid && cursor.Key.SequenceCompareTo(_bound.Written) < 0; StepPastKey(cursor))
         {
             EnterKey(cursor);
-            if (StepToVisible(cursor, at))
+            var isNewest = MvccKey.TimestampOf(cursor.Key) <= scan.At;
+            if (!(isNewest || StepToVisible(cursor, scan.At)
+                ? Visit(scan, MvccKey.TimestampOf(cursor.Key), cursor.Value, isNewest)
+                : scan.VisitLater(_key.Written)))
             {
-                if (!MvccValue.IsStoredTombstone(cursor.Value)
-                    && !page.TryAdd(_key.Written, MvccKey.TimestampOf(cursor.Key), cursor.Value, out var key))
-                {
-                    return new(new(span.Start, key), new(key, span.End), page.Bytes);
-                }
-
-                StepPastKey(cursor);
+                return false;
             }
         }
 
-        return new(span, null, page.Bytes);
+        return true;
     }
 
-    private MvccScanEnd Backward(IOrderedCursor cursor, KeySpan span, HlcTimestamp at, Page page)
+    private bool Backward(IOrderedCursor cursor, KeySpan part, RowScan scan)
     {
+        MvccKey.EncodePrefix(_target, part.End);
+        MvccKey.EncodePrefix(_bound, part.Start);
         cursor.SeekBefore(_target.Written);
-        while (cursor.IsValid)
+        for (; cursor.IsValid && cursor.Key.SequenceCompareTo(_bound.Written) >= 0; StepBackPastKey(cursor))
         {
             EnterKey(cursor);
-            if (StepBackToVisible(cursor, at, out var timestamp)
-                && !MvccValue.IsStoredTombstone(_value.Written)
-                && !page.TryAdd(_key.Written, timestamp, _value.Written, out var key))
+            if (!(StepBackToVisible(cursor, scan.At, out var version)
+                ? Visit(scan, version, _value.Written, isNewest: !InKey(cursor))
+                : scan.VisitLater(_key.Written)))
             {
-                var end = key.Successor;
-                return new(new(end, span.End), new(span.Start, end), page.Bytes);
+                return false;
             }
-
-            StepBackPastKey(cursor);
         }
 
-        return new(span, null, page.Bytes);
+        return true;
     }
+
+    private bool Visit(RowScan scan, HlcTimestamp version, ReadOnlySpan<byte> stored, bool isNewest) =>
+        !MvccValue.IsStoredTombstone(stored) ? scan.VisitRow(_key.Written, version, MvccValue.StoredBytes(stored))
+        : isNewest ? scan.VisitDeleted(_key.Written, version)
+        : scan.VisitLater(_key.Written);
 
     private void EnterKey(IOrderedCursor cursor)
     {
@@ -219,28 +213,5 @@ internal sealed class MvccScan
         _target.WriteRaw(_key.Written);
         _target.WriteFixed64(~at.Value);
         return cursor.SeekAtOrAfter(_target.Written);
-    }
-
-    private sealed class Page(MvccScanLimits limits, List<MvccRow> rows)
-    {
-        private int _count;
-
-        public long Bytes { get; private set; }
-
-        public bool TryAdd(ReadOnlySpan<byte> prefix, HlcTimestamp timestamp, ReadOnlySpan<byte> stored, out Key key)
-        {
-            key = MvccKey.DecodeKey(prefix);
-            var value = MvccValue.StoredBytes(stored);
-            var bytes = key.Length + value.Length;
-            if (_count > 0 && (_count == limits.RowsMax || Bytes + bytes > limits.BytesMax))
-            {
-                return false;
-            }
-
-            rows.Add(new(key, timestamp, value.ToArray()));
-            _count++;
-            Bytes += bytes;
-            return true;
-        }
     }
 }

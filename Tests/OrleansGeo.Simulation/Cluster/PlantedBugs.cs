@@ -85,5 +85,8 @@ internal static class PlantedBugs
         new("snapshots.refused-keeps-turn", Scenario.Swarm),
         new("survival.counts-lagging-voters", Scenario.Swarm),
         new("storage.full-node-stays-full", Scenario.Swarm),
+        new("scans.skips-later-deletions", Scenario.Swarm),
+        new("scans.skips-new-rows", Scenario.Swarm),
+        new("scans.misses-concurrent-rows", Scenario.Swarm),
     ];
 }

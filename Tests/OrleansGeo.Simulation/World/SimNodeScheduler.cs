@@ -1,13 +1,18 @@
 using OrleansGeo.Ranges;
+using OrleansGeo.Storage.Memory;
 
 namespace OrleansGeo.Simulation;
 
 /// <summary>
 /// The scheduler of one process of a node in virtual time. Each work item is an event and takes a few microseconds of a virtual core, so
 /// that nodes interleave differently with every seed. A paused scheduler keeps its work. A stopped one drops it.
+/// Work that reads much takes longer: a microsecond for each move of a cursor, during which the node does nothing else.
 /// </summary>
 internal sealed class SimNodeScheduler : NodeScheduler
 {
+    // Less reading is part of the random duration of all work.
+    private const long NotableMoves = 1_000;
+
     private static readonly Action<object?> s_step = static state => ((SimNodeScheduler)state!).Step();
 
     private readonly Queue<NodeWork> _queue = new();
@@ -17,6 +22,9 @@ internal sealed class SimNodeScheduler : NodeScheduler
     private readonly long _costMicrosMax;
     private NodeWork _current;
     private bool _isArmed;
+    private long _movesBeside;
+    private long _longestMicros;
+    private long _besideFreeAtMicros;
 
     /// <summary>Creates a scheduler. Exceptions of work items go to the callback. Without a callback they fail the run.</summary>
     public SimNodeScheduler(SimWorld world, string name, Action<Exception>? unhandled = null, long costMicrosMax = 50)
@@ -44,9 +52,16 @@ internal sealed class SimNodeScheduler : NodeScheduler
     /// <summary>Pauses the process, like SIGSTOP. New work waits until the end of the pause.</summary>
     public void Pause(long micros) => PausedUntilMicros = Math.Max(PausedUntilMicros, _world.NowMicros + micros);
 
-    /// <summary>Runs the work after all that is queued now.</summary>
-    public override Task<T> RunBesideAsync<T>(Func<T> work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, this);
+    /// <summary>The longest piece of work since the process started.</summary>
+    public override TimeSpan LongestTurn => TimeSpan.FromMicroseconds(_longestMicros);
+
+    /// <summary>Runs the work after all that is queued now. Its duration delays only its result, and other work of this kind.</summary>
+    public override Task<T> RunBesideAsync<T>(Func<T> work)
+    {
+        var done = new TaskCompletionSource<T>();
+        Post(_ => RunBeside(work, done), null);
+        return done.Task;
+    }
 
     /// <inheritdoc />
     public override void Stop()
@@ -77,6 +92,35 @@ internal sealed class SimNodeScheduler : NodeScheduler
         Execute(work);
     }
 
+    private static long MicrosOf(long moves) => moves < NotableMoves ? 0 : moves;
+
+    private void RunBeside<T>(Func<T> work, TaskCompletionSource<T> done)
+    {
+        var before = MemoryCursor.MovesOfThread;
+        T result;
+        try
+        {
+            result = work();
+        }
+        catch (Exception failure)
+        {
+            done.SetException(failure);
+            return;
+        }
+
+        var moves = MemoryCursor.MovesOfThread - before;
+        _movesBeside += moves;
+        var micros = MicrosOf(moves) + (_world.BesideMicrosMax > 0 ? _prng.Between(1, _world.BesideMicrosMax) : 0);
+        if (micros == 0)
+        {
+            done.SetResult(result);
+            return;
+        }
+
+        _besideFreeAtMicros = Math.Max(_besideFreeAtMicros, _world.NowMicros) + micros;
+        _world.At(_besideFreeAtMicros, _label, _ => Post(_ => done.SetResult(result), null), null);
+    }
+
     private void Arm()
     {
         if (!_isArmed && _queue.Count > 0)
@@ -98,7 +142,14 @@ internal sealed class SimNodeScheduler : NodeScheduler
         if (_world.NowMicros >= PausedUntilMicros)
         {
             _current = _queue.Dequeue();
+            var before = MemoryCursor.MovesOfThread - _movesBeside;
             Enter();
+            var micros = MicrosOf(MemoryCursor.MovesOfThread - _movesBeside - before);
+            if (micros > 0)
+            {
+                _longestMicros = Math.Max(_longestMicros, micros);
+                Pause(micros);
+            }
         }
 
         Arm();

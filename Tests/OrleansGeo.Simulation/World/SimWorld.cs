@@ -55,6 +55,9 @@ internal sealed class SimWorld
     /// <summary>Virtual time in microseconds.</summary>
     public long NowMicros { get; private set; }
 
+    /// <summary>The longest random time that a piece of work beside the scheduler of a node takes; zero for none.</summary>
+    public long BesideMicrosMax { get; set; }
+
     /// <summary>Events run so far.</summary>
     public long Events { get; private set; }
 

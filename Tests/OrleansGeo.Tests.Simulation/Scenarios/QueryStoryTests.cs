@@ -13,7 +13,7 @@ public sealed class QueryStoryTests
     private static readonly ScanRequest s_all = new([], null, null, [], false, 2, null);
     private static readonly IndexSpec s_byMail = new("byMail", [IndexSpec.Lower("mail")], Unique: true);
 
-    private readonly ScenarioHost _host = new(71);
+    private readonly ScenarioHost _host = new(71, static options => options with { ScanLimits = new(FirstWork: 1, PieceWork: 2) });
 
     [Theory]
     [InlineData("regional")]
@@ -33,10 +33,12 @@ public sealed class QueryStoryTests
         }
 
         _host.RunFor(5_000);
+        _host.World.BesideMicrosMax = 200_000;
         var whole = Count(8, null, s_options);
         Assert.Equal(new(RowsWritten, null), Ok(whole));
         var first = Count(8, null, new(TimeSpan.FromMilliseconds(whole.Meta.ElapsedMs)));
         Assert.InRange(Ok(first).Rows, 1, RowsWritten - 1);
+        _host.World.BesideMicrosMax = 0;
         Ok(Write(1, WriteKind.Delete, "k59", null));
         Ok(Write(4, WriteKind.Delete, "k58", null));
         Ok(Write(7, WriteKind.Put, "z", "m"));

@@ -39,9 +39,22 @@ public sealed class SchedulingTests
     }
 
     [Fact]
-    public async Task Work_beside_the_scheduler_does_not_block_it_and_runs_one_piece_at_a_time()
+    public void The_longest_turn_is_forgotten_after_two_periods()
     {
-        var scheduler = NewScheduler(out _);
+        var longest = new RecentMaximum(period: 10);
+        Assert.Equal([5, 7, 7, 7, 3, 1], new long[] { Add(5, 0), Add(7, 9), Add(3, 10), Add(1, 19), Add(1, 20), Add(1, 30) });
+
+        long Add(long value, long now)
+        {
+            longest.Add(value, now);
+            return longest.Value;
+        }
+    }
+
+    [Fact]
+    public async Task Work_beside_the_scheduler_neither_blocks_it_nor_exceeds_its_threads()
+    {
+        var scheduler = new SerialTaskScheduler(static failure => Assert.Fail(failure.ToString()), besideThreads: 1);
         using var release = new ManualResetEventSlim();
         var (started, continued) = (NewSignal(), NewSignal());
         var isBlocked = true;

@@ -121,6 +121,28 @@ public sealed class EvaluatorTests : IDisposable
     public void A_transaction_without_its_record_and_intent_is_aborted() =>
         Assert.Equal(TransactionStatus.Aborted, Assert.Single(TransactCommandOf(Commit()).Records).Record?.Status);
 
+    [Fact]
+    public void A_transaction_sees_a_later_row_behind_many_deleted_ones()
+    {
+        for (var i = 0; i < _range.Data.Rows.Limits.PieceWork + 100; i++)
+        {
+            _range.AddVersion($"b{i}", _range.Start, null);
+        }
+
+        _range.Advance(10);
+        _range.AddVersion("c", _range.Clock.Now(), 5);
+        var rows = new List<FoundValue>();
+        for (KeySpan? rest = _range.Descriptor.Span; rest is { } span;)
+        {
+            var scan = new RangeOperation.TransactionalScan(span, _range.Start, HlcTimestamp.Max, false, 10, 1_000);
+            var answer = AnswerOf<RangeOutcome.TransactionalRows>(Evaluate(scan));
+            rows.AddRange(answer.Rows);
+            rest = answer.Resume;
+        }
+
+        Assert.Equal(KeyOf("c"), Assert.Single(rows).Key);
+    }
+
     public void Dispose() => _range.Dispose();
 
     private static T AnswerOf<T>(NextStep step) => Assert.IsType<T>(Assert.IsType<NextStep.Answer>(step).Outcome);

@@ -17,7 +17,7 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
     {
         Clock = new(_time, HlcTimestamp.Zero);
         Clock.Wall.NoteReading(NodeId, Clock.RawWallMillis(), voters: 1, Clock.Mono());
-        Data = new(new(new MemoryDisk().Open(_time), newestVersionsBytes: 1));
+        Data = new(new(new MemoryDisk().Open(_time), newestVersionsBytes: 1, new()));
         Start = Clock.Now();
         Bound = Start.AddMillis(60_000);
     }
@@ -73,14 +73,15 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
         return intent;
     }
 
-    public void AddVersion(string key, HlcTimestamp at, byte value)
+    /// <summary>Without a value, the version is a deletion.</summary>
+    public void AddVersion(string key, HlcTimestamp at, byte? value)
     {
         var (batch, storageKey, stored) = (new Storage.WriteBatch(), new CodecWriter(), new CodecWriter());
         MvccKey.Encode(storageKey, KeyOf(key), at);
-        MvccValue.Encode(stored, [value]);
-        batch.Put(storageKey.Written, stored.Written);
+        MvccValue.Encode(stored, [value ?? 0]);
+        batch.Put(storageKey.Written, value is null ? MvccValue.EncodedTombstone : stored.Written);
         Data.Storage.Write(batch);
-        Data.Rows.Newest.Apply(batch);
+        Data.Rows.NoteWritten(batch);
     }
 
     public void Advance(long millis) => _time.Millis += millis;

@@ -137,8 +137,7 @@ public sealed class MvccGarbageTests
         var reads = new List<string>();
         for (var at = threshold; at.Value <= 13; at = at.Next)
         {
-            var rows = new List<MvccRow>();
-            new MvccReader().Scan(model.Storage, s_all, at, new(int.MaxValue, long.MaxValue), false, rows);
+            var rows = new MvccReader().ReadAll(model.Storage, s_all, at);
             reads.AddRange(rows.Select(row => $"{at}: {row.Key} {row.Timestamp} {Convert.ToHexString(row.Value)}"));
         }
 

@@ -5,7 +5,6 @@ namespace OrleansGeo.Tests.Unit.Transactions;
 public sealed class MvccReaderTests
 {
     private static readonly KeySpan s_all = new(Key.Min, Key.Max);
-    private static readonly MvccScanLimits s_unlimited = new(int.MaxValue, long.MaxValue);
     private readonly MvccReader _reader = new();
 
     [Fact]
@@ -23,26 +22,6 @@ public sealed class MvccReaderTests
                 AssertSame(newest, _reader.TryGetNewest(model.Storage, key, out value), value);
                 Assert.Equal(newest?.Timestamp ?? HlcTimestamp.Zero, _reader.NewestTimestamp(model.Storage, key));
             }
-        }
-    }
-
-    [Fact]
-    public void A_scan_returns_the_same_rows_as_single_gets()
-    {
-        var chance = new Prng(11);
-        for (var round = 0; round < 1_500; round++)
-        {
-            var model = VersionModel.Random(chance, chance.Chance(0.5) ? 20 : 150);
-            var (span, at) = (chance.Chance(0.2) ? s_all : Draw.Span(chance, 2), Draw.Timestamp(chance, 13));
-            var expected = model.RowsAt(span, at);
-            var rows = new List<MvccRow>();
-            Assert.Equal(new MvccScanEnd(span, null, Bytes(expected)), _reader.Scan(model.Storage, span, at, s_unlimited, false, rows));
-            AssertSame(expected, rows);
-
-            expected.Reverse();
-            rows.Clear();
-            Assert.Equal(new MvccScanEnd(span, null, Bytes(expected)), _reader.Scan(model.Storage, span, at, s_unlimited, true, rows));
-            AssertSame(expected, rows);
         }
     }
 
@@ -76,71 +55,6 @@ public sealed class MvccReaderTests
         }
     }
 
-    [Fact]
-    public void Pages_together_contain_the_whole_scan()
-    {
-        var chance = new Prng(12);
-        for (var round = 0; round < 1_000; round++)
-        {
-            var model = VersionModel.Random(chance, 60);
-            var (span, at, reverse) = (Draw.Span(chance, 2), Draw.Timestamp(chance, 13), chance.Chance(0.5));
-            var limits = new MvccScanLimits(chance.Below(4) + 1, chance.Below(20));
-            var rows = new List<MvccRow>();
-            for (KeySpan? rest = span; rest is { } left;)
-            {
-                var before = rows.Count;
-                var end = _reader.Scan(model.Storage, left, at, limits, reverse, rows);
-                var page = rows[before..];
-                Assert.InRange(page.Count, end.Rest is null ? 0 : 1, limits.RowsMax);
-                Assert.True(page.Count <= 1 || Bytes(page) <= limits.BytesMax);
-                Assert.Equal(Bytes(page), end.Bytes);
-                Assert.All(page, row => Assert.True(end.Read.Contains(row.Key)));
-                Assert.Equal(model.RowsAt(end.Read, at).Count, page.Count);
-                rest = end.Rest;
-            }
-
-            var expected = model.RowsAt(span, at);
-            if (reverse)
-            {
-                expected.Reverse();
-            }
-
-            AssertSame(expected, rows);
-        }
-    }
-
-    [Fact]
-    public void A_page_that_ends_with_the_last_row_is_the_last_page()
-    {
-        var model = new VersionModel();
-        model.Add(new([1]), new(1), [7]);
-        model.Add(new([2]), new(1), null);
-        var end = _reader.Scan(model.Storage, s_all, new(1), new(1, 100), false, []);
-        Assert.Null(end.Rest);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_scan_skips_invisible_versions_by_seeking(bool reverse)
-    {
-        var model = new VersionModel();
-        foreach (var name in "abc"u8)
-        {
-            for (var version = 1UL; version <= 1_000; version++)
-            {
-                model.Add(new([name]), new(version), [1]);
-            }
-        }
-
-        var rows = new List<MvccRow>();
-        _reader.Scan(model.Storage, s_all, new(500), s_unlimited, reverse, rows);
-        Assert.Equal([500UL, 500UL, 500UL], rows.Select(row => row.Timestamp.Value));
-        Assert.InRange(model.Storage.Seeks + model.Storage.Steps, 1, 40);
-    }
-
-    private static long Bytes(IEnumerable<MvccRow> rows) => rows.Sum(row => (long)row.Key.Length + row.Value.Length);
-
     private static void AssertSame(MvccVersion? expected, bool found, MvccValue value)
     {
         Assert.Equal(expected is not null, found);
@@ -150,11 +64,6 @@ public sealed class MvccReaderTests
             Assert.Equal(version.Bytes, value.Bytes);
         }
     }
-
-    private static void AssertSame(List<MvccRow> expected, List<MvccRow> rows) =>
-        Assert.Equal(
-            expected.Select(row => $"{row.Key} {row.Timestamp} {Convert.ToHexString(row.Value)}"),
-            rows.Select(row => $"{row.Key} {row.Timestamp} {Convert.ToHexString(row.Value)}"));
 
     [Fact]
     public void FindChanged_agrees_with_the_model()

@@ -92,6 +92,12 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         KeySpan? rest = span;
         while (rest is { IsEmpty: false } todo && !page.IsFull && expired is null && !RowRemoval.IsBatchFull(scope))
         {
+            // A replica of this node answers at once. Without a pause, all rounds would be one piece of work.
+            if (todo != span)
+            {
+                await Task.Yield();
+            }
+
             // Read one partition after the other: each answer may move the transaction's timestamp up, which refreshes the earlier reads.
             var parts = new List<(ImmutableArray<FoundValue> Rows, KeySpan? Resume)>();
             foreach (var place in page.PlacesOf(todo))

@@ -7,6 +7,8 @@ namespace OrleansGeo.Ranges;
 /// <summary>Passes the requests that this node receives to its replicas or its gateway, and sends their answers.</summary>
 internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
 {
+    private readonly LongScans _longScans = new(node);
+
     public RequestAges Ages { get; } = new();
 
     public void Receive(NodeId from, RangeRequest request)
@@ -95,6 +97,12 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     /// <summary>Answers a request: a local one immediately, others with the next envelope.</summary>
     public void Reply(Caller caller, RangeOutcome outcome)
     {
+        if (outcome is RangeOutcome.Scanned { Unfinished: { } unfinished } begun)
+        {
+            _ = _longScans.ContinueAsync(caller, begun, unfinished);
+            return;
+        }
+
         if (outcome is RangeOutcome.Overloaded overloaded)
         {
             node.Metrics?.Refused(overloaded.Queue);

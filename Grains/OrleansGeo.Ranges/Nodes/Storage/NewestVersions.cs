@@ -18,10 +18,6 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
     // The memory of an entry in addition to its key and value.
     private const int OverheadBytes = 150;
 
-    private static ReadOnlySpan<byte> Start => [MvccKey.Prefix];
-
-    private static ReadOnlySpan<byte> End => [MvccKey.Prefix + 1];
-
     private readonly CodecWriter _key = new();
 
     // The hashes of keys that were not in memory when they were read. Each place has the last one.
@@ -67,7 +63,7 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
             switch (operation.Kind)
             {
                 case Storage.WriteKind.DeleteRange:
-                    if (operation.Key.SequenceCompareTo(End) < 0 && operation.Value.SequenceCompareTo(Start) > 0)
+                    if (MvccKey.HasVersionsBetween(operation.Key, operation.Value))
                     {
                         Clear();
                     }

@@ -6,9 +6,10 @@ namespace OrleansGeo.Ranges;
 /// <summary>The stored rows of a node, with the readers and buffers that all its replicas share. Not thread-safe.</summary>
 internal sealed class RowStorage
 {
-    public RowStorage(IStorageEngine storage, long newestVersionsBytes)
+    public RowStorage(IStorageEngine storage, long newestVersionsBytes, ScanLimits limits)
     {
-        Storage = storage;
+        (Storage, Limits) = (storage, limits);
+        Deleted = new(limits.DeletedKeysMin);
         Newest = new(storage, Mvcc, newestVersionsBytes);
     }
 
@@ -19,10 +20,21 @@ internal sealed class RowStorage
     /// <summary>Reads single rows.</summary>
     public NewestVersions Newest { get; }
 
+    public DeletedRows Deleted { get; }
+
+    public ScanLimits Limits { get; }
+
     public CodecWriter Scratch { get; } = new(1024);
 
     /// <summary>Reused for each command that is about to be proposed. Propose it before anything else is evaluated.</summary>
     public TransactCommand ScratchCommand { get; } = new();
+
+    /// <summary>Updates what is in memory, after a batch was written to storage.</summary>
+    public void NoteWritten(WriteBatch batch)
+    {
+        Newest.Apply(batch);
+        Deleted.Apply(batch);
+    }
 
     /// <summary>The row of a key at a timestamp; without a value if there is none.</summary>
     public FoundValue Find(Key key, HlcTimestamp at) =>
@@ -37,12 +49,16 @@ internal sealed class RowStorage
     public HlcTimestamp NewestTimestamp(Key key) => Mvcc.NewestTimestamp(Storage, key);
 
     /// <inheritdoc cref="MvccReader.FindChanged"/>
-    public Key? FindChanged(KeySpan span, HlcTimestamp above, HlcTimestamp upTo) => Mvcc.FindChanged(Storage, span, above, upTo);
+    public Key? FindChanged(KeySpan span, HlcTimestamp above, HlcTimestamp upTo) => Deleted.Spans.Outside(span, above, reverse: false)
+        .Select(part => Mvcc.FindChanged(Storage, part, above, upTo)).FirstOrDefault(static changed => changed is not null);
 
     /// <inheritdoc cref="MvccReader.MadeBy"/>
     public HlcTimestamp? MadeBy(Key key, TransactionId id, HlcTimestamp notBelow) => Mvcc.MadeBy(Storage, key, id, notBelow);
 
-    /// <inheritdoc cref="MvccReader.Scan"/>
-    public MvccScanEnd Scan(KeySpan span, HlcTimestamp at, MvccScanLimits limits, bool descending, List<MvccRow> rows) =>
-        Mvcc.Scan(Storage, span, at, limits, descending, rows);
+    /// <summary>Does the first piece of a scan, and returns the scan.</summary>
+    public RowScan Begin(RowScan scan, int workMax)
+    {
+        Deleted.Learn(Mvcc.Continue(Storage, scan, workMax));
+        return scan;
+    }
 }

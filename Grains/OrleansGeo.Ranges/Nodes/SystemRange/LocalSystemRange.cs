@@ -66,8 +66,7 @@ internal sealed class LocalSystemRange(Node node, NodeScheduler scheduler)
             return;
         }
 
-        var rows = new List<MvccRow>();
-        node.Rows.Scan(SystemKeys.Span, HlcTimestamp.Max, new(int.MaxValue, long.MaxValue), false, rows);
+        var rows = node.Rows.Mvcc.ReadAll(node.Storage, SystemKeys.Span, HlcTimestamp.Max);
         _builder.Reset();
         Publish(_builder.Apply(rows.Select(row => new SystemChange(row.Key, row.Value, row.Timestamp)), system.Applied));
     }

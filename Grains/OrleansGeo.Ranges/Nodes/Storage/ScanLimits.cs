@@ -1,0 +1,7 @@
+namespace OrleansGeo.Ranges;
+
+/// <summary>The limits on the work of scans. A unit is a key, or 256 bytes of a value, and takes about 0.4 microseconds.</summary>
+/// <param name="FirstWork">A scan does this much on the node's thread, so that a short one need not change threads.</param>
+/// <param name="PieceWork">The size of each later piece, and of a whole answer to a transaction.</param>
+/// <param name="DeletedKeysMin">So many consecutive deleted rows are worth remembering.</param>
+internal sealed record ScanLimits(int FirstWork = 256, int PieceWork = 8_192, int DeletedKeysMin = 32);

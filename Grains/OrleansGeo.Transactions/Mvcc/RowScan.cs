@@ -1,0 +1,171 @@
+namespace OrleansGeo.Transactions;
+
+/// <summary>A row as of a timestamp: its key, the version that was current, and the value.</summary>
+internal readonly record struct MvccRow(Key Key, HlcTimestamp Timestamp, byte[] Value);
+
+/// <summary>The limits of one scan: rows, and bytes of keys and values.</summary>
+internal readonly record struct MvccScanLimits(int RowsMax, long BytesMax);
+
+/// <summary>Decides which rows a scan takes. It may be called on any thread.</summary>
+internal interface IRowSelector
+{
+    /// <summary>How many times as much work a row is as without the selector.</summary>
+    int Weight { get; }
+
+    /// <summary>The scan ends when so many rows were not taken.</summary>
+    int SkippedMax { get; }
+
+    bool Takes(Key key, ReadOnlySpan<byte> value, HlcTimestamp version, HlcTimestamp at);
+}
+
+/// <summary>Consecutive deleted rows that a scan has stepped over.</summary>
+internal readonly record struct DeletedRun(DeletedSpan Deleted, int Keys);
+
+/// <summary>
+/// The state of a scan of rows at a timestamp, which <see cref="MvccReader"/> advances in pieces. It takes the first row even if
+/// that exceeds the limits. A piece is limited by its work, whatever it finds: a key is one unit, and so are 256 bytes of a value. Pure.
+/// </summary>
+internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, MvccScanLimits limits)
+{
+    private const int BytesPerWork = 256;
+    private const int SeekWork = 4;
+
+    private long _workLeft;
+    private long _bytes;
+    private bool _isFull;
+
+    // Where the next run of deleted rows begins if no other row comes first; null if it begins at its first key.
+    private Key? _runFrom;
+    private HlcTimestamp _runSince;
+    private int _runKeys;
+
+    public HlcTimestamp At => at;
+
+    public bool IsReverse => isReverse;
+
+    /// <summary>The spans that need not be read.</summary>
+    public DeletedSpans Deleted { get; init; } = DeletedSpans.Empty;
+
+    /// <summary>Null to take all rows.</summary>
+    public IRowSelector? Selector { get; init; }
+
+    /// <summary>The rows are only counted, without limits.</summary>
+    public bool IsCount { get; init; }
+
+    public List<MvccRow> Rows { get; } = [];
+
+    /// <summary>The number of rows that were counted.</summary>
+    public long Counted { get; private set; }
+
+    /// <summary>The number of rows that the selector did not take.</summary>
+    public int Skipped { get; private set; }
+
+    /// <summary>The deleted rows of the last piece.</summary>
+    public List<DeletedRun> Runs { get; } = [];
+
+    /// <summary>The part of the span that was not read. If a limit was reached, it has at least one more row.</summary>
+    public KeySpan Rest { get; private set; } = span;
+
+    /// <summary>The part of the span whose rows are known; the timestamp cache must record it.</summary>
+    public KeySpan Read => isReverse ? Whole with { Start = Rest.End } : Whole with { End = Rest.Start };
+
+    /// <summary>True when the span was read to its end, or a limit was reached.</summary>
+    public bool IsDone => _isFull || Rest.IsEmpty;
+
+    private KeySpan Whole { get; } = span;
+
+    internal void BeginPiece(int workMax)
+    {
+        Invariant.Holds(workMax > 0 && limits.RowsMax > 0);
+        _workLeft = workMax;
+        Runs.Clear();
+    }
+
+    // This and the following methods return false to end the piece.
+    internal bool BeginPart(KeySpan part)
+    {
+        _runFrom = isReverse ? part.End : part.Start;
+        return _workLeft > 0 || StopAt(_runFrom.Value);
+    }
+
+    internal bool VisitDeleted(ReadOnlySpan<byte> prefix, HlcTimestamp version)
+    {
+        if (_workLeft-- <= 0)
+        {
+            return StopAt(Before(MvccKey.DecodeKey(prefix)));
+        }
+
+        _runFrom ??= Before(MvccKey.DecodeKey(prefix));
+        (_runSince, _runKeys) = (HlcTimestamp.Later(_runSince, version), _runKeys + 1);
+        return true;
+    }
+
+    // The key has no row at the timestamp, but a later version.
+    internal bool VisitLater(ReadOnlySpan<byte> prefix)
+    {
+        var edge = Before(MvccKey.DecodeKey(prefix));
+        EndRun(edge);
+        return _workLeft-- > 0 || StopAt(edge);
+    }
+
+    internal bool VisitRow(ReadOnlySpan<byte> prefix, HlcTimestamp version, ReadOnlySpan<byte> value)
+    {
+        var key = MvccKey.DecodeKey(prefix);
+        EndRun(_runKeys > 0 ? Before(key) : default);
+        _isFull = Rows.Count == limits.RowsMax || Skipped >= Selector?.SkippedMax;
+        if (_isFull || _workLeft <= 0)
+        {
+            return StopAt(Before(key));
+        }
+
+        _workLeft -= (1L + (value.Length / BytesPerWork)) * (Selector?.Weight ?? 1);
+        if (Selector?.Takes(key, value, version, at) == false)
+        {
+            Skipped += IsCount ? 0 : 1;
+            return true;
+        }
+
+        if (IsCount)
+        {
+            Counted++;
+            return true;
+        }
+
+        _bytes += key.Length + value.Length;
+        _isFull = Rows.Count > 0 && _bytes > limits.BytesMax;
+        if (!_isFull)
+        {
+            Rows.Add(new(key, version, value.ToArray()));
+        }
+
+        return !_isFull || StopAt(Before(key));
+    }
+
+    internal void EndPart(KeySpan part)
+    {
+        EndRun(isReverse ? part.Start : part.End);
+        _workLeft -= SeekWork;
+    }
+
+    internal void End() => StopAt(isReverse ? Whole.Start : Whole.End);
+
+    // The boundary that the scan passes just before a key.
+    private Key Before(Key key) => isReverse ? key.Successor : key;
+
+    private bool StopAt(Key edge)
+    {
+        EndRun(edge);
+        Rest = isReverse ? Rest with { End = edge } : Rest with { Start = edge };
+        return false;
+    }
+
+    private void EndRun(Key edge)
+    {
+        if (_runKeys > 0)
+        {
+            Runs.Add(new(new(isReverse ? new(edge, _runFrom!.Value) : new(_runFrom!.Value, edge), _runSince), _runKeys));
+        }
+
+        (_runFrom, _runSince, _runKeys) = (null, HlcTimestamp.Zero, 0);
+    }
+}
