@@ -34,7 +34,7 @@ public sealed class NewTableTests
 
     [Theory]
     [InlineData("Nord 262,ND2,N262\nCaravelle,CRV,S210\nBoeing,,\n")]
-    [InlineData("Andorra,AD\nAlbania,AL\nAngola,AO\n")]
+    [InlineData("Autobahn,A7\nRing,M1\nCoast,E6\n")]
     public void First_line_with_a_code_like_those_below_it_is_ambiguous(string text) =>
         Assert.Equal("header", Sample.Refusal(text, null).Option);
 
@@ -42,7 +42,8 @@ public sealed class NewTableTests
     [InlineData("Ann,Oslo\nBob,Rome\n", "", "use names=NAME,NAME")]
     [InlineData("Ann,Oslo\nBob,Rome\n", "header=1", null)]
     [InlineData("name,homeTown\nBob,Rome\n", "", null)]
-    [InlineData("Name,Age\nBob,7\n", "", null)]
+    [InlineData("Andorra,AD\nAlbania,AL\n", "", "use names=NAME,NAME")]
+    [InlineData("ISO,Area\nDEU,357\nFRA,644\n", "", null)]
     [InlineData("country,digits\nBhutan,\"2,2\"\nFrance,2\n", "", "types=digits:string")]
     [InlineData("gene\texons\nA\t1,2\nB\t3\n", "", "types=exons:string")]
     [InlineData("country,digits\nBhutan,\"2,2\"\n", "decimal=comma", null)]

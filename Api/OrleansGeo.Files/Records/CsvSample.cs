@@ -106,11 +106,12 @@ internal sealed class CsvSample
         return 10 * alike >= 8 * (words.Length - 1);
     }
 
-    // All texts have its pattern of digits and letters. Or it is a code such as ND2: most are as long, and one has its pattern.
+    // All texts have its pattern of digits and letters. Or it is a code such as ND2: most are as long, and one has its pattern. Without a
+    // digit it may well be a name, such as ISO.
     private static bool HasFormOf(string text, string[] others)
     {
         var alike = others.Count(other => PatternOf(other).SequenceEqual(PatternOf(text)));
-        var isCode = text.Length > 1 && text.All(static c => char.IsAsciiLetterUpper(c) || char.IsAsciiDigit(c));
+        var isCode = text.Any(char.IsAsciiDigit) && text.All(static c => char.IsAsciiLetterUpper(c) || char.IsAsciiDigit(c));
         return alike > 0 && ((alike == others.Length && text.Count(char.IsAsciiDigit) > 1)
             || (isCode && 10 * others.Count(other => other.Length == text.Length) >= 9 * others.Length));
     }
