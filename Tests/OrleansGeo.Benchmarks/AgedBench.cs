@@ -36,12 +36,12 @@ internal static class AgedBench
         cluster.ThrowIfFailed();
     }
 
-    private static async Task MeasureCountsAsync(BenchCluster cluster, BenchOptions options)
+    private static async Task MeasureCountsAsync(EmbeddedBenchCluster cluster, BenchOptions options)
     {
         var load = new OpenLoop(options.Rate, TimeSpan.FromSeconds(options.WarmupSeconds), TimeSpan.FromSeconds(options.Seconds));
         var failed = 0;
         Report.Figure("put to another table, alone, p99", (await load.RunAsync(PutAsync)).Micros(0.99) / 1000, "ms");
-        var terms = await TermsAsync(cluster);
+        var terms = await cluster.TermsAsync();
         var (puts, counts) = (load.RunAsync(PutAsync), new List<double>());
         do
         {
@@ -51,7 +51,7 @@ internal static class AgedBench
         Report.Figure("count with a condition, p50", counts.Order().ElementAt(counts.Count / 2), "ms");
         Report.Figure("put to another table beside the counts, p99", (await puts).Micros(0.99) / 1000, "ms");
         Report.Figure("failed puts", failed, "");
-        Report.Figure("elections", await TermsAsync(cluster) - terms, "");
+        Report.Figure("elections", await cluster.TermsAsync() - terms, "");
 
         async Task PutAsync(int number, Prng prng)
         {
@@ -59,9 +59,6 @@ internal static class AgedBench
             Interlocked.Add(ref failed, written.IsOk ? 0 : 1);
         }
     }
-
-    private static async Task<long> TermsAsync(BenchCluster cluster) =>
-        Ok(await cluster.Stores[0].ListRangesAsync(null, s_patient, default)).Items.Sum(static range => range.Term ?? 0);
 
     private static async Task<double> CountMsAsync(BenchCluster cluster, long expected)
     {

@@ -73,6 +73,18 @@ internal sealed class EmbeddedBenchCluster : BenchCluster, INodeEvents
         }
     }
 
+    /// <summary>Returns the sum of the terms of all ranges, which every election raises.</summary>
+    public async Task<long> TermsAsync() =>
+        (await UntilDoneAsync(store => store.ListRangesAsync(null, Patient, default))).Items.Sum(static range => range.Term ?? 0);
+
+    /// <summary>Completes when a node has reached work that was queued as a heartbeat is. The number chooses the node.</summary>
+    public Task ProbeAsync(int number)
+    {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _cluster[Members[number % Members.Length].Name].Scheduler!.Post(static one => ((TaskCompletionSource)one!).SetResult(), reached);
+        return reached.Task;
+    }
+
     /// <summary>Ends a node like the crash of its process. The stores of the other nodes remain.</summary>
     public async Task CrashAsync()
     {

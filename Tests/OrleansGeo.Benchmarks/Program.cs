@@ -18,6 +18,7 @@ try
     {
         "aged" => AgedBench.RunAsync(options),
         "backup" => BackupBench.RunAsync(options),
+        "flood" => FloodBench.RunAsync(options),
         "idle" => IdleBench.RunAsync(options),
         "scale" => ScaleBench.RunAsync(options),
         "feeds" => FeedBench.RunAsync(options),
