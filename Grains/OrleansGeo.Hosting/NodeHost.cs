@@ -140,7 +140,7 @@ internal sealed class NodeHost : IDisposable
     {
         if (TryDecode(lane, envelope, out var decoded))
         {
-            _scheduler.Post(_receive, decoded);
+            _scheduler.PostEnvelope(lane, _receive, decoded);
         }
     }
 
@@ -175,16 +175,8 @@ internal sealed class NodeHost : IDisposable
     /// the request was executed. If the node stops before, there is no answer.
     /// </summary>
     /// <exception cref="CodecException">The bytes are no request, or one of a newer build. Nothing was executed.</exception>
-    public void AnswerClient(ReadOnlySpan<byte> request, Action<byte[]?> answered, CancellationToken cancellation) =>
-        _dispatcher.Answer(StoreWire.ReadRequest(null, request, cancellation), answered);
-
-    /// <summary>Like <see cref="AnswerClient"/>, with a store in front of the node's own that checks the rights of the client.</summary>
-    internal void AnswerLimitedClient(
-        ReadOnlySpan<byte> request, Func<IGeoStore, IGeoStore> guard, Action<byte[]?> answered, CancellationToken cancellation)
-    {
-        var execute = StoreWire.ReadRequest(null, request, cancellation);
-        _dispatcher.Answer(store => execute(guard(store)), answered);
-    }
+    public void AnswerClient(ReadOnlySpan<byte> request, StreamCaller caller, Action<byte[]?> answered, CancellationToken cancellation) =>
+        _dispatcher.Answer(StoreWire.ReadRequest(null, request, cancellation), caller, answered);
 
     /// <summary>
     /// Executes a peer's call on this node's replica of a range. <see cref="PeerEnvelopes"/> describes the encoding. Fails if it is not
@@ -395,7 +387,7 @@ internal sealed class NodeHost : IDisposable
         {
             if (_host.TryDecode(_lane, _bytes, out _envelope))
             {
-                _host._scheduler.Post(static state => ((IncomingEnvelope)state!).Receive(), this);
+                _host._scheduler.PostEnvelope(_lane, static state => ((IncomingEnvelope)state!).Receive(), this);
             }
             else
             {

@@ -77,11 +77,12 @@ internal sealed class EmbeddedBenchCluster : BenchCluster, INodeEvents
     public async Task<long> TermsAsync() =>
         (await UntilDoneAsync(store => store.ListRangesAsync(null, Patient, default))).Items.Sum(static range => range.Term ?? 0);
 
-    /// <summary>Completes when a node has reached work that was queued as a heartbeat is. The number chooses the node.</summary>
-    public Task ProbeAsync(int number)
+    /// <summary>Queues work as a heartbeat is queued, on the node that the number chooses. Returns whether it hears all others.</summary>
+    public Task<bool> ProbeAsync(int number)
     {
-        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _cluster[Members[number % Members.Length].Name].Scheduler!.Post(static one => ((TaskCompletionSource)one!).SetResult(), reached);
+        var reached = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var one = _cluster[Members[number % Members.Length].Name];
+        one.Scheduler!.PostUrgent(_ => reached.SetResult(Members.All(peer => one.Node!.IsLive(peer.Id))), null);
         return reached.Task;
     }
 

@@ -14,7 +14,8 @@ internal static class FloodBench
         var clients = options.Clients[0];
         Report.Title("flood", options, $"Three nodes in one process. One caller has {clients} requests at a time in a table of "
             + $"{options.Rows:N0} rows, and another one sends {options.Rate} puts a second to its own table.");
-        Console.WriteLine("| requests | answered | failed | put p50 ms | p99 | failed puts | heartbeat waits p99 ms | max | elections |");
+        Console.WriteLine(
+            "| requests | answered | failed | put p50 ms | p99 | failed puts | heartbeat waits p99 ms | max | a node seemed dead |");
         Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|---:|---:|");
         await using var cluster = await EmbeddedBenchCluster.StartAsync(options);
         await cluster.SplitAsync(3, options.Rows);
@@ -33,17 +34,18 @@ internal static class FloodBench
     private static async Task MeasureAsync(
         EmbeddedBenchCluster cluster, BenchOptions options, string name, Func<Prng, Task<bool>> send, int clients)
     {
-        var (terms, answered, failed, failedPuts) = (await cluster.TermsAsync(), 0, 0, 0);
+        var (silent, answered, failed, failedPuts) = (0, 0, 0, 0);
         var (warmup, duration) = (TimeSpan.FromSeconds(options.WarmupSeconds), TimeSpan.FromSeconds(options.Seconds));
         var puts = new OpenLoop(options.Rate, warmup, duration).RunAsync(PutAsync);
-        var probes = new OpenLoop(options.Rate, warmup, duration).RunAsync((number, _) => cluster.ProbeAsync(number));
+        var probes = new OpenLoop(options.Rate, warmup, duration).RunAsync(
+            async (number, _) => Interlocked.Add(ref silent, await cluster.ProbeAsync(number) ? 0 : 1));
         var began = Stopwatch.GetTimestamp();
         await Task.WhenAll(Enumerable.Range(1, clients).Select(client => Task.Run(() => FloodAsync(new((ulong)client)))));
-        var (put, probe, elections) = (await puts, await probes, await cluster.TermsAsync() - terms);
+        var (put, probe) = (await puts, await probes);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
             $"| {name} | {answered:N0} | {failed:N0} | {put.Micros(0.5) / 1000:N1} | {put.Micros(0.99) / 1000:N0} | {failedPuts} "
-            + $"| {probe.Micros(0.99) / 1000:N0} | {probe.Micros(1) / 1000:N0} | {elections} |"));
+            + $"| {probe.Micros(0.99) / 1000:N0} | {probe.Micros(1) / 1000:N0} | {(silent > 0 ? "yes" : "no")} |"));
 
         async Task FloodAsync(Prng prng)
         {

@@ -11,7 +11,7 @@ internal sealed class Floods(IGeoStore store, int rows)
     private static readonly RequestOptions s_options = new(TimeSpan.FromMinutes(1)) { Source = new("flood", null, null, null) };
     private static readonly ScanRequest s_page = new([], null, null, [], false, GeoLimits.PageRowsMax, null);
     private static readonly ScanRequest s_rare = s_page with { Where = [new("n", ScanOperator.Equal, Datum.FromInt64(-1))] };
-    private string? _cursor;
+    private readonly List<HlcTimestamp> _filledAt = [];
 
     public static RowWrite PutOf(long key, int bytes = 64) => new(
         WriteKind.Put, [Datum.FromInt64(key)], [new("v", Datum.FromBytes(new byte[bytes])), new("n", Datum.FromInt64(key))],
@@ -23,27 +23,22 @@ internal sealed class Floods(IGeoStore store, int rows)
         ("count", "counts with a condition", _ => CountAsync()),
         ("page", "pages of 10,000 rows", ScanAsync),
         ("read", "reads of 1,000 keys", ReadAsync),
-        ("feed", "pages of a change feed", _ => ReadChangesAsync()),
+        ("feed", "pages of a change feed", ReadChangesAsync),
         ("open", "open transactions that scan 100,000 rows", ScanAndCommitAsync),
         ("batch", "batches of 1,000 writes", WriteBatchAsync),
-        ("transaction", "transactions of 1,000 writes", prng => TransactAsync(Run(prng), 64)),
-        ("large", "transactions of 16 MB", prng => TransactAsync(Run(prng), LargeValueBytes)),
+        ("transaction", "transactions of 1,000 writes", prng => IsOkAsync(TransactAsync(Run(prng), 64))),
+        ("large", "transactions of 16 MB", prng => IsOkAsync(TransactAsync(Run(prng), LargeValueBytes))),
     ];
 
     /// <summary>Writes the rows of the table.</summary>
     public async Task FillAsync()
     {
-        _cursor = (await store.ReadChangesAsync(Feed(ChangeStart.Now), s_options, default)).Value?.Cursor;
         foreach (var keys in Enumerable.Range(0, rows).Chunk(Writes))
         {
-            if (!await TransactAsync(keys, 64))
-            {
-                throw new BenchFailedException("the rows were not written");
-            }
+            var written = await TransactAsync(keys, 64);
+            _filledAt.Add(written.Value?.Writes[0].Version ?? throw new BenchFailedException($"a request failed: {written.Error}"));
         }
     }
-
-    private static ChangeRequest Feed(ChangeStart start) => new(BenchCluster.Database, BenchCluster.Table.Table, start);
 
     private static async Task<bool> IsOkAsync<T>(Task<GeoResult<T>> answer)
         where T : class => (await answer).IsOk;
@@ -60,7 +55,14 @@ internal sealed class Floods(IGeoStore store, int rows)
 
     private Task<bool> CountAsync() => IsOkAsync(store.CountRowsAsync(BenchCluster.Table, s_rare, ReadBound.Strong, s_options, default));
 
-    private Task<bool> ReadChangesAsync() => IsOkAsync(store.ReadChangesAsync(Feed(new ChangeStart.After(_cursor!)), s_options, default));
+    // The first page has only a cursor.
+    private async Task<bool> ReadChangesAsync(Prng prng)
+    {
+        var feed = new ChangeRequest(
+            BenchCluster.Database, BenchCluster.Table.Table, new ChangeStart.Since(_filledAt[(int)prng.Below(_filledAt.Count)]));
+        return await store.ReadChangesAsync(feed, s_options, default) is { Value.Cursor: { } cursor }
+            && await IsOkAsync(store.ReadChangesAsync(feed with { Start = new ChangeStart.After(cursor) }, s_options, default));
+    }
 
     private Task<bool> ScanAsync(Prng prng) =>
         IsOkAsync(store.ScanAsync(BenchCluster.Table, From(prng, s_page), ReadBound.Strong, s_options, default));
@@ -72,11 +74,10 @@ internal sealed class Floods(IGeoStore store, int rows)
         BenchCluster.Table, [.. Enumerable.Range(0, Writes).Select(_ => ImmutableArray.Create(Datum.FromInt64(prng.Below(rows))))],
         ReadBound.Strong, s_options, default));
 
-    private Task<bool> TransactAsync(IEnumerable<int> keys, int bytes)
+    private Task<GeoResult<TransactionResult>> TransactAsync(IEnumerable<int> keys, int bytes)
     {
         var writes = keys.Select(key => new TransactionWrite(BenchCluster.Table.Table, PutOf(key, bytes)));
-        return IsOkAsync(
-            store.TransactAsync(BenchCluster.Database, new(TransactionIsolation.Serializable, [], [], [.. writes]), s_options, default));
+        return store.TransactAsync(BenchCluster.Database, new(TransactionIsolation.Serializable, [], [], [.. writes]), s_options, default);
     }
 
     // The commit checks that nothing has changed in the span that was scanned.

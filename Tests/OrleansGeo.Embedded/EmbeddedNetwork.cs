@@ -178,7 +178,7 @@ internal sealed class EmbeddedNetwork
             }
         }
 
-        public void Deliver(Envelope envelope) => _scheduler.Post(_receive, envelope);
+        public void Deliver(Envelope envelope) => _scheduler.PostEnvelope(envelope.Lane, _receive, envelope);
 
         private void Arrive(object? envelope)
         {

@@ -38,6 +38,9 @@ internal sealed record RequestSource(string? Key, IPAddress? Address, Activity? 
 {
     /// <summary>The id of the request, as in the <c>traceId</c> of an error.</summary>
     public string? Id => Span?.Id ?? TraceIdentifier;
+
+    /// <summary>Equal for all requests of one caller: its key, or else its address.</summary>
+    public object? Caller => Key ?? (object?)Address;
 }
 
 /// <summary>A slow request and where its time went.</summary>

@@ -32,9 +32,8 @@ internal abstract class StoreOperation(byte number, StoreArea area, RightLevel l
     /// <summary>True if the result has fields with <see cref="SinceAttribute"/>. A request then says which its caller reads.</summary>
     public bool HasVersionedResult { get; init; }
 
-    /// <summary>Reads a request whole, and returns what makes it on a store and encodes the answer.</summary>
-    public abstract Func<IGeoStore, Task<byte[]>> Read(
-        ref CodecReader reader, byte version, RequestOptions options, CancellationToken cancellation);
+    /// <summary>Reads a request whole.</summary>
+    public abstract ReceivedRequest Read(ref CodecReader reader, byte version, RequestOptions options, CancellationToken cancellation);
 }
 
 /// <inheritdoc />
@@ -47,11 +46,24 @@ internal sealed class StoreOperation<T>(
     /// <summary>Reads the result in an answer.</summary>
     public ItemReader<T> ReadResult => readResult;
 
-    public override Func<IGeoStore, Task<byte[]>> Read(
-        ref CodecReader reader, byte version, RequestOptions options, CancellationToken cancellation)
+    public override ReceivedRequest Read(ref CodecReader reader, byte version, RequestOptions options, CancellationToken cancellation) =>
+        new Received(read(ref reader), this, version, options, cancellation);
+
+    private byte[] Encode(GeoResult<T> result, byte version, RequestOptions options) =>
+        StoreWire.EncodeAnswer(version, result, writeResult, HasVersionedResult ? options.FieldVersion : SinceAttribute.First);
+
+    private sealed class Received(
+        StoreRequest<T> request, StoreOperation<T> operation, byte version, RequestOptions options, CancellationToken cancellation)
+        : ReceivedRequest
     {
-        var request = read(ref reader);
-        var fields = HasVersionedResult ? options.FieldVersion : SinceAttribute.First;
-        return async store => StoreWire.EncodeAnswer(version, await request.CallAsync(store, options, cancellation), writeResult, fields);
+        public override bool IsBulk => request.IsBulk;
+
+        public override async Task<byte[]> AnswerAsync(IGeoStore store, Func<Func<byte[]>, Task<byte[]>>? runEncoding = null)
+        {
+            var result = await request.CallAsync(store, options, cancellation);
+            return runEncoding is null ? operation.Encode(result, version, options) : await runEncoding(EncodingOf(result));
+        }
+
+        private Func<byte[]> EncodingOf(GeoResult<T> result) => () => operation.Encode(result, version, options);
     }
 }

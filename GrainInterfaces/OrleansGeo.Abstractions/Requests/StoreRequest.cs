@@ -10,6 +10,9 @@ namespace OrleansGeo.Requests;
 internal abstract record StoreRequest<T>
     where T : class
 {
+    /// <summary>A request for more rows is <see cref="IsBulk"/>.</summary>
+    protected const int FewRows = 100;
+
     /// <summary>How the request and its answer are encoded.</summary>
     public abstract StoreOperation<T> Operation { get; }
 
@@ -27,6 +30,9 @@ internal abstract record StoreRequest<T>
 
     /// <summary>Whether the request can be sent again after a failure, because it has no effect.</summary>
     public virtual bool IsRepeatable => !Changes;
+
+    /// <summary>Whether the request may read or write many rows. A busy node runs other requests first.</summary>
+    public virtual bool IsBulk => false;
 
     /// <summary>The name of the request, if it is <see cref="Audited"/>.</summary>
     protected virtual AuditName Audit => AuditOf(Subject);

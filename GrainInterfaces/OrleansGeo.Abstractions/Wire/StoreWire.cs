@@ -65,14 +65,11 @@ public static partial class StoreWire
     /// <summary>Executes a request on a store.</summary>
     /// <exception cref="CodecException">The bytes are no request of this area, or one of a newer build. Nothing was executed.</exception>
     public static Task<byte[]> AnswerAsync(IGeoStore store, StoreArea area, byte[] request, CancellationToken cancellation) =>
-        ReadRequest(area, request, cancellation)(store);
+        ReadRequest(area, request, cancellation).AnswerAsync(store);
 
-    /// <summary>
-    /// Reads a request. Returns a function that executes it on a store and returns the encoded answer. Null allows all areas.
-    /// </summary>
+    /// <summary>Reads a request. Null allows all areas.</summary>
     /// <exception cref="CodecException">The bytes are no request of this area, or one of a newer build.</exception>
-    internal static Func<IGeoStore, Task<byte[]>> ReadRequest(
-        StoreArea? area, ReadOnlySpan<byte> request, CancellationToken cancellation)
+    internal static ReceivedRequest ReadRequest(StoreArea? area, ReadOnlySpan<byte> request, CancellationToken cancellation)
     {
         var reader = new CodecReader(request);
         var version = reader.ReadVersion("a request", WithTags);

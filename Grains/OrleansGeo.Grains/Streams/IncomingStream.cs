@@ -171,12 +171,12 @@ internal sealed class IncomingPeerStream(NodeHost node, StreamChannel channel, I
 }
 
 /// <summary>A stream from a client, with requests to the store.</summary>
-internal class IncomingClientStream(NodeHost node, IDuplexPipe transport) : IncomingStream(node, transport)
+internal sealed class IncomingClientStream(NodeHost node, IDuplexPipe transport, StreamCaller caller) : IncomingStream(node, transport)
 {
     protected override int RequestsMax => ClientRequestsMax;
 
     protected override void Process(ReadOnlySpan<byte> content) => throw new InvalidDataException("a client sends only requests");
 
     protected override void Execute(ReadOnlySpan<byte> request, Action<byte[]?> answered, CancellationToken cancellation) =>
-        Node.AnswerClient(request, answered, cancellation);
+        Node.AnswerClient(request, caller, answered, cancellation);
 }

@@ -40,8 +40,9 @@ internal sealed partial class StreamListener(
         IncomingStream? Open(StreamGreeting greeting, NodeHost host) =>
             greeting.Channel is not (StreamGreeting.StoreChannel or StreamGreeting.RegionChannel) ? null
             : node.Draining.IsCancellationRequested ? null
-            : limited is null ? new IncomingClientStream(host, connection.Transport)
-            : new LimitedClientStream(host, connection, limited, requests);
+            : new IncomingClientStream(
+                host, connection.Transport,
+                limited is null ? new() : CertificateStore.CallerOf(limited, connection.RemoteEndPoint, requests));
 
         // A filter of grain calls cannot enforce rights: it does not know the connection, and a client chooses the sender of its messages.
         // So Orleans never gets the connection.

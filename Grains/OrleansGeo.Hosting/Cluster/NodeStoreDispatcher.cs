@@ -3,6 +3,7 @@ using System.Runtime.ExceptionServices;
 using OrleansGeo.Ranges;
 using OrleansGeo.Requests;
 using OrleansGeo.Schema.Cluster;
+using OrleansGeo.Wire;
 
 namespace OrleansGeo.Hosting;
 
@@ -57,13 +58,13 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     /// Executes a request that returns an encoded answer, and calls back on the node's scheduler. The answer is null if it is not known
     /// whether the request was executed. If the node stops before, there is no answer.
     /// </summary>
-    public void Answer(Func<IGeoStore, Task<byte[]>> request, Action<byte[]?> answered) =>
-        TryPost(new EncodedRequest(this, request, answered));
+    public void Answer(ReceivedRequest request, StreamCaller caller, Action<byte[]?> answered) =>
+        TryPost(new EncodedRequest(this, request, caller, answered) { Caller = caller, IsBulk = request.IsBulk });
 
     TableInfo? ILocalCatalog.FindTable(TableRef table) => gateway.FindTable(table);
 
     Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
-        PostAsync(new PendingRequest<T>(this, request, options, cancellation));
+        PostAsync(new PendingRequest<T>(this, request, options, cancellation) { Caller = options.Source?.Caller, IsBulk = request.IsBulk });
 
     private Task<GeoResult<T>> PostAsync<T>(Pending<T> pending)
         where T : class
@@ -89,7 +90,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
             _outstanding.Add(pending);
         }
 
-        scheduler.Post(static request => ((Pending)request!).Start(), pending);
+        scheduler.PostRequest(pending.Caller ?? this, pending.IsBulk, static request => ((Pending)request!).Start(), pending);
         return true;
     }
 
@@ -112,6 +113,11 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     private abstract class Pending
     {
         public long Order { get; set; }
+
+        /// <summary>Null for the code of this process, and for calls of grains. They count as one caller.</summary>
+        public object? Caller { get; init; }
+
+        public bool IsBulk { get; init; }
 
         public abstract void Start();
 
@@ -156,7 +162,7 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     }
 
     private sealed class EncodedRequest(
-        NodeStoreDispatcher dispatcher, Func<IGeoStore, Task<byte[]>> request, Action<byte[]?> answered) : Pending
+        NodeStoreDispatcher dispatcher, ReceivedRequest request, StreamCaller caller, Action<byte[]?> answered) : Pending
     {
         public override void Start() => _ = RunAsync();
 
@@ -169,7 +175,8 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
         {
             try
             {
-                answered(await request(dispatcher.Gateway));
+                var store = caller.Guard?.Invoke(dispatcher.Gateway) ?? dispatcher.Gateway;
+                answered(await request.AnswerAsync(store, IsBulk ? dispatcher.Scheduler.RunBesideAsync : null));
             }
             catch (Exception bug)
             {
@@ -200,4 +207,13 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     }
 
     private Gateway Gateway => gateway;
+
+    private NodeScheduler Scheduler => scheduler;
+}
+
+/// <summary>The client at the other end of a stream. Each stream is a caller of its own.</summary>
+/// <param name="guard">Puts a store in front of the node's own that checks the rights of the client; null if it has all rights.</param>
+internal sealed class StreamCaller(Func<IGeoStore, IGeoStore>? guard = null)
+{
+    public Func<IGeoStore, IGeoStore>? Guard => guard;
 }

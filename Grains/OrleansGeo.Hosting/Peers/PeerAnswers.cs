@@ -69,7 +69,7 @@ internal sealed class PeerAnswers(Node node)
     private Task<CallResult> ExecuteAsync(NodeId from, RangeRequest request, CancellationToken cancellation) =>
         node.IncomingRequests.TryAccept(from, request)
             ? node.Calls.CallDirectlyAsync(
-                request.Range, request.Operation, TimeSpan.FromMicroseconds(request.TimeoutMicros), request.Trace?.ToContext(),
+                from, request.Range, request.Operation, TimeSpan.FromMicroseconds(request.TimeoutMicros), request.Trace?.ToContext(),
                 cancellation)
             : Task.FromResult(new CallResult(new RangeOutcome.Expired(false), node.Id, null, CallFailure.None));
 

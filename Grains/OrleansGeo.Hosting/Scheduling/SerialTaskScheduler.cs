@@ -14,30 +14,38 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     /// <summary>After this many work items, a busy node queues behind other work of the pool, so that all nodes get their share.</summary>
     public const int DrainMax = 256;
 
+    // The same after so much time.
+    private const long DrainMicrosMax = 2_000;
+
+    private static readonly long s_ticksPerMicro = Math.Max(1, TimeProvider.System.TimestampFrequency / 1_000_000);
+
     private readonly TaskCompletionSource _halted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ConcurrentQueue<NodeWork> _queue = new();
+    private readonly ConcurrentQueue<NodeWork> _arrived = new();
+    private readonly WorkQueues _queues = new();
     private readonly RecentMaximum _longestTurn = new(30 * TimeProvider.System.TimestampFrequency);
 
-    // Each piece is a work item of its own, so the drain of a node never waits in the pool for longer than one takes.
-    private readonly TaskScheduler _beside = new ConcurrentExclusiveSchedulerPair(
-        Default, besideThreads ?? Math.Max(1, Environment.ProcessorCount - 1), maxItemsPerTask: 1).ConcurrentScheduler;
+    private readonly (TaskScheduler All, TaskScheduler Scans) _beside =
+        CreateBeside(besideThreads ?? Math.Max(1, Environment.ProcessorCount - 1));
 
     // 1 from when a drain is queued on the pool until it finds no more work.
     private int _active;
     private volatile bool _stopped;
 
     /// <summary>The number of waiting work items.</summary>
-    public int Waiting => _queue.Count;
+    public int Waiting => _arrived.Count + _queues.Count;
 
     public override TimeSpan LongestTurn => TimeProvider.System.GetElapsedTime(0, _longestTurn.Value);
 
     public override Task<T> RunBesideAsync<T>(Func<T> work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside);
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside.All);
+
+    public override Task<T> ScanBesideAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside.Scans);
 
     public override void Stop()
     {
         _stopped = true;
-        _queue.Clear();
+        _arrived.Clear();
     }
 
     /// <summary>Stops the scheduler. Completes when the work that is running has ended.</summary>
@@ -57,7 +65,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
             return;
         }
 
-        if (!_queue.IsEmpty)
+        if (!_arrived.IsEmpty || _queues.Count > 0)
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
             return;
@@ -66,7 +74,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         // The exchange is a full fence. If other work is enqueued now, either this thread sees it, or the other thread sees 0 and queues a
         // drain.
         Interlocked.Exchange(ref _active, 0);
-        if (!_queue.IsEmpty || _stopped)
+        if (!_arrived.IsEmpty || _stopped)
         {
             Wake();
         }
@@ -79,7 +87,7 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
             return;
         }
 
-        _queue.Enqueue(work);
+        _arrived.Enqueue(work);
 
         // A drain that is running checks the queue again before it ends.
         if (!IsCurrent)
@@ -91,18 +99,39 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     protected override void Drain()
     {
         var began = TimeProvider.System.GetTimestamp();
-        for (var i = 0; i < DrainMax && !_stopped && _queue.TryDequeue(out var work); i++)
+        var until = began + (DrainMicrosMax * s_ticksPerMicro);
+        for (var i = 0; i < DrainMax && began < until && !_stopped && HasWork(); i++)
         {
-            Execute(work);
+            Execute(_queues.Take());
             var ended = TimeProvider.System.GetTimestamp();
+            _queues.Charge((ended - began) / s_ticksPerMicro);
             _longestTurn.Add(ended - began, ended);
             began = ended;
         }
 
         if (_stopped)
         {
-            _queue.Clear();
+            _arrived.Clear();
+            _queues.Clear();
         }
+    }
+
+    // Each piece is a work item of its own, so the drain of a node never waits in the pool for longer than one takes. Pieces of scans
+    // wait in a second queue, and only one for each thread is in the first.
+    private static (TaskScheduler All, TaskScheduler Scans) CreateBeside(int threads)
+    {
+        var all = new ConcurrentExclusiveSchedulerPair(Default, threads, maxItemsPerTask: 1).ConcurrentScheduler;
+        return (all, new ConcurrentExclusiveSchedulerPair(all, threads, maxItemsPerTask: 1).ConcurrentScheduler);
+    }
+
+    private bool HasWork()
+    {
+        while (_arrived.TryDequeue(out var work))
+        {
+            _queues.Add(work);
+        }
+
+        return _queues.Count > 0;
     }
 
     private void Wake()

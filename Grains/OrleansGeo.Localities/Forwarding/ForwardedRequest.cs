@@ -22,17 +22,17 @@ internal sealed class ForwardedRequest(
             return new RangeOutcome.Unsuitable("this node has other versions of the tables, or its clock is behind the session");
         }
 
-        Func<IGeoStore, Task<byte[]>> execute;
+        ReceivedRequest request;
         try
         {
-            execute = StoreWire.ReadRequest(null, forward.Request.AsSpan(), CancellationToken.None);
+            request = StoreWire.ReadRequest(null, forward.Request.AsSpan(), CancellationToken.None);
         }
         catch (CodecException unreadable)
         {
             return new RangeOutcome.Unsuitable(unreadable.Message);
         }
 
-        var answer = await execute(this);
+        var answer = await request.AnswerAsync(this);
         return new RangeOutcome.Executed(
             [.. answer], _scope!.Seen, _scope.ServedBy, _scope.Leaseholder, core.LeaseholderHint(home), _scope.Path);
     }

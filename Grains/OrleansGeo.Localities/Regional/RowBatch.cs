@@ -7,7 +7,7 @@ internal delegate Task<GeoResult<WriteResult>> WriteOfBatch(RequestState scope, 
 /// Executes the writes of a batch, each on its own. Writes to one row keep their order; others run in parallel, up to a limit.
 /// <para>
 /// <b>A repeated batch gets further each time.</b> A write that an earlier attempt has executed is answered from its record, at the cost of
-/// a read. Each such answer raises the limit by one. So all writes that are done take only a few round trips together, and leave the rest
+/// a read. Each such answer raises the limit by three. So all writes that are done take only three round trips together, and leave the rest
 /// of the time to the others.
 /// </para>
 /// </summary>
@@ -16,6 +16,7 @@ internal sealed class RowBatch(
 {
     private const int ParallelMin = 64;
     private const int ParallelMax = 1_024;
+    private const int WorkersPerReplay = 3;
 
     private readonly GeoResult<WriteResult>[] _results = new GeoResult<WriteResult>[writes.Length];
     private readonly RequestState[] _scopes = [.. writes.Select(_ => scope.ForkWrite())];
@@ -42,7 +43,7 @@ internal sealed class RowBatch(
             await WriteInOrder(position);
 
             // Leaseholders write above the clock that this node had when the batch began. An older version is from an earlier attempt.
-            if (_results[position].Value is { } made && made.Version <= _begun && _workers < ParallelMax)
+            for (var i = 0; i < WorkersPerReplay && _results[position].Value?.Version <= _begun && _workers < ParallelMax; i++)
             {
                 more.Add(WorkAsync());
             }

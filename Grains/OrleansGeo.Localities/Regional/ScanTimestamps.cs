@@ -21,6 +21,8 @@ internal sealed class ScanTimestamps(GatewayServices core, FixedTimestampReads f
 {
     private static readonly CallEnd s_none = new(new RangeOutcome.Scanned([], null, HlcTimestamp.Zero, true, NodeId.None), null);
 
+    private readonly LatestTimestamps _latest = new(core);
+
     /// <summary>Chooses the timestamp of the first page. With <paramref name="withRows"/>, a strong scan also asks for rows.</summary>
     public async Task<ScanStart> ChooseAsync(RequestState scope, ScanPageBuilder page, KeySpan span, ReadBound bound, bool withRows)
     {
@@ -84,17 +86,12 @@ internal sealed class ScanTimestamps(GatewayServices core, FixedTimestampReads f
             // With several partitions, the rows would be from different timestamps. They are read once there is one timestamp for all.
             withRows &= page.Partitions.IsEmpty;
             KeySpan[] places = [.. page.PlacesOf(span)];
-            var parts = new RequestState[ranges.Count + 1];
-            var calls = new Task<CallEnd>[parts.Length];
-            parts[0] = scope.Fork();
-            calls[0] = withRows ? parts[0].FinishAsync(AskRows(parts[0], page, span)) : Task.FromResult(s_none);
-            for (var i = 0; i < ranges.Count; i++)
-            {
-                parts[i + 1] = scope.Fork();
-                var part = Array.Find(places, place => place.Overlaps(ranges[i].Span)).Intersect(ranges[i].Span);
-                calls[i + 1] = parts[i + 1].FinishAsync(AskTime(parts[i + 1], part));
-            }
-
+            RequestState[] parts = [scope.Fork(), scope.Fork()];
+            Task<CallEnd>[] calls =
+            [
+                withRows ? parts[0].FinishAsync(AskRows(parts[0], page, span)) : Task.FromResult(s_none),
+                parts[1].FinishAsync(_latest.AskAsync(parts[1], [.. ranges.Select(range => (range, PartIn(range)))])),
+            ];
             var ends = await Task.WhenAll(calls);
             scope.Join(parts);
             if (Failure(ends) is { } failed)
@@ -115,6 +112,8 @@ internal sealed class ScanTimestamps(GatewayServices core, FixedTimestampReads f
             core.Host.TryObserve(at);
             var pin = new FixedReadTimestamp(at, false, "strong", 0, at.WallMillis, AtLeaseholder: true);
             return new(pin, null, first.ReadAt == at ? first : null);
+
+            KeySpan PartIn(RangeDescriptor range) => Array.Find(places, place => place.Overlaps(range.Span)).Intersect(range.Span);
         }
 
         return new(default, GatewayServices.Deadline("the ranges of the scan kept changing until the deadline"));
@@ -125,11 +124,6 @@ internal sealed class ScanTimestamps(GatewayServices core, FixedTimestampReads f
         var scan = page.ScanOf(span, null);
         return page.Descending ? core.AskBeforeAsync(scope, span.End, scan) : core.AskAsync(scope, span.Start, scan);
     }
-
-    // Asks about everything in the part. A transaction may have committed at a later time than the range knows, and only a request that
-    // waits for the transaction's intents learns of that.
-    private Task<CallEnd> AskTime(RequestState scope, KeySpan part) =>
-        core.AskAsync(scope, part.Start, new RangeOperation.LatestTimestamp(part));
 
     private async Task<(List<RangeDescriptor> Ranges, GeoError? Error)> CoverAsync(
         RequestState scope, ScanPageBuilder page, KeySpan span, bool localOnly)

@@ -3,6 +3,9 @@ namespace OrleansGeo.Localities;
 /// <summary>Scans tables. All pages of one scan are read at one timestamp, which is in the signed page token.</summary>
 internal sealed class TableScans(GatewayServices core, CatalogReader catalog, FixedTimestampReads fixedReads, IndexRows indexRows)
 {
+    private const int RowsOnThreadMax = 256;
+    private const int BytesOnThreadMax = 256 << 10;
+
     public ScanTimestamps Timestamps { get; } = new(core, fixedReads);
 
     public Task<GeoResult<ScanPage>> ScanAsync(RequestState scope, TableRef name, ScanRequest scan, ReadBound bound) =>
@@ -127,7 +130,8 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             var (found, resume) = page.UpToRemovalLimit(strong, (scanned.Rows, scanned.Resume), todo, pin.At, rows.Rows);
             var indexed = found.Length == scanned.Rows.Length
                 ? rows.Rows : rows.Rows.IntersectBy(page.ToLookUp(found).Keys, static row => row.Key).ToDictionary();
-            rest = page.Take(page.WithoutExpired(strong, found, pin.At), resume, todo, page.WithoutExpired(strong, indexed, pin.At));
+            rest = await TakeAsync(
+                page, page.WithoutExpired(strong, found, pin.At), resume, todo, page.WithoutExpired(strong, indexed, pin.At));
             page.NoteSkipped(scanned.Skipped);
             if (page.IsFull || RowRemoval.IsBatchFull(scope))
             {
@@ -146,6 +150,13 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 
         return Timestamps.Ok(scope, page.End(rest, pin.At), pin);
     }
+
+    // Decoding needs no state of the node, unless the page reports its rows.
+    private Task<KeySpan?> TakeAsync(
+        ScanPageBuilder page, ImmutableArray<FoundValue> rows, KeySpan? resume, KeySpan span, Dictionary<Key, FoundValue> indexed) =>
+        page.OnTaken is null && (rows.Length > RowsOnThreadMax || rows.Sum(static row => row.Value?.Length ?? 0) > BytesOnThreadMax)
+            ? core.Host.RunBesideAsync(() => page.Take(rows, resume, span, indexed))
+            : Task.FromResult(page.Take(rows, resume, span, indexed));
 
     private Task<CallEnd> AskPinnedAsync(RequestState scope, ScanPageBuilder page, KeySpan span, FixedReadTimestamp pin) =>
         page.Partitions.IsEmpty ? AskPlaceAsync(scope, page, span, pin) : AskPartitionsAsync(scope, page, span, pin);

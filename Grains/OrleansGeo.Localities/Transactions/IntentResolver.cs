@@ -152,7 +152,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
             var queue = _touched[i];
             if ((queue.IsUrgent || queue.RemovableRecords >= RemovableRecordsMax) && queue.InFlight < InFlightMax)
             {
-                _ = SendAsync(queue);
+                core.Host.StartShared(queue, SendAsync);
             }
         }
 
@@ -238,7 +238,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
             if (!_isRemovalScheduled)
             {
                 _isRemovalScheduled = true;
-                _ = RemoveRecordsLaterAsync();
+                core.Host.StartShared(this, static resolver => resolver.RemoveRecordsLaterAsync());
             }
         }
     }
@@ -305,7 +305,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
             {
                 if (queue.RemovableRecords > 0 && queue.InFlight == 0)
                 {
-                    _ = SendAsync(queue);
+                    core.Host.StartShared(queue, SendAsync);
                 }
 
                 DropIfEmpty(queue);

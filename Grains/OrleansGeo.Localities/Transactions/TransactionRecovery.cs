@@ -36,6 +36,26 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     public async Task<TransactionRecord?> DecideAsync(RequestState scope, TransactionTag tag, bool mustEnd) =>
         await DecideAsync(scope, tag, mustEnd, await AskAsync(scope, tag, mustEnd));
 
+    public async Task<TransactionRecord?> AbortIfBlockedAsync(TransactionTag tag, TimeSpan timeout)
+    {
+        var scope = core.Host.NewRequest(timeout);
+        if ((await AskAsync(scope, tag, mustEnd: false)).Outcome is not RangeOutcome.CurrentRecord current)
+        {
+            return null;
+        }
+
+        // An intent that is missing at this timestamp is missing at that of the staging too. One that was only moved up is found.
+        var at = HlcTimestamp.Later(core.Host.Clock, current.Record?.Timestamp ?? HlcTimestamp.Zero);
+        if (current.Record is not (null or { Status: TransactionStatus.Staging })
+            || await IsCompleteAsync(scope, tag, current.Record?.Keys ?? [tag.Anchor], at) is not false)
+        {
+            return current.Record;
+        }
+
+        var verdict = current.Record is null ? TransactionVerdict.AbortAbsent : TransactionVerdict.RefuteStaged;
+        return await UpdateRecordAsync(scope, new(tag, verdict, current.Record?.Timestamp ?? HlcTimestamp.Zero, [], RequestName.None));
+    }
+
     private Task<CallEnd> AskAsync(RequestState scope, TransactionTag tag, bool mustEnd)
     {
         var verdict = mustEnd ? TransactionVerdict.AbortAbsent : TransactionVerdict.Ask;
@@ -53,7 +73,7 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
 
         // Leave half of the time for updating the record, in case a range does not answer.
         var check = scope.Fork(scope.Remaining / 2);
-        var found = await IsCompleteAsync(check, record);
+        var found = await IsCompleteAsync(check, tag, record.Keys, record.Timestamp);
         check.Finish();
         scope.Join([check]);
         if (found is not { } isComplete)
@@ -105,7 +125,7 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     }
 
     // Null when no intent is known to be missing, and not every range could be asked.
-    private async Task<bool?> IsCompleteAsync(RequestState scope, TransactionRecord record)
+    private async Task<bool?> IsCompleteAsync(RequestState scope, TransactionTag tag, ImmutableArray<Key> all, HlcTimestamp at)
     {
         if (PlantedBug.Is(BugTakesStagedForComplete))
         {
@@ -113,12 +133,12 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
         }
 
         var (isMissing, isKnown) = (false, true);
-        var keys = await WithoutDroppedAsync(scope, record.Keys);
+        var keys = await WithoutDroppedAsync(scope, all);
         var error = await KeysByRange.AskAsync(
             core,
             scope,
             keys,
-            part => new RangeOperation.FindIntents(part.Of(keys), record.Tag.Id, record.Timestamp),
+            part => new RangeOperation.FindIntents(part.Of(keys), tag.Id, at),
             (_, end) =>
             {
                 isKnown &= end.Outcome is RangeOutcome.ConditionChecked;

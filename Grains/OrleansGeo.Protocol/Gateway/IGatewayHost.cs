@@ -23,6 +23,9 @@ internal interface IGatewayHost
     /// <summary>Runs a few milliseconds of work that needs no state of the node on another thread, one piece at a time.</summary>
     Task<T> RunBesideAsync<T>(Func<T> work) => Task.FromResult(work());
 
+    /// <summary>Starts work that serves many requests. It does not become bulk work if a bulk request starts it.</summary>
+    void StartShared<T>(T state, Func<T, Task> work) => _ = work(state);
+
     /// <summary>True while a node answers heartbeats, and for this node.</summary>
     bool IsLive(NodeId node);
 

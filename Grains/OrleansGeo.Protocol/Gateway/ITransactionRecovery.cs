@@ -12,6 +12,12 @@ internal interface ITransactionRecovery
     /// </summary>
     Task<TransactionRecord?> DecideAsync(TransactionTag tag, bool mustEnd, TimeSpan timeout);
 
+    /// <summary>
+    /// Aborts a transaction if one of its intents has not been written, as when it waits for a lock. Returns its record; null if that
+    /// cannot be reached or does not exist.
+    /// </summary>
+    Task<TransactionRecord?> AbortIfBlockedAsync(TransactionTag tag, TimeSpan timeout);
+
     /// <summary>Decides a transaction, resolves its intents and lets its record be removed.</summary>
     Task FinishAsync(TransactionTag tag, TimeSpan timeout);
 }

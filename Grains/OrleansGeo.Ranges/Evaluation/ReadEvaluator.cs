@@ -34,6 +34,9 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     /// </summary>
     public const string BugIntentsAreNews = "transactions.intents-are-news";
 
+    // The check of a key that has a few versions.
+    private const int KeyWork = MvccReader.SeekWork + 4;
+
     /// <summary>Evaluates a strong read of one key without a latch, below the undecided write of that key if there is one.</summary>
     public NextStep EvaluateOne(in Caller caller, RangeOperation.Get get, HlcTimestamp? undecided)
     {
@@ -111,14 +114,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         switch (operation)
         {
             case RangeOperation.Get get:
-                var values = ImmutableArray.CreateBuilder<FoundValue>(get.Keys.Length);
-                foreach (var key in get.Keys)
-                {
-                    values.Add(data.Rows.Find(key, at));
-                    Record(record, KeySpan.Of(key), at);
-                }
-
-                return new RangeOutcome.Found(values.MoveToImmutable(), at, strong, lease.Leader);
+                return Get(get, at, strong, record);
             case RangeOperation.Scan scan:
                 return Scan(scan, at, strong, record);
             case RangeOperation.TransactionalGet get:
@@ -203,6 +199,25 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         Generation = view.Descriptor.Generation,
     };
 
+    private RangeOutcome Get(RangeOperation.Get get, HlcTimestamp at, bool strong, bool record)
+    {
+        var values = ImmutableArray.CreateBuilder<FoundValue>(get.Keys.Length);
+        var work = 0;
+        foreach (var key in get.Keys)
+        {
+            Record(record, KeySpan.Of(key), at);
+            if (work < data.Rows.Limits.KeysWork)
+            {
+                values.Add(data.Rows.Find(key, at));
+                work += LongLookup.WorkOf(values[^1]);
+            }
+        }
+
+        return values.Count == get.Keys.Length
+            ? new RangeOutcome.Found(values.MoveToImmutable(), at, strong, lease.Leader)
+            : new LongLookup(view.Descriptor, get.Keys, values, new([], at, strong, lease.Leader)).Later();
+    }
+
     private RangeOutcome Scan(RangeOperation.Scan scan, HlcTimestamp at, bool strong, bool record)
     {
         if (Refuse(scan) is { } refusal)
@@ -226,7 +241,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         view.NoteScanned(rows.Read);
         return rows.IsDone
             ? ScanAnswers.Of(rows, scan.Span, strong, lease.Leader)
-            : new RangeOutcome.Scanned([], scan.Span, at, strong, lease.Leader) { Unfinished = new(view.Descriptor.Id, rows) };
+            : new LongScan(view.Descriptor.Id, rows, scan.Span, strong, lease.Leader).Later();
     }
 
     private RowScan Plan(RangeOperation.Scan scan, HlcTimestamp at) =>
@@ -282,44 +297,37 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             : default;
     }
 
-    private RangeOutcome.ConditionChecked HoldsAt(RangeOperation.Refresh refresh)
+    private RangeOutcome HoldsAt(RangeOperation.Refresh refresh)
     {
-        if (PlantedBug.Is(KeyCheck.BugNoRefresh))
-        {
-            return new(true);
-        }
-
         // A later version that made it untrue may have been collected.
-        if (data.IsTooOld(refresh.From))
+        if (PlantedBug.Is(KeyCheck.BugNoRefresh) || data.IsTooOld(refresh.From))
         {
-            return new(false);
+            return new RangeOutcome.ConditionChecked(PlantedBug.Is(KeyCheck.BugNoRefresh));
         }
 
         var upTo = refresh.IsNewest ? HlcTimestamp.Max : refresh.To;
-        Key? locked = null;
-        foreach (var key in refresh.Keys)
+        var spans = PlantedBug.Is(BugNoSpans) ? [] : refresh.Spans;
+        var parts = spans.SelectMany(span => data.Rows.Deleted.Spans.Outside(span, refresh.From, reverse: false));
+        var search = new ChangeSearch([.. refresh.Keys.Select(KeySpan.Of), .. parts], refresh.From, upTo);
+        var limits = data.Rows.Limits;
+        search.Continue(data.Rows.Mvcc, data.Storage, limits.FirstWork + Math.Min(limits.KeysWork, refresh.Keys.Length * KeyWork));
+        if (search.Changed is { } changed)
         {
-            if (data.Rows.FindChanged(KeySpan.Of(key), refresh.From, upTo) is not null)
-            {
-                return new(false) { Changed = key };
-            }
-
-            locked ??= data.Intents.TryGet(key, out var intent) && IsInTheWay(intent) ? key : null;
+            return new RangeOutcome.ConditionChecked(false) { Changed = changed };
         }
 
-        foreach (var span in PlantedBug.Is(BugNoSpans) ? [] : refresh.Spans)
-        {
-            if (data.Rows.FindChanged(span, refresh.From, upTo) is { } changed)
-            {
-                return new(false) { Changed = changed };
-            }
+        var unchanged = Reserve(refresh, spans, upTo);
+        return search.IsDone ? unchanged : new LongRefresh(view.Descriptor, search, unchanged).Later();
+    }
 
-            locked ??= data.Intents.In(span).FirstOrDefault(IsInTheWay)?.Key;
-        }
-
-        if (locked is not null)
+    // Records the reads of a refresh, unless an intent may yet change them. The transaction's own intents do not.
+    private RangeOutcome.ConditionChecked Reserve(RangeOperation.Refresh refresh, ImmutableArray<KeySpan> spans, HlcTimestamp upTo)
+    {
+        if (data.Intents.Count > 0 && refresh.Keys.Select(key => data.Intents.TryGet(key, out var intent) ? intent : null)
+            .Concat(spans.SelectMany(data.Intents.In))
+            .FirstOrDefault(intent => intent is not null && intent.By.Id != refresh.By && intent.Timestamp <= upTo) is { } locked)
         {
-            return new(false, MayHoldLater: true) { Changed = locked };
+            return new(false, MayHoldLater: true) { Changed = locked.Key };
         }
 
         foreach (var span in refresh.Spans)
@@ -333,9 +341,6 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         }
 
         return new(true);
-
-        // The transaction's own intents do not change what it has read.
-        bool IsInTheWay(Intent intent) => intent.By.Id != refresh.By && intent.Timestamp <= upTo;
     }
 
     // If an intent is missing, that stays true: the search is recorded as a read at its timestamp, so an intent that comes later lies above

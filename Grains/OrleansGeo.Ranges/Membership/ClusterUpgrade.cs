@@ -115,5 +115,5 @@ internal sealed class ClusterUpgrade(Node node)
     }
 
     private Task<CallResult> CallAsync(RangeOperation operation) =>
-        node.Calls.CallDirectlyAsync(SystemKeys.RangeId, operation, s_timeout, null, CancellationToken.None);
+        node.Calls.CallDirectlyAsync(node.Id, SystemKeys.RangeId, operation, s_timeout, null, CancellationToken.None);
 }

@@ -39,7 +39,7 @@ internal sealed class Housekeeping(Node node)
         node.Health.Run();
         node.Upgrade.Run();
         node.SystemRange.RunJobs();
-        node.Gateway?.RunLocalJobs();
+        node.RunJobs(static gateway => gateway.RunLocalJobs());
         node.QuorumRecoveries.ReportUnrecoveredWrites();
         var isUnderWay = _pass.Count > 0;
         QueuePass();

@@ -110,7 +110,6 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     /// <summary>Sends requests to other nodes; null if they are sent with the node's other messages.</summary>
     public IRequestTransport? Requests { get; set; }
 
-
     internal ReplicaTable Replicas { get; } = new();
 
     internal IReadOnlyList<NodeId> Peers => SystemRange.Peers;
@@ -315,6 +314,12 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Calls.FailAll();
     }
 
+    void IGatewayHost.StartShared<T>(T state, Func<T, Task> work)
+    {
+        using var own = _scheduler.EnterOwn();
+        _ = work(state);
+    }
+
     HlcTimestamp IGatewayHost.NextTimestamp() => Clock.Now();
 
     HlcTimestamp IGatewayHost.ClockAgo(long millis) => Clock.Ago(millis);
@@ -334,6 +339,16 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     /// <inheritdoc cref="ReplicaSupervisor.Enter"/>
     internal void Enter<T>(RangeReplica replica, T input, Action<RangeReplica, T> work) => Supervisor.Enter(replica, input, work);
+
+    /// <summary>Starts steps of background jobs of the gateway. They continue as bulk work.</summary>
+    internal void RunJobs(Action<INodeGateway> start)
+    {
+        if (Gateway is { } gateway)
+        {
+            using var background = _scheduler.EnterBackground();
+            start(gateway);
+        }
+    }
 
     internal void ScheduleTurn() => Turns.Schedule();
 

@@ -19,7 +19,8 @@ internal sealed class NodeTimers : IDisposable
         _clock = clock;
         _failed = failed;
         _timer = clock.Time.CreateTimer(
-            _ => scheduler.Post(static self => ((NodeTimers)self!).Fire(), this), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _ => scheduler.PostUrgent(static self => ((NodeTimers)self!).Fire(), this), null,
+            Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Runs a callback once, at or after the given time.</summary>

@@ -10,12 +10,17 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
 {
     // A turn in which replicas keep creating work for each other would never end.
     private const int RoundsMax = 1_000;
+    private const long ArrivedBytesMax = 256 << 10;
 
+    private readonly ApplyPacer _pacer = new(node.Options.ScanLimits.AppliedBytes);
     private List<RangeReplica> _dirty = [];
     private List<RangeReplica> _draining = [];
     private SyncWork _spareSync = new();
     private MonoTime _lastSync = node.Clock.Mono();
     private bool _turnScheduled;
+    private bool _isHurried;
+    private long _arrivedBytes;
+    private long _syncedBytes;
     private bool _syncing;
 
     /// <summary>The effects that the current turn collects.</summary>
@@ -24,6 +29,9 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
     // Storage that has completed no sync for half a support duration is not healthy. The node then counts as dead, and shows this by
     // silence.
     public bool IsStorageHealthy() => node.Clock.Mono().MicrosSince(_lastSync) <= node.Options.SupportMicros / 2;
+
+    /// <summary>The bytes that turns have written and that are not durable yet.</summary>
+    public long UnsyncedBytes => node.Counters.StorageBytesWritten - _syncedBytes;
 
     public void MarkDirty(RangeReplica replica)
     {
@@ -40,7 +48,28 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
         if (!_turnScheduled && !node.IsStopped)
         {
             _turnScheduled = true;
-            scheduler.Post(static node => ((Node)node!).Guard(0, static (node, _) => node.Turns.Run()), node);
+            scheduler.Post(static node => ((Node)node!).Guard(0, static (node, _) => node.Turns.Run(ref node.Turns._turnScheduled)), node);
+        }
+    }
+
+    /// <summary>Runs a turn before the work that is waiting now.</summary>
+    public void Hurry()
+    {
+        if (!_isHurried && !node.IsStopped)
+        {
+            _isHurried = true;
+            scheduler.PostUrgent(
+                static node => ((Node)node!).Guard(0, static (node, _) => node.Turns.Run(ref node.Turns._isHurried)), node);
+        }
+    }
+
+    /// <summary>Counts an entry that the next turn will write. A turn begins early instead of growing large.</summary>
+    public void NoteArrived(int bytes)
+    {
+        _arrivedBytes += bytes;
+        if (_arrivedBytes > ArrivedBytesMax)
+        {
+            Hurry();
         }
     }
 
@@ -48,14 +77,20 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
     public void WriteDurably(WriteBatch batch, Action then)
     {
         node.Storage.Write(batch);
+        AfterSync(then);
+    }
+
+    /// <summary>Runs an action when all that was written so far is durable.</summary>
+    public void AfterSync(Action then)
+    {
         Current.Sync.Actions.Add(then);
         Current.NeedsSync();
         Schedule();
     }
 
-    private void Run()
+    private void Run(ref bool isQueued)
     {
-        _turnScheduled = false;
+        (isQueued, _arrivedBytes) = (false, 0);
         if (node.IsStopped)
         {
             return;
@@ -68,13 +103,14 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
             (_dirty, _draining) = (_draining, _dirty);
             foreach (var replica in _draining)
             {
-                node.Enter(replica, Current, static (replica, turn) => replica.Drain(turn));
+                node.Enter(replica, this, static (replica, turns) => turns._pacer.Drain(replica, turns.Current));
             }
 
             _draining.Clear();
             node.Removal.RemoveDue();
         }
 
+        _pacer.EndTurn(this);
         node.Creation.EndTurn();
         node.Removal.EndTurn();
         if (!node.IsStopped)
@@ -88,6 +124,7 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
             node.Messages.Flush(node.System.Version);
             if (Current.Sync.IsNeeded && !_syncing)
             {
+                using var urgent = scheduler.EnterUrgent();
                 _ = SyncAsync(Current.TakeSync(_spareSync));
             }
         }
@@ -98,14 +135,15 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
     private async Task SyncAsync(SyncWork work)
     {
         _syncing = true;
-        var began = node.Clock.Mono();
+        var (began, written) = (node.Clock.Mono(), node.Counters.StorageBytesWritten);
         try
         {
             await node.Storage.SyncAsync();
+            using var own = scheduler.EnterOwn();
             _syncing = false;
             if (!node.IsStopped)
             {
-                _lastSync = node.Clock.Mono();
+                (_lastSync, _syncedBytes) = (node.Clock.Mono(), written);
                 node.Metrics?.Synced(_lastSync.MicrosSince(began));
                 Perform(work);
                 work.Clear();
@@ -155,6 +193,12 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
         if (work.LivenessTokens.Count > 0)
         {
             node.Heartbeats.BoundsMayHaveMoved();
+        }
+
+        // Heartbeats that came during this sync wait for the next one.
+        if (Current.Sync.LivenessTokens.Count > 0 || Current.Sync.Liveness.Count > 0)
+        {
+            Hurry();
         }
 
         Schedule();

@@ -191,6 +191,8 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case PendingMerge merge:
                 replica.Merges.Run(merge);
                 break;
+            case PendingRead read when node.IncomingRequests.Operations.TryPostpone(replica, read):
+                break;
             default:
                 Perform(request, replica.Evaluators.Evaluate(request));
                 break;
@@ -198,6 +200,8 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
     }
 
     void IRequestRunner.Watch(TransactionTag transaction, bool mustEnd) => replica.Transactions.Watch(transaction, mustEnd);
+
+    void IRequestRunner.AbortIfBlocked(TransactionTag transaction) => replica.Transactions.AbortIfBlocked(transaction);
 
     private void Perform(LatchedRequest request, NextStep step)
     {

@@ -32,6 +32,7 @@ internal sealed class RequestSequencer
     private readonly IRequestRunner _runner;
     private readonly KeptPositions _kept;
     private readonly WaitingReads _waitingReads = new();
+    private readonly ImpatientScans _scans;
     private readonly LockQueues<PendingChange> _locks;
     private readonly Dictionary<Key, LatchedRequest> _haveWaited = [];
     private readonly Queue<Key> _unlocked = new();
@@ -45,6 +46,7 @@ internal sealed class RequestSequencer
         Latches = new(host.Options.LatchWaitersMax, Run);
         _locks = new(host.Options.LatchWaitersMax);
         _kept = new(host, _locks, _unlocked, WakeNext);
+        _scans = new(host, data, _waitingReads, runner);
         Parked = new(host, lease, runner);
     }
 
@@ -184,6 +186,7 @@ internal sealed class RequestSequencer
         }
 
         _waitingReads.Add(intent.Key, read);
+        _scans.NoteWaiting(read);
         ReleaseLatches(read);
         _host.QueueHousekeeping();
         _runner.Watch(intent.By, mustEnd: false);

@@ -17,6 +17,7 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
 
     private readonly HashSet<TransactionId> _watched = [];
     private readonly HashSet<TransactionId> _ending = [];
+    private readonly HashSet<TransactionId> _checked = [];
 
     /// <inheritdoc cref="IRequestRunner.Watch"/>
     public void Watch(TransactionTag tag, bool mustEnd)
@@ -31,6 +32,9 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
             _ = node.Supervisor.WatchAsync(replica, EndAsync(tag));
         }
     }
+
+    /// <inheritdoc cref="IRequestRunner.AbortIfBlocked"/>
+    public void AbortIfBlocked(TransactionTag tag) => _ = node.Supervisor.WatchAsync(replica, AbortIfBlockedAsync(tag));
 
     // Watches intents that hold back the timestamps that followers may serve, although no request waits for them.
     public void WatchAbandoned()
@@ -89,18 +93,28 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
         }
     }
 
-    private async Task ResolveTransactionAsync(TransactionTag tag, bool mustEnd)
+    private async Task AbortIfBlockedAsync(TransactionTag tag)
     {
-        var record = await node.Recovery.DecideAsync(tag, mustEnd, TimeSpan.FromMilliseconds(WatchTimeoutMs));
-        if (record is { Status: TransactionStatus.Committed or TransactionStatus.Aborted })
+        if (_checked.Add(tag.Id))
         {
-            ResolveHere(record);
+            try
+            {
+                ResolveHere(await node.Recovery.AbortIfBlockedAsync(tag, TimeSpan.FromMilliseconds(WatchTimeoutMs)));
+            }
+            finally
+            {
+                _checked.Remove(tag.Id);
+            }
         }
     }
 
-    private void ResolveHere(TransactionRecord record)
+    private async Task ResolveTransactionAsync(TransactionTag tag, bool mustEnd) =>
+        ResolveHere(await node.Recovery.DecideAsync(tag, mustEnd, TimeSpan.FromMilliseconds(WatchTimeoutMs)));
+
+    private void ResolveHere(TransactionRecord? record)
     {
-        if (!replica.WasStopped && replica.Data.Intents.Of(record.Tag.Id).Count > 0)
+        if (record is { Status: TransactionStatus.Committed or TransactionStatus.Aborted } && !replica.WasStopped
+            && replica.Data.Intents.Of(record.Tag.Id).Count > 0)
         {
             var (keys, commit) = (replica.Data.Intents.Of(record.Tag.Id), record.CommittedAt);
             var resolve = RangeOperation.Finish.Resolve(record.Tag.Id, [.. keys], commit);

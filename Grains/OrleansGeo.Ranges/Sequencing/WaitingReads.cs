@@ -12,6 +12,8 @@ internal sealed class WaitingReads
 
     public int Count { get; private set; }
 
+    public IEnumerable<PendingRead> All => _byKey.Values.SelectMany(static reads => reads);
+
     public Key[] Keys() => [.. _byKey.Keys];
 
     public void Add(Key key, PendingRead read)
@@ -68,7 +70,7 @@ internal sealed class WaitingReads
             return;
         }
 
-        foreach (var start in _byKey.Values.SelectMany(static reads => reads).Select(static read => read.Start!))
+        foreach (var start in All.Select(static read => read.Start!))
         {
             // One intent of a transaction is enough, however many it has here.
             if (committedAt > start.Latest && intent.Timestamp <= start.At && start.Spans.Any(span => span.Contains(intent.Key)))

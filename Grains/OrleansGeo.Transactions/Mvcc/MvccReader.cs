@@ -6,7 +6,13 @@ namespace OrleansGeo.Transactions;
 /// </summary>
 internal sealed class MvccReader
 {
-    private const int OldBeforeSeek = 4;
+    /// <summary>The work of a seek. A step to the next key is one unit.</summary>
+    public const int SeekWork = 16;
+
+    /// <summary>So many bytes of a value count as one unit of work.</summary>
+    public const int BytesPerWork = 256;
+
+    private const int VersionsBeforeSeek = 4;
     private readonly CodecWriter _start = new();
     private readonly CodecWriter _end = new();
     private readonly MvccScan _scan = new();
@@ -16,6 +22,16 @@ internal sealed class MvccReader
     {
         using var cursor = OpenAt(reader, key, at);
         var found = cursor.SeekAtOrAfter(_start.Written);
+        value = found ? MvccValue.Decode(MvccKey.TimestampOf(cursor.Key), cursor.Value) : default;
+        return found;
+    }
+
+    /// <summary>Does the same with a cursor whose bounds contain the key.</summary>
+    public bool TrySeek(IOrderedCursor cursor, Key key, HlcTimestamp at, out MvccValue value)
+    {
+        MvccKey.Encode(_start, key, at);
+        MvccKey.EncodeEnd(_end, key);
+        var found = cursor.SeekAtOrAfter(_start.Written) && cursor.Key.SequenceCompareTo(_end.Written) < 0;
         value = found ? MvccValue.Decode(MvccKey.TimestampOf(cursor.Key), cursor.Value) : default;
         return found;
     }
@@ -33,11 +49,18 @@ internal sealed class MvccReader
     /// <summary>Returns the first key of a span with a version, or a tombstone, above one timestamp and at or below another.</summary>
     public Key? FindChanged(IOrderedReader reader, KeySpan span, HlcTimestamp above, HlcTimestamp upTo)
     {
-        MvccKey.EncodePrefix(_start, span.Start);
-        MvccKey.EncodePrefix(_end, span.End);
-        using var cursor = reader.OpenCursor(_start.Written, _end.Written);
-        var valid = cursor.SeekAtOrAfter(_start.Written);
-        for (var old = 0; valid;)
+        using var cursor = OpenCursor(reader, span);
+        var work = int.MaxValue;
+        return SeekChanged(cursor, ref span, above, upTo, ref work);
+    }
+
+    /// <summary>Does the same until the work is used up, and for at least one key. Leaves the part that it has not searched.</summary>
+    public Key? SeekChanged(IOrderedCursor cursor, ref KeySpan rest, HlcTimestamp above, HlcTimestamp upTo, ref int work)
+    {
+        MvccKey.EncodePrefix(_start, rest.Start);
+        MvccKey.EncodePrefix(_end, rest.End);
+        var (valid, previous, falling) = (cursor.SeekAtOrAfter(_start.Written), HlcTimestamp.Zero, 0);
+        for (work -= SeekWork; valid && cursor.Key.SequenceCompareTo(_end.Written) < 0; work--)
         {
             var timestamp = MvccKey.TimestampOf(cursor.Key);
             if (timestamp > above && timestamp <= upTo)
@@ -45,12 +68,34 @@ internal sealed class MvccReader
                 return MvccKey.Decode(cursor.Key).Key;
             }
 
-            // The older versions of a key come last. After a few of them, seek to the next key.
-            old += timestamp <= above ? 1 : 0;
-            valid = old < OldBeforeSeek ? cursor.MoveNext() : SeekPastKey(cursor, ref old);
+            if (work <= 0 && MvccKey.Decode(cursor.Key).Key is var key && key > rest.Start)
+            {
+                rest = rest with { Start = key };
+                return null;
+            }
+
+            // The versions of a key have falling timestamps. After a few of them, seek past those that cannot match.
+            (previous, falling) = (timestamp, timestamp < previous ? falling + 1 : 0);
+            if (falling < VersionsBeforeSeek)
+            {
+                valid = cursor.MoveNext();
+                continue;
+            }
+
+            (falling, work) = (0, work - SeekWork);
+            valid = timestamp > upTo ? SeekVersion(cursor, upTo) : SeekPastKey(cursor);
         }
 
+        rest = rest with { Start = rest.End };
         return null;
+    }
+
+    /// <summary>Opens a cursor on the versions of a span.</summary>
+    public IOrderedCursor OpenCursor(IOrderedReader reader, KeySpan span)
+    {
+        MvccKey.EncodePrefix(_start, span.Start);
+        MvccKey.EncodePrefix(_end, span.End);
+        return reader.OpenCursor(_start.Written, _end.Written);
     }
 
     /// <summary>
@@ -89,9 +134,7 @@ internal sealed class MvccReader
             return scan;
         }
 
-        MvccKey.EncodePrefix(_start, scan.Rest.Start);
-        MvccKey.EncodePrefix(_end, scan.Rest.End);
-        using var cursor = reader.OpenCursor(_start.Written, _end.Written);
+        using var cursor = OpenCursor(reader, scan.Rest);
         return Continue(cursor, scan, workMax);
     }
 
@@ -119,9 +162,14 @@ internal sealed class MvccReader
     public Key? VisitRows(IOrderedCursor cursor, HlcTimestamp? since, HlcTimestamp at, MvccScanLimits limits, MvccRowVisitor visit) =>
         _scan.VisitRows(cursor, since, at, limits, visit);
 
-    private bool SeekPastKey(IOrderedCursor cursor, ref int old)
+    private bool SeekVersion(IOrderedCursor cursor, HlcTimestamp at)
     {
-        old = 0;
+        MvccKey.Encode(_start, MvccKey.Decode(cursor.Key).Key, at);
+        return cursor.SeekAtOrAfter(_start.Written);
+    }
+
+    private bool SeekPastKey(IOrderedCursor cursor)
+    {
         var prefix = MvccKey.PrefixOf(cursor.Key);
         _start.Clear();
         _start.WriteRaw(prefix[..^1]);

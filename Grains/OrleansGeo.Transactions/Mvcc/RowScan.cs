@@ -27,8 +27,7 @@ internal readonly record struct DeletedRun(DeletedSpan Deleted, int Keys);
 /// </summary>
 internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, MvccScanLimits limits)
 {
-    private const int BytesPerWork = 256;
-    private const int SeekWork = 4;
+    private const int SkipWork = 4;
 
     private long _workLeft;
     private long _bytes;
@@ -118,7 +117,7 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
             return StopAt(Before(key));
         }
 
-        _workLeft -= (1L + (value.Length / BytesPerWork)) * (Selector?.Weight ?? 1);
+        _workLeft -= (1L + (value.Length / MvccReader.BytesPerWork)) * (Selector?.Weight ?? 1);
         if (Selector?.Takes(key, value, version, at) == false)
         {
             Skipped += IsCount ? 0 : 1;
@@ -144,7 +143,7 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     internal void EndPart(KeySpan part)
     {
         EndRun(isReverse ? part.Start : part.End);
-        _workLeft -= SeekWork;
+        _workLeft -= SkipWork;
     }
 
     internal void End() => StopAt(isReverse ? Whole.Start : Whole.End);

@@ -183,7 +183,7 @@ internal sealed class SimNetwork
         }
 
         Delivered++;
-        target.Scheduler.Post(static pair => ((Arrival)pair!).Deliver(), new Arrival(target.Receiver, envelope));
+        target.Scheduler.PostEnvelope(envelope.Lane, static pair => ((Arrival)pair!).Deliver(), new Arrival(target.Receiver, envelope));
     }
 
     private string LabelOf(Envelope envelope)

@@ -15,13 +15,14 @@ internal sealed class SimNodeScheduler : NodeScheduler
 
     private static readonly Action<object?> s_step = static state => ((SimNodeScheduler)state!).Step();
 
-    private readonly Queue<NodeWork> _queue = new();
+    private readonly WorkQueues _queue = new();
     private readonly SimWorld _world;
     private readonly Prng _prng;
     private readonly string _label;
     private readonly long _costMicrosMax;
     private NodeWork _current;
     private bool _isArmed;
+    private long _costMicros;
     private long _movesBeside;
     private long _longestMicros;
     private long _besideFreeAtMicros;
@@ -80,7 +81,7 @@ internal sealed class SimNodeScheduler : NodeScheduler
             return;
         }
 
-        _queue.Enqueue(work);
+        _queue.Add(work);
         Arm();
     }
 
@@ -127,7 +128,8 @@ internal sealed class SimNodeScheduler : NodeScheduler
         {
             _isArmed = true;
             var start = Math.Max(_world.NowMicros, PausedUntilMicros);
-            _world.At(start + _prng.Between(1, _costMicrosMax), _label, s_step, this);
+            _costMicros = _prng.Between(1, _costMicrosMax);
+            _world.At(start + _costMicros, _label, s_step, this);
         }
     }
 
@@ -141,10 +143,11 @@ internal sealed class SimNodeScheduler : NodeScheduler
 
         if (_world.NowMicros >= PausedUntilMicros)
         {
-            _current = _queue.Dequeue();
-            var before = MemoryCursor.MovesOfThread - _movesBeside;
+            _current = _queue.Take();
+            var (before, cost) = (MemoryCursor.MovesOfThread - _movesBeside, _costMicros);
             Enter();
             var micros = MicrosOf(MemoryCursor.MovesOfThread - _movesBeside - before);
+            _queue.Charge(cost + micros);
             if (micros > 0)
             {
                 _longestMicros = Math.Max(_longestMicros, micros);

@@ -59,7 +59,7 @@ internal sealed class SimTimeProvider : TimeProvider
         return timer;
     }
 
-    internal void Post(Action<object?> action, SimTimer timer) => _scheduler.Post(action, timer);
+    internal void Post(Action<object?> action, SimTimer timer) => _scheduler.PostUrgent(action, timer);
 
     internal bool IsStopped => _scheduler.IsStopped;
 

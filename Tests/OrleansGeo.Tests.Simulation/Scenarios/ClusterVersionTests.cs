@@ -82,6 +82,9 @@ public sealed class ClusterVersionTests
 
         _host.Crash(_host.Nodes);
         Assert.All(_host.Nodes, _host.Cluster.Cluster.LoseDisk);
+
+        // A heartbeat of the old installation that is still on its way would stop the new nodes.
+        _host.RunFor(1_000);
         _host.Restart(_host.Nodes);
         _host.RunUntil(() => _host.Cluster.Cluster.Nodes[new(1)].Node?.System.InstanceId is not null, 10_000, "no instance id");
         Assert.NotEqual(id, _host.NodeOf(new(1)).System.InstanceId);

@@ -1,5 +1,6 @@
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -37,6 +38,33 @@ public sealed class LongScanTests
 
         long FirstKey() => Ok(host.Ask(leader, store => store.ScanAsync(
             s_table, s_all with { Limit = 1 }, ReadBound.Strong, s_patient, default))).Rows[0].Key[0].AsInt64();
+    }
+
+    [Fact]
+    [ShowsPlantedBug(LongRefresh.BugEndsEarly, "the commit succeeded")]
+    public void Commit_finds_a_change_at_the_end_of_a_long_scan()
+    {
+        const int Rows = 2_000;
+        var host = new ScenarioHost(76, syncMicros: 200);
+        Create(host, new("items", [new("k", DatumType.Int64), new("v", DatumType.Int64)], ["k"], new TableLocality.Regional()));
+        WriteMany(host, Rows, static key => Put(key, key));
+        var id = Ok(host.Ask(1, store => store.BeginTransactionAsync("geo", new(), s_patient, default))).Id;
+        Ok(Step(new TransactionStep.Scan(s_table.Table, s_all)));
+        Ok(host.Ask(1, store => store.WriteRowAsync(s_table, Put(Rows - 1, -1), s_patient, default)));
+
+        // This read also makes the transaction write later than it has read.
+        ImmutableArray<ImmutableArray<Datum>> keys = [.. Enumerable.Range(Rows - 600, 601).Reverse().Select(static key => Put(key, 0).Key)];
+        var read = Ok(host.Ask(West, store => store.ReadRowsAsync(s_table, keys, ReadBound.Strong, s_patient, default)));
+        Assert.Equal(
+            [null, -1, .. Enumerable.Range(Rows - 600, 599).Reverse().Select(static key => (long?)key)],
+            read.Items.Select(static row => row?.Row["v"].AsInt64()));
+        Ok(Step(new TransactionStep.Write([new(s_table.Table, Put(Rows, 0))])));
+        Assert.True(Step(new TransactionStep.Commit()).Error?.Kind == GeoErrorKind.Conflict, "the commit succeeded");
+
+        static RowWrite Put(long key, long value) => new(WriteKind.Put, [Number(key)], [new("v", Number(value))], Precondition.None);
+
+        GeoResult<TransactionAnswer> Step(TransactionStep step) =>
+            host.Ask(1, store => store.StepTransactionAsync("geo", id, step, s_patient, default));
     }
 
     // The gateway applies the conditions of a scan in a transaction.

@@ -214,9 +214,10 @@ public sealed class MergeTests
     [ShowsPlantedBug(ReadEvaluator.BugReadKeepsStart, "Item not found in collection")]
     public void A_scan_that_waits_during_a_merge_sees_all_absorbed_rows()
     {
-        // The scan waits for the intent on "a", whose coordinator fails after the merge.
+        // The scan waits for the intent on "a", whose coordinator fails after the merge. It cannot find out that the other is missing.
         var story = new MergeStory();
-        story.Delay(Forever, message => IntentsOf(message, story.Right) is not null);
+        story.Delay(Forever, message => IntentsOf(message, story.Right) is not null
+            || (message is RangeRequest { Operation: RangeOperation.FindIntents } find && find.Range == story.Right));
         Transact(story, 1, "a", "z");
         story.Host.RunFor(20);
         RangeOutcome? answer = null;

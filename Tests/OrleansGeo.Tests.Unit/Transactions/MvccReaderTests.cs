@@ -76,6 +76,16 @@ public sealed class MvccReaderTests
             var expected = model.Versions.Where(v => span.Contains(v.Key) && v.Timestamp > above && v.Timestamp <= upTo)
                 .Min(static v => (Key?)v.Key);
             Assert.Equal(expected, reader.FindChanged(model.Storage, span, above, upTo));
+
+            // The same in small pieces, with a cursor that shows other keys too.
+            var search = new ChangeSearch([span], above, upTo);
+            using var cursor = reader.OpenCursor(model.Storage, new(Key.Min, Key.Max));
+            while (!search.IsDone)
+            {
+                search.Continue(reader, cursor, 1 + chance.Below(40));
+            }
+
+            Assert.Equal(expected, search.Changed);
             found += expected is null ? 0 : 1;
         }
 

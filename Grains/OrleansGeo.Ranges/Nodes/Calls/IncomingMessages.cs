@@ -37,6 +37,10 @@ internal sealed class IncomingMessages(Node node)
             else if (node.Creation.FindOrAdd(message) is { } replica)
             {
                 node.Enter(replica, message, static (replica, message) => replica.Receive(message));
+                for (var i = 0; i < message.Entries.Count; i++)
+                {
+                    node.Turns.NoteArrived(message.Entries[i].Payload.Length);
+                }
             }
         }
 
@@ -56,7 +60,7 @@ internal sealed class IncomingMessages(Node node)
 
         if (!node.Liveness.Effects.IsEmpty)
         {
-            node.ScheduleTurn();
+            node.Turns.Hurry();
         }
     }
 

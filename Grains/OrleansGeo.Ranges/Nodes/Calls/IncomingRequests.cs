@@ -7,9 +7,11 @@ namespace OrleansGeo.Ranges;
 /// <summary>Passes the requests that this node receives to its replicas or its gateway, and sends their answers.</summary>
 internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
 {
-    private readonly LongScans _longScans = new(node);
+    private readonly LongReads _longReads = new(node, scheduler);
 
     public RequestAges Ages { get; } = new();
+
+    public OperationAdmission Operations { get; } = new(node, scheduler);
 
     public void Receive(NodeId from, RangeRequest request)
     {
@@ -21,7 +23,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
 
         var deadline = node.Clock.Mono().AddMicros(request.TimeoutMicros);
         var span = BeginSpan(request.Range, request.Operation, request.Trace?.ToContext());
-        Handle(request.Range, new(from, request.CallId, request.Path, deadline, span), request.Operation);
+        Operations.Admit(from, request.Range, new(from, request.CallId, request.Path, deadline, span), request.Operation);
     }
 
     /// <summary>
@@ -72,6 +74,10 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             Reply(caller, node.QuorumRecoveries.ReadLeftBehind(left));
         }
+        else if (operation is RangeOperation.LatestTimestamps latest)
+        {
+            _ = NodeTimestamps.AnswerAsync(node, caller, latest.Parts);
+        }
         else if (operation is RangeOperation.AskGateway ask)
         {
             _ = AnswerAsync(caller, gateway => StoreWire.AnswerAsync(gateway, StoreArea.Write, [.. ask.Request], CancellationToken.None));
@@ -97,9 +103,9 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
     /// <summary>Answers a request: a local one immediately, others with the next envelope.</summary>
     public void Reply(Caller caller, RangeOutcome outcome)
     {
-        if (outcome is RangeOutcome.Scanned { Unfinished: { } unfinished } begun)
+        if (outcome.Rest is { } read)
         {
-            _ = _longScans.ContinueAsync(caller, begun, unfinished);
+            _ = _longReads.ContinueAsync(caller, read);
             return;
         }
 

@@ -24,15 +24,15 @@ internal sealed class OutgoingCalls
     /// <summary>Sends a request to a replica. The span of its trace has the given parent.</summary>
     public Task<CallResult> CallAsync(
         NodeId to, RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent, CancellationToken cancellation) =>
-        CallAsync(to, to == _node.Id && _node.Requests?.SendsOwn(operation) != true, range, operation, timeout, parent, cancellation);
+        CallAsync(to, DirectSender(to, operation), range, operation, timeout, parent, cancellation);
 
-    /// <summary>Passes a request to this node's replica, never through the transport.</summary>
+    /// <summary>Passes the request of a node to this node's replica, never through the transport.</summary>
     public Task<CallResult> CallDirectlyAsync(
-        RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent, CancellationToken cancellation) =>
-        CallAsync(_node.Id, isDirect: true, range, operation, timeout, parent, cancellation);
+        NodeId sender, RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent,
+        CancellationToken cancellation) => CallAsync(_node.Id, sender, range, operation, timeout, parent, cancellation);
 
     private Task<CallResult> CallAsync(
-        NodeId to, bool isDirect, RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent,
+        NodeId to, NodeId? directlyFrom, RangeId range, RangeOperation operation, TimeSpan timeout, ActivityContext? parent,
         CancellationToken cancellation)
     {
         if (_node.IsStopped || _calls.Count >= _node.Options.CallsMax || _node.Exclusion.Excludes(to)
@@ -41,6 +41,8 @@ internal sealed class OutgoingCalls
             return Task.FromResult(new CallResult(null, to, null, CallFailure.NotSent));
         }
 
+        // Replicas and the transport serve many requests together, so none of their work belongs to a bulk request.
+        using var own = _scheduler.EnterOwn();
         var micros = (long)timeout.TotalMicroseconds;
         var call = new PendingCall(++_lastCall, to);
         _calls.Add(call.Id, call);
@@ -50,13 +52,14 @@ internal sealed class OutgoingCalls
             call.Cancellation = cancellation.UnsafeRegister(static (state, _) => ((PendingCall)state!).Cancel(), call);
         }
 
-        if (isDirect)
+        if (directlyFrom is { } sender)
         {
             // A failure must not reach the local caller: the call ends without an answer, like a remote call.
             var caller = new Caller(
                 _node.Id, call.Id, null, _node.Clock.Mono().AddMicros(micros), _node.IncomingRequests.BeginSpan(range, operation, parent));
             _node.Guard(
-                (range, caller, operation), static (node, call) => node.IncomingRequests.Handle(call.range, call.caller, call.operation));
+                (sender, range, caller, operation),
+                static (node, call) => node.IncomingRequests.Operations.Admit(call.sender, call.range, call.caller, call.operation));
         }
         else
         {
@@ -109,6 +112,9 @@ internal sealed class OutgoingCalls
             call.SetResult(new(null, call.To, null, CallFailure.NoAnswer));
         }
     }
+
+    private NodeId? DirectSender(NodeId to, RangeOperation operation) =>
+        to == _node.Id && _node.Requests?.SendsOwn(operation) != true ? to : null;
 
     private void SendRequest(PendingCall call, RangeRequest request)
     {

@@ -17,7 +17,7 @@ internal sealed class Heartbeats(Node node, HlcTimestamp storedLimit)
 
             // Every tick requests a sync, so that the storage of an idle node is known to work.
             node.Turn.NeedsSync();
-            node.ScheduleTurn();
+            node.Turns.Hurry();
         }
     }
 

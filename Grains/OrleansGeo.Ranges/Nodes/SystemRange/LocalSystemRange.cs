@@ -75,7 +75,7 @@ internal sealed class LocalSystemRange(Node node, NodeScheduler scheduler)
     {
         if (node.Replicas.TryGetValue(SystemKeys.RangeId, out var system) && system.Descriptor is not null && system.MayServe())
         {
-            node.Gateway?.RunJobs();
+            node.RunJobs(static gateway => gateway.RunJobs());
         }
     }
 

@@ -1,9 +1,9 @@
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Runs all work of one node, one piece at a time and in order: tasks, posted actions, and the continuations of both. While work runs, the
-/// scheduler is <see cref="TaskScheduler.Current"/> and owns <see cref="SynchronizationContext.Current"/>. So every await continues on this
-/// scheduler, whether a task or a posted action started the work.
+/// Runs all work of one node, one piece at a time: tasks, posted actions, and the continuations of both. While work runs, the scheduler is
+/// <see cref="TaskScheduler.Current"/> and owns <see cref="SynchronizationContext.Current"/>. So every await continues on this scheduler,
+/// and as bulk work if it began as that. <see cref="WorkQueues"/> chooses the order.
 /// </summary>
 internal abstract class NodeScheduler : TaskScheduler
 {
@@ -14,6 +14,8 @@ internal abstract class NodeScheduler : TaskScheduler
 
     private readonly Action<Exception> _unhandled;
     private readonly Context _context;
+    private readonly Context _urgent;
+    private readonly Context _background;
 
     /// <summary>
     /// Creates a scheduler. The callback receives exceptions of posted actions and <c>async void</c> methods, on the scheduler itself.
@@ -22,7 +24,9 @@ internal abstract class NodeScheduler : TaskScheduler
     {
         ArgumentNullException.ThrowIfNull(unhandled);
         _unhandled = unhandled;
-        _context = new(this);
+        _context = new(this, WorkKind.Own);
+        _urgent = new(this, WorkKind.Urgent);
+        _background = new(this, WorkKind.BulkStep, this);
     }
 
     /// <summary>The scheduler whose work the calling thread runs now, or null.</summary>
@@ -34,18 +38,56 @@ internal abstract class NodeScheduler : TaskScheduler
     /// <summary>The longest time for which one piece of work has recently kept all others waiting. Any thread may read it.</summary>
     public abstract TimeSpan LongestTurn { get; }
 
+    /// <summary>The number of the piece of work that is running.</summary>
+    public long Piece { get; private set; }
+
+    /// <summary>The caller of that piece, if it is bulk work; else null.</summary>
+    public object? BulkCaller { get; private set; }
+
     public sealed override int MaximumConcurrencyLevel => 1;
 
     /// <summary>
-    /// Queues an action behind all earlier work, without creating a task. Never runs it at once. Can be called from any thread.
+    /// Queues an action behind the node's own work, without creating a task. Never runs it at once. Can be called from any thread.
     /// </summary>
     public void Post(Action<object?> action, object? state) => Enqueue(new(action, state));
+
+    /// <summary>Like <see cref="Post"/>, ahead of all work that is not urgent.</summary>
+    public void PostUrgent(Action<object?> action, object? state) => Enqueue(new(action, state, WorkKind.Urgent));
+
+    /// <summary>Like <see cref="Post"/>, for the arrival of an envelope.</summary>
+    public void PostEnvelope(Lane lane, Action<object?> action, object? state) =>
+        Enqueue(new(action, state, lane == Lane.Liveness ? WorkKind.Urgent : WorkKind.Own));
+
+    /// <summary>Like <see cref="Post"/>, as one piece of a caller's bulk work. What it awaits continues as the node's own work.</summary>
+    public void PostBulkStep(object caller, Action<object?> action, object? state) =>
+        Enqueue(new(action, state, WorkKind.BulkStep, caller));
+
+    /// <summary>Like <see cref="Post"/>, for the beginning of a request.</summary>
+    /// <param name="caller">Equal for all requests of one caller.</param>
+    /// <param name="isBulk">The request may read or write many rows.</param>
+    /// <param name="action">Begins the request.</param>
+    /// <param name="state">Its argument.</param>
+    public void PostRequest(object caller, bool isBulk, Action<object?> action, object? state) => Enqueue(isBulk
+        ? new(action, state, WorkKind.Bulk, caller, new Context(this, WorkKind.BulkStep, caller))
+        : new(action, state, WorkKind.Request, caller));
+
+    /// <summary>Until the result is disposed, awaits continue as urgent work. Later awaits of those continuations do not.</summary>
+    public WorkScope EnterUrgent() => new(_urgent);
+
+    /// <summary>Until the result is disposed, awaits continue as bulk work of the node itself.</summary>
+    public WorkScope EnterBackground() => new(_background);
+
+    /// <summary>Until the result is disposed, awaits continue as the node's own work. Use it for work that others may wait for.</summary>
+    public WorkScope EnterOwn() => new(_context);
 
     /// <summary>
     /// Runs work that needs no state of the node beside the scheduler, so that requests do not wait for it. Several pieces may run at
     /// once, but they leave a core to the node. A piece should take a few milliseconds at most.
     /// </summary>
     public abstract Task<T> RunBesideAsync<T>(Func<T> work);
+
+    /// <summary>The same for one of many pieces of a scan. Other work beside the scheduler waits for one such piece at most.</summary>
+    public virtual Task<T> ScanBesideAsync<T>(Func<T> work) => RunBesideAsync(work);
 
     /// <summary>
     /// Drops all queued and later work. Work that is running ends normally. Dropped tasks never complete. Can be called from any thread.
@@ -84,6 +126,8 @@ internal abstract class NodeScheduler : TaskScheduler
     /// <summary>Runs one piece of work.</summary>
     protected void Execute(NodeWork work)
     {
+        using var scope = new WorkScope(work.Context ?? _context);
+        (Piece, BulkCaller) = (Piece + 1, work.Kind >= WorkKind.Bulk ? work.Caller : null);
         try
         {
             switch (work.Body)
@@ -111,9 +155,20 @@ internal abstract class NodeScheduler : TaskScheduler
 
     protected sealed override IEnumerable<Task> GetScheduledTasks() => [];
 
-    private sealed class Context(NodeScheduler scheduler) : SynchronizationContext
+    /// <summary>Sets the context of the awaits that follow, and restores the previous one at its end.</summary>
+    internal readonly ref struct WorkScope
     {
-        public override void Post(SendOrPostCallback d, object? state) => scheduler.Enqueue(new(d, state));
+        private readonly SynchronizationContext? _outer = SynchronizationContext.Current;
+
+        public WorkScope(SynchronizationContext context) => SynchronizationContext.SetSynchronizationContext(context);
+
+        public void Dispose() => SynchronizationContext.SetSynchronizationContext(_outer);
+    }
+
+    private sealed class Context(NodeScheduler scheduler, WorkKind kind, object? caller = null) : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state) =>
+            scheduler.Enqueue(new(d, state, kind, caller, kind == WorkKind.BulkStep ? this : null));
 
         public override void Send(SendOrPostCallback d, object? state)
         {
@@ -128,8 +183,3 @@ internal abstract class NodeScheduler : TaskScheduler
         public override SynchronizationContext CreateCopy() => this;
     }
 }
-
-/// <summary>One piece of a node's work: a task, or a delegate with its state.</summary>
-/// <param name="Body">A <see cref="Task"/>, an <see cref="Action{T}"/> of object, or a <see cref="SendOrPostCallback"/>.</param>
-/// <param name="State">The argument of a delegate.</param>
-internal readonly record struct NodeWork(object Body, object? State);

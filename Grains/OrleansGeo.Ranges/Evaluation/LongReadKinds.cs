@@ -1,0 +1,72 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>The rest of a scan or a count.</summary>
+/// <param name="range">The range.</param>
+/// <param name="scan">The scan of the part of the span that is in this range.</param>
+/// <param name="asked">The span of the request.</param>
+/// <param name="isStrong">Whether the read is strong.</param>
+/// <param name="leaseholder">The leaseholder of the range.</param>
+internal sealed class LongScan(RangeId range, RowScan scan, KeySpan asked, bool isStrong, NodeId leaseholder) : LongRead(range)
+{
+    public override KeySpan Span => scan.Rest;
+
+    public override bool IsDone => scan.IsDone;
+
+    public override RowScan Scan => scan;
+
+    public override void Continue(MvccReader reader, IOrderedCursor cursor, int workMax) => reader.Continue(cursor, scan, workMax);
+
+    public override RangeOutcome Answer() => ScanAnswers.Of(scan, asked, isStrong, leaseholder);
+}
+
+/// <summary>The rest of a read of many keys.</summary>
+/// <param name="range">The range.</param>
+/// <param name="keys">All keys of the request.</param>
+/// <param name="values">The values of the first ones.</param>
+/// <param name="answer">The answer, without its values.</param>
+internal sealed class LongLookup(
+    RangeDescriptor range, ImmutableArray<Key> keys, ImmutableArray<FoundValue>.Builder values, RangeOutcome.Found answer)
+    : LongRead(range.Id)
+{
+    public override KeySpan Span => range.Span;
+
+    public override bool IsDone => values.Count == keys.Length;
+
+    /// <summary>Returns the work of reading one key.</summary>
+    public static int WorkOf(FoundValue found) => MvccReader.SeekWork + ((found.Value?.Length ?? 0) / MvccReader.BytesPerWork);
+
+    public override void Continue(MvccReader reader, IOrderedCursor cursor, int workMax)
+    {
+        for (var work = 0; work < workMax && !IsDone; work += WorkOf(values[^1]))
+        {
+            var key = keys[values.Count];
+            values.Add(reader.TrySeek(cursor, key, answer.ReadAt, out var value) && !value.IsTombstone
+                ? new(key, value.Timestamp, value.Bytes)
+                : new(key, HlcTimestamp.Zero, null));
+        }
+    }
+
+    public override RangeOutcome Answer() => answer with { Values = values.MoveToImmutable() };
+}
+
+/// <summary>The rest of a check that a transaction's reads are still valid.</summary>
+/// <param name="range">The range.</param>
+/// <param name="search">The search for a change.</param>
+/// <param name="unchanged">The answer if it finds none.</param>
+internal sealed class LongRefresh(RangeDescriptor range, ChangeSearch search, RangeOutcome unchanged) : LongRead(range.Id)
+{
+    /// <summary>Test builds only: the part of a refresh that continues beside the node's thread finds no change.</summary>
+    public const string BugEndsEarly = "transactions.long-refresh-ends-early";
+
+    public override KeySpan Span => range.Span;
+
+    public override bool IsDone => search.IsDone;
+
+    public override void Continue(MvccReader reader, IOrderedCursor cursor, int workMax) => search.Continue(reader, cursor, workMax);
+
+    public override RangeOutcome Answer() => search.Changed is { } changed && !PlantedBug.Is(BugEndsEarly)
+        ? new RangeOutcome.ConditionChecked(false) { Changed = changed }
+        : unchanged;
+}

@@ -1,0 +1,33 @@
+namespace OrleansGeo.Ranges;
+
+/// <summary>Answers <see cref="RangeOperation.LatestTimestamps"/> by asking each replica of this node as the caller would.</summary>
+internal static class NodeTimestamps
+{
+    public static async Task AnswerAsync(Node node, Caller caller, ImmutableArray<RangePart> parts)
+    {
+        // Answer in time, also if some ranges still wait for transactions.
+        var now = node.Clock.Mono();
+        var until = now.AddMicros(caller.Deadline > now ? caller.Deadline.MicrosSince(now) / 4 * 3 : 0);
+        var calls = new Task<CallResult>[parts.Length];
+        for (var i = 0; i < parts.Length; i++)
+        {
+            if (i > 0 && i % OperationWeights.LightMax == 0)
+            {
+                await Task.Yield();
+            }
+
+            var timeout = TimeSpan.FromMicroseconds(Math.Max(1_000, until.Micros - node.Clock.Mono().Micros));
+            calls[i] = node.Calls.CallDirectlyAsync(
+                caller.From, parts[i].Range, OperationOf(parts[i]), timeout, null, CancellationToken.None);
+        }
+
+        var results = await Task.WhenAll(calls);
+        var latest = results.Max(static result => (result.Outcome as RangeOutcome.Found)?.ReadAt) ?? HlcTimestamp.Zero;
+        var unanswered = results.Index().Where(static one => one.Item.Outcome is not RangeOutcome.Found).Select(static one =>
+            new UnansweredPart(one.Index, (one.Item.Outcome as RangeOutcome.NotLeaseholder)?.Hint ?? NodeId.None));
+        node.Reply(caller, new RangeOutcome.TimestampsFound(latest, [.. unanswered]));
+    }
+
+    private static RangeOperation.Versioned OperationOf(RangePart part) =>
+        new(part.SchemaVersion, new RangeOperation.Routed(part.Generation, new RangeOperation.LatestTimestamp(part.Span)));
+}

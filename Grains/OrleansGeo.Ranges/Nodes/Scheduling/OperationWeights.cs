@@ -1,0 +1,40 @@
+namespace OrleansGeo.Ranges;
+
+/// <summary>Estimates how long an operation holds the node's thread, in lookups of one key. Pure.</summary>
+internal static class OperationWeights
+{
+    /// <summary>An operation up to this weight takes a millisecond or two at most.</summary>
+    public const int LightMax = 100;
+
+    /// <summary>The weight of the part of a scan that runs on the thread.</summary>
+    public const int ScanStart = 8;
+
+    private const int BytesPerLookup = 4 << 10;
+
+    public static int Of(RangeOperation operation) => operation switch
+    {
+        RangeOperation.Get get => get.Keys.Length,
+        RangeOperation.TransactionalGet get => get.Keys.Length,
+        RangeOperation.Scan { IsBulk: true } => 0,
+        RangeOperation.Scan { ChangesAfter: null } => ScanStart,
+        RangeOperation.Scan => LightMax,
+        RangeOperation.TransactionalScan scan => ScanStart + Math.Min(scan.RowsMax, LightMax),
+        RangeOperation.Refresh refresh => refresh.Keys.Length + (refresh.Spans.Length * ScanStart),
+        RangeOperation.Write write => Of(write.Writes) + write.Checks.Length,
+        RangeOperation.WriteIntents intents => Of(intents.Writes) + intents.Checks.Length,
+        RangeOperation.LatestTimestamp => 1,
+        RangeOperation.LatestTimestamps latest => latest.Parts.Length,
+        _ => 0,
+    };
+
+    private static int Of(ImmutableArray<KeyWrite> writes)
+    {
+        var weight = writes.Length;
+        foreach (var write in writes)
+        {
+            weight += write.Value.Length / BytesPerLookup;
+        }
+
+        return weight;
+    }
+}

@@ -1,0 +1,122 @@
+using OrleansGeo.Ranges;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Scenarios;
+
+/// <summary>One caller sends much large work at once. Heartbeats and the requests of other callers do not wait for all of it.</summary>
+public sealed class FloodTests
+{
+    private const int Rows = 1_000;
+    private static readonly TableRef s_table = ScenarioHost.Zonal;
+    private static readonly RequestOptions s_flood = new(TimeSpan.FromSeconds(30)) { Source = new("flood", null, null, null) };
+    private static readonly RequestOptions s_other = s_flood with { Source = new("other", null, null, null) };
+    private static readonly ScanRequest s_all = new([], null, null, [], false, Rows, null);
+
+    private readonly ScenarioHost _host = new(74, syncMicros: 200);
+    private readonly NodeId _leader;
+    private int _running;
+
+    public FloodTests() => _leader = _host.LeaseholderOf(s_table);
+
+    // Each scan of a transaction is a piece of a few milliseconds at the leaseholder.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [ShowsPlantedBug(OperationAdmission.BugRunsAllWoken, "waited", true)]
+    public void Puts_of_other_callers_go_before_many_scans(bool isSentToLeaseholder)
+    {
+        Ok(_host.Ask(1, store => WriteAsync(store, 0)));
+        var flooded = isSentToLeaseholder ? _leader : ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != _leader);
+        string[] transactions = [.. Enumerable.Range(0, 60).Select(_ =>
+            Ok(_host.Ask(flooded.Value, store => store.BeginTransactionAsync("geo", new(), s_flood, default))).Id)];
+        Flood(flooded, transactions.Length, (store, i) =>
+            store.StepTransactionAsync("geo", transactions[i], new TransactionStep.Scan(s_table.Table, s_all), s_flood, default));
+        Assert.True(SlowestPutMs() is var ms && ms < 50, $"a put waited {ms} ms");
+    }
+
+    [Fact]
+    [ShowsPlantedBug(WorkQueues.BugInOrderOfArrival, "waited")]
+    public void Callers_of_bulk_requests_take_turns()
+    {
+        Ok(_host.Ask(1, store => WriteAsync(store, 0)));
+        var id = Ok(_host.Ask(_leader.Value, store => store.BeginTransactionAsync("geo", new(), s_other, default))).Id;
+        var page = s_all with { Limit = 101 };
+        Flood(_leader, 1_000, (store, _) => store.ScanAsync(s_table, page, ReadBound.Strong, s_flood, default));
+        var step = new TransactionStep.Scan(s_table.Table, s_all);
+        Ok(_host.Ask(_leader.Value, store => store.StepTransactionAsync("geo", id, step, s_other, default)));
+        Assert.True(_running > 900, $"the scan waited until only {_running} others were left");
+    }
+
+    // The requests arrive together, because the leaseholder is paused.
+    [Fact]
+    [ShowsPlantedBug(OperationAdmission.BugAdmitsAll, "went before the put")]
+    public void A_put_passes_the_large_writes_of_another_node()
+    {
+        var gateway = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != _leader);
+        var versions = new List<HlcTimestamp>();
+        _host.Cluster.Pause(_leader, 100_000);
+        Flood(gateway, 10, async (store, i) =>
+        {
+            var written = await WriteAsync(store, i * 101, 101);
+            versions.Add(Ok(written).CommitTimestamp);
+            return written;
+        });
+        _host.RunFor(50);
+        var put = Ok(_host.Write(gateway.Value, s_table, "other", "v", s_other)).Version;
+        _host.RunUntil(() => _running == 0, 5_000, "the writes did not end");
+        Assert.True(versions.Count(version => version < put) is var before && before <= 2, $"{before} writes went before the put");
+    }
+
+    // The entries are committed together, because the leader's disk is slow and the other follower is paused.
+    [Fact]
+    [ShowsPlantedBug(ApplyPacer.BugAppliesAll, "in one piece")]
+    public void A_turn_applies_only_some_of_many_large_entries()
+    {
+        var follower = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != _leader);
+        var replica = _host.NodeOf(follower).Replicas[_host.RangeOf(s_table).Id];
+        const int Entries = 8;
+        Flood(_leader, Entries, static (store, i) => WriteAsync(store, i * 100, 100, 2_000));
+        _host.Cluster.DiskOf(_leader).SyncLatency = static () => TimeSpan.FromMilliseconds(100);
+        _host.Cluster.Pause(ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != _leader && node != follower), 500_000);
+        var (last, end, most) = (replica.Applied.Value, replica.Applied.Value + Entries, 0L);
+        Assert.True(_host.World.RunUntil(
+            () =>
+            {
+                (most, last) = (Math.Max(most, replica.Applied.Value - last), replica.Applied.Value);
+                return last >= end;
+            },
+            _host.World.NowMicros + 5_000_000));
+        Assert.True(most <= 2, $"{most} entries were applied in one piece");
+    }
+
+    private static Task<GeoResult<TransactionResult>> WriteAsync(IGeoStore store, int from, int rows = Rows, int bytes = 1)
+    {
+        var writes = Enumerable.Range(from, rows)
+            .Select(key => new TransactionWrite(s_table.Table, ScenarioHost.Put($"{key}", new('v', bytes))));
+        return store.TransactAsync("geo", new(TransactionIsolation.Serializable, [], [], [.. writes]), s_flood, default);
+    }
+
+    private void Flood<T>(NodeId node, int requests, Func<IGeoStore, int, Task<GeoResult<T>>> send)
+        where T : class
+    {
+        _running = requests;
+        _host.Begin(() => Task.WhenAll(Enumerable.Range(0, requests).Select(async i =>
+        {
+            Ok(await send(_host.StoreOf(node)!, i));
+            _running--;
+        })));
+    }
+
+    private double SlowestPutMs()
+    {
+        var slowest = 0.0;
+        while (_running > 0)
+        {
+            slowest = Math.Max(slowest, _host.Measure(() => Ok(_host.Write(_leader.Value, s_table, "other", "v", s_other))).Ms);
+        }
+
+        return slowest;
+    }
+}

@@ -1,0 +1,107 @@
+using OrleansGeo.Localities;
+using OrleansGeo.Ranges;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using OrleansGeo.Transactions;
+using static OrleansGeo.Simulation.Scenarios.TransactionStory;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Scenarios;
+
+/// <summary>The first page of a strong scan: which nodes it asks, and how long it waits for transactions.</summary>
+public sealed class StrongScanTests
+{
+    private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(15));
+    private static readonly ScanRequest s_all = new([], null, null, [], false, 100, null);
+
+    private readonly TransactionStory _story = new(75);
+
+    private ScenarioHost Host => _story.Host;
+
+    [Fact]
+    [ShowsPlantedBug(LatestTimestamps.BugSkipsUnanswered, "missed")]
+    public void Each_node_is_asked_once_and_moved_ranges_afterwards()
+    {
+        foreach (var key in "abcdefghij")
+        {
+            var id = LastRange();
+            Ok(Host.Ask(1, store => store.SplitRangeAsync(id, ScenarioHost.Key($"{key}"), s_patient, default)));
+        }
+
+        Ok(_story.Put(1, Near, "x", 0));
+        Host.RunFor(2_000);
+        var (asked, last) = (new List<NodeId>(), LastRange());
+        var first = Host.NodeOf(new(1)).LeaderHint(new(last));
+        var others = ScenarioHost.NodesOf(ScenarioHost.Home).Where(node => node != first).ToArray();
+        var (gateway, second) = (others[0].Value, others[1]);
+        Scan(gateway);
+        _story.Lose(passing =>
+        {
+            var isAsked = passing.Operation?.Unwrapped is RangeOperation.LatestTimestamp or RangeOperation.LatestTimestamps;
+            asked.AddRange(isAsked ? [passing.To] : []);
+            return false;
+        });
+        Scan(gateway);
+        Assert.Equal(asked.Distinct(), asked);
+        Assert.InRange(asked.Count, 1, 2);
+
+        // Only the last range can learn of each commit, and it has moved since the previous scan.
+        _story.CommitAhead(count =>
+        {
+            Assert.True(Scan(gateway).Rows[^1].Row["v"].AsInt64() == count, "the scan missed an acknowledged write");
+            var next = Host.NodeOf(count % 2 == 1 ? second : first);
+            Ok(Host.Ask(next.Id.Value, store => store.TransferLeaderAsync(last, next.Self.Name, s_patient, default)));
+        });
+    }
+
+    [Fact]
+    [ShowsPlantedBug(ImpatientScans.BugWaitsForBlocked, "waited")]
+    public void Scan_does_not_wait_long_for_a_blocked_transaction()
+    {
+        var far = Host.RangeOf(Far).Id;
+        _story.Lose(passing => passing.Range == far && passing.Operation?.Unwrapped is RangeOperation.WriteIntents);
+        var blocked = _story.Begin(1, AddOne("k", Near, Far), timeoutMs: 15_000);
+        Host.RunFor(100);
+        var (page, ms) = Host.Measure(() => Scan(1));
+        Assert.Equal(0, Assert.Single(page.Rows).Row["v"].AsInt64());
+        Assert.True(ms < 1_000, $"the scan waited {ms} ms");
+
+        _story.LoseNothing();
+        Host.RunUntil(() => blocked.Answer is not null, 15_000, "the transaction did not end");
+        Ok(blocked.Answer!);
+        Assert.Equal([1, 0, 1], _story.Values(1).Values);
+    }
+
+    // Each attempt takes about a second, because its first request to one range is lost.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ShowsPlantedBug(ImpatientScans.BugEndsEveryAttempt, "did not commit", false)]
+    public void A_slow_transaction_commits_beside_steady_scans(bool isOpen)
+    {
+        var (far, seen, request) = (Host.RangeOf(Far).Id, new HashSet<TransactionId>(), AddOne("k", Near, Far));
+        _story.Lose(passing =>
+            passing.Range == far && passing.Operation?.Unwrapped is RangeOperation.WriteIntents write && seen.Add(write.Transaction.Id));
+        (var store, bool? isCommitted) = (Host.StoreOf(new(1))!, null);
+        Host.Begin(async () =>
+            isCommitted = isOpen ? await CommitOpenAsync() : (await store.TransactAsync("geo", request, s_patient, default)).IsOk);
+        while (isCommitted is null)
+        {
+            Scan(2);
+        }
+
+        Assert.True(isCommitted, "the transaction did not commit");
+        Assert.InRange(seen.Count, 2, 5);
+
+        async Task<bool> CommitOpenAsync()
+        {
+            var id = Ok(await store.BeginTransactionAsync("geo", new(), s_patient, default)).Id;
+            Ok(await store.StepTransactionAsync("geo", id, new TransactionStep.Write(request.Writes), s_patient, default));
+            return (await store.StepTransactionAsync("geo", id, new TransactionStep.Commit(), s_patient, default)).IsOk;
+        }
+    }
+
+    private long LastRange() => Ok(Host.Ask(1, store => store.ListRangesAsync(Near, s_patient, default))).Items[^1].Id;
+
+    private ScanPage Scan(int node) => Ok(Host.Ask(node, store => store.ScanAsync(Near, s_all, ReadBound.Strong, s_patient, default)));
+}
