@@ -3,8 +3,8 @@ using OrleansGeo.Primitives;
 namespace OrleansGeo.Storage;
 
 /// <summary>
-/// The ordered key-value store of a node. Keys are compared as unsigned bytes. Only one thread may call it at a time, except that a sync
-/// and a <see cref="DetachedCursor"/> may run in parallel with reads and writes.
+/// The ordered key-value store of a node. Keys are compared as unsigned bytes. Only one thread may call it at a time, except that a sync,
+/// a <see cref="DetachedCursor"/> and an <see cref="ISortedRunWriter"/> may run in parallel with reads and writes.
 /// <para>
 /// A write is atomic and immediately visible to all later reads. It is durable only when a <see cref="SyncAsync"/> that began after it has
 /// completed. After a crash the store contains every batch up to some point in the order of writing, no part of a later batch, and at least
@@ -31,6 +31,15 @@ public interface IStorageEngine : IOrderedReader, IDisposable
 
     /// <summary>Opens a cursor for another thread. A bulk cursor reads ahead, and does not push other data out of a cache.</summary>
     DetachedCursor OpenDetachedCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isBulk) => new(OpenCursor(start, end));
+
+    /// <summary>Begins a run with the new content of the keys from start up to, not including, end. It may be of any size.</summary>
+    ISortedRunWriter CreateRun(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end);
+
+    /// <summary>
+    /// True if a batch with the run can be written now without a long wait. Otherwise the engine prepares for it in the background; call
+    /// it again soon. It affects only speed.
+    /// </summary>
+    bool PrepareFor(SortedRun run);
 
     /// <summary>Writes a complete copy of the store into a folder that must not exist yet. Only for engines that use files.</summary>
     void Checkpoint(string folder);
@@ -60,7 +69,11 @@ public interface IStorageEngine : IOrderedReader, IDisposable
 public readonly record struct StorageSpace(long FreeBytes, long TotalBytes);
 
 /// <summary>A view of an <see cref="IStorageEngine"/> at one moment.</summary>
-public interface IStorageSnapshot : IOrderedReader, IDisposable;
+public interface IStorageSnapshot : IOrderedReader, IDisposable
+{
+    /// <summary>Opens a bulk cursor for another thread. It stays valid after the view is disposed.</summary>
+    DetachedCursor OpenDetachedCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => new(OpenCursor(start, end));
+}
 
 /// <summary>The engine can no longer guarantee durability. The node that owns it must stop.</summary>
 public sealed class StorageFailedException(string message, Exception? inner = null) : Exception(message, inner);

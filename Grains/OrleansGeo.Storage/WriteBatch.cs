@@ -13,6 +13,9 @@ public enum WriteKind : byte
 
     /// <summary>Removes every key from the first up to, not including, the second.</summary>
     DeleteRange = 3,
+
+    /// <summary>Adds the pairs of a <see cref="SortedRun"/>. It always follows a range delete of the run's span.</summary>
+    AddRun = 4,
 }
 
 /// <summary>
@@ -24,6 +27,9 @@ public sealed class WriteBatch
 
     private byte[] _buffer = new byte[1024];
     private int _length;
+
+    // Spares the search for runs in nearly all batches.
+    private bool _mayHaveRuns;
 
     /// <summary>The number of operations.</summary>
     public int Count { get; private set; }
@@ -43,6 +49,14 @@ public sealed class WriteBatch
     /// <summary>Removes every key from start up to, not including, end.</summary>
     public void DeleteRange(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => Add(WriteKind.DeleteRange, start, end);
 
+    /// <summary>Replaces all pairs in the span of a run by those of the run. The runs of one batch must not overlap.</summary>
+    public void Replace(SortedRun run)
+    {
+        DeleteRange(run.Start, run.End);
+        Add(WriteKind.AddRun, run.Start, run.Encode());
+        _mayHaveRuns = true;
+    }
+
     /// <summary>Adds all operations of another batch at the end.</summary>
     public void Append(WriteBatch other)
     {
@@ -50,6 +64,27 @@ public sealed class WriteBatch
         other._buffer.AsSpan(0, other._length).CopyTo(_buffer.AsSpan(_length));
         _length += other._length;
         Count += other.Count;
+        _mayHaveRuns |= other._mayHaveRuns;
+    }
+
+    /// <summary>The runs of the batch in order; null if there are none.</summary>
+    internal List<SortedRun>? Runs()
+    {
+        if (!_mayHaveRuns)
+        {
+            return null;
+        }
+
+        List<SortedRun>? runs = null;
+        foreach (var operation in this)
+        {
+            if (operation.Kind == WriteKind.AddRun)
+            {
+                (runs ??= []).Add(SortedRun.Of(operation));
+            }
+        }
+
+        return runs;
     }
 
     /// <summary>The encoded batch, which engines may store.</summary>
@@ -66,11 +101,12 @@ public sealed class WriteBatch
             var keyLength = rest.Length < HeaderBytes ? -1 : BinaryPrimitives.ReadInt32LittleEndian(rest[1..]);
             var valueLength = rest.Length < HeaderBytes ? -1 : BinaryPrimitives.ReadInt32LittleEndian(rest[5..]);
             if (keyLength < 0 || valueLength < 0 || (long)keyLength + valueLength > rest.Length - HeaderBytes
-                || rest[0] is < (byte)WriteKind.Put or > (byte)WriteKind.DeleteRange)
+                || rest[0] is < (byte)WriteKind.Put or > (byte)WriteKind.AddRun)
             {
                 throw new StorageCorruptException("a stored batch has an invalid operation");
             }
 
+            _mayHaveRuns |= rest[0] == (byte)WriteKind.AddRun;
             rest = rest[(HeaderBytes + keyLength + valueLength)..];
         }
 
@@ -92,6 +128,7 @@ public sealed class WriteBatch
     {
         _length = 0;
         Count = 0;
+        _mayHaveRuns = false;
     }
 
     /// <summary>Enumerates the operations, as in <c>foreach (var op in batch)</c>. Spans are valid until the batch changes.</summary>

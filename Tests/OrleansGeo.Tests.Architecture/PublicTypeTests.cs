@@ -7,9 +7,9 @@ public sealed partial class PublicTypeTests
     private static readonly string[] s_publicEngineTypes =
     [
         // For hosts that open the storage themselves, with GeoNodeOptions.
-        "ClusterSeed", "ClusterVersion", "DetachedCursor", "IBackupLocation", "IStorageEngine", "IStorageSnapshot", "Lane",
-        "LatencyHistogram", "LogKeySpace", "MemoryDisk", "MemoryEngine", "NodeOptions", "NodeRecord", "NodeStorage", "PeerLimits",
-        "RocksDbEngine", "RocksDbOptions", "ShortLivedKeySpace", "StorageSpace", "WriteBatch", "WriteKind",
+        "ClusterSeed", "ClusterVersion", "DetachedCursor", "IBackupLocation", "ISortedRunWriter", "IStorageEngine", "IStorageSnapshot",
+        "Lane", "LatencyHistogram", "LogKeySpace", "MemoryDisk", "MemoryEngine", "NodeOptions", "NodeRecord", "NodeStorage", "PeerLimits",
+        "RocksDbEngine", "RocksDbOptions", "ShortLivedKeySpace", "SortedRun", "StorageSpace", "WriteBatch", "WriteKind",
 
         // In public members of the demo and of tests.
         "CutDirection", "RefusalReason", "WanConditions", "WanDelivery", "WanLink", "WanNetwork", "WanNode", "WanSide", "WanTopology",

@@ -48,14 +48,26 @@ public sealed class MemoryDisk
     /// </summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
 
-    /// <summary>The size of the stored pairs, with <see cref="PairOverheadBytes"/> for each.</summary>
+    /// <summary>The size of the pairs in the store and in runs, with <see cref="PairOverheadBytes"/> for each.</summary>
     public long UsedBytes
     {
         get
         {
             lock (Gate)
             {
-                return Tree.Bytes;
+                return Tree.Bytes + RunBytes;
+            }
+        }
+    }
+
+    /// <summary>The size of the runs that are not in the store.</summary>
+    public long RunBytes
+    {
+        get
+        {
+            lock (Gate)
+            {
+                return Runs.Count == 0 ? 0 : Runs.Sum(static run => run.Bytes);
             }
         }
     }
@@ -74,6 +86,8 @@ public sealed class MemoryDisk
 
     internal Lock Gate { get; } = new();
 
+    internal List<MemoryRunWriter> Runs { get; } = [];
+
     internal OrderedTree Tree { get; private set; } = new();
 
     internal UndoLog Undo { get; private set; } = new();
@@ -91,6 +105,7 @@ public sealed class MemoryDisk
                 throw new StorageUnavailableException("The memory disk is in use by another engine: dispose that engine first.");
             }
 
+            Runs.Clear();
             return _open = new(this, Tree, time);
         }
     }
@@ -121,6 +136,7 @@ public sealed class MemoryDisk
             Tree = new();
             Undo = new();
             _corrupt.Clear();
+            Runs.Clear();
         }
     }
 

@@ -14,6 +14,7 @@ public sealed class MemoryEngine : IStorageEngine
     private TaskCompletionSource? _running;
     private TaskCompletionSource? _next;
     private long _runningBatch;
+    private long _lastRunId;
     private bool _isDue;
     private ITimer? _timer;
     private volatile Exception? _failure;
@@ -46,12 +47,38 @@ public sealed class MemoryEngine : IStorageEngine
         return new MemorySnapshot(this, root, generation);
     }
 
-    public void Write(WriteBatch batch)
+    public ISortedRunWriter CreateRun(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
     {
         lock (_disk.Gate)
         {
             ThrowIfUnusable();
-            if (_tree.Bytes + batch.Bytes > _disk.CapacityBytes)
+            SortedRunWriter.CheckSpan(start, end);
+            _disk.Runs.Add(new(this, _disk, ++_lastRunId, start.ToArray(), end.ToArray()));
+            return _disk.Runs[^1];
+        }
+    }
+
+    /// <summary>True from the second call for a run on, so that simulations have the wait of a real engine.</summary>
+    public bool PrepareFor(SortedRun run)
+    {
+        ThrowIfUnusable();
+        var writer = WriterOf(run);
+        (var wasPrepared, writer.IsPrepared) = (writer.IsPrepared, true);
+        return wasPrepared;
+    }
+
+    public void Write(WriteBatch batch)
+    {
+        ThrowIfUnusable();
+        foreach (var run in batch.Runs() ?? Enumerable.Empty<SortedRun>())
+        {
+            WriterOf(run).Take();
+        }
+
+        lock (_disk.Gate)
+        {
+            ThrowIfUnusable();
+            if (_disk.UsedBytes + batch.Bytes > _disk.CapacityBytes)
             {
                 Fail(new StorageFailedException($"The disk is full: {_disk.CapacityBytes} bytes."));
                 ThrowIfUnusable();
@@ -204,8 +231,28 @@ public sealed class MemoryEngine : IStorageEngine
             case WriteKind.DeleteRange when operation.Key.SequenceCompareTo(operation.Value) < 0:
                 _tree.RemoveRange(operation.Key, operation.Value, undo);
                 break;
+            case WriteKind.AddRun:
+                AddRun(WriterOf(SortedRun.Of(operation)));
+                break;
             default:
                 break;
+        }
+    }
+
+    private void AddRun(MemoryRunWriter run)
+    {
+        _disk.Runs.Remove(run);
+        foreach (var (key, value) in run.Pairs)
+        {
+            _disk.Undo.Entries.Add(new(_tree.Put(key, value, out var previous), previous));
+        }
+    }
+
+    private MemoryRunWriter WriterOf(SortedRun run)
+    {
+        lock (_disk.Gate)
+        {
+            return _disk.Runs.Find(writer => writer.Id == run.Id) ?? throw SortedRunWriter.Unknown();
         }
     }
 

@@ -14,10 +14,19 @@ internal sealed unsafe class RangeDeletes(NativeHandle db, HandleCount count)
     // The scan steps over deleted keys that are not compacted yet. Above this number, one range delete is cheaper.
     private const ulong SkippedMax = 16384;
 
+    // The scan reads the values too, and few keys may have large ones.
+    private const ulong BytesMax = 1 << 20;
+
     /// <summary>Lists the stored keys from start up to, not including, end; false if there are too many or listing fails.</summary>
     internal bool TryList(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, [NotNullWhen(true)] out List<byte[]>? keys)
     {
         using var bounds = new NativeBytes(start, end, count);
+        if (BytesInTables((byte*)bounds.Value, (nuint)start.Length, (nuint)end.Length) > BytesMax)
+        {
+            keys = null;
+            return false;
+        }
+
         using var options = new NativeHandle(
             RocksDbNative.ReadOptionsCreate(), static (_, value) => RocksDbNative.ReadOptionsDestroy(value), count, bounds);
         RocksDbNative.ReadOptionsUpperBound(options.Value, (byte*)bounds.Value + start.Length, (nuint)end.Length);
@@ -43,5 +52,13 @@ internal sealed unsafe class RangeDeletes(NativeHandle db, HandleCount count)
 
         keys = null;
         return false;
+    }
+
+    private ulong BytesInTables(byte* start, nuint startLength, nuint endLength)
+    {
+        byte* end = start + startLength, error = null;
+        ulong bytes = 0;
+        RocksDbNative.ApproximateSizes(db.Value, 1, &start, &startLength, &end, &endLength, &bytes, &error);
+        return RocksDbError.Take(error) is null ? bytes : ulong.MaxValue;
     }
 }

@@ -6,7 +6,7 @@ namespace OrleansGeo.Storage.RocksDb;
 /// Encodes a batch in RocksDB's own format (db/write_batch.cc): a sequence number that the database fills in, a count, then tagged records
 /// with varint lengths. So one native call writes the whole batch, instead of one call per operation.
 /// </summary>
-internal sealed class RocksDbBatchEncoder(RangeDeletes ranges)
+internal sealed class RocksDbBatchEncoder(RangeDeletes ranges, MemtableProbe memtables)
 {
     private const int HeaderBytes = 12;
     private const int VarintBytesMax = 5;
@@ -60,6 +60,7 @@ internal sealed class RocksDbBatchEncoder(RangeDeletes ranges)
         {
             Add(TagRangeDeletion, range.Key);
             Append(range.Value);
+            memtables.NoteRangeDelete(range.Key, range.Value);
             return;
         }
 

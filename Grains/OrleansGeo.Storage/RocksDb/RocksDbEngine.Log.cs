@@ -85,8 +85,7 @@ public sealed unsafe partial class RocksDbEngine
         _memtableBytes += encoded.Length + ((long)_encoder.Count * KeyOverheadBytes);
     }
 
-    // Called when the active segment or the memtable is full. At most one memtable is closed per segment, because closed memtables are
-    // identified only by the last segment that they cover.
+    // Called when the active segment or the memtable is full.
     private void Roll(WriteBatch batch, bool closes = false)
     {
         SyncLog();
@@ -100,7 +99,7 @@ public sealed unsafe partial class RocksDbEngine
         if (closes || isLong || _memtableBytes == 0 || _memtableBytes >= _options.WriteBufferBytes)
         {
             // There are far too many segments: tables are written more slowly than segments are filled. So the write waits.
-            CloseMemtable(waits: _log.UsedCount >= 2 * _options.SegmentsMax);
+            CloseMemtable(_log.ActiveNumber, waits: _log.UsedCount >= 2 * _options.SegmentsMax);
             NoteStored();
         }
 
@@ -119,12 +118,17 @@ public sealed unsafe partial class RocksDbEngine
             }
         }
 
+        if (_closedMemtables.Count == 0)
+        {
+            _memtables.NoteAllStored();
+        }
+
         _log.Free(_storedSegment);
     }
 
-    // The log is synced, and nothing more is written to the active segment. If waits is true, wait until all memtables closed so far are
+    // The log is synced, and nothing more is written to the covered segment. If waits is true, wait until all memtables closed so far are
     // tables.
-    private void CloseMemtable(bool waits)
+    private void CloseMemtable(long covered, bool waits)
     {
         if (_memtableBytes > 0 || (waits && _closedMemtables.Count > 0))
         {
@@ -140,11 +144,12 @@ public sealed unsafe partial class RocksDbEngine
         if (_memtableBytes > 0)
         {
             _memtableBytes = 0;
-            _closedMemtables.Enqueue(_log.ActiveNumber);
+            _closedMemtables.Enqueue(covered);
+            _memtables.NoteClosed();
         }
         else if (_closedMemtables.Count == 0)
         {
-            _storedSegment = _log.ActiveNumber;
+            _storedSegment = covered;
         }
     }
 
@@ -247,16 +252,18 @@ public sealed unsafe partial class RocksDbEngine
     private void Recover()
     {
         FindStoredShortLivedKeys();
-        _log.Recover(batch => Apply(batch, _log.ActiveNumber));
+        var replaced = RecoverRuns();
+        _log.Recover(batch => Apply(replaced.Filter(batch), _log.ActiveNumber));
         if (_log.Sequence < _mark.Sequence)
         {
             throw LostWrites(Folder, _log.Sequence, _mark.Sequence);
         }
 
         StoreYoung();
-        CloseMemtable(waits: true);
+        CloseMemtable(_log.ActiveNumber, waits: true);
         _closedMemtables.Clear();
         _log.BeginAfterRecovery();
+        _runs.Clear();
     }
 
     private static StorageCorruptException LostWrites(string folder, long recovered, long synced) => new(

@@ -27,7 +27,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     private Exception? _failure;
     private bool _disposed;
 
-    private RocksDbEngine(string folder, RocksDbOptions options, NativeHandle db, OpenLog log, SpaceReserve reserve, HandleCount count)
+    private RocksDbEngine(
+        string folder, RocksDbOptions options, NativeHandle db, string compression, OpenLog log, SpaceReserve reserve, HandleCount count)
     {
         Folder = folder;
         _reserve = reserve;
@@ -41,7 +42,9 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         _writeOptions = new(RocksDbNative.WriteOptionsCreate(), static (_, value) => RocksDbNative.WriteOptionsDestroy(value), count);
         RocksDbNative.WriteOptionsDisableLog(_writeOptions.Value, 1);
         _flushOptions = new(RocksDbNative.FlushOptionsCreate(), static (_, value) => RocksDbNative.FlushOptionsDestroy(value), count);
-        _encoder = new(new RangeDeletes(db, count));
+        _runs = new(folder, db, compression, options.RunFileBytes, count);
+        _memtables = new(db, count);
+        _encoder = new(new RangeDeletes(db, count), _memtables);
         _recent = new(options.WriteBufferBytes * 3);
         _young = new(
             options.LogKeys is { } keys ? new(keys, HighestStored, _log.AddYoung) : null,
@@ -79,10 +82,10 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         DurableFolder.Create(full);
         var count = new HandleCount();
         var reserve = SpaceReserve.Open(full, options.ReserveBytes);
-        var db = OpenDatabase(full, options, count);
+        var (db, compression) = OpenDatabase(full, options, count);
         try
         {
-            var engine = new RocksDbEngine(full, options, db, OpenLog.Of(full, options, db), reserve, count);
+            var engine = new RocksDbEngine(full, options, db, compression, OpenLog.Of(full, options, db), reserve, count);
             try
             {
                 engine.Recover();
@@ -134,7 +137,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     {
         ThrowIfUnusable();
         StoreYoungOf(start, end);
-        return Own(new DetachedCursor(new RocksDbCursor(this, _db, 0, start, end, isBulk, _count), Forget));
+        return OpenDetachedCursor(0, start, end, isBulk);
     }
 
     public IStorageSnapshot OpenSnapshot(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
@@ -149,6 +152,12 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         ThrowIfUnusable();
         if (batch.IsEmpty)
         {
+            return;
+        }
+
+        if (batch.Runs() is { } runs)
+        {
+            WriteWithRuns(batch, runs);
             return;
         }
 
@@ -256,6 +265,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
             child.Dispose();
         }
 
+        _runs.Dispose();
         _flushOptions.Dispose();
         _writeOptions.Dispose();
         _readOptions.Dispose();
@@ -293,6 +303,9 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 
     internal RocksDbCursor OpenCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) =>
         Own(new RocksDbCursor(this, _db, snapshot, start, end, isBulk: false, _count));
+
+    internal DetachedCursor OpenDetachedCursor(nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isBulk) =>
+        Own(new DetachedCursor(new RocksDbCursor(this, _db, snapshot, start, end, isBulk, _count), Forget));
 
     internal void Forget(IDisposable child)
     {
@@ -332,18 +345,20 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         }
     }
 
-    private static NativeHandle OpenDatabase(string folder, RocksDbOptions options, HandleCount count)
+    private static (NativeHandle Db, string Compression) OpenDatabase(string folder, RocksDbOptions options, HandleCount count)
     {
-        var (db, text) = TryOpenDatabase(folder, options, "kLZ4Compression", count);
+        var compression = "kLZ4Compression";
+        var (db, text) = TryOpenDatabase(folder, options, compression, count);
         if (text is not null && RocksDbError.IsUnknownCompression(text))
         {
             // The library was built without LZ4.
-            (db, text) = TryOpenDatabase(folder, options, "kNoCompression", count);
+            compression = "kNoCompression";
+            (db, text) = TryOpenDatabase(folder, options, compression, count);
         }
 
         return text switch
         {
-            null => new(db, static (_, value) => RocksDbNative.Close(value), count),
+            null => (new(db, static (_, value) => RocksDbNative.Close(value), count), compression),
             _ when RocksDbError.IsLocked(text) => throw new StorageUnavailableException(
                 $"The folder {folder} is in use by another node: stop that node or choose another folder ({text})."),
             _ when RocksDbError.IsCorruption(text) => throw new StorageCorruptException($"The store in {folder} is damaged: {text}"),

@@ -155,4 +155,63 @@ internal static unsafe partial class RocksDbNative
 
     [LibraryImport(Library, EntryPoint = "rocksdb_get_options_from_string", StringMarshalling = StringMarshalling.Utf8)]
     internal static partial void OptionsFromString(nint from, string text, nint to, byte** error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_property_value", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial byte* PropertyText(nint db, string name);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_read_tier")]
+    internal static partial void ReadOptionsTier(nint options, int tier);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_set_perf_level")]
+    internal static partial void SetCountersLevel(int level);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_create")]
+    internal static partial nint CountersCreate();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_destroy")]
+    internal static partial void CountersDestroy(nint counters);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_metric")]
+    internal static partial ulong Counter(nint counters, int metric);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_envoptions_create")]
+    internal static partial nint FileOptionsCreate();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_envoptions_destroy")]
+    internal static partial void FileOptionsDestroy(nint options);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_envoptions_set_bytes_per_sync")]
+    internal static partial void FileOptionsBytesPerSync(nint options, ulong bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sstfilewriter_create")]
+    internal static partial nint TableWriterCreate(nint fileOptions, nint options);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sstfilewriter_destroy")]
+    internal static partial void TableWriterDestroy(nint writer);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sstfilewriter_open", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void TableWriterOpen(nint writer, string path, byte** error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sstfilewriter_put")]
+    internal static partial void TableWriterPut(
+        nint writer, ReadOnlySpan<byte> key, nuint keyLength, ReadOnlySpan<byte> value, nuint valueLength, byte** error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sstfilewriter_delete_range")]
+    internal static partial void TableWriterDeleteRange(
+        nint writer, ReadOnlySpan<byte> start, nuint startLength, ReadOnlySpan<byte> end, nuint endLength, byte** error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sstfilewriter_finish")]
+    internal static partial void TableWriterFinish(nint writer, byte** error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_ingestexternalfileoptions_create")]
+    internal static partial nint IngestOptionsCreate();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_ingestexternalfileoptions_destroy")]
+    internal static partial void IngestOptionsDestroy(nint options);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_ingestexternalfileoptions_set_move_files")]
+    internal static partial void IngestOptionsMoveFiles(nint options, byte value);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_ingest_external_file", StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial void Ingest(nint db, string[] paths, nuint count, nint options, byte** error);
 }

@@ -5,6 +5,8 @@ namespace OrleansGeo.Storage.RocksDb;
 /// <summary>The settings of a <see cref="RocksDbEngine"/>. The defaults suit a node that shares a small machine.</summary>
 public sealed record RocksDbOptions
 {
+    private const string Filter = "filter_policy=bloomfilter:10";
+
     /// <summary>The size of a write buffer in memory, from which a table is made. There are up to three.</summary>
     public long WriteBufferBytes { get; init; } = 64L << 20;
 
@@ -19,6 +21,9 @@ public sealed record RocksDbOptions
 
     /// <summary>Keys whose values are replaced or removed soon. These spaces must not overlap each other or the log keys.</summary>
     public IReadOnlyList<ShortLivedKeySpace> ShortLivedKeys { get; init; } = [];
+
+    /// <summary>The size from which a run continues in another file. The index and the filter of one file are in memory.</summary>
+    internal long RunFileBytes { get; init; } = 256L << 20;
 
     /// <summary>Called for each synced file of the write-ahead log, for tests of power failures.</summary>
     internal Action<string>? Synced { get; init; }
@@ -41,6 +46,9 @@ public sealed record RocksDbOptions
     /// <summary>The names or paths of the native library to try, in order.</summary>
     public IReadOnlyList<string> LibraryNames { get; init; } = RocksDbLibrary.DefaultNames;
 
+    /// <summary>Returns the options of RocksDB for the table of a run.</summary>
+    internal static string TableText(string compression) => $"compression={compression};block_based_table_factory={{{Filter}}}";
+
     /// <summary>Returns the options of RocksDB itself, in the text form of its OPTIONS file.</summary>
     internal string ToNativeText(string compression) => string.Join(
         ';',
@@ -62,7 +70,7 @@ public sealed record RocksDbOptions
         "memtable_whole_key_filtering=true",
         "level_compaction_dynamic_level_bytes=true",
         $"compression={compression}",
-        $"block_based_table_factory={{block_cache={{capacity={BlockCacheBytes}}};filter_policy=bloomfilter:10}}",
+        $"block_based_table_factory={{block_cache={{capacity={BlockCacheBytes}}};{Filter}}}",
         $"max_open_files={OpenFilesMax.ToString(CultureInfo.InvariantCulture)}",
         "bytes_per_sync=1M",
         "keep_log_file_num=2",

@@ -31,6 +31,12 @@ internal sealed class RocksDbSnapshot : IStorageSnapshot
         return _engine.OpenCursor(_snapshot.Value, start, end);
     }
 
+    public DetachedCursor OpenDetachedCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+        ThrowIfUnusable();
+        return _engine.OpenDetachedCursor(_snapshot.Value, start, end, isBulk: true);
+    }
+
     public void Dispose()
     {
         _options.Dispose();

@@ -65,7 +65,7 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
 
     /// <summary>
     /// Passes every remaining batch to the callback, in order. Throws <see cref="StorageCorruptException"/> if batches are missing in
-    /// between. Call <see cref="BeginAfterRecovery"/> next.
+    /// between. It may be repeated. Call <see cref="BeginAfterRecovery"/> next.
     /// </summary>
     internal void Recover(Action<WriteBatch> apply)
     {

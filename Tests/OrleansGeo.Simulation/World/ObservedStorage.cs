@@ -28,6 +28,10 @@ internal sealed class ObservedStorage(IStorageEngine inner, Action<ReadOnlySpan<
 
     public IStorageSnapshot OpenSnapshot(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => inner.OpenSnapshot(start, end);
 
+    public ISortedRunWriter CreateRun(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => new Run(inner.CreateRun(start, end), observe);
+
+    public bool PrepareFor(SortedRun run) => inner.PrepareFor(run);
+
     public void Checkpoint(string folder) => inner.Checkpoint(folder);
 
     public long EstimateBytes(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => inner.EstimateBytes(start, end);
@@ -37,4 +41,21 @@ internal sealed class ObservedStorage(IStorageEngine inner, Action<ReadOnlySpan<
     public void ReclaimSpace() => inner.ReclaimSpace();
 
     public void Dispose() => inner.Dispose();
+
+    private sealed class Run(ISortedRunWriter inner, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observe) : ISortedRunWriter
+    {
+        public void Add(ReadOnlySpan<(byte[] Key, byte[] Value)> pairs)
+        {
+            foreach (var (key, value) in pairs)
+            {
+                observe(key, value);
+            }
+
+            inner.Add(pairs);
+        }
+
+        public SortedRun Finish() => inner.Finish();
+
+        public void Dispose() => inner.Dispose();
+    }
 }

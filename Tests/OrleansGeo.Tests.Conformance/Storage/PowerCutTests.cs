@@ -12,6 +12,7 @@ namespace OrleansGeo.Tests.Conformance.Storage;
 public sealed class PowerCutTests : IDisposable
 {
     private const int SectorBytes = 512;
+    private const int FirstSeedWithRuns = 13;
 
     private readonly Scratch _scratch = new();
     private readonly SortedDictionary<string, byte[]> _model = new(StringComparer.Ordinal);
@@ -19,12 +20,14 @@ public sealed class PowerCutTests : IDisposable
     private readonly WriteBatch _batch = new();
     private readonly ConcurrentDictionary<string, byte[]> _durable = new(StringComparer.Ordinal);
     private int _keys = 30;
+    private double _runChance;
+    private Action? _afterSync;
     private long _appended;
     private long _trimmed;
 
-    public static TheoryData<int> Seeds => [1, 2, 9, 10];
+    public static TheoryData<int> Seeds => [1, 2, 9, 10, FirstSeedWithRuns];
 
-    public static TheoryData<int> FurtherSeeds => [3, 4, 5, 6, 7, 8, 11, 12];
+    public static TheoryData<int> FurtherSeeds => [3, 4, 5, 6, 7, 8, 11, 12, 14, 15, 16, 17];
 
     private string Folder => Path.Combine(_scratch.Root, "db");
 
@@ -35,7 +38,12 @@ public sealed class PowerCutTests : IDisposable
         SegmentBytes = 8 << 10,
         SegmentsMax = 4,
         WriteBufferBytes = 24 << 10,
-        Synced = path => _durable[Path.GetFileName(path)] = ReadShared(path),
+        RunFileBytes = 1 << 10,
+        Synced = path =>
+        {
+            _durable[Path.GetFileName(path)] = ReadShared(path);
+            _afterSync?.Invoke();
+        },
     };
 
     public void Dispose() => _scratch.Dispose();
@@ -47,13 +55,14 @@ public sealed class PowerCutTests : IDisposable
         var prng = new Prng((ulong)seed);
 
         // If all values are short-lived, memtables contain only values that outlive their segment.
-        _keys = seed > 8 ? 15 : _keys;
+        _keys = seed is > 8 and < FirstSeedWithRuns ? 15 : _keys;
+        _runChance = seed >= FirstSeedWithRuns ? 0.04 : 0;
         var engine = RocksDbEngine.Open(Folder, Options);
         _states.Add(StateOf(engine));
         var synced = 0;
         for (var step = 0; step < 800; step++)
         {
-            Write(engine, prng);
+            Write(engine, synced, prng);
             if (prng.Chance(0.05))
             {
                 await engine.SyncAsync();
@@ -91,6 +100,12 @@ public sealed class PowerCutTests : IDisposable
     {
         var image = Path.Combine(_scratch.Root, "cut");
         CopyTables(image);
+        Directory.CreateDirectory(Path.Combine(image, "runs"));
+        foreach (var path in Directory.GetFiles(Path.Combine(Folder, "runs")))
+        {
+            File.Copy(path, Path.Combine(image, "runs", Path.GetFileName(path)));
+        }
+
         foreach (var path in Directory.GetFiles(Path.Combine(Folder, "wal")))
         {
             var name = Path.GetFileName(path);
@@ -104,6 +119,7 @@ public sealed class PowerCutTests : IDisposable
             var state = StateOf(recovered);
             var at = _states.LastIndexOf(state);
             Assert.True(at >= synced, $"recovered the state after batch {at} of {_states.Count - 1}; {synced} were durable");
+            Assert.Empty(Directory.GetFiles(Path.Combine(image, "runs")));
         }
 
         Directory.Delete(image, recursive: true);
@@ -169,7 +185,7 @@ public sealed class PowerCutTests : IDisposable
 
     // Writes rows with few keys, half of them short-lived, and appends entries to a log. The log is trimmed at its start and sometimes
     // truncated at its end.
-    private void Write(RocksDbEngine engine, Prng prng)
+    private void Write(RocksDbEngine engine, int synced, Prng prng)
     {
         _batch.Clear();
         for (var i = prng.Below(4); i >= 0; i--)
@@ -185,6 +201,7 @@ public sealed class PowerCutTests : IDisposable
             }
         }
 
+        using var run = _runChance > 0 && prng.Chance(_runChance) ? Replace(engine, prng) : null;
         for (var i = prng.Below(4); i > 0; i--)
         {
             Put(Entry(++_appended), prng);
@@ -206,8 +223,36 @@ public sealed class PowerCutTests : IDisposable
             }
         }
 
-        engine.Write(_batch);
         _states.Add(Digest(_model));
+
+        // The power also fails between the record of a run and its ingestion, and right after that.
+        _afterSync = run is null ? null : () => CheckCut(synced, prng);
+        engine.Write(_batch);
+        _afterSync?.Invoke();
+        _afterSync = null;
+    }
+
+    // Replaces some of the rows that are not short-lived. The batch may have written one of them before, and may write one afterwards.
+    private ISortedRunWriter Replace(RocksDbEngine engine, Prng prng)
+    {
+        var first = 15 + prng.Below(15);
+        var end = first + 1 + prng.Below(30 - first);
+        var writer = engine.CreateRun([0x04, (byte)first], [0x04, (byte)end]);
+        for (var row = first; row < end; row++)
+        {
+            byte[] key = [0x04, (byte)row];
+            _model.Remove(Convert.ToHexString(key));
+            if (prng.Chance(0.7))
+            {
+                writer.Add([(key, _model[Convert.ToHexString(key)] = BitConverter.GetBytes(prng.NextUInt64()))]);
+            }
+        }
+
+        var run = writer.Finish();
+        _ = prng.Chance(0.5) && engine.PrepareFor(run);
+        _batch.Replace(run);
+        Put([0x04, (byte)prng.Below(_keys)], prng);
+        return writer;
     }
 
     private void Put(byte[] key, Prng prng)

@@ -128,6 +128,10 @@ public sealed class MiddleKeyTests : IDisposable
 
         public IStorageSnapshot OpenSnapshot(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => inner.OpenSnapshot(start, end);
 
+        public ISortedRunWriter CreateRun(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => inner.CreateRun(start, end);
+
+        public bool PrepareFor(SortedRun run) => inner.PrepareFor(run);
+
         public void Checkpoint(string folder) => inner.Checkpoint(folder);
 
         public long EstimateBytes(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => inner.EstimateBytes(start, end);

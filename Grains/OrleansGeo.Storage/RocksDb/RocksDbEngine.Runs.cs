@@ -1,0 +1,87 @@
+using System.Globalization;
+
+namespace OrleansGeo.Storage.RocksDb;
+
+// A batch with a run takes effect when its record is in the write-ahead log. The record names the files of the run, which are durable by
+// then. The engine syncs the log, lets RocksDB ingest the files, and only then accepts the next batch. So after a crash only the runs of
+// the last batch can be missing in RocksDB, and recovery ingests them if their files are still there. See docs/adr/0030.
+public sealed unsafe partial class RocksDbEngine
+{
+    // A run usually joins the first level, and RocksDB slows down all writes from 20 tables there.
+    private const int FirstLevelTablesMax = 16;
+
+    private readonly RunFolder _runs;
+    private readonly MemtableProbe _memtables;
+
+    public ISortedRunWriter CreateRun(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+        ThrowIfUnusable();
+        SortedRunWriter.CheckSpan(start, end);
+        var mayBeYoung = _options.LogKeys?.Overlaps(start, end) == true;
+        foreach (var space in _options.ShortLivedKeys)
+        {
+            mayBeYoung |= space.Overlaps(start, end);
+        }
+
+        return mayBeYoung
+            ? throw new ArgumentException("The span of a run must contain no log keys and no short-lived keys.", nameof(start))
+            : _runs.Create(start, end);
+    }
+
+    public bool PrepareFor(SortedRun run)
+    {
+        ThrowIfUnusable();
+        var tables = RocksDbError.Take(RocksDbNative.PropertyText(_db.Value, "rocksdb.num-files-at-level0"));
+        if (int.TryParse(tables, CultureInfo.InvariantCulture, out var count) && count >= FirstLevelTablesMax)
+        {
+            return false;
+        }
+
+        NoteStored();
+        if (!_memtables.Overlaps(run.Start, run.End))
+        {
+            return true;
+        }
+
+        if (_closedMemtables.Count == 0)
+        {
+            // The active segment continues, so this memtable covers only the segments before it.
+            SyncLog();
+            CloseMemtable(_log.ActiveNumber - 1, waits: false);
+        }
+
+        return false;
+    }
+
+    private void WriteWithRuns(WriteBatch batch, List<SortedRun> runs)
+    {
+        runs.ForEach(_runs.Take);
+        Log(batch);
+
+        // Tables must contain nothing that the log can lose: neither the runs, nor a memtable that RocksDB closes for them.
+        SyncLog();
+        Ingest(runs);
+        Apply(new ReplacedSpans(runs).Filter(batch), _log.ActiveNumber);
+    }
+
+    private void Ingest(List<SortedRun> runs)
+    {
+        if (_runs.Ingest(runs) is { } text)
+        {
+            throw Fail($"A write to the store in {Folder} failed: {text}");
+        }
+    }
+
+    // Reads the log once before it is applied, and completes the runs of its last batch.
+    private ReplacedSpans RecoverRuns()
+    {
+        List<SortedRun> all = [], last = [];
+        _log.Recover(batch => all.AddRange(last = batch.Runs() ?? []));
+        if (last.Count > 0 && last.TrueForAll(_runs.Holds))
+        {
+            Ingest(last);
+        }
+
+        return new(all);
+    }
+}

@@ -1,0 +1,67 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+
+namespace OrleansGeo.Storage.RocksDb;
+
+/// <summary>
+/// The runs of a store, as tables in a folder of their own. RocksDB ingests a table by linking it, and then removes it from here.
+/// </summary>
+internal sealed unsafe class RunFolder(string store, NativeHandle db, string compression, long fileBytes, HandleCount count) : IDisposable
+{
+    private readonly string _folder = Path.Combine(store, "runs");
+
+    // Never enumerated to make a decision.
+    private readonly ConcurrentDictionary<long, RocksDbRunWriter> _writers = new();
+    private long _lastId;
+
+    internal RocksDbRunWriter Create(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+        var id = ++_lastId;
+        return _writers[id] = new(this, id, start.ToArray(), end.ToArray(), fileBytes);
+    }
+
+    internal void Take(SortedRun run) => (_writers.GetValueOrDefault(run.Id) ?? throw SortedRunWriter.Unknown()).Take();
+
+    internal void Forget(long id) => _writers.TryRemove(id, out _);
+
+    internal TableFile CreateFile(long id, int file) => new(PathOf(id, file), compression, count);
+
+    internal string PathOf(long id, int file) => Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"{id}-{file}.sst"));
+
+    internal void SyncEntries() => DurableFolder.SyncEntries(_folder);
+
+    /// <summary>True if all files of a run are here. RocksDB removes the first of them only when it has all durably.</summary>
+    internal bool Holds(SortedRun run) => PathsOf(run).All(File.Exists);
+
+    /// <summary>Adds runs to the store, all or none, above all that it contains. Returns the error, if any.</summary>
+    internal string? Ingest(IEnumerable<SortedRun> runs)
+    {
+        using var options = new NativeHandle(
+            RocksDbNative.IngestOptionsCreate(), static (_, value) => RocksDbNative.IngestOptionsDestroy(value), count);
+        RocksDbNative.IngestOptionsMoveFiles(options.Value, 1);
+        string[] paths = [.. runs.SelectMany(PathsOf)];
+        byte* error = null;
+        RocksDbNative.Ingest(db.Value, paths, (nuint)paths.Length, options.Value, &error);
+        return RocksDbError.Take(error);
+    }
+
+    /// <summary>Removes what an earlier process has left. Call it when the write-ahead log names no run any more.</summary>
+    internal void Clear()
+    {
+        DurableFolder.Create(_folder);
+        foreach (var path in Directory.GetFiles(_folder))
+        {
+            File.Delete(path);
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var writer in _writers.Values)
+        {
+            writer.Dispose();
+        }
+    }
+
+    private IEnumerable<string> PathsOf(SortedRun run) => Enumerable.Range(0, run.Files).Select(file => PathOf(run.Id, file));
+}
