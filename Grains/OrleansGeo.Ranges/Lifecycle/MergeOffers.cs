@@ -108,8 +108,15 @@ internal sealed class MergeOffers(Node node, RangeReplica replica)
     private ImmutableArray<(byte[] Key, byte[] Value)>? ReadData(RangeDescriptor descriptor, long bytesMax)
     {
         var pairs = new List<(byte[] Key, byte[] Value)>();
-        return ReplicatedSpaces.Of(descriptor.Span).All(space => SnapshotSource.Read(node.Storage, space, [], pairs, ref bytesMax))
-            ? [.. pairs.Where(static pair => pair.Key[0] != VersionThreshold.Prefix)]
-            : null;
+        foreach (var space in ReplicatedSpaces.Of(descriptor.Span))
+        {
+            using var cursor = node.Storage.OpenCursor(space.Start, space.End);
+            if (!SnapshotView.Read(cursor, [], pairs, ref bytesMax))
+            {
+                return null;
+            }
+        }
+
+        return [.. pairs.Where(static pair => pair.Key[0] != VersionThreshold.Prefix)];
     }
 }

@@ -41,7 +41,7 @@ internal sealed class ReplicaRecovery(Node node, RangeReplica replica)
         }
 
         replica.LoseLeadership();
-        replica.Snapshots.DropArrived();
+        replica.Snapshots.Discard();
         _end = EndOfLog();
         replica.Core.End(_end.Value, node.Clock.Mono());
         replica.Log.RequireStoredIndex();

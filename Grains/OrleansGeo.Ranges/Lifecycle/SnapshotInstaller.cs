@@ -1,10 +1,11 @@
+using System.Runtime.ExceptionServices;
 using OrleansGeo.Consensus;
 
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Receives a snapshot. The leader offers it, and this replica fetches it part by part, sets the parts aside, and installs them in one
-/// batch that replaces log and data.
+/// Receives a snapshot. The leader offers it, and this replica fetches it part by part, sets the parts aside
+/// (<see cref="StagedSnapshot"/>), and installs them in one batch that replaces log and data. Until then the replica keeps all that it has.
 /// </summary>
 internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTime startGraceEnds)
 {
@@ -18,9 +19,15 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
     private const long RefusedMicros = SnapshotSender.IdleMicros + 2_000_000;
     private const long RecentSnapshotMicros = 30_000_000;
 
+    // Each attempt to fetch a snapshot that does not fit fills the disk for a moment.
+    private const long NoRoomMicros = 60_000_000;
+
+    // A write that fails with more free space than this has another cause than a full disk.
+    private const long FullDiskBytes = 64 << 20;
+
     private readonly SnapshotReceiver _receiver = new();
-    private readonly List<SnapshotPart> _staged = [];
-    private long _stagedBytes;
+    private StagedSnapshot? _staged;
+    private (long Bytes, MonoTime Until)? _noRoom;
     private (RangeDescriptor Range, MonoTime Until)? _refusedSnapshot;
     private MonoTime _snapshotWakeAt = MonoTime.Forever;
     private MonoTime _installedAt = MonoTime.Never;
@@ -29,28 +36,29 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
     public bool HasArrived { get; private set; }
 
     /// <summary>The index from which the log is needed to continue after the snapshot that is being fetched.</summary>
-    public LogIndex? NeededFrom => _receiver.NeededFrom;
+    public LogIndex? NeededFrom => _receiver.NeededFrom ?? _staged?.Point.Index.Next;
 
     /// <summary>
     /// True while a leader is expected to send a snapshot: one is being fetched, or this replica was created a moment ago. A leader that
     /// was known before may not lead any more.
     /// </summary>
-    public bool IsAwaited => replica.Core.Leader.IsSome && (_receiver.IsReceiving || node.Clock.Mono() < startGraceEnds);
+    public bool IsAwaited => replica.Core.Leader.IsSome && (IsFetching || node.Clock.Mono() < startGraceEnds);
 
     /// <summary>True shortly after a snapshot or a start, while the entries after the snapshot may still be on their way.</summary>
     public bool IsRecent => node.Clock.Mono() < MonoTime.Max(_installedAt, startGraceEnds).AddMicros(RecentSnapshotMicros);
 
-    /// <summary>True while a snapshot is being fetched.</summary>
-    public bool IsFetching => _receiver.IsReceiving;
+    /// <summary>True while a snapshot is being fetched, or waits to be installed.</summary>
+    public bool IsFetching => _receiver.IsReceiving || _staged is not null;
 
     /// <summary>Fetches a snapshot that reaches at least an index.</summary>
     public void Fetch(NodeId source, LogIndex atLeast)
     {
         var now = node.Clock.Mono();
         var wouldBeRefused = _refusedSnapshot is { } refused && now < refused.Until && node.Overlaps.OverlapsOther(replica, refused.Range);
+        var wouldNotFit = _noRoom is { } noRoom && now < noRoom.Until && !node.Space.MayRetrySnapshot(replica, noRoom.Bytes);
 
         // First install what has arrived. If that is not enough, the leader offers another snapshot.
-        if (!HasArrived && !wouldBeRefused)
+        if (_staged is not { IsComplete: true } && !wouldBeRefused && !wouldNotFit)
         {
             Perform(
                 _receiver.Offered(source, LogIndex.Max(atLeast, replica.Log.State.Truncated), now, node.Liveness.RttMicros(source)), null);
@@ -59,7 +67,7 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
 
     public void Receive(NodeId from, SnapshotPart part)
     {
-        if (replica.Stopped)
+        if (replica.Stopped || (node.SnapshotIntake.IsFull && !part.Gone))
         {
             return;
         }
@@ -67,15 +75,16 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
         var (now, rttMicros) = (node.Clock.Mono(), node.Liveness.RttMicros(from));
         if (part.Gone)
         {
-            Perform(_receiver.Gone(from, part.Snapshot, now, rttMicros), part);
+            Perform(_receiver.Gone(from, part.Snapshot, now, rttMicros), null);
         }
-        else if (!node.Space.HasRoomForSnapshot(replica, _stagedBytes + part.Bytes))
+        else if (!node.Space.HasRoomForSnapshot(replica, (_staged?.Bytes ?? 0) + part.Bytes, _staged?.IsOnDisk == true))
         {
+            NoteNoRoom();
             Perform(_receiver.Refused(from, part.Snapshot), null);
         }
         else if (!node.Overlaps.OverlapsOther(replica, part.Descriptor!))
         {
-            Perform(_receiver.Received(from, part.Info, now, rttMicros), part);
+            Perform(_receiver.Received(from, part.Info, now, rttMicros), (from, part));
         }
         else if (node.Overlaps.HoldsNewerRange(part.Descriptor!))
         {
@@ -90,20 +99,42 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
         }
     }
 
+    /// <summary>Lets the next turn install the complete snapshot.</summary>
+    public void Admit()
+    {
+        HasArrived = true;
+        node.Turns.MarkDirty(replica);
+    }
+
+    /// <summary>Gives up a snapshot whose part could not be written. Unless the disk is full, the replica fails with that reason.</summary>
+    public void HandleFailedWrite(ExceptionDispatchInfo failure)
+    {
+        if (failure.SourceException is not IOException || node.Storage.MeasureSpace() is not { FreeBytes: < FullDiskBytes })
+        {
+            failure.Throw();
+        }
+
+        NoteNoRoom();
+        Perform(_receiver.Refused(_staged!.Source, _staged.Id), null);
+        Discard();
+    }
+
     // Called inside a turn, after all effects of the core were performed. What the core answers leaves after the sync that makes the
     // snapshot durable.
     public void Install(GroupCommitBatch turn)
     {
         HasArrived = false;
-        SnapshotPart[] parts = [.. _staged];
-        _staged.Clear();
-        var last = parts[^1];
-        var descriptor = last.Descriptor!;
-        if (!replica.Core.CanInstall(last.Point) || node.Overlaps.OverlapsOther(replica, descriptor))
+        var (staged, descriptor) = (_staged!, _staged!.Descriptor);
+        if (!replica.Core.CanInstall(staged.Point) || node.Overlaps.OverlapsOther(replica, descriptor))
         {
+            Discard();
             return;
         }
 
+        // Storage needs the runs until the batch is written.
+        _staged = null;
+        turn.Sync.Actions.Add(staged.Discard);
+        turn.NeedsSync();
         node.QuorumRecoveries.RemoveRetiredReplicas(replica, descriptor);
         node.Removal.RemoveMerged(descriptor);
 
@@ -113,18 +144,9 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
             ReplicaStore.DeleteData(turn.Batch, before.Span);
         }
 
-        ReplicaStore.DeleteData(turn.Batch, descriptor.Span);
-
-        // A witness keeps none of the data, whatever was sent.
-        var isLogOnly = descriptor.Configuration.IsWitness(node.Id);
-        (byte[] Key, byte[] Value)[] pairs = isLogOnly ? [] : [.. parts.SelectMany(part => part.Pairs)];
-        foreach (var (key, value) in pairs)
-        {
-            turn.Batch.Put(key, value);
-        }
-
-        replica.Content.TakeTransactions(pairs);
-        replica.Log.StartAfter(last, isLogOnly, turn);
+        staged.WriteTo(turn);
+        replica.Content.TakeTransactions(staged.InMemory);
+        replica.Log.StartAfter(staged.Point, descriptor, staged.IsLogOnly, turn);
         replica.GlobalReads.NoteSnapshot();
         _installedAt = node.Clock.Mono();
         node.Counters.SnapshotsApplied++;
@@ -134,14 +156,31 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
         replica.AppliedWaiters.Wake();
     }
 
-    public void DropArrived() => HasArrived = false;
+    /// <summary>Removes all parts that have arrived.</summary>
+    public void Discard()
+    {
+        _staged?.Discard();
+        (_staged, HasArrived) = (null, false);
+    }
 
-    private void Perform(IReadOnlyList<SnapshotReceiverEffect> effects, SnapshotPart? part)
+    private void NoteNoRoom()
+    {
+        if (_staged is { IsOnDisk: true } staged)
+        {
+            _noRoom = (staged.Bytes, node.Clock.Mono().AddMicros(NoRoomMicros));
+        }
+    }
+
+    private void Perform(IReadOnlyList<SnapshotReceiverEffect> effects, (NodeId From, SnapshotPart Part)? received)
     {
         foreach (var effect in effects)
         {
             switch (effect)
             {
+                case SnapshotReceiverEffect.Ask ask when received is not null:
+                    // The request acknowledges the part. So the sender's window limits the parts that wait for the disk.
+                    _staged!.AfterWrites(() => Ask(ask));
+                    break;
                 case SnapshotReceiverEffect.Ask ask:
                     Ask(ask);
                     break;
@@ -154,16 +193,16 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
 
                     break;
                 case SnapshotReceiverEffect.Discard:
-                    _staged.Clear();
-                    _stagedBytes = 0;
+                    Discard();
                     break;
                 case SnapshotReceiverEffect.Stage:
-                    _staged.Add(part!);
-                    _stagedBytes += part!.Bytes;
+                    var (from, part) = received!.Value;
+                    (_staged ??= new(node, replica, from, part)).Add(part);
                     break;
                 case SnapshotReceiverEffect.Install:
-                    HasArrived = true;
-                    node.Turns.MarkDirty(replica);
+                    var complete = _staged!;
+                    complete.Complete();
+                    complete.AfterWrites(() => node.SnapshotIntake.Enqueue(replica, complete));
                     break;
                 default:
                     Invariant.Fail($"an effect of type {effect.GetType().Name}");

@@ -1,17 +1,11 @@
-using OrleansGeo.Storage;
-using OrleansGeo.Transactions;
-
 namespace OrleansGeo.Ranges;
 
-/// <summary>
-/// The snapshots that this node sends. Each holds a view of storage from when it was taken, so its parts fit together whatever is written
-/// meanwhile. <see cref="SnapshotSender"/> decides which part is sent when.
-/// </summary>
+/// <summary>The snapshots that this node sends. <see cref="SnapshotSender"/> decides which part is sent when.</summary>
 internal sealed class SnapshotSource(Node node)
 {
     // A node sends fewer snapshots between two starts than this leaves room for.
     private readonly SnapshotSender _sender = new((node.Incarnation.Value << 32) + 1, node.Options.SnapshotBytesPerSecond);
-    private readonly SortedDictionary<long, View> _views = [];
+    private readonly SortedDictionary<long, SnapshotView> _views = [];
     private MonoTime _wakeAt = MonoTime.Forever;
 
     public void Answer(NodeId from, SnapshotFetch fetch)
@@ -40,7 +34,7 @@ internal sealed class SnapshotSource(Node node)
     {
         foreach (var view in _views.Values)
         {
-            view.Storage.Dispose();
+            view.Dispose();
         }
 
         _views.Clear();
@@ -59,11 +53,15 @@ internal sealed class SnapshotSource(Node node)
                         : null);
                     break;
                 case SnapshotSenderEffect.SendPart send:
-                    Send(send, now);
+                    if (!TrySend(send, now))
+                    {
+                        return;
+                    }
+
                     break;
                 case SnapshotSenderEffect.Close close:
                     _views.Remove(close.Snapshot, out var closed);
-                    closed?.Storage.Dispose();
+                    closed?.Dispose();
                     break;
                 default:
                     Invariant.Fail($"an effect of type {next.GetType().Name}");
@@ -86,12 +84,49 @@ internal sealed class SnapshotSource(Node node)
         }
     }
 
-    private void Send(SnapshotSenderEffect.SendPart send, MonoTime now)
+    // False while the part is being read. The end of the read continues the work.
+    private bool TrySend(SnapshotSenderEffect.SendPart send, MonoTime now)
     {
-        var part = Part(_views[send.Snapshot], send.Position);
+        var view = _views[send.Snapshot];
+        if (view.TakePart(send.Position.Span) is not { } part)
+        {
+            _ = ReadAsync(view, send.Position.ToArray());
+            return false;
+        }
+
         node.SendBulk(send.To, part);
         _sender.Sent(part.Next, part.Bytes, part.IsLast, now);
         node.Counters.SnapshotsSent += part.IsLast ? 1 : 0;
+        if (!part.IsLast)
+        {
+            _ = ReadAsync(view, part.Next);
+        }
+
+        return true;
+    }
+
+    private async Task ReadAsync(SnapshotView view, byte[] after)
+    {
+        if (view.IsReading)
+        {
+            return;
+        }
+
+        try
+        {
+            await view.ReadAsync(after);
+
+            // The read may have ended at once, and then this still runs inside the work that began it.
+            await Task.Yield();
+            if (!node.IsStopped)
+            {
+                Continue();
+            }
+        }
+        catch (Exception failure)
+        {
+            node.Fail(failure);
+        }
     }
 
     // Null if this node cannot take the snapshot now.
@@ -103,23 +138,18 @@ internal sealed class SnapshotSource(Node node)
         }
 
         // Sender and receiver both decide by the configuration in the snapshot whether the receiver is a witness. Wait while that changes.
-        var isWitness = descriptor.Configuration.IsWitness(asked.To);
-        if (isWitness != replica.Core.Configuration!.IsWitness(asked.To))
+        if (descriptor.Configuration.IsWitness(asked.To) != replica.Core.Configuration!.IsWitness(asked.To))
         {
             return null;
         }
 
-        // This runs between turns, when storage holds exactly what is applied.
-        var term = replica.Core.TermAt(replica.Applied);
         replica.Core.KeepLogBehind(replica.Applied, asked.To, now.AddMicros(SnapshotSender.IdleMicros));
-        var stretches = ReplicatedSpaces.Of(descriptor.Span);
-        var storage = node.Storage.OpenSnapshot(stretches[0].Start, stretches[^1].End);
-        var view = new View(asked.Snapshot, asked.To, asked.Range, descriptor, replica.Applied, term, storage, isWitness);
+        var view = new SnapshotView(node, replica, asked);
         _views.Add(asked.Snapshot, view);
         return view.Index;
     }
 
-    private void KeepLogBehind(View view, MonoTime now)
+    private void KeepLogBehind(SnapshotView view, MonoTime now)
     {
         if (node.Replicas.TryGetValue(view.Range, out var replica))
         {
@@ -127,59 +157,4 @@ internal sealed class SnapshotSource(Node node)
                 replica.Core.KeepLogBehind(needed.Index, needed.To, needed.Until));
         }
     }
-
-    private SnapshotPart Part(View view, ReadOnlyMemory<byte> position)
-    {
-        var after = position.ToArray();
-        var pairs = new List<(byte[] Key, byte[] Value)>();
-        var budget = (long)node.Options.SnapshotChunkBytes;
-        var isLast = true;
-        foreach (var stretch in view.IsForWitness ? [] : ReplicatedSpaces.Of(view.Descriptor.Span))
-        {
-            isLast = isLast && Read(view.Storage, stretch, after, pairs, ref budget);
-        }
-
-        (byte[], byte[])[] read = [.. pairs];
-        return new()
-        {
-            Range = view.Range,
-            Snapshot = view.Id,
-            Index = view.Index,
-            Term = view.Term,
-            Descriptor = view.Descriptor,
-            After = after,
-            Pairs = read,
-            IsLast = isLast,
-            Checksum = SnapshotPart.ChecksumOf(read),
-        };
-    }
-
-    /// <summary>Reads pairs until a budget of bytes is used. True if everything after the given key was read.</summary>
-    public static bool Read(
-        IOrderedReader view, StorageBounds bounds, ReadOnlySpan<byte> after, List<(byte[] Key, byte[] Value)> pairs, ref long budget)
-    {
-        using var cursor = view.OpenCursor(bounds.Start, bounds.End);
-        cursor.SeekAtOrAfter(after);
-        if (cursor.IsValid && cursor.Key.SequenceEqual(after))
-        {
-            cursor.MoveNext();
-        }
-
-        for (; cursor.IsValid; cursor.MoveNext())
-        {
-            if (budget <= 0)
-            {
-                return false;
-            }
-
-            budget -= cursor.Key.Length + cursor.Value.Length;
-            pairs.Add((cursor.Key.ToArray(), cursor.Value.ToArray()));
-        }
-
-        return true;
-    }
-
-    private sealed record View(
-        long Id, NodeId To, RangeId Range, RangeDescriptor Descriptor, LogIndex Index, Term Term, IStorageSnapshot Storage,
-        bool IsForWitness);
 }

@@ -50,6 +50,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Closed = new(this);
         GlobalReadLeases = new(this);
         Snapshots = new(this);
+        SnapshotIntake = new(this);
         Recovery = parts.Recovery(this);
         GarbageCollector = new(this);
         Rebalancer = new(this);
@@ -174,6 +175,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     internal GlobalReadLeases GlobalReadLeases { get; }
 
     internal SnapshotSource Snapshots { get; }
+
+    internal SnapshotIntake SnapshotIntake { get; }
 
     internal ITransactionRecovery Recovery { get; }
 

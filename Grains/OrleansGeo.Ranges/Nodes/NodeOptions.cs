@@ -120,6 +120,9 @@ public sealed record NodeOptions
     /// <summary>Bytes of one chunk of a snapshot.</summary>
     public int SnapshotChunkBytes { get; init; } = 1 << 20;
 
+    /// <summary>The size above which an arriving snapshot goes to the disk. A smaller one is installed as an ordinary batch.</summary>
+    internal long SnapshotMemoryBytes { get; init; } = 512 << 10;
+
     /// <summary>The most bytes of snapshots that a node sends in a second, so that moving ranges leaves room for serving them.</summary>
     public long SnapshotBytesPerSecond { get; init; } = 64L << 20;
 

@@ -168,19 +168,19 @@ internal sealed class DurableLog
     }
 
     /// <summary>Replaces the log up to a snapshot whose data is in the batch of this turn.</summary>
-    public void StartAfter(SnapshotPart last, bool isLogOnly, GroupCommitBatch turn)
+    public void StartAfter(SnapshotPoint last, RangeDescriptor descriptor, bool isLogOnly, GroupCommitBatch turn)
     {
-        var keepsLog = Core.KeepsLogBehind(last.Point);
+        var keepsLog = Core.KeepsLogBehind(last);
         ReplicaStore.DeleteEntries(turn.Batch, Id, Core.FirstIndex, keepsLog ? last.Index : LogIndex.Max(LastStored, Core.LastIndex));
         Applied = last.Index;
         LastStored = keepsLog ? LastStored : last.Index;
-        PutState(new(last.Descriptor, last.Index, last.Term, last.Descriptor!.Configuration) { IsLogOnly = isLogOnly }, turn);
+        PutState(new(descriptor, last.Index, last.Term, descriptor.Configuration) { IsLogOnly = isLogOnly }, turn);
         turn.Batch.Delete(LocalKeys.Replica(Id, LocalKeys.SweptKind));
         RequireStoredIndex();
         StoreApplied(turn);
         turn.Batch.Delete(LocalKeys.Replica(Id, LocalKeys.RemovedKind));
         turn.NeedsSync();
-        Core.SnapshotInstalled(last.Point, _host.Clock.Mono());
+        Core.SnapshotInstalled(last, _host.Clock.Mono());
     }
 
     private static long HighestGenerationAfter(long generation, LogEntry entry) => entry.Kind switch

@@ -256,6 +256,7 @@ internal sealed class RangeReplica
         {
             // First do what others rely on. The rest may throw if the replica has failed before.
             _stopped = true;
+            Snapshots.Discard();
             _node.Closed.Touch(this);
             _node.GlobalReadLeases.Track(this);
             _core.StepDown(_node.Clock.Mono());

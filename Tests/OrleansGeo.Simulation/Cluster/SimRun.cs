@@ -148,6 +148,7 @@ internal sealed class SimRun : ISimulation, ITransactionSite
             SystemRetentionMsMin = Options.Features.IsEmpty ? 0 : options.SystemRetentionMsMin,
             TimeUntilDeadMicros = Options.TimeUntilDeadMicros ?? options.TimeUntilDeadMicros,
             SnapshotChunkBytes = 2 << 10,
+            SnapshotMemoryBytes = 4 << 10,
             CollectMicros = Options.SleepMicros > 0 ? 500_000 : options.CollectMicros,
         };
         tuned = Options.Merges ? MergeChurn.Tune(tuned) : tuned;

@@ -31,7 +31,13 @@ internal sealed class ReplicaCatchUp : ISimulation
         var (keepBytes, chunkBytes) = (8192L << _chance.Below(3), 2048 << _chance.Below(5));
         _host = new(
             world,
-            options => options with { LogKeepBytes = keepBytes, SnapshotChunkBytes = chunkBytes, RangeChangesMax = 0 },
+            options => options with
+            {
+                LogKeepBytes = keepBytes,
+                SnapshotChunkBytes = chunkBytes,
+                SnapshotMemoryBytes = 64 << 10,
+                RangeChangesMax = 0,
+            },
             syncMicros: 200,
             WanTopology.Demo with { RegionBytesPerSecond = _linkBytesPerSecond });
         _watch = new(_host.Cluster);

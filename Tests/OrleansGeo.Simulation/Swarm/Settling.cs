@@ -14,6 +14,7 @@ internal sealed class Settling : SwarmFeature
             .Select(static operation => $"an operation has not ended: {operation}")
             .Concat(Cluster.View.RangesByStart.Values.Select(FirstBehind))
             .Concat(Running.Select(static node => FirstIntent(node) is { } key ? $"{node.Id} still has an intent on {key}" : null))
+            .Concat(Running.Select(node => Cluster.DiskOf(node.Id).RunBytes > 0 ? $"{node.Id} still has parts of a snapshot" : null))
             .FirstOrDefault(static problem => problem is not null)
         ?? SimWatch.FirstMisplaced(Cluster);
 

@@ -289,6 +289,25 @@ public sealed class RocksDbSortedRunTests : SortedRunTests<RocksDbHarness>
     }
 
     [Fact]
+    public async Task Writes_after_a_preparation_survive_the_reuse_of_segments()
+    {
+        using var engine = RocksDbEngine.Open(Harness.Folder, new() { SegmentBytes = 1 << 10, SegmentsMax = 100 });
+        engine.PutAll("c");
+        using var writer = Begin(engine, "b", "m");
+        var run = writer.Finish();
+        await Eventually.HoldsAsync("the engine is prepared", () => engine.PrepareFor(run));
+        engine.PutAll("x");
+        for (var i = 0; i < 30; i++)
+        {
+            engine.Put("y", new('y', 900));
+        }
+
+        engine.Dispose();
+        using var again = Harness.Open();
+        Assert.Equal("c x y", again.Keys());
+    }
+
+    [Fact]
     public void Deleting_few_large_pairs_does_not_read_them()
     {
         using var engine = Harness.Open();

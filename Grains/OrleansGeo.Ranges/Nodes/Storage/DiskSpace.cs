@@ -31,6 +31,7 @@ internal sealed class DiskSpace(Node node)
     private readonly ReplicaShrinking _shrinking = new(node);
     private readonly Dictionary<NodeId, MonoTime> _lowAt = [];
     private readonly HashSet<NodeId> _low = [];
+    private long _stagedSinceMeasured;
     private int _passes;
     private bool _isLow;
     private bool _isFull;
@@ -40,6 +41,8 @@ internal sealed class DiskSpace(Node node)
 
     /// <summary>The limit in bytes.</summary>
     public long LimitBytes => Math.Min(node.Options.FreeDiskBytesMin, (Last?.TotalBytes ?? long.MaxValue) / LimitShare);
+
+    private long FreeBytes => (Last?.FreeBytes ?? long.MaxValue) - _stagedSinceMeasured;
 
     /// <summary>True if any node was low on space at the last measurement.</summary>
     public bool IsAnyLow => _low.Count > 0;
@@ -51,6 +54,7 @@ internal sealed class DiskSpace(Node node)
     public bool Measure()
     {
         Last = node.Storage.MeasureSpace();
+        _stagedSinceMeasured = 0;
         var free = Last?.FreeBytes ?? long.MaxValue;
         var wasLow = _isLow;
 
@@ -118,9 +122,21 @@ internal sealed class DiskSpace(Node node)
         }
     }
 
-    /// <summary>True if a replica may continue to fetch a snapshot that has reached this size.</summary>
-    public bool HasRoomForSnapshot(RangeReplica replica, long bytes) =>
-        !_isFull || replica.Id == SystemKeys.RangeId || _shrinking.Accepts(replica, bytes);
+    /// <summary>
+    /// True if a replica may continue to fetch a snapshot that has reached this size. One that is on the disk may fill it, but may take
+    /// only half of the space that was left: it may replace much more.
+    /// </summary>
+    public bool HasRoomForSnapshot(RangeReplica replica, long bytes, bool isOnDisk) => replica.Id == SystemKeys.RangeId
+        || (_shrinking.BytesMaxOf(replica) is { } bytesMax ? bytes <= bytesMax
+            : isOnDisk ? FreeBytes >= Math.Min(bytes, LimitBytes / 4)
+            : !_isFull);
+
+    /// <summary>True if a snapshot for which there was no room at this size may fare better now.</summary>
+    public bool MayRetrySnapshot(RangeReplica replica, long bytes) =>
+        _shrinking.BytesMaxOf(replica) is not null || FreeBytes - (LimitBytes / 4) >= 2 * bytes;
+
+    /// <summary>Counts bytes of a snapshot that go to the disk. They may fill it before the next measurement.</summary>
+    public void NoteStaged(long bytes) => _stagedSinceMeasured += bytes;
 
     private static bool AddsData(KeyWrite write) => write is { Kind: not WriteKind.Delete, IsSharedLock: false, Value.IsEmpty: false };
 

@@ -69,8 +69,8 @@ internal sealed class NewestVersions(IOrderedReader storage, MvccReader reader, 
                     }
 
                     break;
-                case var kind when operation.Key[0] == MvccKey.Prefix:
-                    Change(kind, MvccKey.PrefixOf(operation.Key), MvccKey.TimestampOf(operation.Key), operation.Value);
+                case Storage.WriteKind.Put or Storage.WriteKind.Delete when operation.Key[0] == MvccKey.Prefix:
+                    Change(operation.Kind, MvccKey.PrefixOf(operation.Key), MvccKey.TimestampOf(operation.Key), operation.Value);
                     break;
             }
         }

@@ -50,9 +50,8 @@ internal sealed class ReplicaShrinking(Node node)
         }
     }
 
-    /// <summary>True if a snapshot of this size would free space.</summary>
-    public bool Accepts(RangeReplica replica, long bytes) =>
-        _current is { } current && current.Replica == replica && bytes <= current.BytesMax;
+    /// <summary>The size up to which a snapshot would free space; null if the replica does not fetch one for that.</summary>
+    public long? BytesMaxOf(RangeReplica replica) => _current is { } current && current.Replica == replica ? current.BytesMax : null;
 
     /// <summary>Forgets all attempts, because the disk has space again.</summary>
     public void Reset()
