@@ -28,8 +28,8 @@ internal sealed unsafe class MemtableProbe(NativeHandle db, HandleCount count)
     }
 
     /// <summary>True if a memtable has a pair or a delete from start up to, not including, end.</summary>
-    internal bool Overlaps(byte[] start, byte[] end) => HasKeys(start, end)
-        || _rangeDeletes.Exists(range => start.AsSpan().SequenceCompareTo(range.End) < 0 && end.AsSpan().SequenceCompareTo(range.Start) > 0);
+    internal bool Overlaps(byte[] start, byte[] end) => HasKeys(start, end) || _rangeDeletes.Exists(range =>
+        start.AsSpan().SequenceCompareTo(range.End) < 0 && end.AsSpan().SequenceCompareTo(range.Start) > 0);
 
     private bool HasKeys(byte[] start, byte[] end)
     {

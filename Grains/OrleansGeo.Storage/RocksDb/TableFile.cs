@@ -12,15 +12,16 @@ internal sealed unsafe class TableFile : IDisposable
     internal TableFile(string path, string compression, HandleCount count)
     {
         _path = path;
-        using var options = new NativeHandle(RocksDbNative.OptionsCreate(), static (_, value) => RocksDbNative.OptionsDestroy(value), count);
+        using var options = new NativeHandle(
+            RocksDbNative.OptionsCreate(), static (_, value) => RocksDbNative.OptionsDestroy(value), count);
         using var files = new NativeHandle(
             RocksDbNative.FileOptionsCreate(), static (_, value) => RocksDbNative.FileOptionsDestroy(value), count);
         RocksDbNative.FileOptionsBytesPerSync(files.Value, BytesPerSync);
         byte* error = null;
         RocksDbNative.OptionsFromString(options.Value, RocksDbOptions.TableText(compression), options.Value, &error);
         ThrowOn(error);
-        _writer = new(
-            RocksDbNative.TableWriterCreate(files.Value, options.Value), static (_, value) => RocksDbNative.TableWriterDestroy(value), count);
+        var writer = RocksDbNative.TableWriterCreate(files.Value, options.Value);
+        _writer = new(writer, static (_, value) => RocksDbNative.TableWriterDestroy(value), count);
         RocksDbNative.TableWriterOpen(_writer.Value, path, &error);
         if (error is not null)
         {

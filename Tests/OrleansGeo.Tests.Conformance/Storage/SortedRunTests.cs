@@ -330,7 +330,8 @@ public sealed class RocksDbSortedRunTests : SortedRunTests<RocksDbHarness>
     [Fact]
     public void Span_with_keys_that_stay_in_the_log_is_refused()
     {
-        using var engine = RocksDbEngine.Open(Harness.Folder, new() { LogKeys = new("b"u8, "c"u8, 3), ShortLivedKeys = [new("x"u8, "y"u8)] });
+        using var engine = RocksDbEngine.Open(
+            Harness.Folder, new() { LogKeys = new("b"u8, "c"u8, 3), ShortLivedKeys = [new("x"u8, "y"u8)] });
         Assert.Throws<ArgumentException>(() => Begin(engine, "a", "d"));
         Assert.Throws<ArgumentException>(() => Begin(engine, "d", "z"));
         Assert.Throws<ArgumentException>(() => Begin(engine, "d", "d"));
