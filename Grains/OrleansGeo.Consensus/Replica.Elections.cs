@@ -38,6 +38,9 @@ internal sealed partial class Replica
     /// <summary>How long to wait before campaigning after support for a leader expired: set by rank in the lease preferences.</summary>
     public long CampaignDelayMicros { get; set; }
 
+    /// <summary>The last term for which this replica won a pre-vote. The campaigns of a new range and of a transfer need none.</summary>
+    public Term PreVotedTerm { get; private set; }
+
     private long CampaignDelay => CampaignDelayMicros + (IsWitness ? _settings.WitnessDelayMicros : 0);
 
     // Thesis §4.2.2: a replica that the newest configuration removes still campaigns until that configuration is committed. It may be the
@@ -195,6 +198,7 @@ internal sealed partial class Replica
         switch (Quorum.Count(Configuration!, new VoteValues(_votes, 0)))
         {
             case Tally.Won when isPreVote:
+                PreVotedTerm = Term.Next;
                 Campaign(false, now);
                 break;
             case Tally.Won:

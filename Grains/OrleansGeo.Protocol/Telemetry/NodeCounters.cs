@@ -21,6 +21,9 @@ internal sealed class NodeCounters
     /// <summary>Times a replica here requested votes.</summary>
     public long Campaigns;
 
+    /// <summary>The campaigns that began because a range had lost its leader.</summary>
+    public long Elections;
+
     /// <summary>Times a replica here began to lead.</summary>
     public long LeadershipsGained;
 

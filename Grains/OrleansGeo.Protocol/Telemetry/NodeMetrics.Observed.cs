@@ -31,6 +31,8 @@ internal sealed partial class NodeMetrics
         Count("replication.commits", "{write}", "Writes proposed here, committed and applied.", static c => Volatile.Read(ref c.Commits));
         Count("replication.applied", "{entry}", "Entries applied by replicas here.", static c => Volatile.Read(ref c.Applied));
         Count("replication.campaigns", "{campaign}", "Times a replica here requested votes.", static c => Volatile.Read(ref c.Campaigns));
+        Count("replication.elections", "{campaign}", "Campaigns here because a range had lost its leader, not for a split or a transfer.",
+            static c => Volatile.Read(ref c.Elections));
         Count("replication.leaderships.gained", "{leadership}", "Times a replica here began to lead its range.",
             static c => Volatile.Read(ref c.LeadershipsGained));
         Count("replication.leaderships.lost", "{leadership}", "Times a replica here stopped leading its range.",

@@ -431,6 +431,7 @@ internal sealed class RangeReplica
         {
             _campaignTerm = _core.Term;
             _node.Counters.Campaigns++;
+            _node.Counters.Elections += _core.PreVotedTerm == _core.Term ? 1 : 0;
         }
     }
 
