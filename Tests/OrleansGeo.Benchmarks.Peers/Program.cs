@@ -2,14 +2,19 @@ using System.Runtime.InteropServices;
 using OrleansGeo.Benchmarks;
 using OrleansGeo.Benchmarks.Peers;
 using OrleansGeo.Benchmarks.Peers.Clients;
+using OrleansGeo.Benchmarks.Peers.Silos;
+using OrleansGeo.Benchmarks.Peers.Soak;
 
-// Compares OrleansGeo with etcd and PostgreSQL. This program starts the servers, and starts itself again for the clients of each system.
+// The benchmarks that start server processes. The comparison with etcd and PostgreSQL also starts this program again for its clients.
 if (args is [ClientProcess.Command, var job])
 {
     return await ClientProcess.MainAsync(job);
 }
 
-if (PeerOptions.Parse(args, Console.Error) is not { } options)
+var isOnSilos = args is [SiloBenchOptions.Soak or SiloBenchOptions.CatchUp, ..];
+var (onSilos, options) = isOnSilos ? (SiloBenchOptions.Parse(args, Console.Error), null)
+    : ((SiloBenchOptions?)null, PeerOptions.Parse(args, Console.Error));
+if (onSilos is null && options is null)
 {
     return 2;
 }
@@ -20,7 +25,14 @@ using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interr
 using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Interrupt);
 try
 {
-    await PeerBench.RunAsync(options, interrupted.Token);
+    if (onSilos is not null)
+    {
+        var run = onSilos.Name == SiloBenchOptions.Soak ? SoakBench.RunAsync(onSilos, interrupted.Token)
+            : CatchUpBench.RunAsync(onSilos, interrupted.Token);
+        return await run ? 0 : 1;
+    }
+
+    await PeerBench.RunAsync(options!, interrupted.Token);
     return 0;
 }
 catch (Exception) when (interrupted.IsCancellationRequested)
