@@ -127,6 +127,21 @@ public sealed class LargeSnapshotTests
     }
 
     [Fact]
+    public void Parts_are_dropped_while_other_snapshots_wait_for_the_disk()
+    {
+        const long Others = 1 << 30;
+        MissWrites(Versions);
+        _host.Restart([_away]);
+        RunUntil(() => Disk.RunBytes > 0);
+        _host.NodeOf(_away).SnapshotIntake.BacklogBytes += Others;
+        _host.RunFor(2_000);
+        Assert.InRange(Disk.RunBytes, 1, Versions * RowBytes / 2);
+
+        _host.NodeOf(_away).SnapshotIntake.BacklogBytes -= Others;
+        AssertCatchesUp();
+    }
+
+    [Fact]
     public void Failed_replica_removes_the_parts_that_have_arrived()
     {
         MissWrites(Versions);
