@@ -85,13 +85,16 @@ internal static class CatchUpBench
     {
         using var engine = NodeStorage.Open(folder);
         var values = RandomValues();
+        var removals = new List<WriteBatch>();
+
+        // The first installation also loads and compiles its code.
         foreach (var (pairs, bytes) in new[] { (10, ValueBytes), (writes, ValueBytes), (1_000_000, 50) })
         {
-            byte[] start = [MvccKey.Prefix], end = [MvccKey.Prefix + 1];
+            byte[] start = [MvccKey.Prefix, (byte)removals.Count], end = [MvccKey.Prefix, (byte)(removals.Count + 1)];
             using var writer = engine.CreateRun(start, end);
             for (var i = 0; i < pairs; i++)
             {
-                writer.Add([([MvccKey.Prefix, (byte)(i >> 24), (byte)(i >> 16), (byte)(i >> 8), (byte)i], values[i % Values][..bytes])]);
+                writer.Add([([.. start, (byte)(i >> 24), (byte)(i >> 16), (byte)(i >> 8), (byte)i], values[i % Values][..bytes])]);
             }
 
             var (run, batch) = (writer.Finish(), new WriteBatch());
@@ -99,8 +102,10 @@ internal static class CatchUpBench
             batch.Replace(run);
             Report.Figure($"storage alone: write that installs {pairs} pairs of {bytes} bytes", TimeMs(engine, batch), "ms");
             batch.DeleteRange(start, end);
-            Report.Figure("write that removes them", TimeMs(engine, batch), "ms");
+            removals.Add(batch);
         }
+
+        Report.Figure("longest write that removes one of these", removals.Max(batch => TimeMs(engine, batch)), "ms");
     }
 
     private static double TimeMs(IStorageEngine engine, WriteBatch batch)

@@ -38,8 +38,11 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
         using var cluster = new SiloCluster(folder.Path, options.Silo, options.MemoryMb);
         await cluster.StartAsync(cancellation);
         var (load, began) = (new SoakLoad(cluster, rows, options.Clients), Stopwatch.GetTimestamp());
-        await load.FillAsync(cancellation);
         var bench = new SoakBench(options, cluster, load);
+
+        // The first leader of a new cluster may come from an election.
+        await bench.TakeElectionsAsync(cancellation);
+        await load.FillAsync(cancellation);
         var (elections, failures) = (await bench.TakeElectionsAsync(cancellation), load.TakeResults().Failures);
         Print($"Loaded in {Stopwatch.GetElapsedTime(began).TotalSeconds:F0} s, with {failures} failed requests and {elections} elections.");
 
@@ -148,12 +151,17 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
             await Task.Delay(500, cancellation);
         }
 
-        while ((await first.Client.Store.ListRangesAsync(null, SiloCluster.Patient, cancellation)).Value is not { } ranges
-            || !ranges.Items.All(range => range.GoalMet && range.Misplaced is null && range.Replicas.All(one => one.Node != lost.Name)))
+        while (!await IsReplacedAsync(first.Client.Store, lost, cancellation))
         {
             await Task.Delay(1_000, cancellation);
         }
 
         _replacedAt = Now;
     }
+
+    private static async Task<bool> IsReplacedAsync(IGeoStore store, BenchSilo lost, CancellationToken cancellation) =>
+        (await store.ListNodesAsync(SiloCluster.Patient, cancellation)).Value is { } nodes
+        && nodes.Items.All(node => node.Name != lost.Name || node.Standing == "left")
+        && (await store.ListRangesAsync(null, SiloCluster.Patient, cancellation)).Value is { } ranges
+        && ranges.Items.All(static range => range.GoalMet);
 }
