@@ -98,7 +98,7 @@ internal sealed class StagedSnapshot
     }
 
     /// <inheritdoc cref="IStorageEngine.PrepareFor"/>
-    public bool Prepare() => _stretches.Count(stretch => stretch.Run is { } run && !_node.Storage.PrepareFor(run)) == 0;
+    public bool Prepare() => Array.TrueForAll(_stretches, stretch => stretch.Run is not { } run || _node.Storage.PrepareFor(run));
 
     /// <summary>Replaces all data of the snapshot's span in the batch of a turn.</summary>
     public void WriteTo(GroupCommitBatch turn)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using OrleansGeo.Ranges;
 using OrleansGeo.Storage;
+using OrleansGeo.Storage.RocksDb;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Benchmarks.Peers.Silos;
@@ -108,7 +109,7 @@ internal static class CatchUpBench
         Report.Figure("longest write that removes one of these", removals.Max(batch => TimeMs(engine, batch)), "ms");
     }
 
-    private static double TimeMs(IStorageEngine engine, WriteBatch batch)
+    private static double TimeMs(RocksDbEngine engine, WriteBatch batch)
     {
         var began = Stopwatch.GetTimestamp();
         engine.Write(batch);

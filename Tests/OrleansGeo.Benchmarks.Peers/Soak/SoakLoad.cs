@@ -39,7 +39,7 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
     }
 
     /// <summary>Writes all rows. Each loader has its own part of the keys, so that they soon write to different ranges.</summary>
-    public Task FillAsync(CancellationToken cancellation) => InParallelAsync(Loaders, cancellation, async (loader, token) =>
+    public Task FillAsync(CancellationToken cancellation) => InParallelAsync(Loaders, async (loader, token) =>
     {
         var (first, end) = ((int)((long)rows.Count * loader / Loaders), (int)((long)rows.Count * (loader + 1) / Loaders));
         foreach (var keys in Enumerable.Range(first, end - first).Chunk(BatchRows))
@@ -48,10 +48,10 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
             var request = new TransactionRequest(TransactionIsolation.Serializable, [], [], [.. writes]);
             await AskAsync(loader, store => store.TransactAsync(BenchCluster.Database, request, s_options, token), token);
         }
-    });
+    }, cancellation);
 
     /// <summary>Sends the mix while a condition holds. Every write that was begun is acknowledged at the end.</summary>
-    public Task RunAsync(Func<bool> continues, CancellationToken ended) => InParallelAsync(clients, ended, async (client, token) =>
+    public Task RunAsync(Func<bool> continues, CancellationToken ended) => InParallelAsync(clients, async (client, token) =>
     {
         var prng = new Prng((ulong)client);
         while (continues())
@@ -63,7 +63,7 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
                 _latenciesMs.Add((float)Stopwatch.GetElapsedTime(began).TotalMilliseconds);
             }
         }
-    });
+    }, ended);
 
     /// <summary>Compares every row with its last write. The reads are stale, so that the silo serves them from its replicas.</summary>
     public async Task VerifyAsync(BenchSilo silo, CancellationToken cancellation)
@@ -71,7 +71,7 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
         var staleness = TimeSpan.FromSeconds(3);
         await Task.Delay(staleness * 2, cancellation);
         Targets = [silo];
-        await InParallelAsync(Loaders, cancellation, async (reader, token) =>
+        await InParallelAsync(Loaders, async (reader, token) =>
         {
             for (var first = reader * VerifiedRows; first < rows.Count; first += Loaders * VerifiedRows)
             {
@@ -79,14 +79,14 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
                 var found = await ReadAllAsync(ScanOf(first, end, VerifiedRows), ReadBound.ExactStaleness(staleness), token);
                 NoteWrong(Enumerable.Range(first, end - first).Count(key => !rows.IsLatest(key, found.GetValueOrDefault(key))));
             }
-        });
+        }, cancellation);
     }
 
     private static ScanRequest ScanOf(int first, int end, int limit) =>
         new([], [Datum.FromInt64(first)], [Datum.FromInt64(end)], [], false, limit, null);
 
     // The first failure ends the others.
-    private static Task InParallelAsync(int count, CancellationToken cancellation, Func<int, CancellationToken, ValueTask> work) =>
+    private static Task InParallelAsync(int count, Func<int, CancellationToken, ValueTask> work, CancellationToken cancellation) =>
         Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = count, CancellationToken = cancellation }, work);
 
     private async Task SendOneAsync(int client, Prng prng, CancellationToken token)
