@@ -62,6 +62,9 @@ internal sealed class RowServices
         handlers.Add("write-row", (RequestState scope, WriteRow request) =>
             writes.WriteAsync(scope, request.Table, request.Write, scope.IdempotencyKey));
         handlers.Add("write-rows", (RequestState scope, WriteRows request) => WriteManyAsync(writes, scope, request));
+        handlers.Add("import-rows", (RequestState scope, ImportRows request) => RefuseBatch(request.Writes) is { } error
+            ? Task.FromResult(scope.Fail<ImportedRows>(error))
+            : RowImport.RunAsync(core, Catalog, writes, scope, request));
         handlers.Add("transact", (RequestState scope, Transact request) =>
             transactions.RunAsync(scope, request.Database, request.Transaction, scope.IdempotencyKey));
         handlers.Add("begin-transaction", (RequestState scope, BeginTransaction request) =>
@@ -70,12 +73,14 @@ internal sealed class RowServices
             open.StepAsync(scope, request.Database, request.Transaction, request.Step));
     }
 
+    private static GeoError? RefuseBatch(ImmutableArray<RowWrite> writes) => writes.Length > GeoLimits.BatchWritesMax
+        ? new(GeoErrorKind.TooLarge, "too-many-writes", $"{writes.Length} writes; the limit is {GeoLimits.BatchWritesMax}", "writes")
+        : null;
+
     private static async Task<GeoResult<Listing<GeoResult<WriteResult>>>> WriteManyAsync(
         RowWrites writes, RequestState scope, WriteRows request) =>
-        request.Writes.Length > GeoLimits.BatchWritesMax
-            ? scope.Fail<Listing<GeoResult<WriteResult>>>(new(
-                GeoErrorKind.TooLarge, "too-many-writes", $"{request.Writes.Length} writes; the limit is {GeoLimits.BatchWritesMax}",
-                "writes"))
+        RefuseBatch(request.Writes) is { } error
+            ? scope.Fail<Listing<GeoResult<WriteResult>>>(error)
             : scope.Ok(new Listing<GeoResult<WriteResult>>(
                 await writes.WriteManyAsync(scope, request.Table, request.Writes, scope.IdempotencyKey)));
 }

@@ -12,7 +12,7 @@ internal static class PeerBench
         using var folder = new BenchFolder(options.Bench.Folder);
         Directory.CreateDirectory(folder.Path);
         var sync = DiskSync.Measure(folder.Path);
-        var results = new PeerResults();
+        var (results, imports) = (new PeerResults(), new ImportBench(options.ImportRows));
         var versions = new SortedSet<string>(StringComparer.OrdinalIgnoreCase);
         for (var round = 1; round <= options.Rounds; round++)
         {
@@ -23,12 +23,18 @@ internal static class PeerBench
                 using (var servers = await PeerServers.StartAsync(system.First(), data, cancellation))
                 {
                     versions.Add($"{system.Key.System} {servers.Version}");
-                    foreach (var one in system)
+                    foreach (var one in system.Where(_ => !options.Loads.IsEmpty))
                     {
                         await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {one}");
                         var job = new ClientJob(
                             one.Word, servers.AddressesOf(one), servers.Processes, options.Loads, options.Bench, servers.ClientCertificate);
                         results.Add(one, await ClientProcess.RunAsync(job, cancellation));
+                    }
+
+                    foreach (var one in system.Where(one => options.Imports && ImportBench.RunsOn(one)))
+                    {
+                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: import into {one.System}");
+                        await imports.MeasureAsync(one, servers, cancellation);
                     }
                 }
 
@@ -42,8 +48,13 @@ internal static class PeerBench
             $"{string.Join(", ", versions)}; three servers each, every commit synced by a majority. {options.Bench.Rows:N0} rows with "
             + $"{BenchCluster.ValueBytes}-byte values. The disk syncs in {sync.Median.TotalMilliseconds:F2} ms (p99 "
             + $"{sync.P99.TotalMilliseconds:F2} ms). {rounds}"));
-        PeerReport.Write(results.Rows, Console.Out);
-        if (options.Plot is { } plot)
+        if (!options.Loads.IsEmpty)
+        {
+            PeerReport.Write(results.Rows, Console.Out);
+        }
+
+        imports.Write(Console.Out);
+        if (options.Plot is { } plot && !options.Loads.IsEmpty)
         {
             PeerChart.Create(results.Rows).Save(plot);
         }

@@ -6,14 +6,16 @@ internal sealed record PeerOptions(BenchOptions Bench)
 {
     private const string Usage = """
         usage: bench peers [options]
-          puts, strong gets, a mix of both, and transfers on OrleansGeo, etcd and PostgreSQL, each with three servers on this machine
+          puts, strong gets, a mix of both, and transfers on OrleansGeo, etcd and PostgreSQL, each with three servers on this machine;
+          then the import of a CSV file, sorted and shuffled, beside PostgreSQL's COPY
           --seconds N          length of each measurement after the warm-up (5)
           --warmup N           seconds before it (2)
           --clients A,B,...    closed-loop clients (1,64,1000)
           --rows N             rows, and as many accounts for transfers (10000)
+          --import-rows N      rows of the CSV file (1000000)
           --rounds N           how often each system is measured, in turns (3)
           --only A,B,...       systems: orleansgeo, etcd, postgresql; interfaces: orleans, tls, rest, grpc, json, npgsql;
-                               loads: put, get, mix, transfer
+                               loads: put, get, mix, transfer, import
           --plot FILE          also write a bar chart as SVG
           --dir DIR            where the servers keep their data; emptied folders are deleted at the end (artifacts/bench)
         """;
@@ -26,6 +28,11 @@ internal sealed record PeerOptions(BenchOptions Bench)
     public ImmutableArray<PeerInterface> Interfaces { get; private init; } = PeerInterface.All;
 
     public ImmutableArray<string> Loads { get; private init; } = PeerLoad.Names;
+
+    /// <summary>Whether imports are measured after the loads.</summary>
+    public bool Imports { get; private init; } = true;
+
+    public int ImportRows { get; private init; } = 1_000_000;
 
     /// <summary>Parses the arguments. Returns null and writes the reason to <paramref name="error"/> if they are invalid.</summary>
     public static PeerOptions? Parse(string[] args, TextWriter error)
@@ -63,6 +70,7 @@ internal sealed record PeerOptions(BenchOptions Bench)
     private PeerOptions? With(string name, string value) => name switch
     {
         "--rounds" when int.TryParse(value, out var rounds) && rounds > 0 => this with { Rounds = rounds },
+        "--import-rows" when int.TryParse(value, out var rows) && rows is > 0 and <= 10_000_000 => this with { ImportRows = rows },
         "--plot" when value.Length > 0 && Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(value))) => this with { Plot = value },
         "--only" => WithOnly(value.Split(',')),
         _ => null,
@@ -74,12 +82,19 @@ internal sealed record PeerOptions(BenchOptions Bench)
         var systems = PeerInterface.All.Where(one => words.Contains(SystemWord(one))).ToList();
         var interfaces = PeerInterface.All.Where(one => words.Contains(one.Word)).ToList();
         var loads = PeerLoad.Names.Where(words.Contains).ToList();
-        var known = systems.Select(SystemWord).Concat(interfaces.Select(static one => one.Word)).Concat(loads);
+        var imports = words.Contains(ImportBench.Name);
+        var known = systems.Select(SystemWord).Concat(interfaces.Select(static one => one.Word)).Concat(loads).Append(ImportBench.Name);
         var chosen = PeerInterface.All
-            .Where(one => (systems.Count == 0 || systems.Contains(one)) && (interfaces.Count == 0 || interfaces.Contains(one)));
+            .Where(one => (systems.Count == 0 || systems.Contains(one)) && (interfaces.Count == 0 || interfaces.Contains(one)))
+            .Where(one => loads.Count > 0 || !imports || ImportBench.RunsOn(one));
         return words.Except(known).Any() || !chosen.Any()
             ? null
-            : this with { Interfaces = [.. chosen], Loads = loads.Count == 0 ? Loads : [.. loads] };
+            : this with
+            {
+                Interfaces = [.. chosen],
+                Loads = loads.Count > 0 || imports ? [.. loads] : Loads,
+                Imports = imports || loads.Count == 0,
+            };
     }
 
     private static string SystemWord(PeerInterface one) => one.System.ToLowerInvariant();

@@ -36,15 +36,15 @@ internal sealed class ImportReport(HttpContext http, RowFile file, string tableS
 
     public long Failed { get; private set; }
 
-    public void AddWritten(GeoResult<WriteResult> result)
+    public void AddWritten(GeoResult<ImportedRows> batch)
     {
-        Written++;
-        _created += result.Value!.Created ? 1 : 0;
+        Written += batch.Value!.Written;
+        _created += batch.Value.Created;
 
         // The session of the newest write covers all others.
-        if (result.Value.Version > _newest)
+        if (batch.Value.Version > _newest)
         {
-            (_newest, _meta) = (result.Value.Version, result.Meta);
+            (_newest, _meta) = (batch.Value.Version, batch.Meta);
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
 {
     private const int SentMax = 4;
 
-    private readonly Queue<(ImportChunk Chunk, Task<GeoResult<WriteResult>?[]> Results)> _sent = [];
+    private readonly Queue<(ImportChunk Chunk, Task<ChunkResult> Result)> _sent = [];
     private GeoError? _stop;
 
     /// <summary>Writes all rows. Returns null, or the error at which the import stopped.</summary>
@@ -66,30 +66,32 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
         Facts = (error.Facts ?? ImmutableSortedDictionary<string, string>.Empty).SetItem("line", $"{line}"),
     };
 
-    // A result is null if the row was not sent. An error of a whole batch is the result of each of its rows.
-    private async Task<GeoResult<WriteResult>?[]> SendAsync(ImportChunk chunk)
+    // An error of a whole batch is the error of each of its rows.
+    private async Task<ChunkResult> SendAsync(ImportChunk chunk)
     {
-        var results = new GeoResult<WriteResult>?[chunk.Rows.Count];
+        var result = new ChunkResult([], new GeoError?[chunk.Rows.Count]);
         foreach (var (number, round) in chunk.Rounds.Index())
         {
             var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{name} {chunk.Number} {number}"));
             var key = $"import-{Convert.ToHexStringLower(hash.AsSpan(0, 16))}";
             ImmutableArray<RowWrite> writes = [.. round.Select(static one => one.Write)];
             var batch = await FileSteps.RunAsync(
-                http, (options, cancellation) => store.WriteRowsAsync(table, writes, options with { IdempotencyKey = key }, cancellation),
-                static listing => listing.Items.Select(static result => result.Error));
-            for (var i = 0; i < round.Count; i++)
+                http, (options, cancellation) => store.ImportRowsAsync(table, writes, options with { IdempotencyKey = key }, cancellation),
+                static imported => imported.Failures.Select(static failure => failure.Error));
+            result.Batches.AddRange(batch.IsOk ? [batch] : []);
+            var failures = batch.IsOk ? batch.Value.Failures : [.. round.Select((_, position) => new FailedWrite(position, batch.Error))];
+            foreach (var (position, error) in failures)
             {
-                results[round[i].At] = batch.IsOk ? batch.Value.Items[i] with { Meta = batch.Meta } : new(null, batch.Error, batch.Meta);
+                result.Errors[round[position].At] = error;
             }
 
-            if (round.Exists(one => EndsImport(results[one.At]!.Error)))
+            if (failures.Any(static failure => EndsImport(failure.Error)))
             {
                 break;
             }
         }
 
-        return results;
+        return result;
     }
 
     // Such a row may be written, or all further rows would fail too.
@@ -99,22 +101,20 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
     private async Task ReportOldestAsync(bool stopsAtFailure)
     {
         var (chunk, sending) = _sent.Dequeue();
-        foreach (var (row, result) in chunk.Rows.Zip(await sending))
+        var (batches, errors) = await sending;
+        batches.ForEach(report.AddWritten);
+        foreach (var (row, error) in chunk.Rows.Zip(errors))
         {
             if (row.Error is not null)
             {
                 await report.AddFailureAsync(row);
             }
-            else if (result is { IsOk: true })
+            else if (error is not null)
             {
-                report.AddWritten(result);
-            }
-            else if (result is not null)
-            {
-                _stop ??= stopsAtFailure || EndsImport(result.Error) ? AtLine(result.Error, row.Line) : null;
-                if (!EndsImport(result.Error))
+                _stop ??= stopsAtFailure || EndsImport(error) ? AtLine(error, row.Line) : null;
+                if (!EndsImport(error))
                 {
-                    await report.AddFailureAsync(new ImportFailureView(row.Line, null, result.Error.Code, result.Error.Detail));
+                    await report.AddFailureAsync(new ImportFailureView(row.Line, null, error.Code, error.Detail));
                 }
             }
         }
@@ -124,4 +124,7 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
             await report.ShowProgressAsync(chunk.Rows[^1].Line);
         }
     }
+
+    /// <summary>The answers to the rounds of a chunk that were sent, and the error of each row that has failed.</summary>
+    private sealed record ChunkResult(List<GeoResult<ImportedRows>> Batches, GeoError?[] Errors);
 }

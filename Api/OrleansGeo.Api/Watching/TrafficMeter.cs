@@ -26,7 +26,7 @@ public sealed class TrafficMeter : IDisposable
     private static readonly FrozenSet<string> s_reads = FrozenSet.Create(StringComparer.Ordinal, "read-row", "read-rows", "scan");
 
     private static readonly FrozenSet<string> s_writes = FrozenSet.Create(
-        StringComparer.Ordinal, "write-row", "write-rows", "transact", "begin-transaction", "step-transaction");
+        StringComparer.Ordinal, "write-row", "write-rows", "import-rows", "transact", "begin-transaction", "step-transaction");
 
     // The metrics write the kinds of errors in this way.
     private static readonly FrozenSet<string> s_failures = Enum.GetValues<GeoErrorKind>()

@@ -5,7 +5,7 @@ namespace OrleansGeo.Hosting;
 
 /// <summary>
 /// Sends the requests of a node through a carrier, to the <see cref="PeerAnswers"/> of the node with the replica. The writes of one turn
-/// to one replica share a call. Used on the node's scheduler.
+/// to one replica share a call, except runs. Used on the node's scheduler.
 /// </summary>
 internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits limits) : IRequestTransport
 {
@@ -28,7 +28,8 @@ internal sealed class PeerRequests(Node node, IPeerCarrier carrier, PeerLimits l
         }
 
         var kind = RequestKinds.Of(request.Operation, node.System.Version);
-        answer = kind == RequestKind.Write ? Share(record, request, call)
+        answer = kind == RequestKind.Write && request.Operation.Unwrapped is RangeOperation.Write { Run: null }
+            ? Share(record, request, call)
             : TryCall(record, request.Range, kind, [request], call, out var carried) ? ReadAsync(to, request.CallId, carried)
             : null;
         return answer is not null;

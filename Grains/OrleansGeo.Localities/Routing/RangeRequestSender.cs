@@ -255,6 +255,7 @@ internal sealed class RangeRequestSender
     private static WanPath? QuorumPathOf(RangeOutcome? outcome) => outcome switch
     {
         RangeOutcome.Written written => written.QuorumPath,
+        RangeOutcome.RunDecided run => run.QuorumPath,
         RangeOutcome.IntentsWritten intents => intents.QuorumPath,
         RangeOutcome.CurrentRecord current => current.QuorumPath,
         _ => null,
@@ -302,6 +303,7 @@ internal sealed class RangeRequestSender
     private bool MayNeedGrouping => _operation switch
     {
         RangeOperation.Get get => get.Keys.Length > 1,
+        RangeOperation.Write { Run: not null } => false,
         RangeOperation.Write write => write.Writes is not [var one] || write.Checks.Any(check => check.Key != one.Key),
         RangeOperation.WriteIntents intents => intents.Writes.Length > 1,
         RangeOperation.TransactionalGet get => get.Keys.Length > 1,

@@ -56,7 +56,7 @@ internal static class RangeCommand
         return (CommandKind)reader.ReadByte();
     }
 
-    /// <summary>Begins a write command; <see cref="AddOperation"/> then adds its operations.</summary>
+    /// <summary>Begins a write command; its operations are added next.</summary>
     public static void BeginWrite(CodecWriter into, HlcTimestamp timestamp, RequestStamp request, int operations)
     {
         into.Clear();
@@ -74,8 +74,36 @@ internal static class RangeCommand
         into.WriteOptional(value);
     }
 
+    /// <summary>Adds the value of a put or insert, or a tombstone when it has none.</summary>
+    public static void AddOperation(CodecWriter into, KeyWrite write)
+    {
+        into.WriteKey(write.Key);
+        into.WriteBool(!write.Value.IsEmpty);
+        if (!write.Value.IsEmpty)
+        {
+            into.WriteBytes(write.Value.Span);
+        }
+    }
+
+    /// <summary>Reads the beginning of a write command. Its operations follow.</summary>
+    public static (HlcTimestamp Timestamp, RequestStamp Request, int Operations) ReadWriteHead(ref CodecReader reader)
+    {
+        reader.ReadVersion("a range command", WithFlags);
+        reader.ReadByte();
+        return (reader.ReadTimestamp(), ProtocolCodec.ReadRequestStamp(ref reader), reader.ReadCount());
+    }
+
+    /// <summary>Reads the next operation without copying its value. Returns false for a tombstone.</summary>
+    public static bool ReadOperation(scoped ref CodecReader reader, out Key key, out ReadOnlySpan<byte> value)
+    {
+        key = reader.ReadKey();
+        var hasValue = reader.ReadBool();
+        value = hasValue ? reader.ReadBytes() : default;
+        return hasValue;
+    }
+
     public static WriteCommand ReadWrite(ReadOnlySpan<byte> payload) => Decode(payload, "a write command", static (ref r) =>
-        new WriteCommand(r.ReadTimestamp(), ProtocolCodec.ReadRequestStamp(ref r), r.ReadArray(ReadOperation)));
+        new WriteCommand(r.ReadTimestamp(), ProtocolCodec.ReadRequestStamp(ref r), r.ReadArray(CopyOperation)));
 
     public static byte[] Declare(RangeStep.Declare declared)
     {
@@ -140,7 +168,7 @@ internal static class RangeCommand
     public static RangeOutcome.Frozen ReadMerge(ReadOnlySpan<byte> payload) =>
         Decode(payload, "a merge command", ProtocolCodec.ReadRangeOutcomeFrozen);
 
-    private static (Key, byte[]?) ReadOperation(ref CodecReader reader) => (reader.ReadKey(), reader.ReadOptionalBytes());
+    private static (Key, byte[]?) CopyOperation(ref CodecReader reader) => (reader.ReadKey(), reader.ReadOptionalBytes());
 
     private static CodecWriter Begin(CommandKind kind, byte version = Version)
     {

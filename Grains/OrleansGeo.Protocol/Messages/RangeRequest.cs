@@ -104,7 +104,7 @@ internal abstract partial record RangeOperation
     /// <param name="BodyHash">A 16-byte hash of the request's content. The same id with another hash is rejected.</param>
     /// <param name="RetainMs">How long the record of the request is kept.</param>
     /// <param name="MayRepeat">An earlier attempt may still arrive, so a refusal is recorded too.</param>
-    [Encoded(3, 11, 30, 72)]
+    [Encoded(3, 11, 30, 72, 90)]
     public sealed record Write(
         ImmutableArray<KeyWrite> Writes, ImmutableArray<byte> RequestId, ImmutableArray<byte> BodyHash, long RetainMs,
         bool MayRepeat) : RangeOperation
@@ -120,11 +120,14 @@ internal abstract partial record RangeOperation
         [NotEncoded]
         public bool ChecksAreGuards { get; init; }
 
-        /// <summary>A row that is expired at the timestamp of the write counts as missing. Only for a write of one row.</summary>
+        /// <summary>A row that is expired at the timestamp of the write counts as missing. Only for one row, or a run.</summary>
         internal RowExpiry? Expiry { get; init; }
 
         /// <summary>The write is refused like a failed check unless its timestamp is below this one, at which a row expires.</summary>
         internal HlcTimestamp Before { get; init; } = HlcTimestamp.Max;
+
+        /// <summary>If set, the writes are a run, which is not atomic. It is answered with <see cref="RangeOutcome.RunDecided"/>.</summary>
+        internal RunRules? Run { get; init; }
     }
 
     /// <summary>An operation of a caller that uses a certain schema version of the range's table.</summary>

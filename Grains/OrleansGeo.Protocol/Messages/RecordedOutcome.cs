@@ -28,6 +28,10 @@ internal abstract record RecordedOutcome
     [Encoded(2)]
     public sealed record Claimed(TransactionTag By) : RecordedOutcome;
 
+    /// <summary>The decision about a run.</summary>
+    [Encoded(4)]
+    public sealed record Run(RunResult Result) : RecordedOutcome;
+
     /// <summary>Reads what <see cref="Encode"/> wrote.</summary>
     public static RecordedOutcome Read(ReadOnlySpan<byte> bytes) => s_format.Decode(bytes);
 

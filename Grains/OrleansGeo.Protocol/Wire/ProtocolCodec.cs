@@ -16,6 +16,7 @@ internal static partial class ProtocolCodec
     private const byte WriteWithChecks = 11;
     private const byte WriteWithGuards = 30;
     private const byte WriteWithExpiry = 72;
+    private const byte WriteOfRun = 90;
 
     private const byte PlainWritten = 3;
     private const byte WrittenWithChecked = 16;
@@ -86,6 +87,14 @@ internal static partial class ProtocolCodec
 
     private static void WriteCase(CodecWriter writer, RangeOperation.Write write)
     {
+        if (write.Run is { } rules)
+        {
+            writer.WriteByte(WriteOfRun);
+            Write(writer, rules);
+            WriteCase(writer, write with { Run = null });
+            return;
+        }
+
         if (write.Expiry is not null || write.Before != HlcTimestamp.Max)
         {
             writer.WriteByte(WriteWithExpiry);
@@ -107,6 +116,9 @@ internal static partial class ProtocolCodec
     private static RangeOperation.Write ReadRangeOperationWrite(ref CodecReader reader, byte number) => number switch
     {
         PlainWrite => ReadRangeOperationWrite(ref reader),
+        WriteOfRun => (ReadRunRules(ref reader), ReadRangeOperation(ref reader)) is (var rules, RangeOperation.Write write)
+            ? write with { Run = rules }
+            : throw new CodecException("only a write can be a run"),
         WriteWithExpiry => ReadRangeOperation(ref reader) is RangeOperation.Write write
             ? write with { Expiry = reader.ReadOptional(ReadRowExpiry), Before = reader.ReadTimestamp() }
             : throw new CodecException("only a write can have an expiry"),

@@ -79,7 +79,7 @@ internal sealed class EntryApplier(Node node, RangeReplica replica)
                 // The entry stays in the log. A witness stores nothing else.
                 break;
             case CommandKind.Write:
-                _rows.Apply(RangeCommand.ReadWrite(payload), turn);
+                _rows.ApplyWrite(payload, turn);
                 break;
             case CommandKind.Split:
                 var (left, right) = RangeCommand.ReadSplit(payload);

@@ -5,43 +5,47 @@ namespace OrleansGeo.Ranges;
 /// <summary>Applies the commands that write versions, intents, transaction records and request records.</summary>
 internal sealed class RowApplier(Node node, RangeReplica replica)
 {
-    public void Apply(in WriteCommand write, GroupCommitBatch turn)
+    public void ApplyWrite(ReadOnlySpan<byte> command, GroupCommitBatch turn)
     {
-        node.Clock.Raise(write.Timestamp);
-        EncodeRecord(write.Request, turn);
+        var reader = new CodecReader(command);
+        var (at, request, operations) = RangeCommand.ReadWriteHead(ref reader);
+        node.Clock.Raise(at);
+        EncodeRecord(request, turn);
         if (node.Options.VerifiesRecords)
         {
             VerifyRecord(turn.Key.Written, turn.Buffer.Written);
         }
 
         turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
-        replica.Garbage.NoteRequestRecord(write.Request.KeepUntil);
-        if (write.Operations.Length > 0)
+        replica.Garbage.NoteRequestRecord(request.KeepUntil);
+        if (operations > 0)
         {
-            replica.Garbage.NoteVersion(write.Timestamp);
+            replica.Garbage.NoteVersion(at);
         }
 
-        foreach (var (key, value) in write.Operations)
+        for (var i = 0; i < operations; i++)
         {
-            replica.GlobalReads.CheckAnswered(key, write.Timestamp);
-            replica.Changes.NoteWritten(key, write.Timestamp);
-            MvccKey.Encode(turn.Key, key, write.Timestamp);
-            if (value is null)
-            {
-                turn.Batch.Put(turn.Key.Written, MvccValue.EncodedTombstone);
-            }
-            else
+            var hasValue = RangeCommand.ReadOperation(ref reader, out var key, out var value);
+            replica.GlobalReads.CheckAnswered(key, at);
+            replica.Changes.NoteWritten(key, at);
+            MvccKey.Encode(turn.Key, key, at);
+            if (hasValue)
             {
                 MvccValue.Encode(turn.Buffer, value);
                 turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
             }
+            else
+            {
+                turn.Batch.Put(turn.Key.Written, MvccValue.EncodedTombstone);
+            }
 
-            replica.Data.BytesWritten += key.Length + (value?.Length ?? 0) + 24;
+            replica.Data.BytesWritten += key.Length + value.Length + 24;
         }
 
+        reader.ExpectEnd("a write command");
         if (replica.Id == SystemKeys.RangeId)
         {
-            turn.SystemChanges(write.Timestamp, write.Operations);
+            turn.SystemChanges(at, RangeCommand.ReadWrite(command).Operations);
         }
     }
 

@@ -82,6 +82,8 @@ internal sealed class RecordedRequests(IRangeView view, RangeData data)
                 return refused.Refusal with { IsRecorded = true };
             case RecordedOutcome.Claimed claimed:
                 return IsOver(claimed.By.Id) ? null : new RangeOutcome.Claimed(claimed.By);
+            case RecordedOutcome.Run run:
+                return new RangeOutcome.RunDecided(run.Result, null);
             default:
                 var (version, created) = (RecordedOutcome.Made)recorded;
 

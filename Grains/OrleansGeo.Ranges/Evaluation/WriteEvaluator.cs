@@ -18,7 +18,7 @@ internal sealed class WriteEvaluator(
     public NextStep Evaluate(PendingWrite pending)
     {
         var write = pending.Write;
-        if (rows.Redirect(write.Writes, write.Checks) is { } redirect)
+        if (rows.Redirect(write.Run is null ? write.Writes : [write.Writes[0]], write.Checks) is { } redirect)
         {
             return redirect;
         }
@@ -31,6 +31,11 @@ internal sealed class WriteEvaluator(
         if (view.LockAgainst(pending) is { } locked)
         {
             return new NextStep.AwaitLock(locked);
+        }
+
+        if (write.Run is not null)
+        {
+            return EvaluateRun(pending);
         }
 
         pending.Result = rows.Evaluate(write.Writes, write.Checks);
@@ -63,6 +68,26 @@ internal sealed class WriteEvaluator(
     // A gateway that planned several writes for a request orders them itself. So their positions are not those of the request.
     private static bool IsAboutRequest(RangeOperation.Write write, RangeOutcome.Refused refusal) =>
         !write.ChecksAreGuards || (refusal.Reason != RefusalReason.Check && write.Writes.Length == 1);
+
+    private NextStep EvaluateRun(PendingWrite pending)
+    {
+        // Newer deletions may have been collected.
+        var write = pending.Write;
+        if (data.IsTooOld(write.Run!.KeepsAbove))
+        {
+            return new NextStep.Answer(new RangeOutcome.TooOld(data.Threshold));
+        }
+
+        var run = new RunEvaluation(write, view.Descriptor.Span.End, data.Rows);
+        _lastWrite = pending.Timestamp = WriteTimestamps.Choose(run.Newest, rows.NewestRead(write.Writes), Floor, clock.Now());
+        if (rows.MustWaitForClock(pending.Timestamp))
+        {
+            return new NextStep.AwaitBound(write, pending.Timestamp);
+        }
+
+        pending.RunResult = run.Decide(pending.Timestamp);
+        return new NextStep.Propose(run.CommandOf(pending.RunResult, data.Rows.Scratch));
+    }
 
     // Evaluates a write again at its timestamp. Returns false if it has to wait for a new bound. The gateway decides about expired rows
     // wherever it reads them, but the timestamp of a write is known only here.

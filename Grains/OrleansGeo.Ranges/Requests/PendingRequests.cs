@@ -118,6 +118,12 @@ internal sealed class PendingWrite(Caller caller, RangeOperation.Write write) : 
 
     /// <summary>The refusal that is being recorded as the outcome of the write; null if the write was not refused.</summary>
     public RangeOutcome.Refused? Refusal { get; set; }
+
+    /// <summary>The decision about a run; null for other writes.</summary>
+    public RunResult? RunResult { get; set; }
+
+    /// <summary>The number of writes at the start that the proposed command may change.</summary>
+    public int Proposed => Refusal is not null || RunResult is { IsDeclined: true } ? 0 : RunResult?.Rows ?? Writes.Length;
 }
 
 /// <summary>A read that waits for writes on its keys.</summary>

@@ -41,7 +41,7 @@ internal sealed class Proposals(Node node, RangeReplica replica)
                 write.Replication = NodeTraces.Begin("replicate", ActivityKind.Internal, span.Context, node).About(replica.Id);
             }
 
-            MarkUndecided(write, write.Refusal is null ? write.Writes.Length : 0);
+            MarkUndecided(write, write.Proposed);
         }
         else if (request is PendingIntentWrite intents)
         {
@@ -137,7 +137,9 @@ internal sealed class Proposals(Node node, RangeReplica replica)
             return write.Refusal;
         }
 
-        return new RangeOutcome.Written(write.Timestamp, write.Result.Written(), false, index, path) { Checked = write.Result.Checked };
+        return write.RunResult is { } run
+            ? new RangeOutcome.RunDecided(run, path)
+            : new RangeOutcome.Written(write.Timestamp, write.Result.Written(), false, index, path) { Checked = write.Result.Checked };
     }
 
     private HlcTimestamp EarliestInFlight()

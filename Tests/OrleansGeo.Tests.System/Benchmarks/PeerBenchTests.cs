@@ -24,8 +24,8 @@ public sealed class PeerBenchTests : IDisposable
         Assert.SkipWhen(PostgresServer.Missing is not null, PostgresServer.Missing ?? "");
         using var bench = new BenchProcess(
             typeof(PeerBench),
-            "--only", "orleansgeo,postgresql,mix,transfer", "--clients", "4", "--seconds", "1", "--warmup", "0", "--rounds", "1",
-            "--rows", "100", "--dir", _folder.FullName);
+            "--only", "orleansgeo,postgresql,mix,transfer,import", "--clients", "4", "--seconds", "1", "--warmup", "0", "--rounds", "1",
+            "--rows", "100", "--import-rows", "3000", "--dir", _folder.FullName);
         Assert.True(await bench.EndAsync() == 0, bench.Output);
         foreach (var load in new[] { "mix", "transfer" })
         {
@@ -34,6 +34,9 @@ public sealed class PeerBenchTests : IDisposable
             Assert.Contains($"| OrleansGeo | REST | {load} | 4 | ", bench.Output, StringComparison.Ordinal);
             Assert.Contains($"| PostgreSQL | Npgsql | {load} | 4 | ", bench.Output, StringComparison.Ordinal);
         }
+
+        Assert.Contains("| OrleansGeo | shuffled | ", bench.Output, StringComparison.Ordinal);
+        Assert.Contains("| PostgreSQL | shuffled | ", bench.Output, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,0 +1,46 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo;
+
+/// <summary>The result of <see cref="IGeoStore.ImportRowsAsync"/>.</summary>
+/// <param name="Written">The number of writes that were executed.</param>
+/// <param name="Created">The number of those whose row did not exist before.</param>
+/// <param name="Version">The highest version that was written; zero if there is none.</param>
+/// <param name="Failures">The other writes, in their order.</param>
+[Encoded]
+public sealed record ImportedRows(int Written, int Created, HlcTimestamp Version, ImmutableArray<FailedWrite> Failures)
+{
+    /// <summary>Counts the results of a batch.</summary>
+    internal static GeoResult<ImportedRows> Of(GeoResult<Listing<GeoResult<WriteResult>>> batch)
+    {
+        if (!batch.IsOk)
+        {
+            return new(null, batch.Error, batch.Meta);
+        }
+
+        WriteResult[] written = [.. batch.Value.Items.Select(static one => one.Value).OfType<WriteResult>()];
+        var failures = batch.Value.Items.Index().Where(static one => !one.Item.IsOk)
+            .Select(static one => new FailedWrite(one.Index, one.Item.Error!));
+        var version = written.Select(static one => one.Version).DefaultIfEmpty().Max();
+        return new(new(written.Length, written.Count(static one => one.Created), version, [.. failures]), null, batch.Meta);
+    }
+}
+
+/// <summary>A write of a batch that has failed, or whose outcome is unknown.</summary>
+/// <param name="Position">Its position in the batch.</param>
+/// <param name="Error">The reason.</param>
+[Encoded]
+public sealed record FailedWrite(int Position, GeoError Error);
+
+public partial interface IGeoStore
+{
+    /// <summary>
+    /// Executes writes as <see cref="WriteRowsAsync"/> does, but returns only their number and the failures. Puts and inserts without
+    /// preconditions are then many times faster, unless the table has indexes or is regional by row, or a key occurs twice. An idempotency
+    /// key must not be used again for other writes.
+    /// </summary>
+    async Task<GeoResult<ImportedRows>> ImportRowsAsync(
+        TableRef table, ImmutableArray<RowWrite> writes, RequestOptions options, CancellationToken cancellation) => this is IForwardingStore
+        ? await AskAsync(new ImportRows(table, writes), options, cancellation)
+        : ImportedRows.Of(await WriteRowsAsync(table, writes, options, cancellation));
+}

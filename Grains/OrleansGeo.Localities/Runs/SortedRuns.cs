@@ -1,0 +1,89 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>Sends a run of the rows at the start of a part. Returns the number of rows that need no further run: at least one.</summary>
+/// <param name="scope">The state of the request.</param>
+/// <param name="from">The position of the first row of the part.</param>
+/// <param name="to">The position after its last row.</param>
+internal delegate Task<int> SendFirstRun(RequestState scope, int from, int to);
+
+/// <summary>
+/// Divides sorted rows into runs.
+/// <para>
+/// <b>Exactly once.</b> A range records beside the first key of a run how many rows it has taken. Only that number decides where the next
+/// runs begin. So a repeated request sends runs with the same first keys and finds their records, however the ranges were split or merged
+/// in between.
+/// </para>
+/// </summary>
+internal static class SortedRuns
+{
+    /// <summary>Test builds only: the next run begins after the rows that were sent, whatever the range has recorded.</summary>
+    public const string BugIgnoresRecordedRows = "runs.ignores-recorded-rows";
+
+    private const int PartsMax = 8;
+
+    /// <summary>Sends the first run of some rows, and then the others. If it was short, the rest is sent in several parts at once.</summary>
+    public static async Task SendAsync(RequestState scope, int from, int to, SendFirstRun sendFirst)
+    {
+        var taken = from < to ? await sendFirst(scope, from, to) : 0;
+        var (start, rest) = (from + taken, to - from - taken);
+        if (rest <= 0)
+        {
+            return;
+        }
+
+        var parts = Math.Clamp(rest / (2 * taken), 1, PartsMax);
+        await scope.InParallelAsync([.. Enumerable.Range(0, parts)], async (RequestState fork, int part) =>
+        {
+            await SendAsync(fork, start + (rest * part / parts), start + (rest * (part + 1) / parts), sendFirst);
+            return part;
+        });
+    }
+
+    /// <summary>Returns the rows at the start that fit into one run for their range, as far as this node knows the range.</summary>
+    public static ImmutableArray<KeyWrite> FirstRun(GatewayServices core, ReadOnlySpan<KeyWrite> rows) =>
+        [.. rows[..RunRules.CountFitting(rows, core.Router.Find(core.View, rows[0].Key)?.Span.End ?? Key.Max)]];
+
+    /// <summary>Executes puts that may be repeated. Returns the highest version, or the end of a call that has failed.</summary>
+    /// <param name="core">The gateway.</param>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="rows">The puts, in the order of their keys.</param>
+    /// <param name="rules">The rules. Only plain ones are possible before <see cref="ClusterVersion.TaggedFields"/>.</param>
+    public static async Task<(HlcTimestamp Version, CallEnd? Failure)> PutAsync(
+        GatewayServices core, RequestState scope, ReadOnlyMemory<KeyWrite> rows, RunRules rules)
+    {
+        var (newest, failure) = (HlcTimestamp.Zero, (CallEnd?)null);
+        var run = core.View.Version >= ClusterVersion.TaggedFields ? rules : null;
+        Invariant.Holds(run is not null || rules == RunRules.Plain);
+        await SendAsync(scope, 0, rows.Length, async (fork, from, to) =>
+        {
+            for (var round = 0; failure is null; round++)
+            {
+                var (name, writes) = (RowWrites.Unnamed(core), FirstRun(core, rows.Span[from..to]));
+                var end = await core.AskAsync(
+                    fork, writes[0].Key, new RangeOperation.Write(writes, name.Id, name.BodyHash, name.RetainMs, false) { Run = run });
+                var (version, taken) = end.Outcome switch
+                {
+                    RangeOutcome.RunDecided decided => (decided.Result.Version, decided.Result.Rows),
+                    RangeOutcome.Written written => (written.Version, writes.Length),
+                    _ => default,
+                };
+                if (taken > 0)
+                {
+                    newest = HlcTimestamp.Later(newest, version);
+                    return taken;
+                }
+
+                if (fork.IsOver || end is not ({ Outcome: RangeOutcome.Moved } or { Error.Kind: GeoErrorKind.Overloaded }))
+                {
+                    failure ??= end;
+                    break;
+                }
+
+                await core.BackOffAsync(fork, round);
+            }
+
+            return to - from;
+        });
+        return (newest, failure);
+    }
+}

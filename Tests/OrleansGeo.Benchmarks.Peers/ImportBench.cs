@@ -1,0 +1,182 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Npgsql;
+using OrleansGeo.Benchmarks.Peers.Servers;
+using OrleansGeo.Client;
+using OrleansGeo.Tables;
+
+namespace OrleansGeo.Benchmarks.Peers;
+
+/// <summary>Imports one CSV file into an empty table with a primary key: by <c>rows:import</c>, and by PostgreSQL's <c>COPY</c>.</summary>
+internal sealed class ImportBench(int rows)
+{
+    /// <summary>The word of <c>--only</c> for this load.</summary>
+    public const string Name = "import";
+
+    private const int WarmupRowsMax = 500_000;
+
+    private readonly List<(string System, string Order, double Seconds, double CpuSeconds)> _results = [];
+    private int _fileBytes;
+
+    /// <summary>True if an interface takes files.</summary>
+    public static bool RunsOn(PeerInterface one) => one.Word is "rest" or "npgsql";
+
+    /// <summary>Measures one round, after an import that warms the servers up.</summary>
+    public async Task MeasureAsync(PeerInterface one, PeerServers servers, CancellationToken cancellation)
+    {
+        var (address, cpu) = (servers.AddressesOf(one)[0], new ProcessTimes(servers.Processes));
+        foreach (var order in (string[])["warmup", "sorted", "shuffled"])
+        {
+            var count = order == "warmup" ? Math.Min(rows, WarmupRowsMax) : rows;
+            var file = CreateFile(count, isShuffled: order == "shuffled");
+            await using ITarget target = one.System == PeerInterface.OrleansGeo ? new Geo(address, order) : new Postgres(address, order);
+            await target.CreateAsync(cancellation);
+            var (began, cpuBefore) = (Stopwatch.GetTimestamp(), cpu.Total());
+            await target.ImportAsync(file, cancellation);
+            var result = (one.System, order, Stopwatch.GetElapsedTime(began).TotalSeconds, (cpu.Total() - cpuBefore).TotalSeconds);
+            if (await target.CountAsync(cancellation) is var found && found != count)
+            {
+                throw new BenchFailedException($"{one.System} has {found} rows after an import of {count}");
+            }
+
+            _results.AddRange(order == "warmup" ? [] : [result]);
+            _fileBytes = file.Length;
+        }
+    }
+
+    /// <summary>Writes the results as a markdown table, if there are any.</summary>
+    public void Write(TextWriter output)
+    {
+        if (_results.Count == 0)
+        {
+            return;
+        }
+
+        output.WriteLine();
+        output.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"| import of {rows:N0} rows, {_fileBytes / 1e6:N0} MB of CSV | keys | rows per second | min–max | server CPU us each |"));
+        output.WriteLine("|---|---|---:|---:|---:|");
+        foreach (var rounds in _results.GroupBy(static one => (one.System, one.Order)))
+        {
+            double[] speeds = [.. rounds.Select(one => rows / one.Seconds).Order()];
+            var micros = rounds.Select(one => one.CpuSeconds * 1e6 / rows).Order().ElementAt(speeds.Length / 2);
+            output.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"| {rounds.Key.System} | {rounds.Key.Order} | {speeds[speeds.Length / 2]:N0} | {speeds[0]:N0}–{speeds[^1]:N0} "
+                + $"| {micros:F1} |"));
+        }
+    }
+
+    private static byte[] CreateFile(int count, bool isShuffled)
+    {
+        var (prng, ids) = (new Prng(1), Enumerable.Range(1, count).ToArray());
+        for (var i = count - 1; isShuffled && i > 0; i--)
+        {
+            var other = prng.Below(i + 1);
+            (ids[i], ids[other]) = (ids[other], ids[i]);
+        }
+
+        var text = new StringBuilder("id,name,email,amount,since\n");
+        foreach (var id in ids)
+        {
+            var (name, since) = (prng.Below(int.MaxValue), new DateOnly(2000, 1, 1).AddDays(prng.Below(9_000)));
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"{id},Customer {name:x},c{name}@example.com,{prng.Below(100_000) / 100m:F2},{since:yyyy-MM-dd}\n");
+        }
+
+        return Encoding.UTF8.GetBytes(text.ToString());
+    }
+
+    /// <summary>A table of one system.</summary>
+    private interface ITarget : IAsyncDisposable
+    {
+        Task CreateAsync(CancellationToken cancellation);
+
+        Task ImportAsync(byte[] file, CancellationToken cancellation);
+
+        Task<long> CountAsync(CancellationToken cancellation);
+    }
+
+    private sealed class Geo(string url, string table) : ITarget
+    {
+        private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(60));
+
+        private readonly GeoClient _client = GeoClient.Connect(url);
+
+        public async Task CreateAsync(CancellationToken cancellation)
+        {
+            ImmutableArray<ColumnSpec> columns =
+            [
+                new("id", DatumType.Int64), new("name", DatumType.String), new("email", DatumType.String),
+                new("amount", DatumType.Decimal), new("since", DatumType.Date),
+            ];
+            KvBench.Check(await _client.Store.CreateTableAsync(
+                BenchCluster.Database, new(table, columns, ["id"], new TableLocality.Regional()), s_patient, cancellation));
+        }
+
+        public async Task ImportAsync(byte[] file, CancellationToken cancellation)
+        {
+            using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+            using var content = new ByteArrayContent(file);
+            using var answer = await http.PostAsync(
+                new Uri($"{url}/v1/databases/{BenchCluster.Database}/tables/{table}/rows:import"), content, cancellation);
+            var report = await answer.Content.ReadAsStringAsync(cancellation);
+            if (!answer.IsSuccessStatusCode || JsonElement.Parse(report).GetProperty("failed").GetInt64() > 0)
+            {
+                throw new BenchFailedException($"the import has failed: {report}");
+            }
+        }
+
+        public async Task<long> CountAsync(CancellationToken cancellation)
+        {
+            for (var scan = new ScanRequest([], null, null, [], false, GeoLimits.PageRowsMax, null); ;)
+            {
+                var count = await _client.Store.CountRowsAsync(
+                    new(BenchCluster.Database, table), scan, ReadBound.Strong, s_patient, cancellation);
+                KvBench.Check(count);
+                if (count.Value!.Next is null)
+                {
+                    return count.Value.Rows;
+                }
+
+                scan = scan with { PageToken = count.Value.Next };
+            }
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            _client.Dispose();
+            return default;
+        }
+    }
+
+    private sealed class Postgres(string connection, string table) : ITarget
+    {
+        private readonly NpgsqlDataSource _source = NpgsqlDataSource.Create($"{connection};Command Timeout=0");
+
+        public Task CreateAsync(CancellationToken cancellation) =>
+            RunAsync($"CREATE TABLE {table} (id bigint PRIMARY KEY, name text, email text, amount numeric, since date)", cancellation);
+
+        public async Task ImportAsync(byte[] file, CancellationToken cancellation)
+        {
+            await using var open = await _source.OpenConnectionAsync(cancellation);
+            await using var copy = await open.BeginTextImportAsync($"COPY {table} FROM STDIN (FORMAT csv, HEADER)", cancellation);
+            await ((StreamWriter)copy).BaseStream.WriteAsync(file, cancellation);
+        }
+
+        public async Task<long> CountAsync(CancellationToken cancellation) =>
+            (long)(await RunAsync($"SELECT count(*) FROM {table}", cancellation))!;
+
+        public ValueTask DisposeAsync() => _source.DisposeAsync();
+
+        private async Task<object?> RunAsync(string sql, CancellationToken cancellation)
+        {
+            await using var command = _source.CreateCommand(sql);
+            return await command.ExecuteScalarAsync(cancellation);
+        }
+    }
+}
