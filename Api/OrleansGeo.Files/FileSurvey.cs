@@ -8,31 +8,19 @@ namespace OrleansGeo.Files;
 /// <summary>The first pass over a file for a table. It settles the conventions of the columns, or refuses the file as ambiguous.</summary>
 internal sealed partial class FileSurvey(RecordSource source, FieldMap fields, ColumnReader[] readers, ImportOptions options)
 {
+    /// <summary>False if the survey has shown that no two lines have the same key. That saves a pass over the file.</summary>
+    public bool MayRepeatKeys { get; private set; } = true;
+
     /// <summary>Reads the whole file. Returns the lines that are left out, and the notes.</summary>
-    public ReadLog Run(bool isProposed, CancellationToken cancellation)
+    /// <param name="isProposed">Whether the table does not exist yet.</param>
+    /// <param name="key">The positions of the key columns; empty if repeated keys do not matter.</param>
+    /// <param name="cancellation">Cancels the reading.</param>
+    public ReadLog Run(bool isProposed, ImmutableArray<int> key, CancellationToken cancellation)
     {
         var log = new ReadLog();
         var doubts = source is CsvSource csv ? new CsvDoubts(csv, isProposed, TakesText) : null;
-        foreach (var record in source.Read())
-        {
-            cancellation.ThrowIfCancellationRequested();
-            if (IsEmptyRow(record))
-            {
-                log.Skip(SkipReason.Empty, record.Line, 1);
-                continue;
-            }
-
-            doubts?.Observe(record);
-            foreach (var cell in record.Cells)
-            {
-                if (fields.PositionOf(cell.Field) is >= 0 and var position && cell.Text is { Length: > 0 } text)
-                {
-                    readers[position].Observe(record.Line, text);
-                    NoteText(record.Line, cell.Kind, text, readers[position].Column, log);
-                }
-            }
-        }
-
+        var keys = Observe(log, doubts, cancellation).Where(_ => !key.IsEmpty && HasNoDoubt(key)).Select(record => KeyOf(record, key));
+        MayRepeatKeys = RepeatedKeys.Find(keys, key, options, cancellation).Count > 0 || key.IsEmpty || !HasNoDoubt(key);
         doubts?.Check(log);
         foreach (var reader in readers)
         {
@@ -54,6 +42,59 @@ internal sealed partial class FileSurvey(RecordSource source, FieldMap fields, C
         && record.Cells.All(static cell => cell.Kind != CellKind.Json && cell.Text is null or "")
         && record.Cells.Any(cell => cell.Text is "" && fields.PositionOf(cell.Field) is >= 0 and var at
             && readers[at].Column.Type is not (DatumType.String or DatumType.Bytes));
+
+    private IEnumerable<FileRecord> Observe(ReadLog log, CsvDoubts? doubts, CancellationToken cancellation)
+    {
+        foreach (var record in source.Read())
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (IsEmptyRow(record))
+            {
+                log.Skip(SkipReason.Empty, record.Line, 1);
+                continue;
+            }
+
+            doubts?.Observe(record);
+            foreach (var cell in record.Cells)
+            {
+                if (fields.PositionOf(cell.Field) is >= 0 and var position && cell.Text is { Length: > 0 } text)
+                {
+                    readers[position].Observe(record.Line, text);
+                    NoteText(record.Line, cell.Kind, text, readers[position].Column, log);
+                }
+            }
+
+            yield return record;
+        }
+    }
+
+    private bool HasNoDoubt(ImmutableArray<int> positions)
+    {
+        foreach (var position in positions)
+        {
+            if (!readers[position].HasNoDoubt)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    // The row has only its key. It counts even if another of its values cannot be read.
+    private FileRow KeyOf(FileRecord record, ImmutableArray<int> key)
+    {
+        var values = ImmutableArray.CreateBuilder<FileValue>(key.Length);
+        foreach (var cell in record.Cells)
+        {
+            if (fields.PositionOf(cell.Field) is var at && key.Contains(at) && readers[at].TryRead(cell, out var value, out _))
+            {
+                values.Add(new(at, value));
+            }
+        }
+
+        return new(record.Line, values.DrainToImmutable());
+    }
 
     private bool TakesText(int field) => fields.PositionOf(field) is var at && (at < 0 || readers[at].Column.Type == DatumType.String);
 

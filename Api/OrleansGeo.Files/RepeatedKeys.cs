@@ -1,5 +1,5 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 
 namespace OrleansGeo.Files;
 
@@ -62,7 +62,27 @@ internal readonly record struct RepeatedKeys(long Count, long Line, long Earlier
         + $"line {Line} repeats line {EarlierLine}.";
 
     private static ulong? HashOf(FileRow row, ImmutableArray<int> key) =>
-        FileRow.EncodeKey(row.ValuesAt(key)) is { } encoded ? BitConverter.ToUInt64(SHA256.HashData(encoded.Span)) : null;
+        FileRow.EncodeKey(row.ValuesAt(key)) is { } encoded ? HashOf(encoded.Span) : null;
+
+    // Each word is mixed in by steps that can be reversed. So keys of one length that differ in one word never collide.
+    private static ulong HashOf(ReadOnlySpan<byte> key)
+    {
+        const ulong Odd = 0x9E3779B97F4A7C15;
+        var hash = (ulong)key.Length * Odd;
+        Span<byte> word = stackalloc byte[sizeof(ulong)];
+        for (var at = 0; at < key.Length; at += word.Length)
+        {
+            word.Clear();
+            key.Slice(at, Math.Min(word.Length, key.Length - at)).CopyTo(word);
+            hash ^= BinaryPrimitives.ReadUInt64LittleEndian(word);
+            for (var round = 0; round < 3; round++)
+            {
+                hash = (hash ^ (hash >> 31)) * Odd;
+            }
+        }
+
+        return hash;
+    }
 
     private static IEnumerable<Entry> ReadRun(Stream scratch, long run, CancellationToken cancellation)
     {

@@ -27,7 +27,7 @@ internal sealed class RowFile
         _fields = new(source, table, isProposed, options);
         _survey = new(source, _fields, _readers, options);
         CheckHeader();
-        var log = _survey.Run(isProposed, cancellation);
+        var log = _survey.Run(isProposed, _mode == "increment" ? [] : table.Key, cancellation);
         Skipped = [.. log.Skipped];
         _notes.AddRange([.. Skipped.Select(DescribeSkipped).OfType<string>(), .. log.Notes]);
     }
@@ -126,7 +126,7 @@ internal sealed class RowFile
     }
 
     private RepeatedKeys FindRepeated(CancellationToken cancellation) =>
-        _mode == "increment" ? default : RepeatedKeys.Find(Read(), Table.Key, _options, cancellation);
+        _mode == "increment" || !_survey.MayRepeatKeys ? default : RepeatedKeys.Find(Read(), Table.Key, _options, cancellation);
 
     private RowFile Noting(RepeatedKeys repeated)
     {

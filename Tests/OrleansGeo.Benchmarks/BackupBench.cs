@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace OrleansGeo.Benchmarks;
 
-/// <summary>Measures how fast a table is backed up, verified and restored, and what a backup costs the writers of the table.</summary>
+/// <summary>Measures how fast a table is backed up, restored, copied and indexed, and what a backup costs the writers of the table.</summary>
 internal static class BackupBench
 {
     private const int RowsPerBatch = 100;
@@ -26,23 +26,42 @@ internal static class BackupBench
         var listed = await cluster.Stores[0].ListBackupsAsync(s_first.Location, s_patient, default);
         KvBench.Check(listed);
         var bytes = listed.Value!.Items[0].Bytes;
-        if (options.Only != "put")
+        if (options.Only is not ("put" or "restore"))
         {
             await CompareWithDiskAsync(cluster, options, bytes);
         }
 
-        if (options.Only != "speed")
+        if (options.Only is not ("speed" or "restore"))
         {
             await ComparePutsAsync(cluster, options);
         }
 
-        if (options.Only is null)
+        if (options.Only is null or "restore")
         {
-            var verify = await RunAsync(cluster, cluster.Stores[0].VerifyBackupAsync(s_first, s_patient, default));
-            var restore = await RunAsync(cluster, cluster.Stores[0].RestoreBackupAsync(new(s_first, "restored"), s_patient, default));
-            Console.WriteLine();
-            Console.WriteLine($"Verify: {bytes / 1e6 / verify.TotalSeconds:N0} MB per second. "
-                + $"Restore: {bytes / 1e6 / restore.TotalSeconds:N0} MB per second. One run each.");
+            await MeasureRestoreAsync(cluster, options, bytes);
+        }
+    }
+
+    private static async Task MeasureRestoreAsync(BenchCluster cluster, BenchOptions options, long bytes)
+    {
+        var (store, table) = (cluster.Stores[0], BenchCluster.Table);
+        (string What, Func<Task<GeoResult<OperationInfo>>> Begin)[] cases =
+        [
+            ("verify", () => store.VerifyBackupAsync(s_first, s_patient, default)),
+            ("restore", () => store.RestoreBackupAsync(new(s_first, "restored"), s_patient, default)),
+            ("copy of the table", () => store.CopyTableAsync(table, "copy", null, s_patient, default)),
+            ("index build", () => store.WorkOnIndexAsync(table, new IndexWork.Add(new("byN", ["n"])), s_patient, default)),
+        ];
+        Console.WriteLine();
+        Console.WriteLine("| one run each | seconds | MB per second | rows per second | CPU us a row |");
+        Console.WriteLine("|---|---:|---:|---:|---:|");
+        foreach (var (what, begin) in cases)
+        {
+            await AwaitCompactionsAsync();
+            var before = Environment.CpuUsage.TotalTime;
+            var seconds = (await RunAsync(cluster, begin())).TotalSeconds;
+            var micros = (Environment.CpuUsage.TotalTime - before).TotalMicroseconds / options.Rows;
+            Console.WriteLine($"| {what} | {seconds:F1} | {bytes / 1e6 / seconds:N0} | {options.Rows / seconds:N0} | {micros:F1} |");
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using OrleansGeo.Files;
 using OrleansGeo.Primitives;
 
@@ -26,10 +27,10 @@ internal sealed class ImportChunk(long number)
     /// <summary>Divides rows into chunks. The same rows always give the same chunks.</summary>
     public static IEnumerable<ImportChunk> Of(RowFile file, WriteKind kind)
     {
-        var chunk = new ImportChunk(0);
+        var (chunk, mayRepeat) = (new ImportChunk(0), file.Repeated > 0 || kind == WriteKind.Increment);
         foreach (var row in file.Read())
         {
-            chunk.Add(row, file.Table, kind);
+            chunk.Add(row, file.Table, kind, mayRepeat);
             if (chunk.Rows.Count == GeoLimits.BatchWritesMax || chunk._chars >= CharsMax)
             {
                 yield return chunk;
@@ -46,7 +47,7 @@ internal sealed class ImportChunk(long number)
     /// <summary>Returns whether both chunks write a row.</summary>
     public bool Overlaps(ImportChunk other) => _counts.Keys.Any(other._counts.ContainsKey);
 
-    private void Add(FileRow row, FileTable table, WriteKind kind)
+    private void Add(FileRow row, FileTable table, WriteKind kind, bool mayRepeat)
     {
         Rows.Add(row);
         if (row.Error is not null)
@@ -55,7 +56,7 @@ internal sealed class ImportChunk(long number)
         }
 
         var key = row.ValuesAt(table.Key);
-        var values = ImmutableArray.CreateBuilder<KeyValuePair<string, Datum>>(row.Values.Length);
+        var values = ImmutableArray.CreateBuilder<KeyValuePair<string, Datum>>(Math.Max(0, row.Values.Length - key.Length));
         foreach (var (position, value) in row.Values)
         {
             if (!table.Key.Contains(position))
@@ -74,7 +75,7 @@ internal sealed class ImportChunk(long number)
 
         // Generated keys are all different.
         var round = 0;
-        if (FileRow.EncodeKey(key) is { } encoded)
+        if (mayRepeat && FileRow.EncodeKey(key) is { } encoded)
         {
             round = _counts.GetValueOrDefault(encoded);
             _counts[encoded] = round + 1;
@@ -87,6 +88,7 @@ internal sealed class ImportChunk(long number)
             Rounds.Add([]);
         }
 
-        Rounds[round].Add((Rows.Count - 1, new(kind, [.. key], values.DrainToImmutable(), Precondition.None)));
+        var write = new RowWrite(kind, ImmutableCollectionsMarshal.AsImmutableArray(key), values.DrainToImmutable(), Precondition.None);
+        Rounds[round].Add((Rows.Count - 1, write));
     }
 }

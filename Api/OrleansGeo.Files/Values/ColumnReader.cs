@@ -42,6 +42,9 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
     /// <summary>The conventions that values of this column require.</summary>
     public Reading Shown { get; private set; }
 
+    /// <summary>True while the observed cells are converted in the same way before and after <see cref="Settle"/>.</summary>
+    public bool HasNoDoubt => _withUsual is null && _withoutUsual is null && _withoutZone is null;
+
     private bool IsBytes => column.Type == DatumType.Bytes;
 
     /// <summary>Notes what a text shows about the convention of the column.</summary>

@@ -19,6 +19,13 @@ internal static class NumberText
             return default;
         }
 
+        // A point separates thousands only before three digits.
+        if (digits.IndexOf('.') is > 0 and var point && digits.Length - point != 4 && IsDigits(digits[..point])
+            && IsDigits(digits[(point + 1)..]))
+        {
+            return new(text, null);
+        }
+
         Span<char> plain = stackalloc char[text.Length];
         for (var i = 0; i < text.Length; i++)
         {

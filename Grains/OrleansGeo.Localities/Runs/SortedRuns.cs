@@ -43,6 +43,14 @@ internal static class SortedRuns
     public static ImmutableArray<KeyWrite> FirstRun(GatewayServices core, ReadOnlySpan<KeyWrite> rows) =>
         [.. rows[..RunRules.CountFitting(rows, core.Router.Find(core.View, rows[0].Key)?.Span.End ?? Key.Max)]];
 
+    /// <summary>Returns the puts of index entries, in the order of their keys. Pure.</summary>
+    public static KeyWrite[] PutsOf(IEnumerable<IndexEntry> entries)
+    {
+        KeyWrite[] puts = [.. entries.Select(static entry => new KeyWrite(WriteKind.Put, entry.Key, entry.Value, Precondition.None))];
+        Array.Sort(puts, static (a, b) => a.Key.CompareTo(b.Key));
+        return puts;
+    }
+
     /// <summary>Executes puts that may be repeated. Returns the highest version, or the end of a call that has failed.</summary>
     /// <param name="core">The gateway.</param>
     /// <param name="scope">The state of the request.</param>

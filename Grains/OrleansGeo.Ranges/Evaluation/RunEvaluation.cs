@@ -10,9 +10,6 @@ internal sealed class RunEvaluation
     /// <summary>Test builds only: a run writes rows beyond the end of its range.</summary>
     public const string BugIgnoresRangeEnd = "runs.ignores-range-end";
 
-    /// <summary>Test builds only: a run overwrites a key that was written or deleted after its rows were read.</summary>
-    public const string BugOverwritesNewer = "runs.overwrites-newer";
-
     // A seek takes up to some tens of microseconds. After this many, the range takes no further rows.
     private const int SeeksMax = 256;
 
@@ -47,8 +44,7 @@ internal sealed class RunEvaluation
         foreach (var (position, row) in _stored)
         {
             var exists = row.Value is not null && _write.Expiry?.IsExpired(row, at) != true;
-            var isKept = (exists && _write.Writes[position].Kind == WriteKind.Insert)
-                || (row.Version > _rules.KeepsAbove && !PlantedBug.Is(BugOverwritesNewer));
+            var isKept = (exists && _write.Writes[position].Kind == WriteKind.Insert) || row.Version > _rules.KeepsAbove;
             created -= exists || isKept ? 1 : 0;
             if (isKept)
             {

@@ -5,6 +5,9 @@ namespace OrleansGeo.Schema.Backups;
 /// </summary>
 internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
 {
+    // Pages are collected, so that their rows fill several runs.
+    private const int CollectedPagesMax = 8;
+
     public static Task VerifyAsync(TaskRun run, BackupFolder folder) =>
         ReadFilesAsync(run, folder, static file => Task.FromResult((file.Rows.Count, true)));
 
@@ -22,13 +25,13 @@ internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
     public Task CopyAsync(TaskRun run, BackupTask.Copy task)
     {
         var writer = new PartitionWriter(core, run.Scope, task.Target);
-        return ReadRowsAsync(run, task.Partition, task.Target.At, rows => writer.WriteAsync([.. rows.Select(writer.RowOf)]));
+        return ReadRowsAsync(run, task.Partition, task.Target.At, writer, rows => [.. rows.Select(writer.RowOf)]);
     }
 
     public Task FillIndexesAsync(TaskRun run, RestoreTarget target)
     {
         var writer = new PartitionWriter(core, run.Scope, target);
-        return ReadRowsAsync(run, target.Partition, null, rows => writer.WriteAsync([.. rows.SelectMany(writer.EntriesOf)]));
+        return ReadRowsAsync(run, target.Partition, null, writer, writer.EntriesOf);
     }
 
     // No key is in two files of a part, so their order does not matter.
@@ -45,14 +48,15 @@ internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
     }
 
     // The progress is a short key between the last two rows, because all regions store it. So the last row is used again.
-    private async Task ReadRowsAsync(TaskRun run, long partition, HlcTimestamp? at, Func<IReadOnlyList<FoundValue>, Task> use)
+    private async Task ReadRowsAsync(
+        TaskRun run, long partition, HlcTimestamp? at, PartitionWriter writer, Func<IReadOnlyList<FoundValue>, KeyWrite[]> writesOf)
     {
         var (start, all) = (run.Progress, TableKeys.Span(partition, TableKeys.PrimaryIndex));
         var (span, count, last) = (start.Key is null ? all : all with { Start = new(start.Key) }, start.Rows, (Key?)null);
         while (!run.ShouldReport || run.Progress == start)
         {
-            var page = await scans.ReadAsync(run.Scope, span, at, PageSize.Full);
-            await use(page.Rows);
+            var page = await ReadPagesAsync(run, span, at);
+            await writer.WriteAsync(await core.Host.RunBesideAsync(() => writesOf(page.Rows)));
             count += page.Rows.Count;
             if (page.Rest is not { } rest)
             {
@@ -65,6 +69,22 @@ internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
                 var before = page.Rows is [.., var second, _] ? second.Key : last;
                 run.Progress = before is { } key ? new(Key: TableKeys.Between(key, newest.Key).Array, Rows: count - 1) : run.Progress;
                 last = newest.Key;
+            }
+
+            span = rest;
+        }
+    }
+
+    private async Task<RowPage> ReadPagesAsync(TaskRun run, KeySpan span, HlcTimestamp? at)
+    {
+        var rows = new List<FoundValue>();
+        for (var pages = 1; ; pages++)
+        {
+            var page = await scans.ReadAsync(run.Scope, span, at, PageSize.Full);
+            rows.AddRange(page.Rows);
+            if (page.Rest is not { } rest || pages == CollectedPagesMax || run.ShouldReport)
+            {
+                return new(rows, page.Rest);
             }
 
             span = rest;

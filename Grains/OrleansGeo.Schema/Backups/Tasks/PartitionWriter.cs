@@ -1,14 +1,12 @@
 namespace OrleansGeo.Schema.Backups;
 
 /// <summary>
-/// Writes rows and index entries into a partition that is being restored, many in one log entry and without transactions. Every write names
+/// Writes rows and index entries into a partition that is being restored, as sorted runs and without transactions. Every write names
 /// the schema version of its task. So the ranges refuse the writes of a task that runs late, after the restore has moved on.
 /// </summary>
 internal sealed class PartitionWriter
 {
-    private const int BatchWrites = 1_000;
-    private const int BatchBytes = 256 * 1024;
-    private const int ParallelBatches = 4;
+    private const int ParallelRuns = 4;
 
     private readonly GatewayServices _core;
     private readonly RequestState _scope;
@@ -32,28 +30,27 @@ internal sealed class PartitionWriter
     public KeyWrite RowOf(FoundValue row) =>
         new(WriteKind.Put, KeyOf(row.Key), (_layout.Expiry?.Visible(row, _at) ?? row).Value, Precondition.None);
 
-    /// <summary>Returns the writes for the index entries of a restored row. Pure.</summary>
-    public IEnumerable<KeyWrite> EntriesOf(FoundValue row) => _layout.Indexes.Select(index => index.EntryOf(row))
-        .Select(static entry => new KeyWrite(WriteKind.Put, entry.Key, entry.Value, Precondition.None));
+    /// <summary>Returns the writes for the index entries of restored rows, in the order of their keys. Pure.</summary>
+    public KeyWrite[] EntriesOf(IEnumerable<FoundValue> rows) => SortedRuns.PutsOf(
+        rows.SelectMany(row => _layout.Indexes.Select(index => index.EntryOf(row))));
 
-    /// <summary>Executes writes in batches, several at a time. Returns the number of those at the start that were executed.</summary>
-    /// <param name="writes">The writes.</param>
-    /// <param name="mustStop">Asked after each batch; null to execute all writes.</param>
+    /// <summary>Executes writes in runs, several at a time. Returns the number of those at the start that were executed.</summary>
+    /// <param name="writes">The writes, in the order of their keys.</param>
+    /// <param name="mustStop">Asked after each run; null to execute all writes.</param>
     /// <exception cref="BackupTaskException">Some of the writes may be missing.</exception>
     public async Task<int> WriteAsync(KeyWrite[] writes, Func<bool>? mustStop = null)
     {
         var next = 0;
-        await Task.WhenAll(Enumerable.Range(0, ParallelBatches).Select(async _ =>
+        await Task.WhenAll(Enumerable.Range(0, ParallelRuns).Select(async _ =>
         {
             for (var goesOn = true; goesOn && next < writes.Length; goesOn = mustStop?.Invoke() != true)
             {
-                var first = next;
-                for (var bytes = 0; next < writes.Length && next - first < BatchWrites && bytes < BatchBytes; next++)
+                var run = writes.AsMemory(next, RunRules.CountFitting(writes.AsSpan(next), Key.Max));
+                next += run.Length;
+                if ((await SortedRuns.PutAsync(_core, _scope, run, RunRules.Plain)).Failure is { } failure)
                 {
-                    bytes += writes[next].Key.Length + writes[next].Value.Length;
+                    throw BackupTaskException.Of(failure);
                 }
-
-                await WriteBatchAsync(writes[first..next]);
             }
         }));
         return next;
@@ -69,33 +66,5 @@ internal sealed class PartitionWriter
         var region = Datum.FromString(_layout.Table.HomeOf(_partition)!);
         var key = RowMapper.KeyOf(original).SetItem(Array.IndexOf(_layout.KeyPositions, regions.Position), region);
         return TableKeys.Row(_partition, TableKeys.PrimaryIndex, key.AsSpan());
-    }
-
-    private async Task WriteBatchAsync(KeyWrite[] batch)
-    {
-        var keys = Array.ConvertAll(batch, static write => write.Key);
-        for (var round = 0; ; round++)
-        {
-            CallEnd? failed = null;
-            var error = await KeysByRange.AskAsync(
-                _core, _scope, keys, Write, (_, end) => failed = end.Outcome is RangeOutcome.Written ? failed : end);
-            if (error is null && failed is null)
-            {
-                return;
-            }
-
-            if (error is not { Kind: GeoErrorKind.Overloaded } || _scope.IsOver)
-            {
-                throw BackupTaskException.Of(failed ?? new(null, error));
-            }
-
-            await _core.BackOffAsync(_scope, round);
-        }
-
-        RangeOperation Write(KeyPart part)
-        {
-            var name = RowWrites.Unnamed(_core);
-            return new RangeOperation.Write(part.Of(batch), name.Id, name.BodyHash, name.RetainMs, false);
-        }
     }
 }

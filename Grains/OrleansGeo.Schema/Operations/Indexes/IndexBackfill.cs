@@ -9,6 +9,11 @@ namespace OrleansGeo.Schema.Operations;
 /// writes an entry only if its row still has the version that was read; otherwise the entry is up to date already. The backfill locks no
 /// row and writes no row, and repeating a step does no harm.
 /// </para>
+/// <para>
+/// An index that is not unique is written in runs, without a look at the rows. A request that changes the entry of a row writes or deletes
+/// the old key, even if nothing is stored there. So a run leaves out the keys that have a version above the timestamp of the read. A
+/// request that comes after the run writes above it. In a unique index the old key may belong to another row, so it needs transactions.
+/// </para>
 /// </summary>
 internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads, IntentResolver resolver)
 {
@@ -16,22 +21,28 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
     public const string BugOverwrites = "indexes.fill-overwrites";
 
     private const int RowsPerStep = 200;
+    private const int RowsPerStepOfRuns = 2 * RunRules.RowsMax;
     private const int BytesPerStep = 512 * 1024;
     private readonly RowRemoval _removal = new(core, reads, resolver);
 
     /// <summary>Fills a part of an index. Returns null when that is not possible now.</summary>
-    public Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job) => ScanAsync(
-        scope, IndexSpans.Rows(table, job.Next), job,
-        (job, page) => WriteEntriesAsync(scope, table, index, job, [.. page.Rows], page.ReadAt));
+    public Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job) =>
+        index.Spec.Unique || core.View.Version < ClusterVersion.TaggedFields
+            ? ScanAsync(
+                scope, IndexSpans.Rows(table, job.Next), RowsPerStep, job,
+                (job, page) => WriteEntriesAsync(scope, table, index, job, [.. page.Rows], page.ReadAt))
+            : ScanAsync(
+                scope, IndexSpans.Rows(table, job.Next), RowsPerStepOfRuns, job,
+                (job, page) => WriteRunsAsync(scope, table, index, job, page));
 
     /// <summary>Removes some entries of an index that no request maintains any more. Returns null when that is not possible now.</summary>
     public Task<IndexJobStep?> ClearAsync(RequestState scope, TableInfo table, IndexJobState job) => ScanAsync(
-        scope, IndexSpans.Entries(table, job.IndexId, job.Next), job,
+        scope, IndexSpans.Entries(table, job.IndexId, job.Next), RowsPerStep, job,
         async (job, page) => page.Rows.IsEmpty || await TryRemoveAsync(scope, page.Rows) ? job : null);
 
     // Works on one page after the other, for the time of a step. The work returns the job after it; null when it is not possible now.
     private async Task<IndexJobStep?> ScanAsync(
-        RequestState scope, IEnumerable<KeySpan> spans, IndexJobState job,
+        RequestState scope, IEnumerable<KeySpan> spans, int rowsMax, IndexJobState job,
         Func<IndexJobState, RangeOutcome.Scanned, Task<IndexJobState?>> work)
     {
         var throttle = new JobThrottle(core);
@@ -40,7 +51,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
             KeySpan? rest = span;
             while (rest is { IsEmpty: false } todo)
             {
-                var end = await core.AskAsync(scope, todo.Start, new RangeOperation.Scan(todo, null, false, RowsPerStep, BytesPerStep));
+                var end = await core.AskAsync(scope, todo.Start, new RangeOperation.Scan(todo, null, false, rowsMax, BytesPerStep));
                 if (end.Outcome is not RangeOutcome.Scanned scanned || await work(job, scanned) is not { } advanced)
                 {
                     return null;
@@ -68,6 +79,32 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
         var gone = entries.Select(static entry => KeyWrite.Nothing(entry.Key)).ToImmutableArray();
         var write = new RangeOperation.Write(gone, name.Id, name.BodyHash, name.RetainMs, false);
         return (await core.AskAsync(scope, gone[0].Key, write)).Outcome is RangeOutcome.Written;
+    }
+
+    private async Task<IndexJobState?> WriteRunsAsync(
+        RequestState scope, TableInfo table, RowIndex index, IndexJobState job, RangeOutcome.Scanned page)
+    {
+        var (puts, fault) = await core.Host.RunBesideAsync(() =>
+        {
+            List<FoundValue> rows = [.. page.Rows];
+            var entries = rows.ConvertAll(index.EntryOf);
+            return (SortedRuns.PutsOf(entries), FindFault(table, index, rows, entries, ImmutableDictionary<Key, FoundValue>.Empty));
+        });
+        if (fault is not null)
+        {
+            // The row may be expired, and then counts for nothing.
+            IndexJobState? next = job;
+            foreach (var rows in page.Rows.Chunk(RowsPerStep))
+            {
+                next = next is { Failure: null } ? await WriteEntriesAsync(scope, table, index, next, [.. rows], page.ReadAt) : next;
+            }
+
+            return next;
+        }
+
+        var rules = PlantedBug.Is(BugOverwrites) ? RunRules.Plain : new(KeepsAbove: page.ReadAt);
+        var (version, failure) = await SortedRuns.PutAsync(core, scope, puts, rules);
+        return failure is null ? job with { At = HlcTimestamp.Later(job.At, version) } : null;
     }
 
     // Returns the job after all rows got their entries, or with the reason why one cannot have an entry; null when it was not possible now.
