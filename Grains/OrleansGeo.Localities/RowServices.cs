@@ -64,7 +64,8 @@ internal sealed class RowServices
         handlers.Add("write-rows", (RequestState scope, WriteRows request) => WriteManyAsync(writes, scope, request));
         handlers.Add("import-rows", (RequestState scope, ImportRows request) => RefuseBatch(request.Writes) is { } error
             ? Task.FromResult(scope.Fail<ImportedRows>(error))
-            : RowImport.RunAsync(core, Catalog, writes, scope, request));
+            : new RowImport(core, Catalog, writes, request, scope.IdempotencyKey ?? Convert.ToHexString([.. core.RandomId()]))
+                .RunAsync(scope));
         handlers.Add("transact", (RequestState scope, Transact request) =>
             transactions.RunAsync(scope, request.Database, request.Transaction, scope.IdempotencyKey));
         handlers.Add("begin-transaction", (RequestState scope, BeginTransaction request) =>

@@ -4,57 +4,72 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// One attempt to execute a batch of an import: in runs where that is possible, and otherwise as single writes.
+/// Executes one batch of an import: in runs where that is possible, and otherwise as single writes.
 /// <para>
 /// The two ways keep different records, and a change of the table can change the way between two attempts. So rows are written one by one
 /// only after the place of their run has recorded that it is declined. If a run was written there before, its record is the answer.
 /// </para>
 /// </summary>
-internal sealed class RowImport(GatewayServices core, RowWrites singles, ImportRows request, TableInfo table, string idempotencyKey)
+internal sealed class RowImport(GatewayServices core, CatalogReader catalog, RowWrites singles, ImportRows request, string idempotencyKey)
 {
     /// <summary>Test builds only: rows are written one by one without a look at the records of runs.</summary>
     public const string BugSkipsRecords = "runs.skips-records";
 
-    private readonly List<FailedWrite> _failures = [];
+    /// <summary>Test builds only: runs write rows again that an attempt before the upgrade of the cluster has written.</summary>
+    public const string BugForgetsUpgrade = "runs.forgets-upgrade";
+
+    // A row that is not decided has an error if its run has failed, and none if it is left to a single write.
     private readonly bool[] _isDecided = new bool[request.Writes.Length];
+    private readonly GeoError?[] _errors = new GeoError?[request.Writes.Length];
     private SortedBatch _sorted = SortedBatch.Empty;
+    private TableRecord _table = null!;
     private HlcTimestamp _version;
     private int _created;
 
+    private TableInfo Table => _table.Info;
+
     // Index entries change in a transaction with their row. A table that was regional by row may have the records of this request anywhere.
     private bool TakesRuns =>
-        table.Spec.Indexes.IsEmpty && !IsByRow(table) && !table.Earlier.Any(static earlier => IsByRow(earlier.Table));
+        Table.Spec.Indexes.IsEmpty && !IsByRow(Table) && !Table.Earlier.Any(static earlier => IsByRow(earlier.Table));
 
-    public static async Task<GeoResult<ImportedRows>> RunAsync(
-        GatewayServices core, CatalogReader catalog, RowWrites singles, RequestState scope, ImportRows request)
+    // Before the cluster had runs, an attempt wrote its rows one by one and declined nothing. Each row that it wrote has a version.
+    private bool MayPredateRuns => (Table.SchemaVersion > 1 || _table.Version <= core.View.VersionSince)
+        && core.Host.Clock < core.View.VersionSince.AddMillis((long)(IdempotencyTable.Kept + TimeSpan.FromHours(1)).TotalMilliseconds)
+        && !PlantedBug.Is(BugForgetsUpgrade);
+
+    public async Task<GeoResult<ImportedRows>> RunAsync(RequestState scope)
     {
-        var key = scope.IdempotencyKey ?? Convert.ToHexStringLower(core.RandomId().AsSpan());
-        for (RowImport? import = null; ;)
+        var (table, error) = await catalog.TableAsync(scope, request.Table);
+        if (table is null)
         {
-            var (table, error) = await catalog.TableAsync(scope, request.Table);
-            if (table is null)
-            {
-                return import is null ? scope.Fail<ImportedRows>(error!) : import.Answer(scope);
-            }
-
-            import = new(core, singles, request, table.Info, key);
-            await import.WriteRunsAsync(scope);
-            await import.WriteOthersAsync(scope);
-            if (!await core.FollowSchemaAsync(scope, import._failures.Find(static one => GatewayServices.IsOutdated(one.Error))?.Error))
-            {
-                return import.Answer(scope);
-            }
+            return scope.Fail<ImportedRows>(error!);
         }
+
+        while (table is not null)
+        {
+            await WriteRunsAsync(scope, table);
+            table = await core.FollowSchemaAsync(scope, Array.Find(_errors, GatewayServices.IsOutdated))
+                ? (await catalog.TableAsync(scope, request.Table)).Table
+                : null;
+        }
+
+        await WriteOthersAsync(scope);
+        ImmutableArray<FailedWrite> failures =
+            [.. _errors.Index().Where(static one => one.Item is not null).Select(static one => new FailedWrite(one.Index, one.Item!))];
+        return scope.Ok(new ImportedRows(_errors.Length - failures.Length, _created, _version, failures));
     }
 
     private static bool IsByRow(TableInfo table) => table.Spec.Locality is TableLocality.RegionalByRow;
 
-    private GeoResult<ImportedRows> Answer(RequestState scope) => scope.Ok(new ImportedRows(
-        request.Writes.Length - _failures.Count, _created, _version, [.. _failures.OrderBy(static one => one.Position)]));
-
-    private async Task WriteRunsAsync(RequestState scope)
+    private async Task WriteRunsAsync(RequestState scope, TableRecord table)
     {
-        var layout = IsByRow(table) ? table.Earlier.LastOrDefault(static earlier => !IsByRow(earlier.Table))?.Table : table;
+        _table = table;
+        for (var position = 0; position < _errors.Length; position++)
+        {
+            _errors[position] = _isDecided[position] ? _errors[position] : null;
+        }
+
+        var layout = IsByRow(Table) ? Table.Earlier.LastOrDefault(static earlier => !IsByRow(earlier.Table))?.Table : Table;
         if (layout is null || core.View.Version < ClusterVersion.TaggedFields || (!TakesRuns && PlantedBug.Is(BugSkipsRecords)))
         {
             return;
@@ -66,13 +81,12 @@ internal sealed class RowImport(GatewayServices core, RowWrites singles, ImportR
 
     private async Task<int> SendFirstAsync(RequestState scope, int from, int to)
     {
-        var name = _sorted.Name;
-        var run = RunOf(name, _sorted.Rows.AsSpan(from..to));
-        var end = await (IsByRow(table) ? FindRecordAsync(scope, run.Writes[0].Key, name) : core.AskAsync(scope, run.Writes[0].Key, run));
+        var (anchor, run) = (_sorted.Rows[from].Key, RunOf(_sorted.Rows.AsSpan(from..to)));
+        var end = await (IsByRow(Table) ? FindRecordAsync(scope, anchor) : core.AskAsync(scope, anchor, run));
         switch (end.Outcome)
         {
             case RangeOutcome.RunDecided { Result: var result }:
-                Count(scope, from, result);
+                Count(scope, _sorted.Positions.AsSpan(from, result.Rows), result);
                 return PlantedBug.Is(SortedRuns.BugIgnoresRecordedRows) ? run.Writes.Length : result.Rows;
             case RangeOutcome.Refused { Reason: RefusalReason.Check }:
                 return to - from;
@@ -81,8 +95,7 @@ internal sealed class RowImport(GatewayServices core, RowWrites singles, ImportR
                     : end.Error ?? CatalogReader.Unexpected(end.Outcome);
                 foreach (var position in _sorted.Positions.AsSpan(from..to))
                 {
-                    _isDecided[position] = true;
-                    _failures.Add(new(position, error));
+                    _errors[position] = _isDecided[position] ? _errors[position] : error;
                 }
 
                 return to - from;
@@ -90,32 +103,33 @@ internal sealed class RowImport(GatewayServices core, RowWrites singles, ImportR
     }
 
     // A row with invalid values is declined too. Its single write then reports the error, and a repeated request writes no run over it.
-    private RangeOperation.Write RunOf(RequestName name, ReadOnlySpan<KeyWrite> rows)
+    private RangeOperation.Write RunOf(ReadOnlySpan<KeyWrite> rows)
     {
-        var (isValid, alike) = (!rows[0].Value.IsEmpty, 1);
-        while (alike < rows.Length && (!TakesRuns || rows[alike].Value.IsEmpty != isValid))
+        var (name, takesRuns, isValid) = (_sorted.Name, TakesRuns, !rows[0].Value.IsEmpty);
+        var alike = takesRuns ? 1 : rows.Length;
+        while (alike < rows.Length && rows[alike].Value.IsEmpty != isValid)
         {
             alike++;
         }
 
-        var isWritten = isValid && TakesRuns;
+        var isWritten = isValid && takesRuns;
         var writes = isWritten ? SortedRuns.FirstRun(core, rows[..alike]) : [KeyWrite.Nothing(rows[0].Key)];
         return new(writes, name.Id, name.BodyHash, name.RetainMs, MayRepeat: true)
         {
-            Run = isWritten ? RunRules.Plain : RunRules.Plain with { Declined = alike },
-            Expiry = isWritten ? RowLayout.Of(table).Expiry : null,
+            Run = isWritten ? RunRules.Plain with { NeedsNewKeys = MayPredateRuns } : RunRules.Plain with { Declined = alike },
+            Expiry = isWritten ? RowLayout.Of(Table).Expiry : null,
         };
     }
 
     // The row may belong to another super region now, so its key must not be recorded. Instead, the fence keeps late copies of runs out.
-    private async Task<CallEnd> FindRecordAsync(RequestState scope, Key anchor, RequestName name)
+    private async Task<CallEnd> FindRecordAsync(RequestState scope, Key anchor)
     {
         for (var round = 0; ; round++)
         {
-            var end = await core.AskAsync(scope, anchor, new RangeOperation.Fence(KeySpan.Of(anchor), table.MinSchemaVersion));
-            if (end.Outcome is RangeOutcome.Described { Descriptors: [var range] } && range.MinSchemaVersion >= table.MinSchemaVersion)
+            var end = await core.AskAsync(scope, anchor, new RangeOperation.Fence(KeySpan.Of(anchor), Table.MinSchemaVersion));
+            if (end.Outcome is RangeOutcome.Described { Descriptors: [var range] } && range.MinSchemaVersion >= Table.MinSchemaVersion)
             {
-                return await core.AskAsync(scope, anchor, IdempotencyLookup.FindRecord(anchor, name));
+                return await core.AskAsync(scope, anchor, IdempotencyLookup.FindRecord(anchor, _sorted.Name));
             }
 
             if (end.Error is not null)
@@ -127,14 +141,14 @@ internal sealed class RowImport(GatewayServices core, RowWrites singles, ImportR
         }
     }
 
-    private void Count(RequestState scope, int from, RunResult result)
+    // After a change of the schema, the runs that were counted before are answered again.
+    private void Count(RequestState scope, ReadOnlySpan<int> positions, RunResult result)
     {
-        if (result.IsDeclined)
+        if (result.IsDeclined || _isDecided[positions[0]])
         {
             return;
         }
 
-        var positions = _sorted.Positions.AsSpan(from, result.Rows);
         foreach (var position in positions)
         {
             _isDecided[position] = true;
@@ -142,7 +156,7 @@ internal sealed class RowImport(GatewayServices core, RowWrites singles, ImportR
 
         foreach (var kept in result.Kept)
         {
-            _failures.Add(new(positions[kept.Position], RowWrites.Refusal(table, new(0, RefusalReason.Exists, kept.Version))));
+            _errors[positions[kept.Position]] = RowWrites.Refusal(Table, new(0, RefusalReason.Exists, kept.Version));
         }
 
         _created += result.Created;
@@ -152,19 +166,16 @@ internal sealed class RowImport(GatewayServices core, RowWrites singles, ImportR
 
     private async Task WriteOthersAsync(RequestState scope)
     {
-        int[] others = [.. Enumerable.Range(0, _isDecided.Length).Where(position => !_isDecided[position])];
+        int[] others = [.. Enumerable.Range(0, _errors.Length).Where(position => !_isDecided[position] && _errors[position] is null)];
         ImmutableArray<RowWrite> writes = [.. others.Select(position => request.Writes[position])];
         var batch = new RowBatch(
             core, scope, request.Table, writes, (part, i) => singles.WriteAsync(part, request.Table, writes[i], idempotencyKey, others[i]));
         foreach (var (position, result) in others.Zip(await batch.RunAsync()))
         {
+            _errors[position] = result.Error;
             if (result.IsOk)
             {
                 (_created, _version) = (_created + (result.Value.Created ? 1 : 0), HlcTimestamp.Later(_version, result.Value.Version));
-            }
-            else
-            {
-                _failures.Add(new(position, result.Error));
             }
         }
     }

@@ -48,6 +48,9 @@ internal sealed record SystemView(
     /// <summary>The formats that every node reads.</summary>
     public ClusterVersion Version { get; init; } = ClusterVersion.Initial;
 
+    /// <summary>When the cluster got its <see cref="Version"/>.</summary>
+    public HlcTimestamp VersionSince { get; init; }
+
     /// <summary>
     /// A random id that the running cluster draws once; null until then. A cluster that is installed again from the same cluster file has
     /// the same <see cref="ClusterId"/>, and assigns the same ids to other tables, but has another instance id.

@@ -95,7 +95,7 @@ internal sealed class SystemViewBuilder
                 Cluster = SystemRecords.DecodeCluster(change.Value);
                 return view with { ClusterId = Cluster.ClusterId };
             case 'e' when rest.IsEmpty:
-                return view with { Version = SystemRecords.DecodeVersion(change.Value) };
+                return view with { Version = SystemRecords.DecodeVersion(change.Value), VersionSince = change.Version };
             case 'u' when rest.IsEmpty && change.Value is not null:
                 return view with { InstanceId = SystemRecords.DecodeInstanceId(change.Value) };
             case 'n' when rest.Length == 8:

@@ -76,6 +76,7 @@ public sealed class StoreRightTests : IDisposable
         Of(new EstimateRows(s_table, new([], null, null, [], false, 1, null)), "estimateRows"),
         Of(new WriteRow(s_table, s_write), "putRow"),
         Of(new WriteRows(s_table, [s_write]), "writeRows"),
+        Of(new ImportRows(s_table, [s_write]), "importRows"),
         Of(new Transact(Database, s_reading), "transact"),
         Of(new BeginTransaction(Database, new()), "beginTransaction"),
         Of(new StepTransaction(Database, "t", new TransactionStep.Read([])), "readInTransaction"),

@@ -167,11 +167,11 @@ public sealed class ImportEndpointTests
     {
         // In the first attempt of each batch, the first write is not executed and the others are.
         var seen = new HashSet<string>();
-        await using var api = await FileApi.StartAsync(nameof(IGeoStore.WriteRowsAsync), (store, args) => WriteAsync(store, args));
+        await using var api = await FileApi.StartAsync(nameof(IGeoStore.ImportRowsAsync), (store, args) => WriteAsync(store, args));
         Assert.Equal((4, 4, 2, 0), (await api.ImportAsync("pair", "a,b,v\nk,1,old\nk,2,other\nk,1,newer\nk,1,last\n")).Counts());
         Assert.Equal("a,b,v\nk,1,last\nk,2,other\n", await api.ExportAsync("pair"));
 
-        async Task<GeoResult<Listing<GeoResult<WriteResult>>>> WriteAsync(IGeoStore store, object?[] args)
+        async Task<GeoResult<ImportedRows>> WriteAsync(IGeoStore store, object?[] args)
         {
             var (options, results) = ((RequestOptions)args[2]!, new List<GeoResult<WriteResult>>());
             foreach (var (at, write) in ((ImmutableArray<RowWrite>)args[1]!).Index())
@@ -182,7 +182,7 @@ public sealed class ImportEndpointTests
                     : await store.WriteRowAsync((TableRef)args[0]!, write, own, default));
             }
 
-            return new(new([.. results]), null, ResponseMeta.Local());
+            return ImportedRows.Of(new(new([.. results]), null, ResponseMeta.Local()));
         }
     }
 
@@ -193,8 +193,8 @@ public sealed class ImportEndpointTests
     public async Task Full_disk_stops_an_import_without_hiding_an_unknown_outcome(GeoErrorKind first, int status, int attempts)
     {
         var calls = 0;
-        await using var api = await FileApi.StartAsync(nameof(IGeoStore.WriteRowsAsync), (_, _) => Task.FromResult(
-            new GeoResult<Listing<GeoResult<WriteResult>>>(
+        await using var api = await FileApi.StartAsync(nameof(IGeoStore.ImportRowsAsync), (_, _) => Task.FromResult(
+            new GeoResult<ImportedRows>(
                 null, new(++calls == 1 ? first : GeoErrorKind.StorageFull, "code", "detail"), ResponseMeta.Local())));
         var reply = await api.ImportAsync("city", "name,pop\nRome,1\n");
         Assert.Equal((status, attempts), (reply.Status, calls));
@@ -204,7 +204,7 @@ public sealed class ImportEndpointTests
     public async Task Import_with_an_unknown_outcome_stops_and_its_repetition_counts_once()
     {
         var isLost = false;
-        await using var api = await FileApi.StartAsync(nameof(IGeoStore.WriteRowsAsync), (store, args) => WriteAsync(store, args));
+        await using var api = await FileApi.StartAsync(nameof(IGeoStore.ImportRowsAsync), (store, args) => WriteAsync(store, args));
         await api.ImportAsync("city", "name,pop\nRome,1\n");
         isLost = true;
         const string Text = "name,pop\nRome,10\nRome,100\n";
@@ -219,9 +219,9 @@ public sealed class ImportEndpointTests
         await api.ImportAsync("city", Text, "mode=increment");
         Assert.Equal("pop\n221\n", await api.ExportAsync("city", "format=csv&columns=pop"));
 
-        async Task<GeoResult<Listing<GeoResult<WriteResult>>>> WriteAsync(IGeoStore store, object?[] args)
+        async Task<GeoResult<ImportedRows>> WriteAsync(IGeoStore store, object?[] args)
         {
-            var written = await store.WriteRowsAsync(
+            var written = await store.ImportRowsAsync(
                 (TableRef)args[0]!, (ImmutableArray<RowWrite>)args[1]!, (RequestOptions)args[2]!, default);
             return isLost ? new(null, s_unknown, written.Meta) : written;
         }

@@ -1,0 +1,241 @@
+using OrleansGeo.Localities;
+using OrleansGeo.Ranges;
+using OrleansGeo.Schema.Operations;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Scenarios;
+
+/// <summary>Imports and index builds write sorted runs. A repeated import writes no row twice, whatever has changed in between.</summary>
+public sealed class ImportStoryTests
+{
+    private const string Twice = "the row was written twice";
+    private static readonly TableRef s_table = new("geo", "items");
+    private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(30));
+    private static readonly IndexSpec s_byValue = new("by-v", ["v"]);
+    private readonly ScenarioHost _host = new(32, syncMicros: 200);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Batch_is_one_log_entry_that_feeds_and_past_reads_see(bool isGlobal)
+    {
+        _host.CreateTable(s_table, SurvivalGoal.Zone, isGlobal ? new TableLocality.Global() : null);
+        _host.RunFor(2_000);
+        var old = Ok(_host.Write(1, s_table, KeyOf(7), "old"));
+        var feed = Ok(_host.Ask(1, store => store.ReadChangesAsync(new("geo", "items", ChangeStart.Now), s_patient, default)));
+        var before = _host.LogEndOf(s_table);
+        var imported = Ok(Import(4, Puts(1_000)));
+        Assert.Equal((1_000, 999, before.Next), (imported.Written, imported.Created, _host.LogEndOf(s_table)));
+        Assert.Equal(("new", "old"), (ValueOf(7), ValueOf(7, new ReadBound.At(old.Version))));
+        Assert.Equal(imported.Version, Ok(_host.Read(7, s_table, KeyOf(999))).Version);
+
+        _host.RunFor(2_000);
+        var changes = new List<CommittedChange>();
+        for (var pages = 0; pages < 5; pages++)
+        {
+            var next = new ChangeRequest("geo", "items", new ChangeStart.After(feed.Cursor));
+            feed = Ok(_host.Ask(1, store => store.ReadChangesAsync(next, s_patient, default)));
+            changes.AddRange(feed.Changes);
+        }
+
+        Assert.Equal(1_000, changes.Count(change => change.Version == imported.Version));
+    }
+
+    [Fact]
+    public void Each_row_of_a_batch_succeeds_or_fails_on_its_own()
+    {
+        Create();
+        Ok(_host.Ask(1, store => store.SetExpiryAsync(s_table, new(null, TimeSpan.FromSeconds(10)), s_patient, default)));
+        Ok(_host.Write(1, s_table, KeyOf(0), "expired"));
+        _host.RunFor(10_100);
+        Ok(_host.Write(1, s_table, KeyOf(1), "old"));
+        Ok(_host.Write(1, s_table, KeyOf(2), "deleted"));
+        Ok(_host.Ask(1, store => store.WriteRowAsync(s_table, Put(2) with { Kind = WriteKind.Delete, Values = [] }, s_patient, default)));
+        RowWrite[] writes =
+        [
+            Put(5), Put(4) with { Values = [new("v", Datum.FromInt64(1))] }, Put(3), Put(2), Put(1), Put(0),
+            Put(6) with { Key = [Datum.FromInt64(1)] },
+        ];
+        for (var node = 1; node <= 2; node++)
+        {
+            var imported = Ok(Import(node, [.. writes.Select(static write => write with { Kind = WriteKind.Insert })]));
+            Assert.Equal(
+                [(1, "wrong-type"), (4, "row-exists"), (6, "wrong-type")], imported.Failures.Select(one => (one.Position, one.Error.Code)));
+            Assert.Equal((4, 4), (imported.Written, imported.Created));
+        }
+
+        Assert.Equal(["new", "old", "new", "new", null, "new"], Enumerable.Range(0, 6).Select(key => ValueOf(key)));
+        Assert.Equal("idempotency-mismatch", Assert.Single(Ok(Import(1, [Put(0)])).Failures).Error.Code);
+    }
+
+    [Fact]
+    public void Rows_between_stored_ones_are_taken_in_several_short_runs()
+    {
+        Create();
+        for (var part = 0; part < 3; part++)
+        {
+            Assert.Equal(1_000, Ok(Import(1, [.. Enumerable.Range(part * 1_000, 1_000).Select(Put)], $"part-{part}")).Created);
+        }
+
+        var before = _host.LogEndOf(s_table);
+        var imported = Ok(Import(1, [.. Enumerable.Range(0, 1_000).Select(static key => Put(4 * key))]));
+        Assert.Equal((1_000, 250), (imported.Written, imported.Created));
+        Assert.InRange(_host.LogEndOf(s_table).Value - before.Value, 3, 5);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(RunEvaluation.BugIgnoresRangeEnd, "Expected: 4")]
+    public void Range_takes_only_its_own_rows_of_a_run()
+    {
+        Create();
+        var (range, leader) = (_host.RangeOf(s_table), _host.LeaseholderOf(s_table));
+        Split(4);
+        ImmutableArray<byte> id = [.. new byte[16]];
+        var keys = Enumerable.Range(0, 9).Select(key => TableKeys.Row(range.PartitionId, TableKeys.PrimaryIndex, [.. Put(key).Key]));
+        var run = new RangeOperation.Write([.. keys.Select(KeyWrite.Nothing)], id, id, 1_000, false) { Run = RunRules.Plain };
+        var answer = _host.World.RunTask(
+            _host.Cluster.Driver, () => _host.Cluster.CallAsync(leader, range.Id, run, TimeSpan.FromSeconds(2)), 5_000_000);
+        Assert.Equal(4, Assert.IsType<RangeOutcome.RunDecided>(answer.Outcome).Result.Rows);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(SortedRuns.BugIgnoresRecordedRows, Twice)]
+    public void Import_that_is_repeated_after_splits_writes_nothing()
+    {
+        Create();
+        Split(10);
+        IsWrittenOnce(() =>
+        {
+            Split(3);
+            Split(45);
+        });
+    }
+
+    [Fact]
+    [ShowsPlantedBug(RowImport.BugSkipsRecords, Twice)]
+    public void Import_that_is_repeated_after_an_index_was_added_writes_nothing()
+    {
+        Create();
+        IsWrittenOnce(() => Work(new IndexWork.Add(s_byValue)));
+    }
+
+    [Fact]
+    [ShowsPlantedBug(RowImport.BugSkipsRecords, Twice)]
+    public void Import_that_is_repeated_after_an_index_was_dropped_writes_nothing()
+    {
+        Create();
+        Work(new IndexWork.Add(s_byValue));
+        IsWrittenOnce(() => Work(new IndexWork.Drop(s_byValue.Name)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ShowsPlantedBug(RowImport.BugSkipsRecords, Twice, false)]
+    public void Import_that_is_repeated_after_a_change_of_locality_writes_nothing(bool wasByRow)
+    {
+        TableLocality[] localities = [new TableLocality.Regional(), new TableLocality.RegionalByRow("region")];
+        _host.CreateTable(s_table, SurvivalGoal.Zone, localities[wasByRow ? 1 : 0]);
+        _host.RunFor(2_000);
+        IsWrittenOnce(() =>
+            Await(_host.Ask(1, store => store.MoveTableAsync(s_table, new(localities[wasByRow ? 0 : 1]), s_patient, default))));
+    }
+
+    [Fact]
+    [ShowsPlantedBug(RowImport.BugForgetsUpgrade, Twice)]
+    public void Import_that_is_repeated_after_an_upgrade_writes_nothing()
+    {
+        Create();
+        OlderBuild.StopForwarding(_host);
+        var loses = _host.Cluster.Net.Loses!;
+        _host.Cluster.Net.Loses = (envelope, message) =>
+        {
+            Assert.False(IsRun(message), "a run was sent before the cluster version allowed it");
+            return loses(envelope, message);
+        };
+        IsWrittenOnce(() =>
+        {
+            Await(_host.Ask(1, store => store.CopyTableAsync(s_table, "copy", null, s_patient, default)));
+            Assert.True(_host.Read(1, s_table with { Table = "copy" }, KeyOf(59)).IsOk);
+            _host.Cluster.Net.Loses = null;
+            _host.RunFor(6_000);
+            Assert.Equal(ClusterVersions.Newest, _host.NodeOf(new(5)).System.Version);
+        });
+    }
+
+    [Fact]
+    [ShowsPlantedBug(IndexBackfill.BugOverwrites, "Expected: 0")]
+    public void Late_run_of_an_index_leaves_out_rows_that_have_changed()
+    {
+        var worker = _host.Nodes.First(node => _host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is { HasLease: true });
+        Create();
+        var other = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != worker);
+        Ok(_host.Ask(1, store => store.TransferLeaderAsync(_host.RangeOf(s_table).Id.Value, $"{other}", s_patient, default)));
+        Ok(Import(1, Puts(10)));
+        var lost = 0;
+        _host.Cluster.Net.Loses = (_, message) => IsRun(message) && ++lost > 0;
+        var adding = _host.Ask(1, store => store.WorkOnIndexAsync(s_table, new IndexWork.Add(s_byValue), s_patient, default));
+        _host.RunUntil(() => lost > 0, 20_000, "the index is not filled by runs");
+        Ok(_host.Write(1, s_table, KeyOf(3), "changed"));
+        Ok(_host.Ask(1, store => store.WriteRowAsync(s_table, Put(5) with { Kind = WriteKind.Delete, Values = [] }, s_patient, default)));
+        _host.Cluster.Net.Loses = null;
+        Await(adding);
+        var verified = Work(new IndexWork.Verify(s_byValue.Name));
+        Assert.Equal(0, verified.Faults);
+        Assert.Equal(2 * 9, verified.Examined);
+    }
+
+    private static bool IsRun(NodeMessage message) =>
+        message is RangeRequest { Operation.Unwrapped: RangeOperation.Write { Run: not null } };
+
+    private static string KeyOf(int number) => $"k{number:D4}";
+
+    private static RowWrite Put(int key) => ScenarioHost.Put(KeyOf(key), "new");
+
+    // Not in the order of their keys.
+    private static ImmutableArray<RowWrite> Puts(int count) => [.. Enumerable.Range(0, count).Select(i => Put(i * 7 % count))];
+
+    private void IsWrittenOnce(Action change)
+    {
+        var first = Ok(Import(4, Puts(60)));
+        Assert.Equal((60, 60), (first.Written, first.Created));
+        Ok(_host.Write(1, s_table, KeyOf(50), "changed"));
+        change();
+        _host.RunFor(2_000);
+        var again = Ok(Import(5, Puts(60)));
+        Assert.True(ValueOf(50) == "changed", Twice);
+        Assert.Equal((60, 60, first.Version), (again.Written, again.Created, again.Version));
+    }
+
+    private void Create()
+    {
+        _host.CreateTable(s_table, SurvivalGoal.Zone);
+        _host.RunFor(2_000);
+    }
+
+    private GeoResult<ImportedRows> Import(int node, ImmutableArray<RowWrite> writes, string key = "import") =>
+        _host.Ask(node, store => store.ImportRowsAsync(s_table, writes, s_patient with { IdempotencyKey = key }, default));
+
+    private string? ValueOf(int key, ReadBound? bound = null) => _host.Read(1, s_table, KeyOf(key), bound).Value?.Row["v"].AsString();
+
+    private void Split(int key)
+    {
+        var ranges = Ok(_host.Ask(1, store => store.ListRangesAsync(s_table, s_patient, default))).Items;
+        Assert.Contains(ranges, range => _host.Ask(1, store => store.SplitRangeAsync(range.Id, Put(key).Key, s_patient, default)).IsOk);
+        _host.RunFor(1_000);
+    }
+
+    private OperationInfo Work(IndexWork work) => Await(_host.Ask(1, store => store.WorkOnIndexAsync(s_table, work, s_patient, default)));
+
+    private OperationInfo Await(GeoResult<OperationInfo> begun)
+    {
+        var operation = Ok(begun);
+        _host.RunUntil(
+            () => (operation = Ok(_host.Ask(1, store => store.GetOperationAsync(operation.Id, s_patient, default)))).Ended is not null,
+            60_000, "the operation does not end");
+        Assert.Equal(OperationState.Done, operation.State);
+        return operation;
+    }
+}
