@@ -16,7 +16,7 @@ internal sealed class BackupServices
         var (reader, commit, fences) = (schema.Reader, schema.Commit, schema.Fences);
         var tasks = new TaskSender(core);
         var (catalog, deletion) = (new BackupCatalog(core, reader, tasks), new BackupDeletion(tasks));
-        Worker = new(core, new(core, fixedReads));
+        Worker = new(core, new(core, fixedReads), schema.Changes);
         var begins = new OperationBegins(core, reader, commit);
         var requests = new BackupRequests(core, begins, commit, catalog);
         Scheduler = new(core, commit, begins, requests, catalog);

@@ -165,10 +165,25 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public void A_restore_splits_its_range_for_a_large_part()
+    {
+        var table = _story.Create("large", new TableLocality.Regional());
+        for (var i = 0; i < 8; i++)
+        {
+            _story.Write(table, Large($"key-{i}", 700_000, i));
+        }
+
+        var (backup, restored) = (_story.BackUp(Spec("b")), table with { Database = "copy" });
+        _story.End(_story.BeginRestore("b", "copy"));
+        Assert.Equal(2, _story.Do((store, options) => store.ListRangesAsync(restored, options, default)).Items.Length);
+        _story.AssertRestored(table, backup.At, restored);
+    }
+
+    [Fact]
     public void A_copy_that_takes_several_tasks_has_every_row_once()
     {
         var table = _story.Create("many", new TableLocality.Regional(), isUnique: true);
-        foreach (var keys in Enumerable.Range(0, 1_200).Chunk(400))
+        foreach (var keys in Enumerable.Range(0, 4_400).Chunk(400))
         {
             _story.Write(table, keys.Select(i => Put($"key-{i:D4}", $"v{i}")));
         }
@@ -177,8 +192,8 @@ public sealed class RestoreTests
         Assert.All(_story.Host.Nodes, node => _story.Host.Cluster.DiskOf(node).SyncLatency = static () => TimeSpan.FromMilliseconds(300));
         var copy = _story.Do((store, options) => store.CopyTableAsync(table, "copy", null, options, default));
         _story.Host.RunUntil(() => _story.Get(copy).Examined > 0, 60_000, "no rows are copied");
-        Assert.InRange(_story.Get(copy).Examined, 1, 1_199);
-        Assert.Equal(1_200, _story.End(copy).Examined);
+        Assert.InRange(_story.Get(copy).Examined, 1, 4_399);
+        Assert.Equal(4_400, _story.End(copy).Examined);
         Assert.Equal(_story.Rows(table, index: "by-v"), _story.Rows(table with { Table = "copy" }, index: "by-v"));
     }
 }

@@ -122,7 +122,6 @@ public sealed class ImportStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RowImport.BugSkipsRecords, Twice)]
     public void Import_that_is_repeated_after_an_index_was_dropped_writes_nothing()
     {
         Create();
@@ -133,7 +132,6 @@ public sealed class ImportStoryTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [ShowsPlantedBug(RowImport.BugSkipsRecords, Twice, false)]
     public void Import_that_is_repeated_after_a_change_of_locality_writes_nothing(bool wasByRow)
     {
         TableLocality[] localities = [new TableLocality.Regional(), new TableLocality.RegionalByRow("region")];

@@ -4,13 +4,13 @@ namespace OrleansGeo.Schema.Backups;
 /// Executes the tasks that jobs give to this node. A task needs nothing that an earlier one has left here. A task that takes long, as on a
 /// slow link, continues after its answer, and a repetition gets its result.
 /// </summary>
-internal sealed class BackupWorker(GatewayServices core, FollowerScans scans)
+internal sealed class BackupWorker(GatewayServices core, FollowerScans scans, CatalogChanges catalog)
 {
     private const int RunningMax = 32;
     private const int ParallelChecks = 16;
     private static readonly TimeSpan s_answerTime = TaskSender.Timeout / 2;
     private readonly PartExport _export = new(core.Host.Self.Id, scans, new(core.Host));
-    private readonly PartRestore _restore = new(core, scans);
+    private readonly PartRestore _restore = new(core, scans, catalog);
     private readonly Dictionary<string, Task<TaskResult>> _long = new(StringComparer.Ordinal);
     private int _running;
 

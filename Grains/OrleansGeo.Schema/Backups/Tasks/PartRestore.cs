@@ -3,10 +3,11 @@ namespace OrleansGeo.Schema.Backups;
 /// <summary>
 /// Reads a part from files or from another table, and writes its rows or their index entries into a table being restored.
 /// </summary>
-internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
+internal sealed class PartRestore(GatewayServices core, FollowerScans scans, CatalogChanges catalog)
 {
     // Pages are collected, so that their rows fill several runs.
-    private const int CollectedPagesMax = 8;
+    private const int CollectedPagesMax = 4;
+    private static readonly TimeSpan s_splitTimeout = TimeSpan.FromSeconds(3);
 
     public static Task VerifyAsync(TaskRun run, BackupFolder folder) =>
         ReadFilesAsync(run, folder, static file => Task.FromResult((file.Rows.Count, true)));
@@ -18,6 +19,11 @@ internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
         var rows = file.Rows.Where(row => task.Kinds.HasFlag(row.Value is null ? RowKinds.Deletions : RowKinds.Rows))
             .Skip(run.Progress.Offset);
         var writes = await folder.Location.ComputeAsync(() => rows.Select(writer.RowOf).ToArray());
+        if (run.Progress.Rows == 0 && file.Previous is not null && writes is [.., var before, var last] && before.Key < last.Key)
+        {
+            await SplitAsync(run.Scope.Fork(s_splitTimeout), TableKeys.Between(before.Key, last.Key));
+        }
+
         var written = await writer.WriteAsync(writes, () => run.MustReport);
         return (written, written == writes.Length);
     });
@@ -32,6 +38,16 @@ internal sealed class PartRestore(GatewayServices core, FollowerScans scans)
     {
         var writer = new PartitionWriter(core, run.Scope, target);
         return ReadRowsAsync(run, target.Partition, null, writer, writer.EntriesOf);
+    }
+
+    // A part of several files gets a range of its own before its rows are written, from the last file to the first. So parts do not share
+    // a log, and the ranges of later parts can move while they are empty. If this fails, the range splits when it is large.
+    private async Task SplitAsync(RequestState scope, Key at)
+    {
+        if (await catalog.AllocateIdAsync(scope) is (var id, null))
+        {
+            await core.AskAsync(scope, at, new RangeOperation.Split(at, new(id)));
+        }
     }
 
     // No key is in two files of a part, so their order does not matter.

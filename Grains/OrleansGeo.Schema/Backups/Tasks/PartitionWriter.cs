@@ -6,7 +6,8 @@ namespace OrleansGeo.Schema.Backups;
 /// </summary>
 internal sealed class PartitionWriter
 {
-    private const int ParallelRuns = 4;
+    // Up to a megabyte is on its way to the replicas, which may be in other regions.
+    private const int ParallelRuns = (1 << 20) / RunRules.BytesMax;
 
     private readonly GatewayServices _core;
     private readonly RequestState _scope;
