@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace OrleansGeo.Benchmarks;
 
-/// <summary>Measures how fast a table is backed up, restored, copied and indexed, and what a backup costs the writers of the table.</summary>
+/// <summary>Measures how fast a table is backed up, restored, copied and indexed, and what a backup costs its writers.</summary>
 internal static class BackupBench
 {
     private const int RowsPerBatch = 100;

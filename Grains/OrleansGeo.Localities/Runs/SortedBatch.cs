@@ -4,8 +4,8 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// The writes of a batch that runs can write, in the order of their keys. The order and the name depend only on the request, so they are the
-/// same when it is repeated after its table was changed. Pure.
+/// The writes of a batch that runs can write, in the order of their keys. The order and the name depend only on the request, so they are
+/// the same when it is repeated after its table was changed. Pure.
 /// </summary>
 /// <param name="Rows">The writes. One whose values the table does not accept now has none.</param>
 /// <param name="Positions">The position of each of them in the batch.</param>

@@ -21,7 +21,7 @@ internal static class SortedRuns
 
     private const int PartsMax = 8;
 
-    /// <summary>Sends the first run of some rows, and then the others. If it was short, the rest is sent in several parts at once.</summary>
+    /// <summary>Sends the first run and then the others. After a short run, the rest goes in several parts at once.</summary>
     public static async Task SendAsync(RequestState scope, int from, int to, SendFirstRun sendFirst)
     {
         var taken = from < to ? await sendFirst(scope, from, to) : 0;

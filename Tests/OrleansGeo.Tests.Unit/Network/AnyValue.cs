@@ -258,8 +258,9 @@ public static class AnyValue
                 return;
         }
 
+        // A node must read the report of a build whose version it does not know.
         var type = value.GetType();
-        if (type.IsEnum && !Enum.IsDefined(type, value))
+        if (type.IsEnum && value is not ClusterVersion && !Enum.IsDefined(type, value))
         {
             throw new InvalidOperationException($"{type.Name} has no value {value}");
         }

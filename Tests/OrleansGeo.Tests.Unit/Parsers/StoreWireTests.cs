@@ -72,7 +72,8 @@ public sealed class StoreWireTests
         Assert.Equal(
             [
                 "AlterTable", "BackUp", "ChangeDatabase", "ChangeNode", "ChangeTable", "CopyTable", "CreateDatabase", "CreateTable",
-                "DeleteBackup", "DeleteRows", "DropBackupSchedule", "DropDatabase", "DropTable", "ForbidNull", "MoveTable", "PurgeTable",
+                "DeleteBackup", "DeleteRows", "DropBackupSchedule", "DropDatabase", "DropTable", "ForbidNull", "ImportRows",
+                "MoveTable", "PurgeTable",
                 "RestoreBackup", "SetBackupSchedule", "SetExpiry", "SplitRange", "SteerOperation", "Transact", "TransferLeader",
                 "UndropTable", "VerifyBackup", "WorkOnIndex", "WriteRow", "WriteRows",
             ],
