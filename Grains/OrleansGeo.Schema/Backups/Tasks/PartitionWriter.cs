@@ -6,8 +6,9 @@ namespace OrleansGeo.Schema.Backups;
 /// </summary>
 internal sealed class PartitionWriter
 {
-    // Up to a megabyte is on its way to the replicas, which may be in other regions.
-    private const int ParallelRuns = (1 << 20) / RunRules.BytesMax;
+    // This much is on its way to the replicas, which may be in other regions. A large row is a run of its own.
+    private const int SentBytes = 1 << 20;
+    private const int ParallelRunsMin = 4;
 
     private readonly GatewayServices _core;
     private readonly RequestState _scope;
@@ -41,8 +42,8 @@ internal sealed class PartitionWriter
     /// <exception cref="BackupTaskException">Some of the writes may be missing.</exception>
     public async Task<int> WriteAsync(KeyWrite[] writes, Func<bool>? mustStop = null)
     {
-        var next = 0;
-        await Task.WhenAll(Enumerable.Range(0, ParallelRuns).Select(async _ =>
+        var (next, runBytes) = (0, writes.Select(static write => write.Value.Length).Append(RunRules.BytesMax).Max());
+        await Task.WhenAll(Enumerable.Range(0, Math.Max(ParallelRunsMin, SentBytes / runBytes)).Select(async _ =>
         {
             for (var goesOn = true; goesOn && next < writes.Length; goesOn = mustStop?.Invoke() != true)
             {
