@@ -28,7 +28,7 @@ internal sealed record BenchOptions
           --value-bytes N      scale: bytes of a value (1000)
           --cache-mb N         cache of a node for uncompressed data (64)
           --only WORD          kv: gateway or rest, put or get; bank: put, one-row, transfer or hot;
-                               backup: speed or put; flood: count, page, read, feed, open, batch, transaction or large
+                               backup: speed, put or restore; flood: count, page, read, feed, open, batch, transaction or large
           --metrics on|off     whether the nodes' metrics are listened to, as on every node with a /metrics page (on)
           --keep-versions N    seconds for which old versions are kept, so that they are collected meanwhile (25 hours)
           --dir DIR            where the nodes keep their data; emptied folders are deleted at the end (artifacts/bench)
@@ -113,7 +113,7 @@ internal sealed record BenchOptions
             "--cache-mb" when numbers is [var n] => this with { CacheMegabytes = n },
             "--clients" when numbers.Length > 0 => this with { Clients = numbers },
             "--ranges" when numbers.Length > 0 => this with { Ranges = numbers },
-            "--only" when value is "gateway" or "rest" or "put" or "get" or "one-row" or "transfer" or "hot" or "speed"
+            "--only" when value is "gateway" or "rest" or "put" or "get" or "one-row" or "transfer" or "hot" or "speed" or "restore"
                 or "count" or "page" or "read" or "feed" or "open" or "batch" or "transaction" or "large" => this with { Only = value },
             "--table" when value is "regional" or "global" => this with { IsGlobal = value == "global" },
             "--metrics" when value is "on" or "off" => this with { Metrics = value == "on" },
