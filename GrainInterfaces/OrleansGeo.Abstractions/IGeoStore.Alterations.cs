@@ -5,7 +5,7 @@ namespace OrleansGeo;
 // Changes of columns and names, and dropped tables.
 public partial interface IGeoStore
 {
-    /// <summary>Changes a column or the name of a table. Returns when no node can write by the earlier definition any more.</summary>
+    /// <summary>Changes a column, name or setting of a table. Returns when no node can write by the earlier definition any more.</summary>
     Task<GeoResult<TableInfo>> AlterTableAsync(
         TableRef table, TableAlteration alteration, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(new AlterTable(table, alteration), options, cancellation);

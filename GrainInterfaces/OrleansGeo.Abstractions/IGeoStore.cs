@@ -263,6 +263,12 @@ public static class GeoLimits
     /// <summary>The maximum idle timeout of an open transaction.</summary>
     public static readonly TimeSpan IdleTimeoutMax = TimeSpan.FromMinutes(10);
 
+    /// <summary>The shortest time for which a table can keep old versions. Retries of requests and idle transactions need them.</summary>
+    public static readonly TimeSpan KeepVersionsMin = TimeSpan.FromMinutes(10);
+
+    /// <summary>The longest time for which a table can keep old versions.</summary>
+    public static readonly TimeSpan KeepVersionsMax = TimeSpan.FromDays(365);
+
     /// <summary>The maximum number of former names of a table, and of a column.</summary>
     public const int FormerNamesMax = 8;
 

@@ -92,6 +92,13 @@ public sealed record TableSpec(
     /// </summary>
     [NotEncoded]
     public TableExpiry? Expiry { get; init; }
+
+    /// <summary>
+    /// How long old versions of its rows are kept: whole seconds from <see cref="GeoLimits.KeepVersionsMin"/> to
+    /// <see cref="GeoLimits.KeepVersionsMax"/>. Null for the setting of the nodes, which is 25 hours by default.
+    /// </summary>
+    [Since(2)]
+    public TimeSpan? KeepVersions { get; init; }
 }
 
 /// <summary>The definition of a secondary index, which finds rows by its columns, in their order.</summary>

@@ -1,6 +1,6 @@
 namespace OrleansGeo;
 
-/// <summary>A change of a column, or of the name of a table. It rewrites no rows, and the table stays in use. Closed.</summary>
+/// <summary>A change of a column, name or setting of a table. It rewrites no rows, and the table stays in use. Closed.</summary>
 [Encoded]
 public abstract record TableAlteration
 {
@@ -49,6 +49,12 @@ public abstract record TableAlteration
     /// <summary>Removes a former name of the table.</summary>
     [Encoded(9)]
     public sealed record DropFormerName(string Name) : TableAlteration;
+
+    /// <summary>
+    /// Sets <see cref="TableSpec.KeepVersions"/>. A shorter time removes older versions permanently; a longer one brings none back.
+    /// </summary>
+    [Encoded(10)]
+    public sealed record KeepVersions(TimeSpan? Time) : TableAlteration;
 }
 
 /// <summary>The effects of earlier and running changes of a column.</summary>

@@ -3,12 +3,22 @@ namespace OrleansGeo.Tables;
 /// <summary>Methods that change columns and names of tables, which stay in use, and that drop tables and bring them back.</summary>
 public static class GeoAlterations
 {
-    /// <summary>Changes a column, or the name of a table, and returns the table.</summary>
+    /// <summary>Changes a column, or the name or a setting of a table, and returns the table.</summary>
     /// <exception cref="GeoException">The change was rejected, and the message says why; or its outcome is unknown.</exception>
     public static Task<TableInfo> AlterTableAsync(
         this GeoDatabase database, string table, TableAlteration alteration, CancellationToken cancellation = default) =>
         database.Client.Requests.ChangeAsync(
             (store, options, token) => store.AlterTableAsync(new(database.Name, table), alteration, options, token), cancellation);
+
+    /// <summary>Sets how long a table keeps old versions of its rows, and returns the table.</summary>
+    /// <param name="database">The database.</param>
+    /// <param name="table">The name of the table.</param>
+    /// <param name="time">From 10 minutes to 365 days; null for the setting of the nodes. Older versions are removed permanently.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="GeoException">The time is invalid, or the outcome is unknown.</exception>
+    public static Task<TableInfo> SetKeepVersionsAsync(
+        this GeoDatabase database, string table, TimeSpan? time, CancellationToken cancellation = default) =>
+        database.AlterTableAsync(table, new TableAlteration.KeepVersions(time), cancellation);
 
     /// <summary>Makes a column not nullable, and waits until all rows are checked.</summary>
     /// <exception cref="GeoException">A row has no value in the column, which then stays nullable; or the outcome is unknown.</exception>

@@ -6,7 +6,7 @@ namespace OrleansGeo.Benchmarks;
 internal sealed record BenchOptions
 {
     private const string Usage = """
-        usage: bench kv|bank|idle|scale|feeds|backup|aged|flood [options]
+        usage: bench kv|bank|idle|scale|feeds|backup|aged|steady|flood [options]
           kv     durable replicated puts/s and strong gets/s, three nodes, through the gateway and through REST
           bank   transactions: transfers between accounts, one-row transactions beside puts, all clients on one account
           backup the speed of backup, verify and restore of 1 GiB (--rows, --value-bytes), and the latency of puts beside a backup
@@ -14,6 +14,7 @@ internal sealed record BenchOptions
           scale  puts, gets, takeover and start with many ranges, and with more data than the caches hold
           feeds  puts while readers follow the change feed of the table
           aged   counts of a large table beside puts, and the first row of a queue
+          steady bytes on disk for a row and a write, garbage collection under overwrites, and one row with a large history
           flood  puts of one caller while another sends many of the largest requests
           --seconds N          length of each measurement after the warm-up (5; idle: 10)
           --warmup N           seconds before it (2)
@@ -28,7 +29,8 @@ internal sealed record BenchOptions
           --value-bytes N      scale: bytes of a value (1000)
           --cache-mb N         cache of a node for uncompressed data (64)
           --only WORD          kv: gateway or rest, put or get; bank: put, one-row, transfer or hot;
-                               backup: speed, put or restore; flood: count, page, read, feed, open, batch, transaction or large
+                               backup: speed, put or restore; steady: bytes, overwrites or history;
+                               flood: count, page, read, feed, open, batch, transaction or large
           --metrics on|off     whether the nodes' metrics are listened to, as on every node with a /metrics page (on)
           --keep-versions N    seconds for which old versions are kept, so that they are collected meanwhile (25 hours)
           --dir DIR            where the nodes keep their data; emptied folders are deleted at the end (artifacts/bench)
@@ -74,6 +76,7 @@ internal sealed record BenchOptions
             : args[0] == "backup" ? new BenchOptions { Name = "backup", Ranges = [16], Clients = [1, 64], Rows = 1_050_000 }
             : args[0] == "bank" ? new BenchOptions { Name = "bank", Ranges = [64] }
             : args[0] == "feeds" ? new BenchOptions { Name = "feeds", Ranges = [8], Clients = [1, 64], Rows = 20_000 }
+            : args[0] == "steady" ? new BenchOptions { Name = "steady", Seconds = 60, KeepVersionsSeconds = 5 }
             : args[0] == "flood" ? new BenchOptions { Name = "flood", Clients = [64], Rows = 300_000, Rate = 200 }
             : args[0] == "idle" ? new BenchOptions { Name = "idle", Ranges = [10_000], Seconds = 10 }
             : args[0] == "scale" ? new BenchOptions { Name = "scale", Ranges = [10, 1_000, 10_000], Clients = [64], Rows = 20_000 }
@@ -114,6 +117,7 @@ internal sealed record BenchOptions
             "--clients" when numbers.Length > 0 => this with { Clients = numbers },
             "--ranges" when numbers.Length > 0 => this with { Ranges = numbers },
             "--only" when value is "gateway" or "rest" or "put" or "get" or "one-row" or "transfer" or "hot" or "speed" or "restore"
+                or "bytes" or "overwrites" or "history"
                 or "count" or "page" or "read" or "feed" or "open" or "batch" or "transaction" or "large" => this with { Only = value },
             "--table" when value is "regional" or "global" => this with { IsGlobal = value == "global" },
             "--metrics" when value is "on" or "off" => this with { Metrics = value == "on" },

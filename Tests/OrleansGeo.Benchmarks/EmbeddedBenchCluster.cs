@@ -37,12 +37,19 @@ internal sealed class EmbeddedBenchCluster : BenchCluster, INodeEvents
             _world);
     }
 
+    /// <summary>The first node, for its counters, and the folder of its storage.</summary>
+    public (Node Node, string Folder) First => (_cluster[Victim].Node!, ((RocksDbEngine)_cluster[Victim].Storage!).Folder);
+
     public static async Task<EmbeddedBenchCluster> StartAsync(BenchOptions options)
     {
         var cluster = new EmbeddedBenchCluster(options);
         await cluster.StartAsync();
         return cluster;
     }
+
+    /// <summary>Runs work on the thread of the first node.</summary>
+    public Task<T> OnFirstAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.None, _cluster[Victim].Scheduler!);
 
     public override LatencyHistogram Syncs()
     {

@@ -22,6 +22,7 @@ try
         "idle" => IdleBench.RunAsync(options),
         "scale" => ScaleBench.RunAsync(options),
         "feeds" => FeedBench.RunAsync(options),
+        "steady" => SteadyBench.RunAsync(options),
         "bank" => BankBench.RunAsync(options),
         _ => KvBench.RunAsync(options),
     });

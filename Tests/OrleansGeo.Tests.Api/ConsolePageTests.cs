@@ -26,14 +26,16 @@ public sealed class ConsolePageTests
     }
 
     [Fact]
-    public async Task A_table_shows_when_its_rows_expire()
+    public async Task A_table_shows_when_its_rows_and_old_versions_expire()
     {
         await using var api = await StartAsync();
         (await api.SendAsync("POST", "/v1/databases/geo/tables", """
-            {"name":"logins","primaryKey":["id"],"columns":[{"name":"id","type":"string"}],"expiry":{"afterSeconds":90}}
+            {"name":"logins","primaryKey":["id"],"columns":[{"name":"id","type":"string"}],"expiry":{"afterSeconds":90},
+             "keepVersions":{"seconds":7200}}
             """)).Is(201);
         var page = (await api.SendAsync("GET", "/console/tables/geo/logins/rows")).Is(200).Text;
         Assert.Contains("Rows expire 90 seconds after their last write", page, StringComparison.Ordinal);
+        Assert.Contains("Old versions are kept for 2 hours", page, StringComparison.Ordinal);
     }
 
     [Fact]

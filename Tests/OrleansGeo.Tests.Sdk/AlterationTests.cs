@@ -11,6 +11,27 @@ public sealed class AlterationTests(EmbeddedFixture cluster) : IClassFixture<Emb
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task A_remote_client_sets_and_sees_how_long_versions_are_kept()
+    {
+        var store = new EncodingStore(cluster.HomeStore);
+        var (geo, name) = (cluster.Database(store), new TableRef("geo", "kept"));
+        TableSpec spec = new(name.Table, [new("k", DatumType.String)], ["k"], new TableLocality.Regional())
+        {
+            KeepVersions = TimeSpan.FromHours(1),
+            Expiry = TableExpiry.AfterLastWrite(TimeSpan.FromDays(1)),
+        };
+        var created = (await store.CreateTableAsync("geo", spec, RequestOptions.Default, Cancellation)).Value!.Spec;
+        Assert.Equal((spec.KeepVersions, spec.Expiry), (created.KeepVersions, created.Expiry));
+
+        await geo.SetKeepVersionsAsync(name.Table, TimeSpan.FromDays(7), Cancellation);
+        var found = await store.GetTableAsync(name, ReadBound.Strong, RequestOptions.Default, Cancellation);
+        Assert.Equal(TimeSpan.FromDays(7), found.Value!.Spec.KeepVersions);
+        await Assert.ThrowsAsync<GeoRequestException>(
+            () => geo.SetKeepVersionsAsync(name.Table, TimeSpan.FromSeconds(600.5), Cancellation));
+        Assert.Null((await geo.SetKeepVersionsAsync(name.Table, null, Cancellation)).Spec.KeepVersions);
+    }
+
+    [Fact]
     public async Task Old_and_new_types_share_a_renamed_and_widened_table()
     {
         var running = await _database.EnsureTableAsync<OldItem>("items", cancellation: Cancellation);

@@ -206,6 +206,24 @@ tests:
               summary: 'the disk of n2 has 1.5 times the free space below which it accepts no new data'
               runbook: docs/metrics.md#alert-disk-fills-up
 
+  - name: a range is oversized for a moment before its split, and later one stays so while its lease moves
+    interval: 1m
+    input_series:
+      - series: 'orleansgeo_replica_oversized{node="n1",region="us-east1",zone="us-east1-a"}'
+        values: '0 1 0 0 0 1 1 0 0 0'
+      - series: 'orleansgeo_replica_oversized{node="n2",region="us-east1",zone="us-east1-b"}'
+        values: '0 0 0 0 0 0 0 1 1 1'
+    alert_rule_test:
+      - {eval_time: 1m, alertname: GeoRangeOversized, exp_alerts: []}
+      - {eval_time: 4m, alertname: GeoRangeOversized, exp_alerts: []}
+      - eval_time: 8m
+        alertname: GeoRangeOversized
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: '1 ranges are too large and cannot be split, so they slow their writers'
+              runbook: docs/metrics.md#alert-range-oversized
+
   - name: one certificate expires in ten days, one is new, and one is valid for a day and renewed in time
     interval: 15s
     input_series:

@@ -83,6 +83,14 @@ groups:
         annotations:
           summary: '{{ $labels.node }} repeatedly stands still for {{ $value }} s'
           runbook: docs/metrics.md#alert-turns-long
+      - alert: GeoRangeOversized
+        expr: 'sum(orleansgeo_replica_oversized) > 0'
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} ranges are too large and cannot be split, so they slow their writers'
+          runbook: docs/metrics.md#alert-range-oversized
       - alert: GeoDiskFillsUp
         expr: 'min by (node) (orleansgeo_storage_free_bytes / orleansgeo_storage_free_min_bytes) < 2'
         for: 5m

@@ -40,7 +40,14 @@ internal static partial class SpecReader
         var specs = members.Objects(columns, column => Column(column, primaryKey));
         var locality = LocalityReader.Read(members, specs) ?? new TableLocality.Regional();
         var expiry = members.Object("expiry", ExpiryReader.Read);
-        return new(name, specs, primaryKey, locality, survive) { Failover = failover, Indexes = indexes, Expiry = expiry };
+        var kept = members.Object("keepVersions", KeepVersionsReader.Read)?.Time;
+        return new(name, specs, primaryKey, locality, survive)
+        {
+            Failover = failover,
+            Indexes = indexes,
+            Expiry = expiry,
+            KeepVersions = kept,
+        };
     }
 
     /// <summary>Reads the columns to add to a table.</summary>

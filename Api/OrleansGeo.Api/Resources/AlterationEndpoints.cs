@@ -7,7 +7,7 @@ using OrleansGeo.Api.Views;
 
 namespace OrleansGeo.Api.Resources;
 
-/// <summary>Endpoints that change columns and names of tables, which stay in use.</summary>
+/// <summary>Endpoints that change columns, names and settings of tables, which stay in use.</summary>
 internal static class AlterationEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
@@ -35,7 +35,21 @@ internal static class AlterationEndpoints
         group.MapDelete("/former-names/{name}", DropFormerName)
             .Describe("dropFormerTableName", "Removes a former name of a renamed table", RequestShape.Write)
             .Needs(EndpointRight.Admin).Produces<TableView>();
+        group.MapPut("/keep-versions", SetKeepVersions)
+            .Describe(
+                "setKeepVersions", "Sets how long a table keeps old versions. A shorter time removes older versions permanently",
+                RequestShape.Write)
+            .Needs(EndpointRight.Admin).Accepts<KeepVersionsBody>("application/json").Produces<TableView>();
+        group.MapDelete("/keep-versions", ResetKeepVersions)
+            .Describe("resetKeepVersions", "Lets a table keep old versions for the time that the nodes set", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Produces<TableView>();
     }
+
+    private static Task<IResult> SetKeepVersions(string db, string table, HttpContext http, IGeoStore store) =>
+        JsonBody.ExecuteAsync(http, KeepVersionsReader.Read, keep => AlterAsync(new(db, table), keep, http, store));
+
+    private static Task<IResult> ResetKeepVersions(string db, string table, HttpContext http, IGeoStore store) =>
+        AlterAsync(new(db, table), new TableAlteration.KeepVersions(Time: null), http, store);
 
     private static async Task<IResult> ChangeColumn(string db, string table, string column, HttpContext http, IGeoStore store)
     {

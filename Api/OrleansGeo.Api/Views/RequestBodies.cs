@@ -46,7 +46,11 @@ internal sealed record IndexBody(string Name, ImmutableArray<string> Columns, bo
 /// <summary>A table to create.</summary>
 internal sealed record TableBody(
     string Name, ImmutableArray<ColumnBody> Columns, ImmutableArray<string> PrimaryKey, ImmutableArray<IndexBody>? Indexes = null,
-    LocalityBody? Locality = null, string? Survive = null, ImmutableArray<string>? Failover = null, ExpiryBody? Expiry = null);
+    LocalityBody? Locality = null, string? Survive = null, ImmutableArray<string>? Failover = null, ExpiryBody? Expiry = null,
+    KeepVersionsBody? KeepVersions = null);
+
+/// <summary>How long a table keeps old versions of its rows: from 600 seconds to 365 days.</summary>
+internal sealed record KeepVersionsBody(long Seconds);
 
 /// <summary>
 /// A change of a table: either columns to add, or its placement and survival goal. Missing members stay unchanged. If <c>survive</c> is

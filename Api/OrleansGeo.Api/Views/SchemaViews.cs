@@ -147,6 +147,10 @@ internal sealed record TableView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ExpiryBody? Expiry { get; init; }
 
+    /// <summary>How long old versions are kept; left out if the setting of the nodes applies.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public KeepVersionsBody? KeepVersions { get; init; }
+
     /// <summary>Left out unless a restore or copy is still filling the table.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnfinishedTableView? Unfinished { get; init; }
@@ -160,6 +164,7 @@ internal sealed record TableView(
     {
         FormerNames = info.FormerNames.IsEmpty ? null : info.FormerNames,
         Expiry = ExpiryBody.Of(info.Spec.Expiry),
+        KeepVersions = info.Spec.KeepVersions is { } kept ? new((long)kept.TotalSeconds) : null,
         Unfinished = UnfinishedTableView.Of(info.Spec.Name),
     };
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
 using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
@@ -20,18 +19,7 @@ internal sealed class ExpiryOptions(string prefix)
     {
         Description = "rows expire so long after the time in the column, or else after their last write: 90s, 30m, 12h or 7d",
         HelpName = "AGE",
-        CustomParser = result =>
-        {
-            var text = result.Tokens[0].Value;
-            var unit = text switch { [.., 's'] => 1L, [.., 'm'] => 60, [.., 'h'] => 3_600, [.., 'd'] => 86_400, _ => 0 };
-            if (unit > 0 && int.TryParse(text.AsSpan(..^1), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
-            {
-                return number * unit;
-            }
-
-            result.AddError($"{prefix}after must be a whole number with a unit, such as 90s, 30m, 12h or 7d, not '{text}'.");
-            return null;
-        },
+        CustomParser = result => AgeText.ParseSeconds(result, $"{prefix}after"),
     };
 
     /// <summary>All options, to add to a command.</summary>

@@ -10,7 +10,7 @@ internal sealed class ReadOptions
 
     private readonly Option<string?> _at = new("--at")
     {
-        Description = "read the rows as they were at a time (RFC 3339) or version, up to 25 hours ago",
+        Description = "read the rows as they were at a time (RFC 3339) or version, by default up to 25 hours ago",
         HelpName = "TIME",
     };
 

@@ -27,6 +27,7 @@ internal static class TableCommands
             .. DroppedTableCommands.Make(cli),
             .. AlterationCommands.Make(cli),
             ExpiryCommands.Expiry(cli),
+            KeepVersionsCommand.Make(cli),
             ExpiryCommands.DeleteRows(cli),
             AddIndex(cli),
             OnIndex(cli, "drop-index", "drop an index of a table", RestRequest.Delete),
@@ -41,6 +42,7 @@ internal static class TableCommands
         var (table, placement, expiry) = (cli.Table(), new PlacementOptions(), new ExpiryOptions("--expire-"));
         var columns = new Argument<string[]>("COLUMN") { Description = $"a column as {ColumnText.Form}", Arity = ArgumentArity.OneOrMore };
         var key = List("--key", "the key columns, separated by commas; by default the first column", "COLUMNS");
+        var kept = KeepVersionsCommand.Option();
         return cli.New("create", "create a table", session =>
         {
             var (name, all) = (session.Get(table), session.Get(columns));
@@ -48,10 +50,11 @@ internal static class TableCommands
             [
                 ("name", name.Table), ("primaryKey", JsonText.Optional(session.Get(key)) ?? [ColumnText.NameOf(all[0])]),
                 ("columns", Array.ConvertAll(all, ColumnText.ToJson)), ("expiry", expiry.RuleOf(session)), .. placement.MembersOf(session),
+                ("keepVersions", KeepVersionsCommand.JsonOf(session.Get(kept))),
             ]);
             return session.CreateAsync(
                 RestRequest.Post(RestPath.Of("databases", name.Database, "tables"), json), Print);
-        }, [table, columns, key, .. placement.All, .. expiry.All]);
+        }, [table, columns, key, .. placement.All, .. expiry.All, kept]);
     }
 
     private static Command Change(CommandFactory cli)
@@ -116,7 +119,7 @@ internal static class TableCommands
             ("table", $"{table.Text("database")}.{table.Text("name")}"), ("key", table.Text("primaryKey")),
             ("locality", PlacementOptions.Describe(table)), ("home", table.Text("homeRegion")), ("survive", table.Text("effectiveSurvive")),
             ("failover", table.Text("failover")), ("former names", table.Text("formerNames")),
-            ("rows expire", ExpiryOptions.Describe(table)),
+            ("rows expire", ExpiryOptions.Describe(table)), ("keep versions", KeepVersionsCommand.Describe(table)),
         }.Where(static pair => pair.Item2.Length > 0));
         TextTable.AppendItems(output, table.Items("columns"),
         [

@@ -32,7 +32,20 @@ internal sealed partial record CreateTable(string Database, TableSpec Spec) : Da
             Expiry = reader.ReadOptional(StoreCodec.ReadTableExpiry) ?? throw new CodecException("the request has no expiry"),
         }));
 
-    public override StoreOperation<TableInfo> Operation => Spec.Expiry is null ? Definition : WithExpiry;
+    // The same for a table that sets how long its versions are kept.
+    public static readonly StoreOperation<TableInfo> WithKeepVersions = new(
+        80, StoreArea.Catalog, RightLevel.Admin, StoreCodec.WriteTableWithExpiry, StoreCodec.ReadTableWithExpiry,
+        static (ref reader) => new CreateTable(reader.ReadString(), StoreCodec.ReadTableSpec(ref reader) with
+        {
+            Expiry = reader.ReadOptional(StoreCodec.ReadTableExpiry),
+            KeepVersions = new(reader.ReadInt64()),
+        }))
+    {
+        HasVersionedResult = true,
+    };
+
+    public override StoreOperation<TableInfo> Operation =>
+        Spec.KeepVersions is not null ? WithKeepVersions : Spec.Expiry is null ? Definition : WithExpiry;
 
     protected override AuditName Audit => AuditOf($"{Database}/{Spec.Name}");
 
@@ -40,9 +53,14 @@ internal sealed partial record CreateTable(string Database, TableSpec Spec) : Da
     {
         writer.WriteString(Database);
         StoreCodec.Write(writer, Spec);
-        if (Spec.Expiry is not null)
+        if (Operation != Definition)
         {
             writer.WriteOptional(Spec.Expiry, StoreCodec.Write);
+        }
+
+        if (Spec.KeepVersions is { } kept)
+        {
+            writer.WriteInt64(kept.Ticks);
         }
     }
 }
@@ -74,6 +92,7 @@ internal sealed partial record AlterTable(TableRef Table, TableAlteration Altera
         TableAlteration.DropFormerColumnName drop => new("dropFormerColumnName", $"{Subject}/{drop.Name}"),
         TableAlteration.DropFormerType drop => new("dropFormerColumnType", $"{Subject}/{drop.Column}"),
         TableAlteration.DropFormerName drop => new("dropFormerTableName", $"{Subject}/{drop.Name}"),
+        TableAlteration.KeepVersions keep => new(keep.Time is null ? "resetKeepVersions" : "setKeepVersions", Subject),
         _ => new("renameTable", Subject),
     };
 }

@@ -45,7 +45,8 @@ public static partial class StoreWire
     private const byte WithFieldVersion = 3;
 
     private static readonly ImmutableSortedDictionary<byte, StoreOperation> s_operations =
-        DeclaredOperations().Append(CreateTable.WithExpiry).ToImmutableSortedDictionary(static one => one.Number, static one => one);
+        DeclaredOperations().Concat([CreateTable.WithExpiry, CreateTable.WithKeepVersions])
+            .ToImmutableSortedDictionary(static one => one.Number, static one => one);
 
     private static readonly ImmutableSortedDictionary<string, StoreArea> s_areas =
         Enum.GetValues<StoreArea>().ToImmutableSortedDictionary(NameOf, static area => area, StringComparer.Ordinal);

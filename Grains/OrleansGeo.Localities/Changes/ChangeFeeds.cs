@@ -129,6 +129,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
         error ??= start is ChangeStart.Since ? feed.CheckMissed(core.Host, cursor) : null;
         if ((error ?? (at <= core.Host.Clock ? await scans.CloseAsync(scope, SpansOf(feed), at) : null)) is { } failed)
         {
+            SetSubjects(scope, feed, cursor);
             return scope.Fail<ChangePage>(failed);
         }
 
@@ -140,6 +141,15 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
 
         var page = new ChangePageBuilder(start == ChangeStart.Rows ? cursor with { Resolved = null } : cursor, default);
         return scope.Ok(page.End(), $"at;ts={at}", at);
+    }
+
+    // An error about collected versions names one of these tables.
+    private void SetSubjects(RequestState scope, ChangeSource feed, ChangeCursor cursor)
+    {
+        foreach (var table in feed.TablesInUse(core.View).Concat(feed.DroppedAfter(core.Host, cursor).Select(static one => one.Table)))
+        {
+            scope.SetSubject(table);
+        }
     }
 
     private bool IsFarAhead(HlcTimestamp at) => at.WallMillis - core.Host.Clock.WallMillis > AheadMsMax;
@@ -189,6 +199,7 @@ internal sealed class ChangeFeeds(GatewayServices core, CatalogReader catalog, V
             // The reader learns of the oldest timestamp from which the whole feed can be read.
             var from = feed.MissedBy(core.Host, cursor).Select(static one => one.End).Append(cursor.Resolved ?? at).Max();
             error = await scans.CloseAsync(scope, SpansOf(feed), from) is { Kind: GeoErrorKind.TooOld } all ? all : error;
+            SetSubjects(scope, feed, cursor);
         }
 
         return error is null

@@ -104,11 +104,7 @@ internal sealed class CatalogReader(GatewayServices core)
     public static GeoError Unexpected(RangeOutcome? outcome) => outcome switch
     {
         RangeOutcome.Unsuitable unsuitable => new(GeoErrorKind.Unprocessable, "unsuitable", unsuitable.Why),
-        RangeOutcome.TooOld tooOld => new(
-            GeoErrorKind.TooOld,
-            "timestamp-too-old",
-            $"older versions of these rows are no longer kept; the oldest timestamp that can be read is {tooOld.Oldest}",
-            Facts: ImmutableSortedDictionary<string, string>.Empty.Add("oldest", tooOld.Oldest.ToString())),
+        RangeOutcome.TooOld tooOld => TooOldErrors.Of(tooOld.Oldest),
         _ => new(
             GeoErrorKind.Conflict, "unexpected-answer", $"the range answered {outcome?.GetType().Name ?? "nothing"}; retry",
             RetryAfterMs: 100),

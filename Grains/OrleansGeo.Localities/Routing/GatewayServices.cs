@@ -218,10 +218,10 @@ internal sealed class GatewayServices
 
     public static GeoError Deadline(string detail) => new(GeoErrorKind.DeadlineExceeded, "deadline-exceeded", detail, RetryAfterMs: 500);
 
-    /// <summary>Returns the error of a range whose queue or disk is full.</summary>
+    /// <summary>Returns the error of a range whose queue or disk is full, or that is too large.</summary>
     public static GeoError TooBusy(RangeOutcome.Overloaded overloaded) =>
-        overloaded.IsDiskFull
-            ? StorageFull
+        overloaded.IsDiskFull ? StorageFull
+            : overloaded.Queue == OversizedRanges.Queue ? OversizedRanges.Error
             : new(GeoErrorKind.Overloaded, "overloaded", $"a queue is full: {overloaded.Queue}; nothing was done", RetryAfterMs: 100);
 
     private static GeoError StorageFull { get; } = new(

@@ -19,6 +19,7 @@ internal sealed class RequestState
     private readonly RequestState _whole;
     private long _finished;
     private TableInfo? _firstTable;
+    private TableInfo? _shortestKept;
     private List<(TableInfo Table, Key Row)>? _rowsToRemove;
     private CallTimer _slowestCall;
     private TimeSpan _slowestCallTime;
@@ -152,8 +153,18 @@ internal sealed class RequestState
         }
     }
 
-    /// <summary>Names a table for the log of slow requests, which shows the first.</summary>
-    public void SetSubject(TableInfo table) => _whole._firstTable ??= table;
+    /// <summary>
+    /// Names a table. The log of slow requests shows the first, and an error about collected versions the one with the shortest history.
+    /// </summary>
+    public void SetSubject(TableInfo table)
+    {
+        _whole._firstTable ??= table;
+        if (_whole._shortestKept is not { } other
+            || VersionRetention.OfTable(table, _host.VersionRetentionMs) < VersionRetention.OfTable(other, _host.VersionRetentionMs))
+        {
+            _whole._shortestKept = table;
+        }
+    }
 
     /// <summary>Records the time at which this part ended, for <see cref="Join"/>.</summary>
     public void Finish() => _finished = _host.Time.GetTimestamp();
@@ -252,8 +263,12 @@ internal sealed class RequestState
 
     /// <summary>Makes an answer with an error.</summary>
     public GeoResult<T> Fail<T>(GeoError error, string consistency = "strong", HlcTimestamp? readAt = null)
-        where T : class =>
-        new(null, HasOpenWrite && error.Kind >= GeoErrorKind.Overloaded ? UnknownOutcome : error, Meta(consistency, readAt, 0));
+        where T : class => new(
+        null,
+        HasOpenWrite && error.Kind >= GeoErrorKind.Overloaded ? UnknownOutcome
+        : error.Kind == GeoErrorKind.TooOld && _whole._shortestKept is { } table ? TooOldErrors.WithSetting(error, table, _host)
+        : error,
+        Meta(consistency, readAt, 0));
 
     /// <summary>The error of a write that may still be executed.</summary>
     public static GeoError UnknownOutcome { get; } = new(

@@ -46,6 +46,10 @@ internal static class DroppedTables
         .Where(table => table.Info.Database == database && MayBeKept(view, table.Info))
         .OrderByDescending(static table => table.Version);
 
+    /// <summary>Returns the end of the time of a kept table, given how long the nodes keep old versions.</summary>
+    public static HlcTimestamp KeptUntil(TableRecord table, long defaultMs) =>
+        table.Version.AddMillis(VersionRetention.AtLeastDefault(table.Info, defaultMs));
+
     /// <summary>True when a dropped table is kept until its time is over.</summary>
     public static bool MayBeKept(SystemView view, TableInfo table) => IsKeptName(table.Spec.Name) && HasHome(view, table);
 

@@ -38,6 +38,7 @@ internal static class TableTags
             5, static table => table.GatherRegion is not null, static (writer, table) => writer.WriteString(table.GatherRegion!),
             static (ref reader, table) => table with { GatherRegion = reader.ReadString() }),
         RowExpiry.Tag,
+        VersionRetention.Tag,
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

@@ -55,6 +55,8 @@ internal sealed partial class NodeMetrics
         Level("replica.serving", "{replica}", "Replicas on this node that lead and hold their lease.", static f => One(f.Serves));
         Level("replica.misplaced", "{range}", "Ranges led by this node whose replicas are not placed as their table requires.",
             static f => One(f.Misplaced));
+        Level("replica.oversized", "{range}", "Ranges led by this node that are too large, and slow their writers.",
+            static f => One(f.Oversized));
         Level("replica.data", "By", "Approximate size of the replicas on this node.", static f => One(f.DataBytes));
         Level("replication.uncommitted", "By", "Bytes proposed here and not committed yet.", static f => One(f.UncommittedBytes));
         Level("storage.log.segments", "{segment}", "Segments of the storage's write-ahead log in use.",

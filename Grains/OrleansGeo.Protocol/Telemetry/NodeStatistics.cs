@@ -28,6 +28,9 @@ internal sealed record NodeStatistics(
     /// <summary>Free disk space and the limit below which ranges take no new data; null where there is none.</summary>
     public (long FreeBytes, long LimitBytes)? Disk { get; init; }
 
+    /// <summary>Ranges led here that are so large that they slow their writers.</summary>
+    public int Oversized { get; init; }
+
     /// <summary>The backups of the cluster; null while the node has no gateway.</summary>
     public BackupStatistics? Backups { get; init; }
 }

@@ -34,8 +34,13 @@ internal sealed class RangeGarbage(
     /// <summary>Test builds only: a replica forgets the threshold when it restarts or installs a snapshot.</summary>
     public const string BugForgetsThreshold = "garbage.forgets-threshold";
 
-    private const int VersionsPerSlice = 1_000;
-    private const int RecordsPerSlice = 500;
+    /// <summary>Test builds only: versions are removed that were listed before the data of the replica was exchanged.</summary>
+    public const string BugUsesOldPage = "garbage.uses-old-page";
+
+    // A late step removes up to 4,000 versions, or 1 MiB of keys, on the node's thread.
+    private const int VersionWorkPerStep = 2_000;
+    private const int RecordsPerStep = 500;
+    private const int LateFactor = 4;
     private const int IntervalsMax = 64;
 
     private readonly GarbageCollectionState _versions = new();
@@ -43,6 +48,14 @@ internal sealed class RangeGarbage(
     private MvccGarbagePoint? _versionPoint;
     private byte[]? _requestPoint;
     private HlcTimestamp _searchUpTo;
+    private HlcTimestamp _sweepUpTo;
+    private MonoTime _versionsBegan;
+    private MonoTime _requestsBegan;
+    private long _keptMs = host.Options.VersionRetentionMs;
+    private long _removedBytes;
+
+    // Changes whenever a step that is being read must be dropped.
+    private int _generation;
 
     // The threshold up to which all garbage was removed here.
     private HlcTimestamp _swept;
@@ -52,11 +65,10 @@ internal sealed class RangeGarbage(
 
     public bool IsSwept => _swept >= data.Threshold;
 
-    private long RetentionMs =>
-        Math.Max(host.Options.VersionRetentionMs, log.Id == SystemKeys.RangeId ? host.Options.SystemRetentionMsMin : 0);
+    public bool HasWork => !IsSwept || _versions.IsRunning || _requests.IsRunning;
 
     // A small part of the time for which versions are kept. So the garbage of one interval is little beside the versions that must be kept.
-    private long VersionIntervalMicros => Math.Max(host.Options.HousekeepingMicros, RetentionMs * 1_000 / IntervalsMax);
+    private long VersionIntervalMicros => Math.Max(host.Options.HousekeepingMicros, _keptMs * 1_000 / IntervalsMax);
 
     // Called by housekeeping, which visits an idle range every few seconds. Only compares numbers in memory.
     public void StartIfDue()
@@ -66,58 +78,59 @@ internal sealed class RangeGarbage(
         if (IsSwept && !_versions.IsRunning && upTo > data.Threshold && _versions.IsDue(upTo, now))
         {
             _searchUpTo = upTo;
-            _versions.Begin();
-            host.QueueGarbageCollection();
+            BeginVersions();
         }
 
         if (!_requests.IsRunning && _requests.IsDue(host.Clock.Peek(), now))
         {
+            _requestsBegan = now;
             _requests.Begin();
             host.QueueGarbageCollection();
         }
     }
 
-    /// <summary>Runs one bounded step, into the batch of the node's next turn. True if there is more to do.</summary>
-    public bool Step(WriteBatch batch, CodecWriter buffer)
+    /// <summary>True if a round of garbage collection has taken longer than the time between two of them.</summary>
+    public bool IsLate(MonoTime now) =>
+        !IsSwept || _versions.IsRunning ? now.MicrosSince(_versionsBegan) > VersionIntervalMicros
+        : now.MicrosSince(_requestsBegan) > host.Options.CollectMicros;
+
+    /// <summary>Returns the next step, which is larger if it is late; null if there is nothing to do.</summary>
+    public GarbageStep? NextStep(bool isLate)
     {
-        if (log.Descriptor is not { } descriptor)
+        if (log.Descriptor is not { } descriptor || !HasWork || (IsSwept && !ContinuesAsLeader()))
         {
-            return false;
+            return null;
         }
 
-        if (!IsSwept)
+        var factor = isLate ? LateFactor : 1;
+        if (IsSwept && !_versions.IsRunning)
         {
-            RemoveVersions(descriptor, batch, buffer);
-        }
-        else if (!log.Core.MayServe(host.Clock.Mono()) || mergeState.IsFrozen)
-        {
-            _versions.Abandon();
-            _requests.Abandon();
-            Rewind();
-        }
-        else if (_versions.IsRunning)
-        {
-            SearchVersions(descriptor);
-        }
-        else if (_requests.IsRunning)
-        {
-            RemoveRequests(descriptor);
+            var records = RequestRecordKey.SpanBounds(descriptor.Span);
+            var (start, now) = (_requestPoint ?? records.Start, host.Clock.Peek());
+            return StepOf(
+                records, cursor => RequestRecordExpiry.List(cursor, start, now, RecordsPerStep * factor),
+                (page, _, _) => RemoveRequests(page));
         }
 
-        return !IsSwept || _versions.IsRunning || _requests.IsRunning;
+        var (bounds, point, upTo) = (MvccKey.SpanBounds(descriptor.Span), _versionPoint, IsSwept ? _searchUpTo : data.Threshold);
+        return StepOf<MvccGarbagePage>(
+            bounds, cursor => MvccGarbage.List(cursor, bounds, upTo, VersionWorkPerStep * factor, point),
+            IsSwept ? (page, _, _) => SearchVersions(page) : RemoveVersions);
     }
 
+    // A sweep that is running continues. If it began again, a replica that is slower than its leader would never reach its last rows.
     public void ApplyThreshold(HlcTimestamp to, GroupCommitBatch turn)
     {
         if (to > data.Threshold)
         {
+            var isSweeping = !IsSwept;
             data.Threshold = to;
             host.Clock.Raise(to);
-            _versions.Abandon();
-            _versions.Begin();
-            _versionPoint = null;
             PutThreshold(log.Descriptor!.Span.Start, turn);
-            host.QueueGarbageCollection();
+            if (!isSweeping)
+            {
+                BeginSweep();
+            }
         }
     }
 
@@ -138,7 +151,7 @@ internal sealed class RangeGarbage(
     public void NoteRequestRecord(HlcTimestamp keepUntil) => _requests.Note(keepUntil);
 
     /// <summary>Continues a running search from the first key, for example after a split.</summary>
-    public void Rewind() => (_versionPoint, _requestPoint) = (null, null);
+    public void Rewind() => (_versionPoint, _requestPoint, _generation) = (null, null, _generation + 1);
 
     // The content of this replica is unknown, or was exchanged during a search. Start from the beginning.
     public void Restart(HlcTimestamp threshold, HlcTimestamp swept)
@@ -152,38 +165,96 @@ internal sealed class RangeGarbage(
         _versions.PutOff(host.Clock.Mono().AddMicros(VersionIntervalMicros));
         if (!IsSwept)
         {
-            _versions.Begin();
-            host.QueueGarbageCollection();
+            BeginSweep();
         }
     }
 
     // The highest threshold that is possible now.
-    private HlcTimestamp CollectableUpTo() =>
-        HlcTimestamp.Earlier(host.Clock.Peek().AddMillis(-RetentionMs), data.BelowIntents(timestamps.Resolved().Resolved));
-
-    private void RemoveVersions(RangeDescriptor descriptor, WriteBatch batch, CodecWriter buffer)
+    private HlcTimestamp CollectableUpTo()
     {
-        var page = MvccGarbage.List(data.Storage, descriptor.Span, data.Threshold, VersionsPerSlice, _versionPoint);
+        var before = _keptMs;
+        (_keptMs, var neededFrom) = host.Retention();
+        if (_keptMs < before)
+        {
+            // The next search was planned for the longer time.
+            _versions.PutOff(host.Clock.Mono().AddMicros(VersionIntervalMicros));
+        }
+
+        return HlcTimestamp.Earlier(neededFrom, data.BelowIntents(timestamps.Resolved().Resolved));
+    }
+
+    private void BeginSweep()
+    {
+        (_sweepUpTo, _versionPoint) = (data.Threshold, null);
+        _generation++;
+        BeginVersions();
+    }
+
+    private void BeginVersions()
+    {
+        _versionsBegan = host.Clock.Mono();
+        _versions.Begin();
+        host.QueueGarbageCollection();
+    }
+
+    // Only the leaseholder searches.
+    private bool ContinuesAsLeader()
+    {
+        if (log.Core.MayServe(host.Clock.Mono()) && !mergeState.IsFrozen)
+        {
+            return true;
+        }
+
+        _versions.Abandon();
+        _requests.Abandon();
+        Rewind();
+        return false;
+    }
+
+    // The page is dropped if the data was exchanged while it was read: a snapshot may bring back the versions below a listed tombstone.
+    private GarbageStep StepOf<TPage>(StorageBounds bounds, Func<IOrderedCursor, TPage> list, Action<TPage, WriteBatch, CodecWriter> finish)
+    {
+        var generation = _generation;
+        return new(bounds, cursor =>
+        {
+            var page = list(cursor);
+            return (batch, buffer) =>
+            {
+                if ((generation == _generation || PlantedBug.Is(BugUsesOldPage)) && (!IsSwept || ContinuesAsLeader()))
+                {
+                    finish(page, batch, buffer);
+                }
+            };
+        });
+    }
+
+    private void RemoveVersions(MvccGarbagePage page, WriteBatch batch, CodecWriter buffer)
+    {
         foreach (var key in page.StorageKeys)
         {
             batch.Delete(key);
         }
 
         host.Counters.VersionsCollected += page.StorageKeys.Count;
+        _removedBytes += page.Bytes;
         _versions.Count(page.Checked, page.StorageKeys.Count, page.Newest);
         _versionPoint = page.Resume;
         if (page.Resume is null)
         {
-            _swept = data.Threshold;
+            _swept = _sweepUpTo;
             ReplicaStore.PutSwept(batch, log.Id, _swept, buffer);
-            EndVersions(data.Threshold);
+            EndVersions(_swept);
+            _removedBytes = host.TryCompact(log.Descriptor!.Span, _removedBytes) ? 0 : _removedBytes;
+            if (!IsSwept)
+            {
+                BeginSweep();
+            }
         }
     }
 
     // One piece of garbage is enough to raise the threshold.
-    private void SearchVersions(RangeDescriptor descriptor)
+    private void SearchVersions(MvccGarbagePage page)
     {
-        var page = MvccGarbage.List(data.Storage, descriptor.Span, _searchUpTo, VersionsPerSlice, _versionPoint);
         _versions.Count(page.Checked, 0, page.Newest);
         _versionPoint = page.Resume;
         if (page.StorageKeys.Count > 0)
@@ -215,10 +286,8 @@ internal sealed class RangeGarbage(
         _versionPoint = null;
     }
 
-    private void RemoveRequests(RangeDescriptor descriptor)
+    private void RemoveRequests(RequestExpiryPage page)
     {
-        var now = host.Clock.Mono();
-        var page = RequestRecordExpiry.List(data.Storage, descriptor.Span, host.Clock.Peek(), RecordsPerSlice, _requestPoint);
         if (page.StorageKeys.Count > 0)
         {
             if (!log.TryPropose(RangeCommand.Collect(page.StorageKeys), out _))
@@ -235,7 +304,7 @@ internal sealed class RangeGarbage(
         _requestPoint = page.Resume;
         if (page.Resume is null)
         {
-            _requests.End(HlcTimestamp.Max, now, host.Options.CollectMicros);
+            _requests.End(HlcTimestamp.Max, host.Clock.Mono(), host.Options.CollectMicros);
         }
     }
 }

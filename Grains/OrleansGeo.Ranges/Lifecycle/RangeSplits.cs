@@ -23,6 +23,9 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
 
     public bool MustSplit => replica.Data.SizeBytes > node.Options.SplitBytes && !_isIndivisible;
 
+    /// <summary>True if splits have not kept the range small, so that it slows its writers. The system range never does.</summary>
+    public bool IsOversized => replica.Data.SizeBytes > node.Options.OversizedBytes && replica.Id != SystemKeys.RangeId;
+
     public void Handle(Caller caller, RangeOperation.Split split)
     {
         if (replica.Requests.MustGoElsewhere(caller, split))
@@ -148,14 +151,19 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
         turn.ServeAfterTurn(replica);
     }
 
-    /// <summary>Estimates the size of the range again, if much was written since the last time.</summary>
+    /// <summary>Estimates the size of the range again, if much was written since the last time or it may have shrunk enough.</summary>
     public void EstimateSize(RangeDescriptor descriptor)
     {
-        if (replica.Data.BytesWritten > node.Options.SplitBytes / 16)
+        var hasGrown = replica.Data.BytesWritten > Math.Min(node.Options.SplitBytes, node.Options.OversizedBytes) / 16;
+        if (hasGrown || IsOversized)
         {
-            replica.Data.BytesWritten = 0;
             var bounds = MvccKey.SpanBounds(descriptor.Span);
             replica.Data.SizeBytes = node.Storage.EstimateBytes(bounds.Start, bounds.End);
+        }
+
+        if (hasGrown)
+        {
+            replica.Data.BytesWritten = 0;
             _isIndivisible = _isIndivisible && MiddleKey.Find(node.Storage, descriptor.Span) is null;
         }
     }

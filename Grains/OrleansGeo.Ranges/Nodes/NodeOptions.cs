@@ -39,6 +39,9 @@ public sealed record NodeOptions
     /// <summary>The size above which a range is split.</summary>
     public long SplitBytes { get; init; } = 64L << 20;
 
+    /// <summary>The size above which a range that was not split slows its writers.</summary>
+    internal long OversizedBytes { get => field > 0 ? field : Math.Max(512L << 20, SplitBytes + SplitBytes); init; }
+
     /// <summary>
     /// The number of reads a second above which a range is split, if it has them for 10 s and another node of its region can take half of
     /// them. A write counts as four reads. A node processes requests on one core, which about 150,000 reads keep busy. Below that, more
@@ -73,8 +76,8 @@ public sealed record NodeOptions
     public long CollectMicros { get; init; } = 60_000_000;
 
     /// <summary>
-    /// How long old versions of rows are kept. This limits how far back rows can be read, and for how long the outcome of a transaction can
-    /// be found. Must be longer than the time in which a caller may ask for an outcome, which is a day with an idempotency key.
+    /// How long old versions of rows are kept in tables without a setting of their own. This limits how far back rows can be read, and for
+    /// how long a repeated request gets the rows of its first answer. An idempotency key is remembered for a day.
     /// </summary>
     public long VersionRetentionMs { get; init; } = 25 * 3_600_000;
 

@@ -23,10 +23,19 @@ internal interface IReplicaHost
     void QueueHousekeeping();
 
     void QueueGarbageCollection();
+
+    /// <inheritdoc cref="GarbageCompactions.TryRequest"/>
+    bool TryCompact(KeySpan span, long removedBytes);
+
+    /// <summary>Returns how long the range keeps its versions, and the timestamp from which they must stay readable.</summary>
+    (long KeptMs, HlcTimestamp NeededFrom) Retention();
 }
 
 internal sealed class ReplicaHost(Node node, RangeReplica replica) : IReplicaHost
 {
+    /// <summary>Test builds only: a node collects versions by its catalog, however outdated that is.</summary>
+    public const string BugTrustsOldCatalog = "garbage.trusts-old-catalog";
+
     public NodeOptions Options => node.Options;
 
     public NodeClock Clock => node.Clock;
@@ -48,4 +57,23 @@ internal sealed class ReplicaHost(Node node, RangeReplica replica) : IReplicaHos
     public void QueueHousekeeping() => node.Housekeeping.Queue(replica);
 
     public void QueueGarbageCollection() => node.GarbageCollector.Enqueue(replica);
+
+    public bool TryCompact(KeySpan span, long removedBytes) => node.GarbageCollector.Compactions.TryRequest(span, removedBytes);
+
+    // The time counts only as far as this node's catalog is complete. A later change may have raised the setting, or begun a backup.
+    public (long KeptMs, HlcTimestamp NeededFrom) Retention()
+    {
+        var (view, defaultMs) = (node.System, Options.VersionRetentionMs);
+        var complete = node.Replicas.GetValueOrDefault(SystemKeys.RangeId) is { Stopped: false } system && system.Applied == view.Applied
+            ? system.Timestamps.Resolved().Resolved : HlcTimestamp.Zero;
+        var now = PlantedBug.Is(BugTrustsOldCatalog) ? Clock.Peek() : HlcTimestamp.Earlier(Clock.Peek(), complete);
+        if (replica.Id == SystemKeys.RangeId)
+        {
+            var keptMs = VersionRetention.OfCatalog(view, Math.Max(defaultMs, Options.SystemRetentionMsMin));
+            return (keptMs, now.AddMillis(-keptMs));
+        }
+
+        var table = view.TableOf(replica.Descriptor?.PartitionId ?? 0)?.Info;
+        return (VersionRetention.OfTable(table, defaultMs), VersionRetention.NeededFrom(view, table, now, defaultMs));
+    }
 }

@@ -9,11 +9,22 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
     /// <summary>Test builds only: a range of a dropped table is removed although transactions that began there are not finished.</summary>
     public const string BugGoesUnfinished = "dropping.goes-unfinished";
 
+    /// <summary>Test builds only: an oversized range does not slow its writers.</summary>
+    public const string BugNeverSlows = "ranges.never-slows";
+
+    private const long TurnWaitMicrosMax = 1_000_000;
+
+    // About what storage adds to each version, with the record of its request.
+    private const int VersionOverheadBytes = 128;
+
     private static readonly RangeOutcome.Unsuitable s_unfinished = new("transactions that began here are not finished");
 
-    public void Write(Caller caller, RangeOperation.Write write)
+    private WriteThrottle? _throttle;
+    private int _waitingForTurn;
+
+    public void Write(Caller caller, RangeOperation.Write write, bool hasTurn = false)
     {
-        if (replica.Requests.MustGoElsewhere(caller, write))
+        if (replica.Requests.MustGoElsewhere(caller, write) || (!hasTurn && MustWaitForTurn(caller, write, write.Writes)))
         {
             return;
         }
@@ -27,9 +38,9 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         Admit(pending);
     }
 
-    public void WriteIntents(Caller caller, RangeOperation.WriteIntents operation)
+    public void WriteIntents(Caller caller, RangeOperation.WriteIntents operation, bool hasTurn = false)
     {
-        if (replica.Requests.MustGoElsewhere(caller, operation))
+        if (replica.Requests.MustGoElsewhere(caller, operation) || (!hasTurn && MustWaitForTurn(caller, operation, operation.Writes)))
         {
             return;
         }
@@ -117,6 +128,55 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         {
             node.Reply(caller, replica.Lease.NotLeaseholder());
         }
+    }
+
+    // Only new data waits. Deletes, locks and the decisions of transactions add little, and others may be waiting for them.
+    private bool MustWaitForTurn(Caller caller, RangeOperation operation, ImmutableArray<KeyWrite> writes)
+    {
+        if (!replica.Splits.IsOversized || PlantedBug.Is(BugNeverSlows))
+        {
+            _throttle = null;
+            return false;
+        }
+
+        var bytes = writes.Where(static write => write is { Kind: not WriteKind.Delete, IsSharedLock: false, Value.IsEmpty: false })
+            .Sum(static write => (long)write.Key.Length + write.Value.Length + VersionOverheadBytes);
+        if (bytes == 0)
+        {
+            return false;
+        }
+
+        var now = node.Clock.Mono();
+        var patience = caller.Deadline > now && _waitingForTurn < node.Options.ProposalsMax ? caller.Deadline.MicrosSince(now) / 2 : 0;
+        var turn = (_throttle ??= new(node.Options.OversizedBytes)).Reserve(
+            bytes, (replica.Data.SizeBytes, replica.Data.BytesWritten), now, now.AddMicros(Math.Min(patience, TurnWaitMicrosMax)));
+        if (turn is null)
+        {
+            node.Reply(caller, OversizedRanges.Refusal);
+        }
+        else if (turn > now)
+        {
+            WaitForTurn(caller, operation, turn.Value);
+        }
+
+        return turn != now;
+    }
+
+    private void WaitForTurn(Caller caller, RangeOperation operation, MonoTime turn)
+    {
+        _waitingForTurn++;
+        replica.At(turn, () =>
+        {
+            _waitingForTurn--;
+            if (operation is RangeOperation.Write write)
+            {
+                Write(caller, write, hasTurn: true);
+            }
+            else
+            {
+                WriteIntents(caller, (RangeOperation.WriteIntents)operation, hasTurn: true);
+            }
+        });
     }
 
     private void Admit(PendingChange pending)

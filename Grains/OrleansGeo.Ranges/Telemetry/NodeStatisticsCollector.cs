@@ -18,7 +18,7 @@ internal sealed class NodeStatisticsCollector(Node node)
     {
         _progress.Clear();
         var lags = new SortedDictionary<string, double>(StringComparer.Ordinal);
-        var (leads, serves, misplaced) = (0, 0, 0);
+        var (leads, serves, misplaced, oversized) = (0, 0, 0, 0);
         var (dataBytes, uncommitted) = (0L, 0L);
         var now = node.Clock.Peek().WallMillis;
         foreach (var replica in node.Replicas.Values)
@@ -34,6 +34,7 @@ internal sealed class NodeStatisticsCollector(Node node)
                 leads++;
                 serves += replica.MayServe() ? 1 : 0;
                 misplaced += replica.Placement.LastCheck is { Conforms: false } ? 1 : 0;
+                oversized += replica.Splits.IsOversized ? 1 : 0;
                 uncommitted += replica.Core.UncommittedBytes;
                 AddProgress(replica);
             }
@@ -46,6 +47,7 @@ internal sealed class NodeStatisticsCollector(Node node)
             LogOf(node.Storage))
         {
             Disk = node.Space.Last is { } space ? (space.FreeBytes, node.Space.LimitBytes) : null,
+            Oversized = oversized,
             Backups = node.Gateway?.MeasureBackups(),
         };
     }

@@ -127,12 +127,16 @@ internal sealed class BackupCatalog(GatewayServices core, CatalogReader reader, 
         RequestState scope, string database, ImmutableArray<string> tables, HlcTimestamp at)
     {
         var (schema, error) = await ReadSchemaAsync(scope, database, at);
-        if (schema is not null && at.AddMillis(core.Host.VersionRetentionMs) < core.Host.Clock)
+        var chosen = schema?.Tables.Where(table => IsAmong(table, tables)) ?? [];
+
+        // The setting of a table may have been shorter meanwhile, so the ranges are asked however recent the moment is.
+        await SpansByRange.AskAsync(
+            core, scope.Fork(scope.Remaining / 2), chosen.SelectMany(static table => IndexSpans.Rows(table, null)),
+            span => new RangeOperation.Scan(span, at, false, 1, 1),
+            end => error ??= end.Outcome is RangeOutcome.TooOld ? CatalogReader.Unexpected(end.Outcome) : null);
+        foreach (var table in error is null ? [] : chosen)
         {
-            await SpansByRange.AskAsync(
-                core, scope, schema.Tables.Where(table => IsAmong(table, tables)).SelectMany(static table => IndexSpans.Rows(table, null)),
-                span => new RangeOperation.Scan(span, at, false, 1, 1),
-                end => error ??= end.Outcome is RangeOutcome.TooOld ? CatalogReader.Unexpected(end.Outcome) : null);
+            scope.SetSubject(core.View.TableOf(table.Id)?.Info ?? table);
         }
 
         return (error is null ? schema : null, error);

@@ -54,8 +54,8 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
             : step;
     }
 
-    private bool IsTooLate(BackupState state) =>
-        state.Header.At.AddMillis(core.Host.VersionRetentionMs) < core.Host.Clock && state.Parts.Any(static part => !part.Progress.IsDone);
+    private bool IsTooLate(BackupState state) => state.Parts.Any(part => !part.Progress.IsDone && core.Host.Clock
+        > state.Header.At.AddMillis(VersionRetention.AtLeastDefault(core.View.TableOf(part.Table)?.Info, core.Host.VersionRetentionMs)));
 
     // The nodes and the location of a part were chosen for the home that its rows had at the beginning.
     private string? CheckHomes(BackupState state) => state.Parts.Where(static part => !part.Progress.IsDone)

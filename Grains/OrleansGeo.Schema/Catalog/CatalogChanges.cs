@@ -207,7 +207,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         }
 
         var owner = SystemRecords.DecodeDatabase(bytes, found[1].Version).Spec;
-        if (CatalogRules.Check(spec, owner, out var normal) is { } invalid)
+        if ((CatalogRules.Check(spec, owner, out var normal) ?? KeepVersionsRules.Check(core, spec.KeepVersions)) is { } invalid)
         {
             return (null, invalid);
         }
@@ -295,7 +295,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
     private static string Describe(TableSpec spec) =>
         $"{spec.Name}({string.Join(';', spec.Columns.IsDefault ? [] : spec.Columns.Select(Describe))}) "
         + $"[{string.Join(';', spec.PrimaryKey.IsDefault ? [] : spec.PrimaryKey)}] {Describe(spec.Locality)} {spec.Survive} "
-        + string.Join(';', spec.Failover) + string.Concat(spec.Indexes.Select(Describe)) + ExpiryChanges.Describe(spec.Expiry);
+        + string.Join(';', spec.Failover) + string.Concat(spec.Indexes.Select(Describe)) + ExpiryChanges.Describe(spec.Expiry)
+        + KeepVersionsRules.Describe(spec.KeepVersions);
 
     private static string Describe(IndexSpec index) =>
         $" {index.Name} {index.Unique}({string.Join(';', index.Columns)})({string.Join(';', index.Storing)})";

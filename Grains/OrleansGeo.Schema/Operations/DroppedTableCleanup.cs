@@ -44,7 +44,7 @@ internal sealed class DroppedTableCleanup(GatewayServices core, CatalogReader ca
     private bool HasFeed(TableInfo table) => core.View.Databases.ContainsKey(table.Database) && !UnfinishedTables.IsName(table.Spec.Name);
 
     private bool IsKept(TableRecord table) =>
-        DroppedTables.MayBeKept(core.View, table.Info) && core.Host.Clock < table.Version.AddMillis(core.Host.VersionRetentionMs);
+        DroppedTables.MayBeKept(core.View, table.Info) && core.Host.Clock < DroppedTables.KeptUntil(table, core.Host.VersionRetentionMs);
 
     private async Task StepAsync(TableRecord table)
     {

@@ -11,7 +11,11 @@ internal sealed record MvccGarbagePoint(byte[] StorageKey, bool Covered, byte[]?
 /// <param name="Resume">Where to continue, whether or not the listed keys were removed; null at the end of the span.</param>
 /// <param name="Checked">The number of versions checked.</param>
 /// <param name="Newest">The newest of them.</param>
-internal readonly record struct MvccGarbagePage(List<byte[]> StorageKeys, MvccGarbagePoint? Resume, int Checked, HlcTimestamp Newest);
+internal readonly record struct MvccGarbagePage(List<byte[]> StorageKeys, MvccGarbagePoint? Resume, int Checked, HlcTimestamp Newest)
+{
+    /// <summary>The size of the listed versions.</summary>
+    public long Bytes { get; init; }
+}
 
 /// <summary>
 /// Finds versions that no read at or above a threshold can see. These are all versions older than a key's newest one at or below the
@@ -31,7 +35,12 @@ internal static class MvccGarbage
     // Stepping over a large value means reading it.
     private const int BytesOfWork = 4_096;
 
-    /// <summary>Lists the garbage of a span. A page checks at most <paramref name="workMax"/> versions; large ones count more.</summary>
+    // Removing a version means writing its key.
+    private const int KeyBytesOfWork = 128;
+
+    /// <summary>
+    /// Lists the garbage of a span. A page checks at most <paramref name="workMax"/> versions; large ones and listed ones count more.
+    /// </summary>
     public static MvccGarbagePage List(
         IOrderedReader reader, KeySpan span, HlcTimestamp threshold, int workMax, MvccGarbagePoint? resume = null)
     {
@@ -41,11 +50,16 @@ internal static class MvccGarbage
             return new([], null, 0, HlcTimestamp.Zero);
         }
 
-        threshold = PlantedBug.Is(BugAboveThreshold) ? HlcTimestamp.Max : threshold;
         var bounds = MvccKey.SpanBounds(span);
-        using var cursor = reader.OpenCursor(resume?.StorageKey ?? bounds.Start, bounds.End);
-        return new Walk(cursor, threshold, resume).Run(resume?.StorageKey ?? bounds.Start, workMax);
+        using var cursor = reader.OpenCursor(bounds.Start, bounds.End);
+        return List(cursor, bounds, threshold, workMax, resume);
     }
+
+    /// <summary>Does the same with a cursor that has the bounds of the span.</summary>
+    public static MvccGarbagePage List(
+        IOrderedCursor cursor, StorageBounds bounds, HlcTimestamp threshold, int workMax, MvccGarbagePoint? resume) =>
+        new Walk(cursor, PlantedBug.Is(BugAboveThreshold) ? HlcTimestamp.Max : threshold, resume)
+            .Run(resume?.StorageKey ?? bounds.Start, workMax);
 
     private sealed class Walk(IOrderedCursor cursor, HlcTimestamp threshold, MvccGarbagePoint? resume)
     {
@@ -55,6 +69,8 @@ internal static class MvccGarbage
         private bool _covered = resume?.Covered ?? false;
         private byte[]? _tombstone = resume?.Tombstone;
         private int _stepsAbove;
+        private int _work;
+        private long _bytes;
         private HlcTimestamp _newest;
 
         public MvccGarbagePage Run(byte[] start, int workMax)
@@ -62,19 +78,19 @@ internal static class MvccGarbage
             _key.WriteRaw(resume is null ? [] : MvccKey.PrefixOf(resume.StorageKey));
             cursor.SeekAtOrAfter(start);
             var checkedCount = 0;
-            for (var work = 0; cursor.IsValid; checkedCount++)
+            for (; cursor.IsValid; checkedCount++)
             {
-                if (work >= workMax)
+                if (_work >= workMax)
                 {
-                    return new(_found, Stop(), checkedCount, _newest);
+                    return new(_found, Stop(), checkedCount, _newest) { Bytes = _bytes };
                 }
 
-                work += 1 + ((cursor.Key.Length + cursor.Value.Length) / BytesOfWork);
+                _work += 1 + ((cursor.Key.Length + cursor.Value.Length) / BytesOfWork);
                 Run();
             }
 
             LeaveKey();
-            return new(_found, null, checkedCount, _newest);
+            return new(_found, null, checkedCount, _newest) { Bytes = _bytes };
         }
 
         // The version at which the page ends may belong to another key. The collected state is valid only for its own key.
@@ -97,7 +113,7 @@ internal static class MvccGarbage
 
             if (_covered)
             {
-                _found.Add(cursor.Key.ToArray());
+                Add(cursor.Key.ToArray(), cursor.Value.Length);
             }
             else
             {
@@ -111,6 +127,13 @@ internal static class MvccGarbage
             }
 
             cursor.MoveNext();
+        }
+
+        private void Add(byte[] key, int valueBytes)
+        {
+            _found.Add(key);
+            _work += 1 + (key.Length / KeyBytesOfWork);
+            _bytes += key.Length + valueBytes;
         }
 
         private void EnterKey()
@@ -129,7 +152,7 @@ internal static class MvccGarbage
         {
             if (_tombstone is not null)
             {
-                _found.Add(_tombstone);
+                Add(_tombstone, 0);
             }
 
             _tombstone = null;

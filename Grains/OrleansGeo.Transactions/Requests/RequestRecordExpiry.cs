@@ -10,29 +10,26 @@ internal readonly record struct RequestExpiryPage(List<byte[]> StorageKeys, byte
 /// <summary>Finds expired request records.</summary>
 internal static class RequestRecordExpiry
 {
-    /// <summary>Lists the expired records that are anchored in a span. A page checks at most <paramref name="workMax"/> records.</summary>
-    public static RequestExpiryPage List(
-        IOrderedReader reader, KeySpan span, HlcTimestamp now, int workMax, byte[]? resume = null)
+    // The keys of expired records become a log entry.
+    private const int KeyBytesOfWork = 256;
+
+    /// <summary>
+    /// Lists the expired records that a cursor has, from a storage key on. A page checks at most <paramref name="workMax"/> records; those
+    /// with long keys count more.
+    /// </summary>
+    public static RequestExpiryPage List(IOrderedCursor cursor, byte[] start, HlcTimestamp now, int workMax)
     {
         Invariant.Holds(workMax > 0);
-        var expired = new List<byte[]>();
-        if (span.IsEmpty)
+        var (expired, next, records) = (new List<byte[]>(), HlcTimestamp.Max, 0);
+        cursor.SeekAtOrAfter(start);
+        for (var work = 0; cursor.IsValid; records++, cursor.MoveNext())
         {
-            return new(expired, null, 0, HlcTimestamp.Max);
-        }
-
-        var next = HlcTimestamp.Max;
-        var bounds = RequestRecordKey.SpanBounds(span);
-        using var cursor = reader.OpenCursor(resume ?? bounds.Start, bounds.End);
-        cursor.SeekAtOrAfter(resume ?? bounds.Start);
-        var work = 0;
-        for (; cursor.IsValid; work++, cursor.MoveNext())
-        {
-            if (work == workMax)
+            if (work >= workMax)
             {
-                return new(expired, cursor.Key.ToArray(), work, next);
+                return new(expired, cursor.Key.ToArray(), records, next);
             }
 
+            work += 1 + (cursor.Key.Length / KeyBytesOfWork);
             var keepUntil = RequestRecord.KeepUntilOf(cursor.Value);
             if (keepUntil < now)
             {
@@ -44,6 +41,6 @@ internal static class RequestRecordExpiry
             }
         }
 
-        return new(expired, null, work, next);
+        return new(expired, null, records, next);
     }
 }

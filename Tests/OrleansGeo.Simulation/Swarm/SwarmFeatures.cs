@@ -14,8 +14,8 @@ internal static class SwarmFeatures
         new Backups(), new TableCopies(), new RangeChanges(), new Merges(), new SplitsByLoad(), new LargeTransactions(),
         new CarriedRequests(), new OvertakenMessages(), new LostLargeMessages(), new FailingReplicas(), new MissedSplits(),
         new WrongClock(), new DiskFullOfOtherFiles(), new DiskFullOfRows(), new DeadNodes(), new JoiningNodes(), new LeavingNode(),
-        new LostDisk(), new DroppingTables(), new ComputedRegions(), new LongScansAndCounts(), new PastReads(), new Imports(),
-        new Settling(),
+        new LostDisk(), new DroppingTables(), new ComputedRegions(), new RaisedRetention(), new LongScansAndCounts(), new SlowedWriters(),
+        new PastReads(), new Imports(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>

@@ -58,6 +58,8 @@ public sealed class StoreRightTests : IDisposable
         Of(new AlterTable(s_table, new TableAlteration.DropFormerColumnName("sum")), "dropFormerColumnName"),
         Of(new AlterTable(s_table, new TableAlteration.Rename("sales")), "renameTable"),
         Of(new AlterTable(s_table, new TableAlteration.DropFormerName("sales")), "dropFormerTableName"),
+        Of(new AlterTable(s_table, new TableAlteration.KeepVersions(TimeSpan.FromHours(1))), "setKeepVersions"),
+        Of(new AlterTable(s_table, new TableAlteration.KeepVersions(Time: null)), "resetKeepVersions"),
         Of(new ForbidNull(s_table, "total"), "changeColumn"),
         Of(new GetTableHistory(s_table, ReadBound.Strong), "getTable"),
         Of(new ListDroppedTables(Database), "listDroppedTables"),

@@ -64,6 +64,18 @@ public sealed class CommandTests(VirtualNodes nodes) : IClassFixture<VirtualNode
     }
 
     [Fact]
+    public async Task A_table_sets_how_long_its_versions_are_kept()
+    {
+        await CreateAsync("kept");
+        Assert.Matches("keep versions +90 minutes", await _geo.OkAsync("table", "create", "kept.t", "a:string", "--keep-versions", "90m"));
+        await _geo.OkAsync("table", "keep-versions", "kept.t", "7d");
+        Assert.Contains("kept for 7 days", await _geo.OkAsync("table", "keep-versions", "kept.t"), StringComparison.Ordinal);
+        await _geo.FailAsync(ExitCodes.Usage, "table", "keep-versions", "kept.t", "600");
+        await _geo.FailAsync(ExitCodes.Usage, "table", "keep-versions", "kept.t", "1h", "--default");
+        Assert.Contains("of the nodes", await _geo.OkAsync("table", "keep-versions", "kept.t", "--default"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Rows_expire_and_are_deleted_by_prefix_and_conditions()
     {
         await CreateAsync("expiry");

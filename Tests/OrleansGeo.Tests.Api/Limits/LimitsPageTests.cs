@@ -32,6 +32,8 @@ public sealed class LimitsPageTests
         [nameof(GeoLimits.SavepointsMax)] = "savepoints of an open transaction",
         [nameof(GeoLimits.IdleTimeoutDefault)] = "time for which an open transaction may be idle",
         [nameof(GeoLimits.IdleTimeoutMax)] = "time for which an open transaction may be idle",
+        [nameof(GeoLimits.KeepVersionsMin)] = "time for which a table keeps old versions",
+        [nameof(GeoLimits.KeepVersionsMax)] = "time for which a table keeps old versions",
         [nameof(GeoLimits.OperationsMax)] = "operations that run at the same time",
         [nameof(GeoLimits.EndedOperationsMax)] = "operations that are kept after their end",
         [nameof(GeoLimits.OperationsKept)] = "time for which an operation is kept after its end",
@@ -68,6 +70,7 @@ public sealed class LimitsPageTests
         IsInPage("reads, and writes, that wait for a row, each", Show(s_node.LatchWaitersMax));
         IsInPage("writes that are being replicated", Show(s_node.ProposalsMax));
         IsInPage("requests that wait for a lease or a timestamp", Show(s_node.ParkedMax));
+        IsInPage("size, if it cannot be split", Bytes(s_node.OversizedBytes));
         IsInPage("bytes that undecided transactions have written", Bytes(s_node.IntentBytesMax));
         IsInPage("bytes that the open transactions of a node have read and written", Bytes(s_node.OpenTransactionBytesMax));
         IsInPage(
@@ -92,6 +95,7 @@ public sealed class LimitsPageTests
 
     private static string Show(object value) => value switch
     {
+        TimeSpan { TotalDays: > 1 } time => $"{time.TotalDays} days",
         TimeSpan { TotalHours: >= 1 } time => $"{time.TotalHours} hours",
         TimeSpan { TotalMinutes: >= 1 } time => $"{time.TotalMinutes} minutes",
         TimeSpan time => $"{time.TotalSeconds} s",

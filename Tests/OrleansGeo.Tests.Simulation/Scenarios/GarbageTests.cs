@@ -12,6 +12,7 @@ namespace OrleansGeo.Tests.Simulation.Scenarios;
 public sealed class GarbageTests
 {
     private const long RetentionMs = 2_000;
+    private const int LongKeys = 200;
 
     // Garbage collection visits an idle range every 20 s. It may need two visits.
     private const long CollectedWithinMs = 60_000;
@@ -70,6 +71,42 @@ public sealed class GarbageTests
 
         // 1,200 versions were written. Left are those of the last two seconds and those written since the last collection.
         Assert.InRange(most, 5, 600);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(GarbageCollectionPacer.BugNeverHurries, "Value not in range")]
+    public void Garbage_collection_hurries_when_a_round_takes_too_long()
+    {
+        // At its slow pace, the node needs 1.4 s for these rows.
+        var node = OverwriteLongKeys(times: 50);
+        _host.RunUntil(() => node.Counters.VersionsCollected > 0, CollectedWithinMs, "nothing is collected");
+        var garbage = node.Replicas[_host.RangeOf(ScenarioHost.Zonal).Id].Garbage;
+        var (collected, ms) = _host.Measure(() =>
+        {
+            _host.RunUntil(() => garbage.IsSwept, CollectedWithinMs, "the round does not end");
+            return node.Counters.VersionsCollected;
+        });
+        Assert.Equal(49 * LongKeys, collected);
+        Assert.InRange(ms, 400, 800);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(RangeGarbage.BugUsesOldPage, "Assert.True() Failure")]
+    public void Versions_listed_before_a_split_or_snapshot_are_not_removed()
+    {
+        var node = OverwriteLongKeys(times: 5);
+        var garbage = node.Replicas[_host.RangeOf(ScenarioHost.Zonal).Id].Garbage;
+        _host.RunUntil(() => !garbage.IsSwept, CollectedWithinMs, "the threshold is not raised");
+        var (step, batch) = (garbage.NextStep(isLate: false)!, new Storage.WriteBatch());
+        using (var cursor = node.Storage.OpenCursor(step.Bounds.Start, step.Bounds.End))
+        {
+            var finish = step.Read(cursor);
+            garbage.Rewind();
+            finish(batch, new());
+        }
+
+        Assert.True(batch.IsEmpty);
+        AwaitCollected(LongKeys);
     }
 
     [Fact]
@@ -175,6 +212,21 @@ public sealed class GarbageTests
 
     private static NodeOptions Short(NodeOptions options) =>
         options with { VersionRetentionMs = RetentionMs, LogKeepBytes = 4 << 10, SnapshotChunkBytes = 2 << 10 };
+
+    // Long keys make the steps of garbage collection small. Returns the leaseholder.
+    private Node OverwriteLongKeys(int times)
+    {
+        var leader = _host.LeaseholderOf(ScenarioHost.Zonal);
+        var writes = Enumerable.Range(0, LongKeys)
+            .Select(static i => new TransactionWrite(ScenarioHost.Zonal.Table, ScenarioHost.Put($"{i}".PadLeft(3_500, 'k'), "v")));
+        var request = new TransactionRequest(TransactionIsolation.Serializable, [], [], [.. writes]);
+        for (var i = 0; i < times; i++)
+        {
+            Assert.True(_host.Ask(leader.Value, store => store.TransactAsync("geo", request, RequestOptions.Default, default)).IsOk);
+        }
+
+        return _host.NodeOf(leader);
+    }
 
     private GeoResult<ScanPage> Scan(string? page) => _host.Ask(1, store => store.ScanAsync(
         ScenarioHost.Zonal, new([], null, null, [], false, 1, page), ReadBound.Strong, RequestOptions.Default, CancellationToken.None));

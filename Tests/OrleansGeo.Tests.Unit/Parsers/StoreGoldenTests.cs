@@ -17,7 +17,7 @@ public sealed class StoreGoldenTests
 
     // Properties that were added after the first files were written, with the values that they have without their features.
     private static readonly string[] s_laterDefaults =
-        ["ColumnHistories: []", "Expiry: null", "FormerNames: []", "HighestDroppedColumnId: 0", "WithDrops: False"];
+        ["ColumnHistories: []", "Expiry: null", "FormerNames: []", "HighestDroppedColumnId: 0", "KeepVersions: null", "WithDrops: False"];
 
     [Fact]
     public void Requests_and_answers_keep_their_binary_format()

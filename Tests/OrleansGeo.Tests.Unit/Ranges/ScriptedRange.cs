@@ -109,6 +109,10 @@ internal sealed class ScriptedRange : IReplicaHost, ILease, IRangeView, IDisposa
 
     public void QueueGarbageCollection() => Note("collect garbage");
 
+    public bool TryCompact(KeySpan span, long removedBytes) => false;
+
+    public (long KeptMs, HlcTimestamp NeededFrom) Retention() => (Options.VersionRetentionMs, HlcTimestamp.Zero);
+
     public bool MayServe() => HasLease;
 
     public bool KnowsNoQuorum() => false;

@@ -97,6 +97,22 @@ public sealed class MvccGarbageTests
         Assert.Equal((3, 2), (page.Checked, page.StorageKeys.Count));
     }
 
+    [Theory]
+    [InlineData(1, 4_000)]
+    [InlineData(4_000, 243)]
+    public void A_page_of_one_long_history_is_limited_by_its_keys(int keyBytes, int listedMax)
+    {
+        var model = new VersionModel();
+        for (var version = 1UL; version <= (ulong)listedMax * 2; version++)
+        {
+            model.Add(new([.. Enumerable.Repeat((byte)1, keyBytes)]), new(version), [1]);
+        }
+
+        var page = MvccGarbage.List(model.Storage, s_all, HlcTimestamp.Max, 8_000);
+        Assert.InRange(page.StorageKeys.Count, listedMax / 2, listedMax);
+        Assert.InRange(page.Bytes, page.StorageKeys.Count * keyBytes, 1 << 20);
+    }
+
     [Fact]
     public void Versions_above_the_threshold_are_skipped_by_seeking()
     {

@@ -87,7 +87,9 @@ public sealed class RequestRecordTests
             byte[]? resume = null;
             do
             {
-                var page = RequestRecordExpiry.List(storage, span, olderThan, chance.Below(4) + 1, resume);
+                var bounds = RequestRecordKey.SpanBounds(span);
+                using var cursor = storage.OpenCursor(bounds.Start, bounds.End);
+                var page = RequestRecordExpiry.List(cursor, resume ?? bounds.Start, olderThan, chance.Below(4) + 1);
                 listed.AddRange(page.StorageKeys.Select(key => new Key(key)));
                 page.StorageKeys.ForEach(storage.Delete);
                 nextListed = HlcTimestamp.Earlier(nextListed, page.NextExpiry);

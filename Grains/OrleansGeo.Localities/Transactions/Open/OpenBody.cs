@@ -38,7 +38,9 @@ internal sealed class OpenBody : ITransactionBody
         var readAt = _transaction.ReadAt!.Value;
         var isNow = at.WallMillis - readAt.WallMillis < _core.Host.ClosedTargetMs / 2 && !Plan.Keys.Any(_transaction.Rows.ContainsKey);
         var found = ReadOnlyKeys.ToDictionary(key => key, key => new FoundValue(key, _transaction.Rows[key].Version, null));
-        var isFirst = !_wasCalled;
+
+        // Writes at the timestamp of old reads would be refused by a range that has collected its versions up to there.
+        var isFirst = !_wasCalled && at.WallMillis - readAt.WallMillis < GeoLimits.KeepVersionsMin.TotalMilliseconds / 2;
         _wasCalled = true;
         if ((IsStrict && isFirst) || isNow)
         {

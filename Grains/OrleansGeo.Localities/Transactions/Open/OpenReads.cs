@@ -208,8 +208,16 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             await core.BackOffAsync(scope, round);
         }
 
-        return OpenTransactionErrors.RowChanged(core.View, transaction, changed);
+        return changed is null && Outlived(reads, from) is { } table
+            ? OpenTransactionErrors.Conflict($"the reads of the transaction are too old to check: {TooOldErrors.Setting(table, core.Host)}")
+            : OpenTransactionErrors.RowChanged(core.View, transaction, changed);
     }
+
+    // Returns a table that was read at a timestamp whose versions it need not keep any more.
+    private TableInfo? Outlived(ReadSet reads, HlcTimestamp at) => reads.Keys.Concat(reads.Spans.Select(static span => span.Start))
+        .Select(key => core.View.TableOf(TableKeys.TableOf(key.Span))?.Info)
+        .FirstOrDefault(table =>
+            table is not null && at.AddMillis(VersionRetention.OfTable(table, core.Host.VersionRetentionMs)) < core.Host.Clock);
 
     // Returns true if a row is expired. Otherwise the transaction now depends on the row being alive.
     private static bool NoteExpiry(OpenTransaction transaction, FoundValue found)

@@ -157,7 +157,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
                 GeoErrorKind.AlreadyExists, "table-exists", $"the table {name} exists already in the database {database.Name}", "name");
         }
 
-        if (RestoredTables.Check(original, name, database, plan.Regions, plan.RegionsBefore) is { } refused)
+        if ((RestoredTables.Check(original, name, database, plan.Regions, plan.RegionsBefore)
+            ?? KeepVersionsRules.Check(core, original.Spec.KeepVersions)) is { } refused)
         {
             return refused;
         }

@@ -13,7 +13,7 @@ internal sealed class DroppedTableRequests(
         return record is null ? scope.Fail<Listing<DroppedTable>>(error!) : scope.Ok(new Listing<DroppedTable>([
             .. DroppedTables.KeptIn(core.View, database).Select(table => new DroppedTable(
                 DroppedTables.PlainName(table.Info.Spec.Name), table.Info, table.Version,
-                table.Version.AddMillis(core.Host.VersionRetentionMs))),
+                DroppedTables.KeptUntil(table, core.Host.VersionRetentionMs))),
         ]));
     }
 

@@ -6,7 +6,7 @@ namespace OrleansGeo.Schema;
 /// </summary>
 internal sealed record NullCheckState(long Table, int Column, HlcTimestamp At, Key? Next)
 {
-    public const string Kind = "forbid-null";
+    public const string Kind = VersionRetention.NullCheckKind;
 
     private const byte Format = 1;
 

@@ -3,8 +3,8 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Schema;
 
 /// <summary>
-/// Changes columns and names of tables. Each change is one write of the system range. Both definitions give stored rows the same meaning,
-/// so nodes may use either for a while. The client is answered when the ranges of the table reject the earlier one.
+/// Changes columns, names and settings of tables. Each change is one write of the system range. Both definitions give stored rows the same
+/// meaning, so nodes may use either for a while. The client is answered when the ranges of the table reject the earlier one.
 /// </summary>
 internal sealed class TableAlterations(GatewayServices core, CatalogReader catalog, CatalogCommit commit, SchemaFences fences)
 {
@@ -50,6 +50,16 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         if (table is null)
         {
             return (null, error);
+        }
+
+        if (alteration is TableAlteration.KeepVersions { Time: var time })
+        {
+            // No request depends on the setting, so the ranges need not reject the earlier definition.
+            var changed = table.Info.Spec.KeepVersions == time ? table.Info
+                : table.Info with { Spec = table.Info.Spec with { KeepVersions = time }, SchemaVersion = table.Info.SchemaVersion + 1 };
+            return KeepVersionsRules.Check(core, time) is { } invalid
+                ? (null, invalid)
+                : (new([IndexRequests.Write(table, changed)]), null);
         }
 
         if (alteration is TableAlteration.DropFormerName { Name: var former })

@@ -1,0 +1,40 @@
+using System.Globalization;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>The errors of requests that need versions which were collected.</summary>
+internal static class TooOldErrors
+{
+    private const string Collected = "older versions of these rows are no longer kept; ";
+
+    /// <summary>Returns the error for the answer of a range, which knows nothing of tables.</summary>
+    public static GeoError Of(HlcTimestamp oldest) => new(
+        GeoErrorKind.TooOld,
+        "timestamp-too-old",
+        $"{Collected}the oldest timestamp that can be read is {oldest}",
+        Facts: ImmutableSortedDictionary<string, string>.Empty.Add("oldest", oldest.ToString()));
+
+    /// <summary>Adds the setting of a table to an error of <see cref="Of"/>, and returns other errors unchanged.</summary>
+    public static GeoError WithSetting(GeoError error, TableInfo table, IGatewayHost host)
+    {
+        if (!error.Detail.StartsWith(Collected, StringComparison.Ordinal) || !HlcTimestamp.TryParse(error.Facts!["oldest"], out var oldest))
+        {
+            return error;
+        }
+
+        var keptMs = VersionRetention.OfTable(table, host.VersionRetentionMs);
+        var raised = oldest.AddMillis(keptMs) > host.Clock ? ", but kept them for less before" : string.Empty;
+        return error with
+        {
+            Detail = $"{Setting(table, host)}{raised}; the oldest timestamp that can be read is {oldest}",
+            Facts = error.Facts.Add("table", table.Spec.Name)
+                .Add("keepVersionsSeconds", (keptMs / 1_000).ToString(CultureInfo.InvariantCulture)),
+        };
+    }
+
+    /// <summary>Describes how long a table keeps its versions.</summary>
+    public static string Setting(TableInfo table, IGatewayHost host) =>
+        $"the table {table.Spec.Name} keeps old versions for "
+        + DurationText.Of(TimeSpan.FromMilliseconds(VersionRetention.OfTable(table, host.VersionRetentionMs)))
+        + (table.Spec.KeepVersions is null ? " (the default of keepVersions)" : " (keepVersions)");
+}
