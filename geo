@@ -283,7 +283,7 @@ command_bench() {
   local project=Tests/OrleansGeo.Benchmarks/OrleansGeo.Benchmarks.csproj
   case "${1:-}" in
     hosts) project=Tests/OrleansGeo.Benchmarks.Orleans/OrleansGeo.Benchmarks.Orleans.csproj; shift ;;
-    soak | catch-up) project=Tests/OrleansGeo.Benchmarks.Peers/OrleansGeo.Benchmarks.Peers.csproj ;;
+    soak | catch-up | warm) project=Tests/OrleansGeo.Benchmarks.Peers/OrleansGeo.Benchmarks.Peers.csproj ;;
     peers)
       project=Tests/OrleansGeo.Benchmarks.Peers/OrleansGeo.Benchmarks.Peers.csproj; shift
       asks_for_help "$@" || { need_postgres; need_etcd; }

@@ -11,6 +11,11 @@ if (args is [ClientProcess.Command, var job])
     return await ClientProcess.MainAsync(job);
 }
 
+if (args is [WarmBench.Command, .. var warm])
+{
+    return await WarmBench.MainAsync(warm);
+}
+
 var isOnSilos = args is [SiloBenchOptions.Soak or SiloBenchOptions.CatchUp, ..];
 var (onSilos, options) = isOnSilos ? (SiloBenchOptions.Parse(args, Console.Error), null)
     : ((SiloBenchOptions?)null, PeerOptions.Parse(args, Console.Error));

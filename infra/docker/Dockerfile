@@ -3,6 +3,8 @@
 FROM mcr.microsoft.com/dotnet/sdk:10.0-noble AS build
 WORKDIR /src
 COPY . .
+# The restore checks the packages against the lock files. Publishing precompiles the silo for the platform of this stage.
+RUN dotnet restore Silo/OrleansGeo.Silo/OrleansGeo.Silo.csproj --locked-mode
 RUN dotnet publish Silo/OrleansGeo.Silo/OrleansGeo.Silo.csproj -c Release -o /app --no-self-contained
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble

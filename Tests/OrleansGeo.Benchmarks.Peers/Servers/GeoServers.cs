@@ -11,11 +11,14 @@ namespace OrleansGeo.Benchmarks.Peers.Servers;
 
 /// <summary>Three processes of <c>geo-silo</c> in three zones of one region.</summary>
 /// <param name="hasTls">Whether silos and Orleans clients use TLS.</param>
-internal sealed class GeoServers(bool hasTls) : PeerServers
+/// <param name="programFolder">A folder with a published <c>geo-silo</c>; null for the one that was built with this program.</param>
+internal sealed class GeoServers(bool hasTls, string? programFolder = null) : PeerServers
 {
     private const string Region = "local";
-    private static readonly string s_program = Path.Combine(AppContext.BaseDirectory, "OrleansGeo.Silo.dll");
 
+    private readonly string[] _program = programFolder is null
+        ? [ServerProcess.Dotnet, "exec", Path.Combine(AppContext.BaseDirectory, "OrleansGeo.Silo.dll")]
+        : ["env", $"DOTNET_ROOT={Path.GetDirectoryName(ServerProcess.Dotnet)}", Path.Combine(programFolder, "OrleansGeo.Silo")];
     private readonly List<Node> _nodes =
         [.. "abc".Select(static (zone, i) => new Node(
             $"n{i + 1}", $"{Region}-{zone}", FreePorts.Next(), FreePorts.Next(), FreePorts.Next()))];
@@ -43,7 +46,7 @@ internal sealed class GeoServers(bool hasTls) : PeerServers
         var clusterFile = Path.Combine(folder, "cluster.json");
         Posix.Run(
         [
-            ServerProcess.Dotnet, "exec", s_program, "init", "--cluster-file", clusterFile,
+            .. _program, "init", "--cluster-file", clusterFile,
             .. _nodes.SelectMany(static node => new[] { "--seed", $"{node.Name}={Region}/{node.Zone}@{node.Url}" }),
         ]);
         string[] tls = _authority?.Issue("silo") is { } files
@@ -53,7 +56,7 @@ internal sealed class GeoServers(bool hasTls) : PeerServers
         {
             _processes.Add(new(node.Name, Path.Combine(folder, $"{node.Name}.log"),
             [
-                ServerProcess.Dotnet, "exec", s_program, "run", "--name", node.Name, "--region", Region, "--zone", node.Zone,
+                .. _program, "run", "--name", node.Name, "--region", Region, "--zone", node.Zone,
                 "--data", Path.Combine(folder, node.Name), "--cluster-file", clusterFile, "--first-start",
                 "--silo-port", Text(node.SiloPort), "--gateway-port", Text(node.GatewayPort), "--http-port", Text(node.HttpPort),
                 "--primary-silo-port", Text(_nodes[0].SiloPort), .. tls,

@@ -17,14 +17,18 @@ internal abstract class PeerServers : IDisposable
     /// <summary>
     /// Starts the servers for an interface with their data in a folder. Returns when they are ready for clients.
     /// </summary>
-    public static async Task<PeerServers> StartAsync(PeerInterface one, string folder, CancellationToken cancellation)
-    {
-        PeerServers servers = one.System switch
+    public static Task<PeerServers> StartAsync(PeerInterface one, string folder, CancellationToken cancellation) => StartAsync(
+        one.System switch
         {
             PeerInterface.OrleansGeo => new GeoServers(one.HasTls),
             PeerInterface.Etcd => new EtcdServers(),
             _ => new PostgresServers(),
-        };
+        },
+        folder, cancellation);
+
+    /// <summary>Starts the given servers, and ends them again if that fails.</summary>
+    public static async Task<PeerServers> StartAsync(PeerServers servers, string folder, CancellationToken cancellation)
+    {
         try
         {
             await servers.StartAsync(folder, cancellation);
