@@ -36,6 +36,12 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     /// <summary>Receives changes and slow requests, or null.</summary>
     internal IRequestLog? Log { get; set; }
 
+    /// <summary>The clock of the node.</summary>
+    public TimeProvider Time => _host.Time;
+
+    /// <summary>The timestamp at which the next request was queued. Its timeout counts from then. Null if it has hardly waited.</summary>
+    public long? Arrived { get; set; }
+
     public static ITransactionRecovery RecoveryOf(IGatewayHost host) => new TransactionRecovery(new(host));
 
     /// <summary>
@@ -147,7 +153,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
         var caller = options.Trace ?? NodeTraces.Ambient;
         var span = caller is null ? null : NodeTraces.Begin(operation, ActivityKind.Internal, caller.Value, _host);
-        scope = new(_host, options, session, cancellation) { Span = span };
+        (scope, Arrived) = (new(_host, options, session, cancellation, Arrived) { Span = span }, null);
         return error;
     }
 }

@@ -27,7 +27,10 @@ internal static class PeerBench
                     {
                         await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: {one}");
                         var job = new ClientJob(
-                            one.Word, servers.AddressesOf(one), servers.Processes, options.Loads, options.Bench, servers.ClientCertificate);
+                            one.Word, servers.AddressesOf(one), servers.Processes, options.Loads, options.Bench, servers.ClientCertificate)
+                        {
+                            Silos = servers.Silos,
+                        };
                         results.Add(one, await ClientProcess.RunAsync(job, cancellation));
                     }
 

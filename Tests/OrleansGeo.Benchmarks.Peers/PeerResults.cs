@@ -4,6 +4,9 @@ namespace OrleansGeo.Benchmarks.Peers;
 internal sealed record PeerResult(
     string Load, int Clients, double PerSecond, double P50Ms, double P99Ms, double ServerCpuMicros, double ClientCpuMicros)
 {
+    /// <summary>The share of the servers' processor time that the threads of the nodes have used; zero if it is not known.</summary>
+    public double ThreadShare { get; init; }
+
     public static PeerResult Of(string load, int clients, LoadResult result) => new(
         load, clients, result.PerSecond, result.Micros(0.5) / 1000, result.Micros(0.99) / 1000,
         MicrosOfEach(result.ServerCpuSeconds, result), MicrosOfEach(result.CpuSeconds, result));

@@ -90,8 +90,30 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
             _outstanding.Add(pending);
         }
 
-        scheduler.PostRequest(pending.Caller ?? this, pending.IsBulk, static request => ((Pending)request!).Start(), pending);
+        if (pending.IsBulk)
+        {
+            PostBulk(pending);
+        }
+        else
+        {
+            scheduler.PostRequest(pending.Caller ?? this, isBulk: false, static request => ((Pending)request!).Start(), pending);
+        }
+
         return true;
+    }
+
+    // It may wait for long behind other bulk work, and that time is part of its timeout.
+    private void PostBulk(Pending pending)
+    {
+        var arrived = gateway.Time.GetTimestamp();
+        scheduler.PostRequest(pending.Caller ?? this, isBulk: true, Start, null);
+
+        void Start(object? _)
+        {
+            gateway.Arrived = arrived;
+            pending.Start();
+            gateway.Arrived = null;
+        }
     }
 
     // The scheduler reports exceptions that the work of a node does not catch.

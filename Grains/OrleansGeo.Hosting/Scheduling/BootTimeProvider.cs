@@ -8,8 +8,9 @@ namespace OrleansGeo.Hosting;
 /// </summary>
 internal sealed partial class BootTimeProvider : TimeProvider
 {
+    private const int ClockThreadTime = 3;
     private const int ClockBootTime = 7;
-    private static readonly bool s_available = OperatingSystem.IsLinux() && Environment.Is64BitProcess && TryRead(out _);
+    private static readonly bool s_available = OperatingSystem.IsLinux() && Environment.Is64BitProcess && TryRead(ClockBootTime, out _);
 
     private BootTimeProvider()
     {
@@ -22,16 +23,20 @@ internal sealed partial class BootTimeProvider : TimeProvider
 
     public override long TimestampFrequency => s_available ? 1_000_000_000 : base.TimestampFrequency;
 
-    public override long GetTimestamp() => s_available && TryRead(out var nanos) ? nanos : base.GetTimestamp();
+    public override long GetTimestamp() => s_available && TryRead(ClockBootTime, out var nanos) ? nanos : base.GetTimestamp();
 
-    private static bool TryRead(out long nanos)
+    /// <summary>The processor time of the calling thread, in nanoseconds. Where it cannot be read, the time that has passed.</summary>
+    public static long ThreadNanos() =>
+        s_available && TryRead(ClockThreadTime, out var nanos) ? nanos : System.GetElapsedTime(0).Ticks * TimeSpan.NanosecondsPerTick;
+
+    private static bool TryRead(int clock, out long nanos)
     {
-        var result = ReadClock(ClockBootTime, out var time);
+        var result = ReadClock(clock, out var time);
         nanos = (time.Seconds * 1_000_000_000) + time.Nanos;
         return result == 0;
     }
 
-    // The vDSO answers without entering the kernel, so the call is short enough to skip the GC transition.
+    // The call never blocks, and is short enough to skip the GC transition.
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     [SuppressGCTransition]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

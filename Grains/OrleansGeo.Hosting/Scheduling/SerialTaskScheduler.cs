@@ -29,12 +29,15 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     // 1 from when a drain is queued on the pool until it finds no more work.
     private int _active;
+    private long _busyNanos;
     private volatile bool _stopped;
 
     /// <summary>The number of waiting work items.</summary>
     public int Waiting => _arrived.Count + _queues.Count;
 
     public override TimeSpan LongestTurn => TimeProvider.System.GetElapsedTime(0, _longestTurn.Value);
+
+    public override TimeSpan BusyTime => TimeSpan.FromTicks(Volatile.Read(ref _busyNanos) / TimeSpan.NanosecondsPerTick);
 
     public override Task<T> RunBesideAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _beside.All);
@@ -58,7 +61,9 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     void IThreadPoolWorkItem.Execute()
     {
+        var began = BootTimeProvider.ThreadNanos();
         Enter();
+        Volatile.Write(ref _busyNanos, _busyNanos + BootTimeProvider.ThreadNanos() - began);
         if (_stopped)
         {
             _halted.TrySetResult();

@@ -27,9 +27,10 @@ internal sealed class RequestState
     private GeoError? _lastError;
     private int _calls;
 
-    public RequestState(IGatewayHost host, RequestOptions options, HlcTimestamp session, CancellationToken cancellation)
+    public RequestState(
+        IGatewayHost host, RequestOptions options, HlcTimestamp session, CancellationToken cancellation, long? arrived = null)
     {
-        (_host, Options, _timeout, _started, _whole) = (host, options, options.Timeout, host.Time.GetTimestamp(), this);
+        (_host, Options, _timeout, _started, _whole) = (host, options, options.Timeout, arrived ?? host.Time.GetTimestamp(), this);
         (Session, Seen, Cancellation) = (session, session, cancellation);
         RestartAge();
     }

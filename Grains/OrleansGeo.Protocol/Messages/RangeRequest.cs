@@ -205,9 +205,6 @@ internal sealed record KeyWrite(
 [Encoded]
 internal sealed record FoundValue(Key Key, HlcTimestamp Version, byte[]? Value);
 
-/// <summary>A scan of which a replica has done the first piece.</summary>
-internal sealed record UnfinishedScan(RangeId Range, RowScan Scan);
-
 /// <summary>The effect of a write on one key.</summary>
 [Encoded]
 internal sealed record KeyWritten(bool Created, byte[]? Value);
@@ -235,9 +232,6 @@ internal abstract partial record RangeOutcome
         /// <summary>The number of rows that <see cref="RangeOperation.Scan.Selector"/> did not take.</summary>
         [Since(2)]
         internal int Skipped { get; init; }
-
-        /// <summary>If set, this is not the answer yet: the node that has admitted the scan continues it before it replies.</summary>
-        internal UnfinishedScan? Unfinished { get; init; }
     }
 
     /// <summary>The answer to <see cref="RangeOperation.Scan.IsCount"/>; <paramref name="Resume"/> is the part not counted.</summary>

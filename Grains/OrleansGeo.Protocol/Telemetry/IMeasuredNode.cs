@@ -12,6 +12,9 @@ internal interface IMeasuredNode
     /// <summary>The longest piece of work on its thread in the last 30 to 60 seconds.</summary>
     TimeSpan LongestTurn { get; }
 
+    /// <summary>The processor time that the node's thread has used.</summary>
+    TimeSpan BusyTime { get; }
+
     /// <summary>Its latest statistics; null before the first ones, and while the metrics are not read.</summary>
     NodeStatistics? Figures { get; }
 }

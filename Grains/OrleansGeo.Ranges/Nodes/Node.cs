@@ -201,6 +201,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     TimeSpan IMeasuredNode.LongestTurn => _scheduler.LongestTurn;
 
+    TimeSpan IMeasuredNode.BusyTime => _scheduler.BusyTime;
+
     NodeStatistics? IMeasuredNode.Figures => Housekeeping.Figures;
 
     HlcTimestamp IGatewayHost.Clock => Clock.Peek();

@@ -18,7 +18,11 @@ internal sealed record ClientJob(
     ImmutableArray<int> Servers,
     ImmutableArray<string> Loads,
     BenchOptions Bench,
-    CertificateFiles? Certificate = null);
+    CertificateFiles? Certificate = null)
+{
+    /// <summary>The addresses at which silos serve their metrics; empty for other servers, and with TLS.</summary>
+    public ImmutableArray<string> Silos { get; init; } = [];
+}
 
 /// <summary>
 /// Runs the clients of an interface in a process of their own, so that their processor time is not that of the servers. The process writes

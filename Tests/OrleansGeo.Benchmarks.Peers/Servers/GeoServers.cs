@@ -31,6 +31,8 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
     public override CertificateFiles? ClientCertificate => _authority?.Issue("client");
 
     /// <summary>For Orleans clients, the id of the cluster follows the addresses.</summary>
+    public override ImmutableArray<string> Silos => ClientCertificate is null ? [.. _nodes.Select(static node => node.Url)] : [];
+
     public override ImmutableArray<string> AddressesOf(PeerInterface one) =>
         one.Word != "rest" ? [.. _nodes.Select(static node => $"127.0.0.1:{node.GatewayPort}"), _clusterId]
         : [.. _nodes.Select(static node => node.Url)];

@@ -11,6 +11,9 @@ internal abstract class PeerServers : IDisposable
     /// <summary>The process ids of the servers.</summary>
     public abstract ImmutableArray<int> Processes { get; }
 
+    /// <inheritdoc cref="Clients.ClientJob.Silos"/>
+    public virtual ImmutableArray<string> Silos => [];
+
     /// <summary>The certificate of clients; null without TLS.</summary>
     public virtual CertificateFiles? ClientCertificate => null;
 

@@ -49,6 +49,16 @@ public sealed class FloodTests
         Assert.True(_running > 900, $"the scan waited until only {_running} others were left");
     }
 
+    [Fact]
+    public void The_wait_of_a_bulk_request_counts_toward_its_timeout()
+    {
+        _host.Cluster.Pause(_leader, 300_000);
+        var late = _host.Ask(_leader.Value, store =>
+            store.ScanAsync(s_table, s_all, ReadBound.Strong, new(TimeSpan.FromMilliseconds(200)), default));
+        Assert.Equal(GeoErrorKind.DeadlineExceeded, late.Error?.Kind);
+        Assert.InRange(late.Meta.ElapsedMs, 290, 320);
+    }
+
     // The requests arrive together, because the leaseholder is paused.
     [Fact]
     [ShowsPlantedBug(OperationAdmission.BugAdmitsAll, "went before the put")]

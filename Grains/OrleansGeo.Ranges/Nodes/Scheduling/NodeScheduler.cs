@@ -38,6 +38,9 @@ internal abstract class NodeScheduler : TaskScheduler
     /// <summary>The longest time for which one piece of work has recently kept all others waiting. Any thread may read it.</summary>
     public abstract TimeSpan LongestTurn { get; }
 
+    /// <summary>The processor time of all work so far, without that beside the scheduler. Any thread may read it.</summary>
+    public virtual TimeSpan BusyTime => TimeSpan.Zero;
+
     /// <summary>The number of the piece of work that is running.</summary>
     public long Piece { get; private set; }
 
