@@ -34,7 +34,7 @@ internal sealed partial record CreateTable(string Database, TableSpec Spec) : Da
 
     // The same for a table that sets how long its versions are kept.
     public static readonly StoreOperation<TableInfo> WithKeepVersions = new(
-        80, StoreArea.Catalog, RightLevel.Admin, StoreCodec.WriteTableWithExpiry, StoreCodec.ReadTableWithExpiry,
+        81, StoreArea.Catalog, RightLevel.Admin, StoreCodec.WriteTableWithExpiry, StoreCodec.ReadTableWithExpiry,
         static (ref reader) => new CreateTable(reader.ReadString(), StoreCodec.ReadTableSpec(ref reader) with
         {
             Expiry = reader.ReadOptional(StoreCodec.ReadTableExpiry),
