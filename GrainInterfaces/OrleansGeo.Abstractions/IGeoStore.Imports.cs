@@ -37,7 +37,8 @@ public partial interface IGeoStore
     /// <summary>
     /// Executes writes as <see cref="WriteRowsAsync"/> does, but returns only their number and the failures. Puts and inserts without
     /// preconditions are then many times faster, unless the table has indexes or is regional by row, or a key occurs twice. An idempotency
-    /// key must not be used again for other writes.
+    /// key must not be used again for other writes. If a range fails, the rows with higher keys get its error too.
+    /// Nodes of 0.1.0 refuse this request.
     /// </summary>
     async Task<GeoResult<ImportedRows>> ImportRowsAsync(
         TableRef table, ImmutableArray<RowWrite> writes, RequestOptions options, CancellationToken cancellation) => this is IForwardingStore

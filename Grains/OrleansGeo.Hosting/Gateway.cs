@@ -36,11 +36,8 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     /// <summary>Receives changes and slow requests, or null.</summary>
     internal IRequestLog? Log { get; set; }
 
-    /// <summary>The clock of the node.</summary>
-    public TimeProvider Time => _host.Time;
-
-    /// <summary>The timestamp at which the next request was queued. Its timeout counts from then. Null if it has hardly waited.</summary>
-    public long? Arrived { get; set; }
+    /// <summary>The time for which the request that begins next was queued. It is part of its timeout.</summary>
+    public TimeSpan Waited { get; set; }
 
     public static ITransactionRecovery RecoveryOf(IGatewayHost host) => new TransactionRecovery(new(host));
 
@@ -153,7 +150,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
         var caller = options.Trace ?? NodeTraces.Ambient;
         var span = caller is null ? null : NodeTraces.Begin(operation, ActivityKind.Internal, caller.Value, _host);
-        (scope, Arrived) = (new(_host, options, session, cancellation, Arrived) { Span = span }, null);
+        (scope, Waited) = (new(_host, options, session, cancellation, Waited) { Span = span }, TimeSpan.Zero);
         return error;
     }
 }

@@ -105,14 +105,14 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     // It may wait for long behind other bulk work, and that time is part of its timeout.
     private void PostBulk(Pending pending)
     {
-        var arrived = gateway.Time.GetTimestamp();
+        var arrived = scheduler.Now;
         scheduler.PostRequest(pending.Caller ?? this, isBulk: true, Start, null);
 
         void Start(object? _)
         {
-            gateway.Arrived = arrived;
+            gateway.Waited = scheduler.Now - arrived;
             pending.Start();
-            gateway.Arrived = null;
+            gateway.Waited = TimeSpan.Zero;
         }
     }
 

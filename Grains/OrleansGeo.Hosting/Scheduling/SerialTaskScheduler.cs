@@ -37,6 +37,8 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     public override TimeSpan LongestTurn => TimeProvider.System.GetElapsedTime(0, _longestTurn.Value);
 
+    public override TimeSpan Now => TimeProvider.System.GetElapsedTime(0);
+
     public override TimeSpan BusyTime => TimeSpan.FromTicks(Volatile.Read(ref _busyNanos) / TimeSpan.NanosecondsPerTick);
 
     public override Task<T> RunBesideAsync<T>(Func<T> work) =>

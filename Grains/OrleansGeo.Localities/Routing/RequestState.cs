@@ -28,9 +28,10 @@ internal sealed class RequestState
     private int _calls;
 
     public RequestState(
-        IGatewayHost host, RequestOptions options, HlcTimestamp session, CancellationToken cancellation, long? arrived = null)
+        IGatewayHost host, RequestOptions options, HlcTimestamp session, CancellationToken cancellation, TimeSpan waited = default)
     {
-        (_host, Options, _timeout, _started, _whole) = (host, options, options.Timeout, arrived ?? host.Time.GetTimestamp(), this);
+        var arrived = host.Time.GetTimestamp() - (long)(waited.TotalSeconds * host.Time.TimestampFrequency);
+        (_host, Options, _timeout, _started, _whole) = (host, options, options.Timeout, arrived, this);
         (Session, Seen, Cancellation) = (session, session, cancellation);
         RestartAge();
     }

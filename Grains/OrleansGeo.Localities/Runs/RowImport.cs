@@ -12,6 +12,9 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class RowImport(GatewayServices core, CatalogReader catalog, RowWrites singles, ImportRows request, string idempotencyKey)
 {
+    /// <summary>Test builds only: a node that has not learned of an upgrade writes a repeated batch row by row.</summary>
+    public const string BugTrustsOldVersion = "runs.trusts-old-version";
+
     /// <summary>Test builds only: rows are written one by one without a look at the records of runs.</summary>
     public const string BugSkipsRecords = "runs.skips-records";
 
@@ -67,6 +70,14 @@ internal sealed class RowImport(GatewayServices core, CatalogReader catalog, Row
         for (var position = 0; position < _errors.Length; position++)
         {
             _errors[position] = _isDecided[position] ? _errors[position] : null;
+        }
+
+        // Another node may know the new version already, and have written an earlier attempt as runs.
+        if (core.View.Version < ClusterVersion.TaggedFields && !PlantedBug.Is(BugTrustsOldVersion)
+            && await core.RefreshSystemAsync(scope) is { } unknown)
+        {
+            Array.Fill(_errors, unknown);
+            return;
         }
 
         var layout = IsByRow(Table) ? Table.Earlier.LastOrDefault(static earlier => !IsByRow(earlier.Table))?.Table : Table;

@@ -73,15 +73,22 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
         var text = new CodecWriter(2 * PieceBytes);
         text.WriteInt64(table);
         text.WriteInt32(rows);
+        (RowWrite? ordered, int[] order) = (null, []);
         foreach (var write in writes)
         {
             text.WriteByte((byte)write.Kind);
             text.WriteList(write.Key, KeyEncoding.Encode);
             text.WriteInt32(write.Values.Length);
-            foreach (var (name, value) in write.Values)
+            if (!HaveSameNames(write, ordered))
             {
-                text.WriteString(name);
-                KeyEncoding.Encode(text, value);
+                // A repeated batch may name its columns in another order.
+                (ordered, order) = (write, OrderOf(write));
+            }
+
+            foreach (var position in order)
+            {
+                text.WriteString(write.Values[position].Key);
+                KeyEncoding.Encode(text, write.Values[position].Value);
             }
 
             if (text.Length >= PieceBytes)
@@ -93,5 +100,19 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
 
         hash.AppendData(text.Written);
         return [.. hash.GetHashAndReset().AsSpan(0, 16)];
+    }
+
+    private static int[] OrderOf(RowWrite write) =>
+        [.. Enumerable.Range(0, write.Values.Length).OrderBy(position => write.Values[position].Key, StringComparer.Ordinal)];
+
+    private static bool HaveSameNames(RowWrite write, RowWrite? other)
+    {
+        var isSame = write.Values.Length == other?.Values.Length;
+        for (var i = 0; isSame && i < write.Values.Length; i++)
+        {
+            isSame = write.Values[i].Key == other!.Values[i].Key;
+        }
+
+        return isSame;
     }
 }

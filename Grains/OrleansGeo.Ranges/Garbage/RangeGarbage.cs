@@ -177,7 +177,7 @@ internal sealed class RangeGarbage(
         if (_keptMs < before)
         {
             // The next search was planned for the longer time.
-            _versions.PutOff(host.Clock.Mono().AddMicros(VersionIntervalMicros));
+            _versions.PutOff(host.Clock.Mono());
         }
 
         return HlcTimestamp.Earlier(neededFrom, data.BelowIntents(timestamps.Resolved().Resolved));

@@ -22,8 +22,9 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
     // Each attempt to fetch a snapshot that does not fit fills the disk for a moment.
     private const long NoRoomMicros = 60_000_000;
 
-    // A write that fails with more free space than this has another cause than a full disk.
-    private const long FullDiskBytes = 64 << 20;
+    // A write that fails with more free space than this has another cause than a full disk. To measure a full disk also frees
+    // the reserve of storage, of up to 256 MiB.
+    private const long FullDiskBytes = (64 + 256) << 20;
 
     private readonly SnapshotReceiver _receiver = new();
     private StagedSnapshot? _staged;

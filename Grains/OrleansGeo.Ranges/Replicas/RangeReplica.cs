@@ -269,6 +269,7 @@ internal sealed class RangeReplica
     public void MarkAbsorbed()
     {
         IsAbsorbed = true;
+        Snapshots.Discard();
         _core.StepDown(_node.Clock.Mono());
         _node.Turns.MarkDirty(this);
     }

@@ -20,6 +20,7 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
     private static readonly RangeOutcome.Unsuitable s_unfinished = new("transactions that began here are not finished");
 
     private WriteThrottle? _throttle;
+    private Term _throttledIn;
     private int _waitingForTurn;
 
     public void Write(Caller caller, RangeOperation.Write write, bool hasTurn = false)
@@ -146,6 +147,8 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             return false;
         }
 
+        // What was applied under other leaders is not charged.
+        (_throttle, _throttledIn) = (_throttledIn == replica.Core.Term ? _throttle : null, replica.Core.Term);
         var now = node.Clock.Mono();
         var patience = caller.Deadline > now && _waitingForTurn < node.Options.ProposalsMax ? caller.Deadline.MicrosSince(now) / 2 : 0;
         var turn = (_throttle ??= new(node.Options.OversizedBytes)).Reserve(

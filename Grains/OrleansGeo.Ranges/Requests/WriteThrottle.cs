@@ -12,6 +12,7 @@ internal sealed class WriteThrottle(long limitBytes)
     private MonoTime _next = MonoTime.Never;
     private long _writtenBefore = long.MaxValue;
     private long _reserved;
+    private long _sizeBefore;
 
     /// <summary>Returns how many bytes a range of a size accepts in a second.</summary>
     public double BytesPerSecond(long sizeBytes) =>
@@ -24,6 +25,14 @@ internal sealed class WriteThrottle(long limitBytes)
     /// <param name="latest">The latest time for which the write may wait.</param>
     public MonoTime? Reserve(long bytes, (long Size, long Written) range, MonoTime now, MonoTime latest)
     {
+        // The bytes that wait are paid at the rate of today, so garbage collection ends a long wait.
+        if (_next != MonoTime.Never && _next > now && range.Size < _sizeBefore)
+        {
+            _next = now.AddMicros((long)(_next.MicrosSince(now) * BytesPerSecond(_sizeBefore) / BytesPerSecond(range.Size)));
+        }
+
+        _sizeBefore = range.Size;
+
         // A small patch writes a whole row. What was applied beyond the reserved bytes delays the next writes.
         var applied = _writtenBefore == long.MaxValue ? 0 : range.Written - (range.Written >= _writtenBefore ? _writtenBefore : 0);
         var extra = Math.Max(0, applied - _reserved);

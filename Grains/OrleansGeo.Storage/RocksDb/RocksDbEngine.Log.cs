@@ -263,7 +263,6 @@ public sealed unsafe partial class RocksDbEngine
         CloseMemtable(_log.ActiveNumber, waits: true);
         _closedMemtables.Clear();
         _log.BeginAfterRecovery();
-        _runs.Clear();
     }
 
     private static StorageCorruptException LostWrites(string folder, long recovered, long synced) => new(

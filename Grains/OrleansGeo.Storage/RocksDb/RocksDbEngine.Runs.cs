@@ -82,6 +82,8 @@ public sealed unsafe partial class RocksDbEngine
             Ingest(last);
         }
 
+        // The rest of the recovery may need their space.
+        _runs.Clear();
         return new(all);
     }
 }

@@ -56,6 +56,9 @@ internal sealed class SimNodeScheduler : NodeScheduler
     /// <summary>The longest piece of work since the process started.</summary>
     public override TimeSpan LongestTurn => TimeSpan.FromMicroseconds(_longestMicros);
 
+    /// <inheritdoc />
+    public override TimeSpan Now => TimeSpan.FromMicroseconds(_world.NowMicros);
+
     /// <summary>Runs the work after all that is queued now. Its duration delays only its result, and other work of this kind.</summary>
     public override Task<T> RunBesideAsync<T>(Func<T> work)
     {

@@ -164,6 +164,39 @@ public sealed class ImportStoryTests
     }
 
     [Fact]
+    [ShowsPlantedBug(RowImport.BugTrustsOldVersion, Twice)]
+    public void Node_that_has_missed_the_upgrade_does_not_repeat_an_import()
+    {
+        var behind = new NodeId(9);
+        OlderBuild.StopForwarding(_host);
+        _host.Cluster.Net.Loses = null;
+        _host.Cluster.Net.Delays = message =>
+            message is Consensus.Message sent && sent.To == behind && sent.Range == SystemKeys.RangeId ? 60_000_000 : 0;
+        _host.RunUntil(() => _host.NodeOf(new(4)).System.Version == ClusterVersions.Newest, 10_000, "the version does not rise");
+        Assert.Equal(ClusterVersion.Initial, _host.NodeOf(behind).System.Version);
+
+        Assert.Equal(60, ImportThrough(4).Written);
+        Ok(_host.Write(1, ScenarioHost.Zonal, KeyOf(50), "changed"));
+        ImportThrough(behind.Value);
+        Assert.True(Ok(_host.Read(1, ScenarioHost.Zonal, KeyOf(50))).Row["v"].AsString() == "changed", Twice);
+
+        ImportedRows ImportThrough(int node) => Ok(_host.Ask(node, store =>
+            store.ImportRowsAsync(ScenarioHost.Zonal, Puts(60), new(TimeSpan.FromSeconds(2), "import"), default)));
+    }
+
+    [Fact]
+    public void Repeated_import_may_name_its_columns_in_another_order()
+    {
+        ImmutableArray<ColumnSpec> columns = [new("k", DatumType.String), new("v", DatumType.String), new("w", DatumType.String)];
+        var spec = new TableSpec(s_table.Table, columns, ["k"], new TableLocality.Regional());
+        Ok(_host.Ask(1, store => store.CreateTableAsync("geo", spec, s_patient, default)));
+        ImmutableArray<KeyValuePair<string, Datum>> values = [new("v", Datum.FromString("a")), new("w", Datum.FromString("b"))];
+        var first = Ok(Import(1, [Put(0) with { Values = values }]));
+        var again = Ok(Import(2, [Put(0) with { Values = [values[1], values[0]] }]));
+        Assert.Equal((1, first.Version), (again.Written, again.Version));
+    }
+
+    [Fact]
     [ShowsPlantedBug(IndexBackfill.BugOverwrites, "Expected: 0")]
     public void Late_run_of_an_index_leaves_out_rows_that_have_changed()
     {

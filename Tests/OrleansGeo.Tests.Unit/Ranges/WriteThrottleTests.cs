@@ -32,6 +32,15 @@ public sealed class WriteThrottleTests
         Assert.Equal(now.AddMicros(1_000_000), throttle.Reserve(RowBytes, (s_limit, 0), now, now.AddMicros(1_000_000)));
     }
 
+    [Fact]
+    public void A_long_wait_ends_when_the_range_has_shrunk()
+    {
+        var (throttle, now) = (new WriteThrottle(s_limit), new MonoTime(1));
+        Assert.Equal(now, throttle.Reserve(20 << 20, (7L << 30, 0), now, now));
+        Assert.Null(throttle.Reserve(RowBytes, (7L << 30, 0), now, now.AddMicros(3_600_000_000)));
+        Assert.NotNull(throttle.Reserve(RowBytes, (600 << 20, 0), now, now.AddMicros(1_000_000)));
+    }
+
     // Each request writes a whole row, as a patch does. The count of written bytes begins again whenever the size is estimated.
     private static (long Bytes, double Seconds) Write(int requestBytes, Func<long, double, bool> isOver)
     {

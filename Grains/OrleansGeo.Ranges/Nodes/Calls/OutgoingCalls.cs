@@ -41,8 +41,6 @@ internal sealed class OutgoingCalls
             return Task.FromResult(new CallResult(null, to, null, CallFailure.NotSent));
         }
 
-        // Replicas and the transport serve many requests together, so none of their work belongs to a bulk request.
-        using var own = _scheduler.EnterOwn();
         var micros = (long)timeout.TotalMicroseconds;
         var call = new PendingCall(++_lastCall, to);
         _calls.Add(call.Id, call);
@@ -52,6 +50,20 @@ internal sealed class OutgoingCalls
             call.Cancellation = cancellation.UnsafeRegister(static (state, _) => ((PendingCall)state!).Cancel(), call);
         }
 
+        Begin(call, directlyFrom, range, operation, micros, parent);
+        if (!call.Task.IsCompleted)
+        {
+            _timeouts.Add(call.Id, micros);
+        }
+
+        return call.Task;
+    }
+
+    private void Begin(
+        PendingCall call, NodeId? directlyFrom, RangeId range, RangeOperation operation, long micros, ActivityContext? parent)
+    {
+        // Replicas and the transport serve many requests together, so none of their work belongs to a bulk request.
+        using var own = _scheduler.EnterOwn();
         if (directlyFrom is { } sender)
         {
             // A failure must not reach the local caller: the call ends without an answer, like a remote call.
@@ -73,13 +85,6 @@ internal sealed class OutgoingCalls
                 Trace = parent is { } span ? TraceParent.Of(span) : null,
             });
         }
-
-        if (!call.Task.IsCompleted)
-        {
-            _timeouts.Add(call.Id, micros);
-        }
-
-        return call.Task;
     }
 
     public void Complete(long id, CallResult result)

@@ -38,6 +38,9 @@ internal abstract class NodeScheduler : TaskScheduler
     /// <summary>The longest time for which one piece of work has recently kept all others waiting. Any thread may read it.</summary>
     public abstract TimeSpan LongestTurn { get; }
 
+    /// <summary>The time since some fixed moment, to measure how long work was queued. Any thread may read it.</summary>
+    public abstract TimeSpan Now { get; }
+
     /// <summary>The processor time of all work so far, without that beside the scheduler. Any thread may read it.</summary>
     public virtual TimeSpan BusyTime => TimeSpan.Zero;
 
