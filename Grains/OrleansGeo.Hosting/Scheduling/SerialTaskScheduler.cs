@@ -17,11 +17,15 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     // The same after so much time.
     private const long DrainMicrosMax = 2_000;
 
+    // To read the processor time takes over a microsecond, which is a tenth of a get. So it is estimated from random drains.
+    private const int DrainsPerSample = 32;
+
     private static readonly long s_ticksPerMicro = Math.Max(1, TimeProvider.System.TimestampFrequency / 1_000_000);
 
     private readonly TaskCompletionSource _halted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<NodeWork> _arrived = new();
     private readonly WorkQueues _queues = new();
+    private readonly Prng _sampling = new(1);
     private readonly RecentMaximum _longestTurn = new(30 * TimeProvider.System.TimestampFrequency);
 
     private readonly (TaskScheduler All, TaskScheduler Scans) _beside =
@@ -63,9 +67,17 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
 
     void IThreadPoolWorkItem.Execute()
     {
-        var began = BootTimeProvider.ThreadNanos();
-        Enter();
-        Volatile.Write(ref _busyNanos, _busyNanos + BootTimeProvider.ThreadNanos() - began);
+        if (_sampling.Below(DrainsPerSample) == 0)
+        {
+            var began = BootTimeProvider.ThreadNanos();
+            Enter();
+            Volatile.Write(ref _busyNanos, _busyNanos + ((BootTimeProvider.ThreadNanos() - began) * DrainsPerSample));
+        }
+        else
+        {
+            Enter();
+        }
+
         if (_stopped)
         {
             _halted.TrySetResult();

@@ -70,7 +70,7 @@ internal sealed partial class NodeMetrics
             "s", "Longest piece of work on the node's thread in the last 30 to 60 s. Heartbeats and all requests waited for it.");
         _meter.CreateObservableCounter<double>(
             "orleansgeo.node.thread.time", () => Volatile.Read(ref _node) is { } node ? [new(node.BusyTime.TotalSeconds, _self)] : [],
-            "s", "Processor time of the node's thread. At a rate near 1, more cores do not make the node faster.");
+            "s", "Processor time of the node's thread, from samples. At a rate near 1, more cores do not make the node faster.");
         ObservePeers();
         ObserveRanges();
         ObserveBackups();
