@@ -60,7 +60,7 @@ usage: ./geo <command>
        NAME                  only the classes with this text in their full name
        --install             install missing Debian packages; without them, the tests that need them are skipped
   bench [name] [options]   measure the performance; start with "bench kv"; "bench hosts" compares the host on Orleans, and "bench peers"
-                           compares OrleansGeo with etcd and PostgreSQL; "bench soak" and "bench catch-up" kill a silo under load
+                           compares OrleansGeo with etcd and PostgreSQL; "bench soak", "bench catch-up" and "bench warm" use real silos
   sim [SCENARIO] [options] run simulation seeds; "sim help" lists the scenarios
        --seeds N --from S    run N seeds, starting with S (default 100 from 1)
   compare [options]        run the availability patterns through the same load and faults in the simulator, and print a table
