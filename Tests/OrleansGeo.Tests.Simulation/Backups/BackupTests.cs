@@ -45,7 +45,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    [ShowsPlantedBug(TaskSender.BugIgnoresHome, "Expected: 0 Actual: 6")]
+    [ShowsPlantedBug(TaskSender.BugIgnoresHome, "messages took rows out of their region")]
     public void Rows_that_must_stay_in_a_region_never_leave_it()
     {
         var story = new BackupStory(13);
@@ -66,7 +66,7 @@ public sealed class BackupTests
         story.End(story.BeginRestore("people", "copy"));
         story.End(story.Do((store, options) => store.CopyTableAsync(table, "again", null, options, default)));
         story.Host.Cluster.Net.Observer = null;
-        Assert.Equal(0, leaks);
+        Assert.True(leaks == 0, $"{leaks} messages took rows out of their region");
         Assert.DoesNotContain(story.Main.Files.Values, HasSecret);
         Assert.Contains(story.InEurope.Files.Values, HasSecret);
         Assert.Subset(ScenarioHost.NodesOf(home).Select(static node => $"{node}").ToHashSet(), story.InEurope.NodesWithRows);

@@ -88,19 +88,26 @@ public sealed class TransactionStoryTests
     }
 
     [Theory]
-    [InlineData("far")]
-    [InlineData("near")]
-    [ShowsPlantedBug("transactions.stages-aborted", "Expected: [2, 2, 2] Actual: [2, 1, 1]", "near")]
-    public void A_transaction_is_retried_when_recovery_misses_one_of_its_intents(string table)
+    [InlineData("far", false)]
+    [InlineData("far", true)]
+    [InlineData("near", false)]
+    [InlineData("near", true)]
+    [ShowsPlantedBug("transactions.stages-aborted", "Expected: [2, 2, 2] Actual: [2, 1, 1]", "near", true)]
+    public void A_transaction_is_retried_when_recovery_misses_one_of_its_intents(string table, bool knowsOtherIntents)
     {
         // Recovery finds the staged record and refutes it, or it finds no record and aborts the transaction before the staged record
-        // arrives.
+        // arrives. A coordinator that is paused before the other ranges have answered sends all intents again.
         var late = _story.Host.RangeOf(new("geo", table)).Id;
-        PauseAfterIntents(4_000);
+        if (!knowsOtherIntents)
+        {
+            PauseAfterIntents(4_000);
+        }
+
         _story.Lose(
             passing => passing.From.Value == Coordinator && passing.Range == late && passing.Operation is RangeOperation.WriteIntents);
         var pending = _story.Begin(Coordinator, TransactionStory.AddOne("k", TransactionStory.Tables), "once", 20_000);
         _story.Host.RunFor(500);
+        _story.Host.Cluster.Pause(new(Coordinator), 3_500_000);
         var other = _story.Transact(1, TransactionStory.AddOne("k", TransactionStory.Tables), timeoutMs: 10_000);
         Assert.True(other.IsOk, other.Error?.ToString());
         _story.LoseNothing();
