@@ -59,6 +59,11 @@ public interface IStorageEngine : IOrderedReader, IDisposable
     /// </summary>
     void ReclaimSpace();
 
+    /// <summary>
+    /// True while the engine's background work lags far behind the writes. Bulk writers should pause then, or soon every write has to wait.
+    /// </summary>
+    bool IsBehind { get; }
+
     /// <summary>The reason why the engine failed, or null while it works.</summary>
     Exception? Failure { get; }
 }
@@ -77,6 +82,9 @@ public interface IStorageSnapshot : IOrderedReader, IDisposable
 
 /// <summary>The engine can no longer guarantee durability. The node that owns it must stop.</summary>
 public sealed class StorageFailedException(string message, Exception? inner = null) : Exception(message, inner);
+
+/// <summary>A run cannot be written, because the disk is full. The engine has not failed.</summary>
+public sealed class DiskFullException(string message) : IOException(message);
 
 /// <summary>Stored bytes do not match their checksum.</summary>
 public sealed class StorageCorruptException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using OrleansGeo.Consensus;
+using OrleansGeo.Storage;
 
 namespace OrleansGeo.Ranges;
 
@@ -21,10 +22,6 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
 
     // Each attempt to fetch a snapshot that does not fit fills the disk for a moment.
     private const long NoRoomMicros = 60_000_000;
-
-    // A write that fails with more free space than this has another cause than a full disk. To measure a full disk also frees
-    // the reserve of storage, of up to 256 MiB.
-    private const long FullDiskBytes = (64 + 256) << 20;
 
     private readonly SnapshotReceiver _receiver = new();
     private StagedSnapshot? _staged;
@@ -110,7 +107,7 @@ internal sealed class SnapshotInstaller(Node node, RangeReplica replica, MonoTim
     /// <summary>Gives up a snapshot whose part could not be written. Unless the disk is full, the replica fails with that reason.</summary>
     public void HandleFailedWrite(ExceptionDispatchInfo failure)
     {
-        if (failure.SourceException is not IOException || node.Storage.MeasureSpace() is not { FreeBytes: < FullDiskBytes })
+        if (failure.SourceException is not DiskFullException)
         {
             failure.Throw();
         }

@@ -23,6 +23,9 @@ public sealed class MemoryDisk
     /// <summary>Makes the next sync fail, once. The data that it should have made durable may or may not survive a crash.</summary>
     public bool FailNextSync { get; set; }
 
+    /// <inheritdoc cref="IStorageEngine.IsBehind"/>
+    public bool IsBehind { get; set; }
+
     /// <summary>While true, no sync completes. Syncs that are due complete when it is set to false.</summary>
     public bool StallSyncs
     {

@@ -130,6 +130,8 @@ public sealed class MemoryEngine : IStorageEngine
         return _disk.CapacityBytes == long.MaxValue ? null : new(Math.Max(0, _disk.CapacityBytes - _disk.UsedBytes), long.MaxValue);
     }
 
+    public bool IsBehind => _disk.IsBehind;
+
     /// <summary>Does nothing, because deleted data uses no space.</summary>
     public void ReclaimSpace() => ThrowIfUnusable();
 

@@ -18,7 +18,7 @@ internal sealed class MemoryRunWriter(MemoryEngine engine, MemoryDisk disk, long
             var bytes = key.Length + value.Length + MemoryDisk.PairOverheadBytes;
             if (disk.UsedBytes + bytes > disk.CapacityBytes)
             {
-                throw new IOException($"The disk is full: {disk.CapacityBytes} bytes.");
+                throw new DiskFullException($"The disk is full: {disk.CapacityBytes} bytes.");
             }
 
             Pairs.Add(([.. key], [.. value]));

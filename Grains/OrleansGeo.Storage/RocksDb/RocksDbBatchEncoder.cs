@@ -24,7 +24,7 @@ internal sealed class RocksDbBatchEncoder(RangeDeletes ranges, MemtableProbe mem
     /// Encodes the operations of a batch that RocksDB must perform, without writes that stay only in the write-ahead log for now. The bytes
     /// are valid until the next call, and empty if there is nothing to do.
     /// </summary>
-    internal ReadOnlySpan<byte> Encode(WriteBatch batch, YoungWrites? young, long segment)
+    internal ReadOnlySpan<byte> Encode(WriteBatch batch, YoungWrites? young, long section)
     {
         _length = HeaderBytes;
         Count = 0;
@@ -32,7 +32,7 @@ internal sealed class RocksDbBatchEncoder(RangeDeletes ranges, MemtableProbe mem
         {
             switch (operation.Kind)
             {
-                case WriteKind.Put when young?.TakePut(operation.Key, operation.Value, segment) != true:
+                case WriteKind.Put when young?.TakePut(operation.Key, operation.Value, section) != true:
                     Add(TagValue, operation.Key);
                     Append(operation.Value);
                     break;

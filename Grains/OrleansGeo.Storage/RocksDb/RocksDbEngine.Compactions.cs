@@ -1,10 +1,27 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace OrleansGeo.Storage.RocksDb;
 
-// Compactions on request. A manual compaction of RocksDB would first write the memtable, whose log may not be synced yet.
+// The backlog of RocksDB's background work, and compactions on request. A manual compaction of RocksDB would first write the memtable,
+// whose log may not be synced yet.
 public sealed unsafe partial class RocksDbEngine
 {
+    // Each read searches every table of the first level. Both limits are well below those at which RocksDB makes writes wait.
+    private const int FirstLevelTablesMax = 16;
+    private const ulong PendingCompactionBytesMax = 16UL << 30;
+
+    public bool IsBehind
+    {
+        get
+        {
+            ThrowIfUnusable();
+            ulong pending = 0;
+            _ = RocksDbNative.PropertyInt(_db.Value, "rocksdb.estimate-pending-compaction-bytes", &pending);
+            return AreTablesLate() || IsFirstLevelCrowded() || pending >= PendingCompactionBytesMax;
+        }
+    }
+
     /// <summary>True while RocksDB runs a compaction.</summary>
     public bool IsCompacting
     {
@@ -27,6 +44,12 @@ public sealed unsafe partial class RocksDbEngine
         }
 
         ThrowOnRead(error);
+    }
+
+    private bool IsFirstLevelCrowded()
+    {
+        var text = RocksDbError.Take(RocksDbNative.PropertyText(_db.Value, "rocksdb.num-files-at-level0"));
+        return int.TryParse(text, CultureInfo.InvariantCulture, out var tables) && tables >= FirstLevelTablesMax;
     }
 
     [LibraryImport(RocksDbNative.Library, EntryPoint = "rocksdb_suggest_compact_range")]

@@ -1,3 +1,5 @@
+using OrleansGeo.Primitives;
+
 namespace OrleansGeo.Storage.RocksDb;
 
 // The engine's own write-ahead log; that of RocksDB is off. A write goes to the log first and then to a memtable. Young writes (log entries
@@ -5,13 +7,16 @@ namespace OrleansGeo.Storage.RocksDb;
 //
 // A memtable is closed, so that a table is made from it, only here, right after the log was synced. So no table contains data that the log
 // could lose in a power failure. A segment is freed when tables contain every memtable that was open while the segment was written, and
-// none of its entries is young.
+// none of its entries is young. The entries that are still young in an old segment move to the memtable, a few with each write.
 public sealed unsafe partial class RocksDbEngine
 {
     private const string LogFolder = "wal";
 
     // RocksDB's memory overhead per entry, in addition to the key and the value.
     private const int KeyOverheadBytes = 64;
+
+    // With so many memtables that are not tables yet, RocksDB makes the thread wait that closes another one.
+    private const int ClosedMemtablesMax = 2;
 
     private readonly RocksDbOptions _options;
     private readonly WriteAheadLog _log;
@@ -23,11 +28,14 @@ public sealed unsafe partial class RocksDbEngine
     private long _memtableBytes;
     private long _storedSegment;
 
+    // The bytes of old sections that may be read now. Each write earns twice its size, so old sections are emptied faster than new ones fill.
+    private long _movableBytes;
+
     private void Log(WriteBatch batch)
     {
         try
         {
-            if (_log.MustRoll(batch) || _memtableBytes >= _options.WriteBufferBytes)
+            if (_log.MustRoll(batch) || MustCloseMemtable())
             {
                 Roll(batch);
             }
@@ -38,6 +46,20 @@ public sealed unsafe partial class RocksDbEngine
         {
             throw Fail($"A write to the store in {Folder} failed: {reason.Message}");
         }
+    }
+
+    // While tables are written too slowly, a memtable grows to twice its size before a write has to wait.
+    private bool MustCloseMemtable() =>
+        _memtableBytes >= _options.WriteBufferBytes && (_memtableBytes >= 2 * _options.WriteBufferBytes || !AreTablesLate());
+
+    private bool AreTablesLate()
+    {
+        if (_closedMemtables.Count >= ClosedMemtablesMax)
+        {
+            NoteStored();
+        }
+
+        return _closedMemtables.Count >= ClosedMemtablesMax;
     }
 
     private void RollNow()
@@ -53,9 +75,9 @@ public sealed unsafe partial class RocksDbEngine
         }
     }
 
-    private void Apply(WriteBatch batch, long segment)
+    private void Apply(WriteBatch batch)
     {
-        var encoded = _encoder.Encode(batch, _young, segment);
+        var encoded = _encoder.Encode(batch, _young, _log.LastSection);
         if (encoded.IsEmpty)
         {
             return;
@@ -91,15 +113,17 @@ public sealed unsafe partial class RocksDbEngine
         SyncLog();
         NoteStored();
         var isLong = _log.UsedCount >= _options.SegmentsMax;
-        if (isLong && _log.Oldest.YoungEntries > 0)
+        if (isLong)
         {
-            StoreYoungOf(_log.Oldest);
+            StoreYoungUpTo(_log.Oldest.Number);
         }
 
-        if (closes || isLong || _memtableBytes == 0 || _memtableBytes >= _options.WriteBufferBytes)
+        // There are far too many segments: tables are written more slowly than segments are filled. So the write waits.
+        var waits = _log.UsedCount >= 2 * _options.SegmentsMax;
+        var keepsOldest = isLong && _log.Oldest.NeededUntilStored > _closedMemtables.LastOrDefault();
+        if (closes || waits || _memtableBytes == 0 || MustCloseMemtable() || (keepsOldest && !AreTablesLate()))
         {
-            // There are far too many segments: tables are written more slowly than segments are filled. So the write waits.
-            CloseMemtable(_log.ActiveNumber, waits: _log.UsedCount >= 2 * _options.SegmentsMax);
+            CloseMemtable(_log.ActiveNumber, waits);
             NoteStored();
         }
 
@@ -183,49 +207,59 @@ public sealed unsafe partial class RocksDbEngine
         }
     }
 
-    private void StoreYoung()
+    private void StoreYoung() => StoreYoungUpTo(long.MaxValue);
+
+    private void StoreYoungUpTo(long segment)
     {
-        foreach (var segment in _log.YoungSegments())
+        while (_log.OldestYoung(segment) is { } section)
         {
-            StoreYoungOf(segment);
+            StoreYoungOf(section);
+        }
+    }
+
+    // A segment is emptied early enough that its entries are in a table by the time that the log is long.
+    private void StoreSomeYoung(WriteBatch written)
+    {
+        var old = _log.ActiveNumber - Math.Max(1, _options.SegmentsMax * 5 / 8);
+        for (_movableBytes += 2L * written.Bytes; _movableBytes > 0;)
+        {
+            if (_log.OldestYoung(old) is not { } section)
+            {
+                _movableBytes = 0;
+                return;
+            }
+
+            StoreYoungOf(section);
+            _movableBytes -= section.End - section.Start;
         }
     }
 
     // The entries stay in the log until the memtable that receives them now is stored.
-    private void StoreYoungOf(WalSegment segment)
+    private void StoreYoungOf(WalSection section)
     {
         _moved.Clear();
-        foreach (var values in _young.ShortLived)
+        if (_young.Logs is { Count: > 0 } logs)
         {
-            values.Move(segment.Number, _moved);
-        }
-
-        StoreMoved();
-        if (segment.YoungEntries > 0)
-        {
-            StoreYoungLogsOf(segment, _young.Logs!);
-        }
-
-        _log.KeepUntilStored(segment.Number);
-    }
-
-    private void StoreYoungLogsOf(WalSegment segment, YoungLogs young)
-    {
-        try
-        {
-            _log.Read(segment, batch =>
+            try
             {
-                _moved.Clear();
-                young.Pick(segment.Number, batch, _moved);
-                StoreMoved();
-            });
-        }
-        catch (IOException reason)
-        {
-            throw Fail($"A read from the store in {Folder} failed: {reason.Message}");
+                _log.Read(section, batch => logs.Pick(section.Number, batch, _moved));
+            }
+            catch (IOException reason)
+            {
+                throw Fail($"A read from the store in {Folder} failed: {reason.Message}");
+            }
+
+            logs.NoteStored(_moved);
         }
 
-        young.ForgetSegment(segment.Number);
+        for (var i = 0; i < _young.ShortLived.Length && section.YoungEntries > 0; i++)
+        {
+            _young.ShortLived[i].Move(section.Number, _moved);
+        }
+
+        Invariant.Holds(section.YoungEntries == 0);
+        StoreMoved();
+        _log.KeepUntilStored(section.Number);
     }
 
     private void StoreMoved()
@@ -253,7 +287,7 @@ public sealed unsafe partial class RocksDbEngine
     {
         FindStoredShortLivedKeys();
         var replaced = RecoverRuns();
-        _log.Recover(batch => Apply(replaced.Filter(batch), _log.ActiveNumber));
+        _log.Recover(batch => Apply(replaced.Filter(batch)));
         if (_log.Sequence < _mark.Sequence)
         {
             throw LostWrites(Folder, _log.Sequence, _mark.Sequence);

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace OrleansGeo.Storage.RocksDb;
 
 // A batch with a run takes effect when its record is in the write-ahead log. The record names the files of the run, which are durable by
@@ -7,9 +5,6 @@ namespace OrleansGeo.Storage.RocksDb;
 // the last batch can be missing in RocksDB, and recovery ingests them if their files are still there. See docs/adr/0030.
 public sealed unsafe partial class RocksDbEngine
 {
-    // A run usually joins the first level, and RocksDB slows down all writes from 20 tables there.
-    private const int FirstLevelTablesMax = 16;
-
     private readonly RunFolder _runs;
     private readonly MemtableProbe _memtables;
 
@@ -31,8 +26,9 @@ public sealed unsafe partial class RocksDbEngine
     public bool PrepareFor(SortedRun run)
     {
         ThrowIfUnusable();
-        var tables = RocksDbError.Take(RocksDbNative.PropertyText(_db.Value, "rocksdb.num-files-at-level0"));
-        if (int.TryParse(tables, CultureInfo.InvariantCulture, out var count) && count >= FirstLevelTablesMax)
+
+        // A run usually joins the first level.
+        if (IsFirstLevelCrowded())
         {
             return false;
         }
@@ -61,7 +57,7 @@ public sealed unsafe partial class RocksDbEngine
         // Tables must contain nothing that the log can lose: neither the runs, nor a memtable that RocksDB closes for them.
         SyncLog();
         Ingest(runs);
-        Apply(new ReplacedSpans(runs).Filter(batch), _log.ActiveNumber);
+        Apply(new ReplacedSpans(runs).Filter(batch));
     }
 
     private void Ingest(List<SortedRun> runs)

@@ -66,6 +66,9 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     /// <summary>The number of bytes written in these segments.</summary>
     public long LogBytes => _log.UsedBytes;
 
+    /// <summary>The number of log entries that are only in these segments.</summary>
+    internal long YoungLogEntries => _young.Logs?.Count ?? 0;
+
     /// <summary>The number of native objects of this engine that are alive; 0 after it was disposed.</summary>
     public int OpenHandles => _count.Open;
 
@@ -162,7 +165,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         }
 
         Log(batch);
-        Apply(batch, _log.ActiveNumber);
+        Apply(batch);
+        StoreSomeYoung(batch);
     }
 
     public ValueTask SyncAsync() =>

@@ -20,6 +20,9 @@ internal static unsafe class RocksDbError
 
     internal static bool IsCorruption(string text) => text.StartsWith("Corruption", StringComparison.Ordinal);
 
+    internal static bool IsDiskFull(string text) =>
+        text.StartsWith("IO error", StringComparison.Ordinal) && text.Contains("No space left on device", StringComparison.Ordinal);
+
     internal static bool IsLocked(string text) =>
         text.StartsWith("IO error", StringComparison.Ordinal) && text.Contains("lock", StringComparison.OrdinalIgnoreCase)
         && text.Contains("LOCK", StringComparison.Ordinal);

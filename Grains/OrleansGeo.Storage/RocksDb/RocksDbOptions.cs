@@ -5,7 +5,9 @@ namespace OrleansGeo.Storage.RocksDb;
 /// <summary>The settings of a <see cref="RocksDbEngine"/>. The defaults suit a node that shares a small machine.</summary>
 public sealed record RocksDbOptions
 {
-    private const string Filter = "filter_policy=bloomfilter:10";
+    // The index and the filter of a table are read in parts, through the cache. So memory does not grow with the size of the store.
+    private const string TableFormat = "block_size=16K;filter_policy=bloomfilter:10;partition_filters=true;index_type=kTwoLevelIndexSearch";
+    private const string TableCaching = "cache_index_and_filter_blocks=true;pin_l0_filter_and_index_blocks_in_cache=true";
 
     /// <summary>The size of a write buffer in memory, from which a table is made. There are up to three.</summary>
     public long WriteBufferBytes { get; init; } = 64L << 20;
@@ -34,7 +36,7 @@ public sealed record RocksDbOptions
     /// </summary>
     public long ReserveBytes { get; init; }
 
-    /// <summary>The size of the cache for uncompressed blocks.</summary>
+    /// <summary>The size of the cache for uncompressed blocks, indexes and filters.</summary>
     public long BlockCacheBytes { get; init; } = 64L << 20;
 
     /// <summary>The number of background threads for flushing and compaction.</summary>
@@ -47,7 +49,7 @@ public sealed record RocksDbOptions
     public IReadOnlyList<string> LibraryNames { get; init; } = RocksDbLibrary.DefaultNames;
 
     /// <summary>Returns the options of RocksDB for the table of a run.</summary>
-    internal static string TableText(string compression) => $"compression={compression};block_based_table_factory={{{Filter}}}";
+    internal static string TableText(string compression) => $"compression={compression};block_based_table_factory={{{TableFormat}}}";
 
     /// <summary>Returns the options of RocksDB itself, in the text form of its OPTIONS file.</summary>
     internal string ToNativeText(string compression) => string.Join(
@@ -66,11 +68,15 @@ public sealed record RocksDbOptions
         // The engine closes a full write buffer itself, after syncing its log. RocksDB must not do it earlier.
         $"write_buffer_size={WriteBufferBytes * 4}",
         "max_write_buffer_number=3",
+
+        // A write that waits stops the whole node. Bulk writers pause long before (see IsBehind).
+        "level0_slowdown_writes_trigger=48",
+        "level0_stop_writes_trigger=64",
         "memtable_prefix_bloom_size_ratio=0.02",
         "memtable_whole_key_filtering=true",
         "level_compaction_dynamic_level_bytes=true",
         $"compression={compression}",
-        $"block_based_table_factory={{block_cache={{capacity={BlockCacheBytes}}};{Filter}}}",
+        $"block_based_table_factory={{block_cache={{capacity={BlockCacheBytes}}};{TableFormat};{TableCaching}}}",
         $"max_open_files={OpenFilesMax.ToString(CultureInfo.InvariantCulture)}",
         "bytes_per_sync=1M",
         "keep_log_file_num=2",

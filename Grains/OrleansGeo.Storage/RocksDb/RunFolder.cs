@@ -45,7 +45,7 @@ internal sealed unsafe class RunFolder(string store, NativeHandle db, string com
         return RocksDbError.Take(error);
     }
 
-    /// <summary>Removes what an earlier process has left. Call it when the write-ahead log names no run any more.</summary>
+    /// <summary>Removes what an earlier process has left. Call it when RocksDB has every run that the write-ahead log names.</summary>
     internal void Clear()
     {
         DurableFolder.Create(_folder);

@@ -5,13 +5,13 @@ namespace OrleansGeo.Storage.RocksDb;
 /// <summary>
 /// Short-lived values of one <see cref="ShortLivedKeySpace"/> that are in the write-ahead log and in memory, but not in RocksDB. A value
 /// that is replaced or removed while it is here needs no space in a memtable, no tombstone and no space in a table. Values are moved to
-/// RocksDB when the log must free their segment, or when their span is read in order.
+/// RocksDB when their section of the log is old, or when their span is read in order.
 /// </summary>
 /// <remarks>
 /// It knows every key of the space that RocksDB contains, so it passes on a removal only if RocksDB has something to remove.
 /// </remarks>
 /// <param name="space">The space of its keys.</param>
-/// <param name="countYoung">Counts values by segment.</param>
+/// <param name="countYoung">Counts values by section.</param>
 internal sealed class ShortLivedValues(ShortLivedKeySpace space, Action<long, int> countYoung)
 {
     private readonly Dictionary<byte[], ShortLivedValue>.AlternateLookup<ReadOnlySpan<byte>> _byKey =
@@ -37,8 +37,8 @@ internal sealed class ShortLivedValues(ShortLivedKeySpace space, Action<long, in
     internal byte[]? Find(ReadOnlySpan<byte> key) =>
         _young > 0 && space.Contains(key) && _byKey.TryGetValue(key, out var found) ? found.Value : null;
 
-    /// <summary>Adds a value that a segment contains; false if the key does not belong to the space.</summary>
-    internal bool TakePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long segment)
+    /// <summary>Adds a value that a section contains; false if the key does not belong to the space.</summary>
+    internal bool TakePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long section)
     {
         if (!space.Contains(key))
         {
@@ -47,7 +47,7 @@ internal sealed class ShortLivedValues(ShortLivedKeySpace space, Action<long, in
 
         ref var place = ref CollectionsMarshal.GetValueRefOrAddDefault(_byKey, key, out _);
         Count(place, -1);
-        place = new(value.ToArray(), segment, place.IsStored);
+        place = new(value.ToArray(), section, place.IsStored);
         Count(place, 1);
         return true;
     }
@@ -82,7 +82,7 @@ internal sealed class ShortLivedValues(ShortLivedKeySpace space, Action<long, in
         }
     }
 
-    /// <summary>Moves the values of a span to a batch for RocksDB, and calls back with the segment of each.</summary>
+    /// <summary>Moves the values of a span to a batch for RocksDB, and calls back with the section of each.</summary>
     internal void Move(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, WriteBatch to, Action<long> from)
     {
         foreach (var (key, value) in _byKey.Dictionary)
@@ -90,17 +90,17 @@ internal sealed class ShortLivedValues(ShortLivedKeySpace space, Action<long, in
             if (value.Value is not null && IsWithin(key, start, end))
             {
                 Move(key, value, to);
-                from(value.Segment);
+                from(value.Section);
             }
         }
     }
 
-    /// <summary>Moves the values of a segment to a batch for RocksDB.</summary>
-    internal void Move(long segment, WriteBatch to)
+    /// <summary>Moves the values of a section to a batch for RocksDB.</summary>
+    internal void Move(long section, WriteBatch to)
     {
         foreach (var (key, value) in _byKey.Dictionary)
         {
-            if (value.Segment == segment)
+            if (value.Section == section)
             {
                 Move(key, value, to);
             }
@@ -119,7 +119,7 @@ internal sealed class ShortLivedValues(ShortLivedKeySpace space, Action<long, in
     {
         if (value.Value is not null)
         {
-            countYoung(value.Segment, by);
+            countYoung(value.Section, by);
             _young += by;
         }
     }
@@ -129,7 +129,7 @@ internal sealed class ShortLivedValues(ShortLivedKeySpace space, Action<long, in
 
     /// <summary>The state of a key.</summary>
     /// <param name="Value">The value; null if only RocksDB has it.</param>
-    /// <param name="Segment">The segment that contains the value; 0 if only RocksDB has it.</param>
+    /// <param name="Section">The section that contains the value; 0 if only RocksDB has it.</param>
     /// <param name="IsStored">True if RocksDB contains a value of the key, this one or an older one.</param>
-    private readonly record struct ShortLivedValue(byte[]? Value, long Segment, bool IsStored);
+    private readonly record struct ShortLivedValue(byte[]? Value, long Section, bool IsStored);
 }

@@ -58,7 +58,8 @@ internal sealed unsafe class TableFile : IDisposable
     {
         if (RocksDbError.Take(error) is { } text)
         {
-            throw new IOException($"{_path} cannot be written: {text}");
+            var message = $"{_path} cannot be written: {text}";
+            throw RocksDbError.IsDiskFull(text) ? new DiskFullException(message) : new IOException(message);
         }
     }
 }

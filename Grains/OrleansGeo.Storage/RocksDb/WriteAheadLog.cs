@@ -16,19 +16,29 @@ namespace OrleansGeo.Storage.RocksDb;
 internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDisposable
 {
     private const string Extension = ".wal";
+    private const int SectionsPerSegment = 128;
 
     private readonly Lock _gate = new();
     private readonly List<WalSegment> _all = [];
     private readonly List<WalSegment> _free = [];
     private readonly List<WalSegment> _used = [];
+    private readonly List<WalSection> _sections = [];
+    private readonly WriteBatch _read = new();
     private byte[] _buffer = new byte[4096];
     private WalSegment? _active;
+    private long _lastSection;
+
+    // The sections before this one have no young entries. Only the last section gets new ones.
+    private long _firstYoungSection;
 
     /// <summary>The sequence of the last batch.</summary>
     internal long Sequence { get; private set; }
 
     /// <summary>The number of the segment that receives batches now.</summary>
     internal long ActiveNumber => _active?.Number ?? 0;
+
+    /// <summary>The number of the section that has the last batch.</summary>
+    internal long LastSection => _lastSection;
 
     /// <summary>The number of segments that must not be overwritten yet, including the active one.</summary>
     internal int UsedCount => _used.Count;
@@ -82,6 +92,7 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
                 + $"write-ahead log is missing; {_used[0].Path} is segment {_used[0].Number}.");
         }
 
+        _sections.Clear();
         for (var i = 0; i < _used.Count; i++)
         {
             var segment = _used[i];
@@ -94,8 +105,10 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
 
             _active = segment;
             Sequence = segment.FirstSequence - 1;
-            segment.Written = ForEachBatch(segment, long.MaxValue, recovered =>
+            segment.Written = WalSegment.HeaderBytes;
+            ForEachBatch(segment, segment.Written, segment.FirstSequence, long.MaxValue, recovered =>
             {
+                segment.Written = AddToSection(recovered);
                 Sequence++;
                 apply(recovered);
             });
@@ -108,6 +121,7 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
         var number = _used.Count > 0 ? _used[^1].Number : 0;
         _free.AddRange(_used);
         _used.Clear();
+        _sections.Clear();
         Begin(number + 1, 0);
     }
 
@@ -124,6 +138,7 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
         }
 
         batch.Encoded.CopyTo(_buffer.AsSpan(WalSegment.RecordHeaderBytes));
+        AddToSection(batch);
         _active!.Append(_buffer, bytes, Sequence + 1);
         lock (_gate)
         {
@@ -149,35 +164,56 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
         return sequence;
     }
 
-    /// <summary>Changes the number of entries in a segment that are not in RocksDB.</summary>
-    internal void AddYoung(long number, int count) => Used(number).YoungEntries += count;
+    /// <summary>Changes the number of entries in a section that are not in RocksDB.</summary>
+    internal void AddYoung(long number, int count)
+    {
+        var section = Section(number);
+        section.YoungEntries += count;
+        section.Segment.YoungEntries += count;
+    }
 
-    /// <summary>Keeps a segment until the current content of RocksDB's memory is in tables.</summary>
-    internal void KeepUntilStored(long number) => Used(number).NeededUntilStored = ActiveNumber;
+    /// <summary>Keeps the segment of a section until the current content of RocksDB's memory is in tables.</summary>
+    internal void KeepUntilStored(long section) => Section(section).Segment.NeededUntilStored = ActiveNumber;
 
     /// <summary>Frees the oldest segments whose data is all in tables. Tables contain all writes up to the given segment.</summary>
     internal void Free(long storedThrough)
     {
         while (_used.Count > 1 && _used[0].YoungEntries == 0 && _used[0].NeededUntilStored <= storedThrough)
         {
+            var kept = _sections.FindIndex(section => section.Segment != _used[0]);
+            _sections.RemoveRange(0, kept < 0 ? _sections.Count : kept);
             _free.Add(_used[0]);
             _used.RemoveAt(0);
         }
     }
 
-    /// <summary>The segments with young entries, oldest first.</summary>
-    internal List<WalSegment> YoungSegments() => _used.FindAll(static segment => segment.YoungEntries > 0);
+    /// <summary>The oldest section with young entries, in the segments up to a number; null if there is none.</summary>
+    internal WalSection? OldestYoung(long segmentMax)
+    {
+        if (_sections.Count == 0)
+        {
+            return null;
+        }
+
+        _firstYoungSection = Math.Max(_firstYoungSection, _sections[0].Number);
+        while (_firstYoungSection < _lastSection && Section(_firstYoungSection).YoungEntries == 0)
+        {
+            _firstYoungSection++;
+        }
+
+        return Section(_firstYoungSection) is { YoungEntries: > 0 } section && section.Segment.Number <= segmentMax ? section : null;
+    }
 
     /// <summary>
-    /// Passes every batch of a segment to the callback. Throws <see cref="StorageCorruptException"/> if one of them cannot be read.
+    /// Passes every batch of a section to the callback. Throws <see cref="StorageCorruptException"/> if one of them cannot be read.
     /// </summary>
-    internal void Read(WalSegment segment, Action<WriteBatch> visit)
+    internal void Read(WalSection section, Action<WriteBatch> visit)
     {
-        var end = ForEachBatch(segment, segment.Written, visit);
-        if (end != segment.Written)
+        var end = ForEachBatch(section.Segment, section.Start, section.FirstSequence, section.End, visit);
+        if (end != section.End)
         {
             throw new StorageCorruptException(
-                $"{segment.Path} is damaged: it was written up to byte {segment.Written} and is readable up to byte {end}");
+                $"{section.Segment.Path} is damaged: it was written up to byte {section.Segment.Written} and is readable up to byte {end}");
         }
     }
 
@@ -189,16 +225,18 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
         }
     }
 
-    // It is nearly always the newest segment.
-    private WalSegment Used(long number)
+    private WalSection Section(long number) => _sections[(int)(number - _sections[0].Number)];
+
+    // The batch is the next record of the active segment. Returns the position after it.
+    private long AddToSection(WriteBatch batch)
     {
-        var at = _used.Count - 1;
-        while (_used[at].Number != number)
+        var segment = _active!;
+        if (_sections is not [.., var last] || last.Segment != segment || last.End - last.Start >= options.SegmentBytes / SectionsPerSegment)
         {
-            at--;
+            _sections.Add(last = new(++_lastSection, segment, segment.Written, Sequence + 1));
         }
 
-        return _used[at];
+        return last.End = segment.Written + WalSegment.RecordHeaderBytes + batch.Bytes;
     }
 
     private void Begin(long number, long batchBytes)
@@ -238,11 +276,8 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
     }
 
     // Returns the end of the last valid record.
-    private long ForEachBatch(WalSegment segment, long end, Action<WriteBatch> visit)
+    private long ForEachBatch(WalSegment segment, long at, long sequence, long end, Action<WriteBatch> visit)
     {
-        var batch = new WriteBatch();
-        var sequence = segment.FirstSequence;
-        long at = WalSegment.HeaderBytes;
         for (; at < end; sequence++)
         {
             if (segment.Read(at, ref _buffer) is not { } record || record.Sequence != sequence)
@@ -250,8 +285,8 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
                 break;
             }
 
-            batch.Load(_buffer.AsSpan(WalSegment.RecordHeaderBytes, record.Bytes));
-            visit(batch);
+            _read.Load(_buffer.AsSpan(WalSegment.RecordHeaderBytes, record.Bytes));
+            visit(_read);
             at += WalSegment.RecordHeaderBytes + record.Bytes;
         }
 

@@ -2,12 +2,12 @@ namespace OrleansGeo.Storage.RocksDb;
 
 /// <summary>
 /// Log entries that are in the write-ahead log but not in RocksDB. Most are removed while they are young. Then they need no space in a
-/// memtable, no tombstone and no space in a table. This class only knows the segment of each entry. To read one, the engine first moves all
+/// memtable, no tombstone and no space in a table. This class only knows the section of each entry. To read one, the engine first moves all
 /// of them to RocksDB; that happens when a store is opened, and rarely later.
 /// </summary>
 /// <param name="space">The keys of the logs.</param>
 /// <param name="highestStored">Finds the highest index of a log in RocksDB.</param>
-/// <param name="countYoung">Counts entries by segment.</param>
+/// <param name="countYoung">Counts entries by section.</param>
 internal sealed class YoungLogs(LogKeySpace space, Func<byte[], ulong?> highestStored, Action<long, int> countYoung)
 {
     private readonly Dictionary<byte[], YoungLog>.AlternateLookup<ReadOnlySpan<byte>> _byName =
@@ -22,13 +22,13 @@ internal sealed class YoungLogs(LogKeySpace space, Func<byte[], ulong?> highestS
     /// <summary>True if a read of the key from RocksDB would miss its entry.</summary>
     internal bool Holds(ReadOnlySpan<byte> key) =>
         Count > 0 && space.Contains(key)
-        && _byName.TryGetValue(space.NameOf(key), out var log) && log.SegmentOf(space.IndexOf(key)) != 0;
+        && _byName.TryGetValue(space.NameOf(key), out var log) && log.SectionOf(space.IndexOf(key)) != 0;
 
     /// <summary>True if the key is that of a log entry.</summary>
     internal bool IsLogKey(ReadOnlySpan<byte> key) => space.Contains(key);
 
-    /// <summary>Adds an entry that a segment contains; false if RocksDB must store it, like any other key.</summary>
-    internal bool TakePut(ReadOnlySpan<byte> key, long segment)
+    /// <summary>Adds an entry that a section contains; false if RocksDB must store it, like any other key.</summary>
+    internal bool TakePut(ReadOnlySpan<byte> key, long section)
     {
         if (!space.Contains(key))
         {
@@ -37,8 +37,8 @@ internal sealed class YoungLogs(LogKeySpace space, Func<byte[], ulong?> highestS
 
         var log = LogOf(space.NameOf(key));
         var index = space.IndexOf(key);
-        var before = log.SegmentOf(index);
-        if (!log.TryPut(index, segment))
+        var before = log.SectionOf(index);
+        if (!log.TryPut(index, section))
         {
             log.NoteStored(index);
             return false;
@@ -50,7 +50,7 @@ internal sealed class YoungLogs(LogKeySpace space, Func<byte[], ulong?> highestS
             Count--;
         }
 
-        countYoung(segment, 1);
+        countYoung(section, 1);
         Count++;
         return true;
     }
@@ -98,51 +98,38 @@ internal sealed class YoungLogs(LogKeySpace space, Func<byte[], ulong?> highestS
         }
     }
 
-    /// <summary>Copies the entries that a batch of a segment wrote, and that are still young, to another batch.</summary>
-    internal void Pick(long segment, WriteBatch from, WriteBatch to)
+    /// <summary>Copies the entries that a batch of a section wrote, and that are still young, to another batch.</summary>
+    internal void Pick(long section, WriteBatch from, WriteBatch to)
     {
         foreach (var operation in from)
         {
-            if (operation.Kind != WriteKind.Put || !space.Contains(operation.Key)
-                || !_byName.TryGetValue(space.NameOf(operation.Key), out var log))
-            {
-                continue;
-            }
-
-            // An entry written twice in one segment is copied twice; the later one also wins in RocksDB.
-            var index = space.IndexOf(operation.Key);
-            if (log.SegmentOf(index) == segment)
+            // An entry written twice in one section is copied twice; the later one also wins in RocksDB.
+            if (operation.Kind == WriteKind.Put && space.Contains(operation.Key)
+                && _byName.TryGetValue(space.NameOf(operation.Key), out var log) && log.SectionOf(space.IndexOf(operation.Key)) == section)
             {
                 to.Put(operation.Key, operation.Value);
             }
         }
     }
 
-    /// <summary>Removes all entries of a segment, because RocksDB now contains them.</summary>
-    internal void ForgetSegment(long segment)
+    /// <summary>Removes the entries that were picked from all batches of a section, because RocksDB gets them now.</summary>
+    internal void NoteStored(WriteBatch picked)
     {
-        foreach (var log in _byName.Dictionary.Values)
+        foreach (var operation in picked)
         {
-            var (first, count) = (log.First, log.Count);
-            for (var i = 0; i < count; i++)
-            {
-                var index = first + (ulong)i;
-                if (log.SegmentOf(index) == segment)
-                {
-                    log.NoteStored(index);
-                    Forget(log, index);
-                }
-            }
+            var (log, index) = (LogOf(space.NameOf(operation.Key)), space.IndexOf(operation.Key));
+            log.NoteStored(index);
+            Forget(log, index);
         }
     }
 
     private void Forget(YoungLog log, ulong index)
     {
-        var segment = log.SegmentOf(index);
-        if (segment != 0)
+        var section = log.SectionOf(index);
+        if (section != 0)
         {
             log.Remove(index);
-            countYoung(segment, -1);
+            countYoung(section, -1);
             Count--;
         }
     }
@@ -160,10 +147,10 @@ internal sealed class YoungLogs(LogKeySpace space, Func<byte[], ulong?> highestS
     }
 }
 
-/// <summary>The young entries of one log: a ring buffer of segment numbers by index. Removed entries in between are zero.</summary>
+/// <summary>The young entries of one log: a ring buffer of section numbers by index. Removed entries in between are zero.</summary>
 internal sealed class YoungLog(ulong? highestStored)
 {
-    private long[] _segments = new long[8];
+    private long[] _sections = new long[8];
     private int _head;
     private ulong? _highestStored = highestStored;
 
@@ -182,12 +169,12 @@ internal sealed class YoungLog(ulong? highestStored)
     /// <summary>Records that RocksDB contains a value of the entry.</summary>
     internal void NoteStored(ulong index) => _highestStored = Math.Max(_highestStored ?? 0, index);
 
-    /// <summary>The segment that contains the entry; 0 if the entry is not young.</summary>
-    internal long SegmentOf(ulong index) =>
-        Count > 0 && index >= First && index - First < (ulong)Count ? _segments[Slot(index)] : 0;
+    /// <summary>The section that contains the entry; 0 if the entry is not young.</summary>
+    internal long SectionOf(ulong index) =>
+        Count > 0 && index >= First && index - First < (ulong)Count ? _sections[Slot(index)] : 0;
 
-    /// <summary>Sets the segment of an entry; false if the index is neither among the others nor directly after them.</summary>
-    internal bool TryPut(ulong index, long segment)
+    /// <summary>Sets the section of an entry; false if the index is neither among the others nor directly after them.</summary>
+    internal bool TryPut(ulong index, long section)
     {
         if (Count == 0)
         {
@@ -202,7 +189,7 @@ internal sealed class YoungLog(ulong? highestStored)
 
         if (index - First == (ulong)Count)
         {
-            if (Count == _segments.Length)
+            if (Count == _sections.Length)
             {
                 Grow();
             }
@@ -210,38 +197,38 @@ internal sealed class YoungLog(ulong? highestStored)
             Count++;
         }
 
-        _segments[Slot(index)] = segment;
+        _sections[Slot(index)] = section;
         return true;
     }
 
     /// <summary>Removes an entry.</summary>
     internal void Remove(ulong index)
     {
-        _segments[Slot(index)] = 0;
-        while (Count > 0 && _segments[Slot(First)] == 0)
+        _sections[Slot(index)] = 0;
+        while (Count > 0 && _sections[Slot(First)] == 0)
         {
-            _head = (_head + 1) & (_segments.Length - 1);
+            _head = (_head + 1) & (_sections.Length - 1);
             First++;
             Count--;
         }
 
-        while (Count > 0 && _segments[Slot(Last)] == 0)
+        while (Count > 0 && _sections[Slot(Last)] == 0)
         {
             Count--;
         }
     }
 
-    private int Slot(ulong index) => (int)((ulong)_head + (index - First)) & (_segments.Length - 1);
+    private int Slot(ulong index) => (int)((ulong)_head + (index - First)) & (_sections.Length - 1);
 
     private void Grow()
     {
-        var larger = new long[_segments.Length * 2];
+        var larger = new long[_sections.Length * 2];
         for (var i = 0; i < Count; i++)
         {
-            larger[i] = _segments[(_head + i) & (_segments.Length - 1)];
+            larger[i] = _sections[(_head + i) & (_sections.Length - 1)];
         }
 
-        _segments = larger;
+        _sections = larger;
         _head = 0;
     }
 }

@@ -23,18 +23,18 @@ internal sealed class YoungWrites(YoungLogs? logs, ShortLivedValues[] shortLived
         return logs?.IsLogKey(key) == true;
     }
 
-    /// <summary>Adds a value that a segment contains; false if RocksDB must store it, like any other key.</summary>
-    internal bool TakePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long segment)
+    /// <summary>Adds a value that a section contains; false if RocksDB must store it, like any other key.</summary>
+    internal bool TakePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long section)
     {
         foreach (var values in shortLived)
         {
-            if (values.TakePut(key, value, segment))
+            if (values.TakePut(key, value, section))
             {
                 return true;
             }
         }
 
-        return logs?.TakePut(key, segment) == true;
+        return logs?.TakePut(key, section) == true;
     }
 
     /// <summary>Removes a value; false if RocksDB must remove the key as well.</summary>

@@ -7,6 +7,8 @@ internal sealed class ObservedStorage(IStorageEngine inner, Action<ReadOnlySpan<
 {
     public Exception? Failure => inner.Failure;
 
+    public bool IsBehind => inner.IsBehind;
+
     public void Write(WriteBatch batch)
     {
         foreach (var operation in batch)

@@ -194,7 +194,7 @@ public sealed class MemorySortedRunTests : SortedRunTests<MemoryHarness>
         using var engine = Harness.Open();
         Harness.Disk.CapacityBytes = 100;
         using var writer = Begin(engine, "a", "z", "b");
-        Assert.Throws<IOException>(() => writer.Add([(B("c"), new byte[100])]));
+        Assert.Throws<DiskFullException>(() => writer.Add([(B("c"), new byte[100])]));
         writer.Dispose();
         engine.PutAll("a");
         Assert.Equal("a", engine.Keys());
@@ -253,7 +253,7 @@ public sealed class RocksDbSortedRunTests : SortedRunTests<RocksDbHarness>
         using var engine = Harness.Open();
         File.CreateSymbolicLink(Path.Combine(Runs, "1-0.sst"), "/dev/full");
         using var writer = Begin(engine, "a", "z", "b");
-        Assert.Contains("No space left", Assert.Throws<IOException>(writer.Finish).Message);
+        Assert.Contains("No space left", Assert.Throws<DiskFullException>(writer.Finish).Message);
         writer.Dispose();
         engine.PutAll("a");
         Assert.Equal("a", engine.Keys());

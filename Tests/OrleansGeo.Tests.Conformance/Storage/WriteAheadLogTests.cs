@@ -185,6 +185,25 @@ public sealed class WriteAheadLogTests : IDisposable
         Assert.Equal(10, CountOf(engine, "log/", "log0"));
     }
 
+    // To move a whole segment at once would hold the thread of a node for long.
+    [Fact]
+    public void Old_log_entries_move_a_few_with_each_write()
+    {
+        using var engine = RocksDbEngine.Open(Folder, s_small with { WriteBufferBytes = 1 << 20, SegmentsMax = 8 });
+        var (batch, most) = (new WriteBatch(), 0L);
+        for (var index = 1; index <= 600; index++)
+        {
+            var before = engine.YoungLogEntries;
+            batch.Clear();
+            batch.Put(Entry("log/", index), new byte[300]);
+            engine.Write(batch);
+            most = Math.Max(most, before + 1 - engine.YoungLogEntries);
+        }
+
+        Assert.InRange(most, 1, 3);
+        Assert.Equal(600, CountOf(engine, "log/", "log0"));
+    }
+
     [Fact]
     public void Segment_whose_content_is_in_tables_is_not_needed_after_a_restart()
     {

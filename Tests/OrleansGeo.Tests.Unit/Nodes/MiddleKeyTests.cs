@@ -117,6 +117,8 @@ public sealed class MiddleKeyTests : IDisposable
 
         public Exception? Failure => inner.Failure;
 
+        public bool IsBehind => inner.IsBehind;
+
         public IOrderedCursor OpenCursor(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) =>
             new Cursor(this, inner.OpenCursor(start, end));
 

@@ -7,7 +7,7 @@ public static class NodeStorage
 {
     private const long ReserveBytes = 256L << 20;
 
-    // The write buffers, the indexes of open files, and the .NET runtime without its heap.
+    // The write buffers, the buffers of compactions, and the .NET runtime without its heap.
     private const long OtherMemoryBytes = 768L << 20;
 
     /// <summary>Returns the options of a node.</summary>
