@@ -163,6 +163,20 @@ public sealed class RowTests : IAsyncLifetime
             results[0].GetProperty("version").GetString(), (await _api.SendAsync("GET", $"{ApiFixture.Pairs}/x/1")).ETag.Trim('"'));
     }
 
+    [Fact]
+    public async Task Minimal_batch_returns_only_failures_and_the_newest_version()
+    {
+        await _api.SendAsync("PUT", $"{ApiFixture.Pairs}/m/1", """{"v":"old"}""");
+        var reply = (await _api.SendAsync("POST", "/v1/databases/geo/tables/pair/rows:batch", """
+            {"writes":[{"op":"insert","row":{"a":"m","b":2}},{"op":"insert","row":{"a":"m","b":1}}]}
+            """, ("Prefer", "wait=5, return=minimal"))).Is(200);
+        var results = reply.Json.GetProperty("results");
+        Assert.Equal((2, """{"status":204}"""), (results.GetArrayLength(), results[0].GetRawText()));
+        Assert.Equal("row-exists", results[1].GetProperty("problem").GetProperty("code").GetString());
+        Assert.Equal(
+            reply.Json.GetProperty("newestVersion").GetString(), (await _api.SendAsync("GET", $"{ApiFixture.Pairs}/m/2")).ETag.Trim('"'));
+    }
+
     [Theory]
     [InlineData("""{"writes":[{"op":"put","key":["x",1],"row":{"v":1}}]}""", 422, "wrong-type", "writes[0].row.v")]
     [InlineData("""{"writes":[{"op":"put","key":["x","y"],"row":{}}]}""", 422, "wrong-type", "writes[0].key[1]")]

@@ -11,6 +11,9 @@ namespace OrleansGeo.Api.Resources;
 /// <summary>Endpoint for many writes in one request, each with its own outcome.</summary>
 internal static class BatchEndpoints
 {
+    // RFC 7240. A node of 0.1.0 ignores it, and answers in full.
+    private const string Minimal = "return=minimal";
+
     /// <summary>Maps the endpoint.</summary>
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapPost("/v1/databases/{db}/tables/{table}/rows:batch", Write).WithTags("Rows")
@@ -47,6 +50,14 @@ internal static class BatchEndpoints
         if (members.Finish() is { } error)
         {
             return new GeoProblem(error, found.Meta);
+        }
+
+        if (http.Request.Headers.GetCommaSeparatedValues("Prefer").Contains(Minimal, StringComparer.OrdinalIgnoreCase))
+        {
+            http.Response.Headers["Preference-Applied"] = Minimal;
+            var imported = await store.ImportRowsAsync(new(db, table), writes, request.Options, http.RequestAborted);
+            var cost = MetaHeaders.Then(found.Meta, imported.Meta);
+            return imported.IsOk ? new MinimalBatchAnswer(imported.Value, cost) : new GeoProblem(imported.Error, cost);
         }
 
         var written = await store.WriteRowsAsync(new(db, table), writes, request.Options, http.RequestAborted);
@@ -112,11 +123,47 @@ internal sealed class BatchAnswer(Listing<GeoResult<WriteResult>> results, Respo
         }
         else
         {
-            writer.WriteNumber("status", ProblemKinds.Of(result.Error.Kind).Status);
-            writer.WritePropertyName("problem");
-            new GeoProblem(result.Error).Write(writer, trace: null);
+            WriteFailure(writer, result.Error);
         }
 
         writer.WriteEndObject();
+    }
+
+    /// <summary>Writes the members of the result of a write that has failed.</summary>
+    public static void WriteFailure(Utf8JsonWriter writer, GeoError error)
+    {
+        writer.WriteNumber("status", ProblemKinds.Of(error.Kind).Status);
+        writer.WritePropertyName("problem");
+        new GeoProblem(error).Write(writer, trace: null);
+    }
+}
+
+/// <summary>The response to a batch that was written like an import. It has no key and no version for each row.</summary>
+internal sealed class MinimalBatchAnswer(ImportedRows imported, ResponseMeta meta) : ValuesAnswer(meta)
+{
+    protected override void WriteMembers(Utf8JsonWriter writer, bool int64AsString)
+    {
+        var errors = imported.Failures.ToDictionary(static failure => failure.Position, static failure => failure.Error);
+        writer.WriteStartArray("results");
+        for (var position = 0; position < imported.Written + errors.Count; position++)
+        {
+            writer.WriteStartObject();
+            if (errors.TryGetValue(position, out var error))
+            {
+                BatchAnswer.WriteFailure(writer, error);
+            }
+            else
+            {
+                writer.WriteNumber("status", StatusCodes.Status204NoContent);
+            }
+
+            writer.WriteEndObject();
+        }
+
+        writer.WriteEndArray();
+        if (imported.Written > 0)
+        {
+            writer.WriteString("newestVersion", imported.Version.ToString());
+        }
     }
 }

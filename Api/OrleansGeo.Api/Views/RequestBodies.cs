@@ -83,8 +83,11 @@ internal sealed record BatchBody(ImmutableArray<BatchWriteBody> Writes);
 internal sealed record BatchResultView(
     int Status, ImmutableArray<JsonElement>? Key = null, string? Version = null, ProblemView? Problem = null);
 
-/// <summary>The outcomes, in the order of the writes.</summary>
-internal sealed record BatchView(ImmutableArray<BatchResultView> Results);
+/// <summary>
+/// The outcomes, in the order of the writes. With the header 'Prefer: return=minimal', puts and inserts are faster, each success has only
+/// the status 204, and <c>newestVersion</c> is the highest version that was written.
+/// </summary>
+internal sealed record BatchView(ImmutableArray<BatchResultView> Results, string? NewestVersion = null);
 
 /// <summary>A row to read in a transaction.</summary>
 internal sealed record TransactionReadBody(string Table, ImmutableArray<JsonElement> Key);

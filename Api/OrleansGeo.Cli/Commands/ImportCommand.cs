@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
 using OrleansGeo.Cli.Rows;
@@ -232,7 +231,8 @@ internal static class ImportCommand
         private async Task SendAsync(ImportBatch batch, ProgressLine progress)
         {
             var request = RestRequest.Post(schema.Name.Path("rows:batch"), batch.Json).Within(s_timeout)
-                .With("Idempotency-Key", batch.Key).With("Geo-Session", begun.Header("Geo-Session"));
+                .With("Idempotency-Key", batch.Key).With("Geo-Session", begun.Header("Geo-Session"))
+                .With("Prefer", batch.ReplacesRows ? "return=minimal" : null);
             if (session.PrintsCurl(request))
             {
                 return;
@@ -283,7 +283,7 @@ internal static class ImportCommand
                     session.WriteMessage($"line {line}: {PrintableText.Of(result.GetProperty("problem").Text("detail"))}");
                     _refused.Add(line);
                 }
-                else if (IsEarlier(result))
+                else if (IsEarlier(result.Has("version") ? result.Text("version") : reply.Json.Text("newestVersion")))
                 {
                     _earlier++;
                 }
@@ -295,9 +295,9 @@ internal static class ImportCommand
         }
 
         // With the session of the read, every version that this import writes is above the timestamp of the read.
-        private bool IsEarlier(JsonElement result) =>
+        private bool IsEarlier(string? written) =>
             HlcTimestamp.TryParse(begun.Header("Geo-Read-Timestamp"), out var began)
-            && HlcTimestamp.TryParse(result.Text("version"), out var version) && version < began;
+            && HlcTimestamp.TryParse(written, out var version) && version < began;
     }
 
     private sealed record SentBatch(ImportBatch Batch, Task<RestReply> Reply);

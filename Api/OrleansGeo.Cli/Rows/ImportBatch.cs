@@ -18,6 +18,9 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
     private const int WritesMax = 1_000;
     private const int CharactersMax = 2 * 1024 * 1024;
 
+    /// <summary>True for puts and inserts, which the cluster can write as sorted runs.</summary>
+    public bool ReplacesRows { get; private init; }
+
     /// <summary>Puts rows into batches, in their order.</summary>
     /// <param name="rows">The rows.</param>
     /// <param name="schema">The table.</param>
@@ -54,7 +57,10 @@ internal sealed record ImportBatch(ImmutableArray<int> Lines, string Json, strin
         {
             var json = $"{{\"writes\":[{writes}]}}";
             var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{schema.Id} {lines[0]} {run} {json}"));
-            var batch = new ImportBatch([.. lines], json, $"import-{Convert.ToHexStringLower(hash.AsSpan(0, 16))}", keys);
+            var batch = new ImportBatch([.. lines], json, $"import-{Convert.ToHexStringLower(hash.AsSpan(0, 16))}", keys)
+            {
+                ReplacesRows = operation is "put" or "insert",
+            };
             lines.Clear();
             writes.Clear();
             keys = [];

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using OrleansGeo.Cli;
 
@@ -77,6 +78,17 @@ public sealed partial class ImportTests(VirtualNodes nodes) : IClassFixture<Virt
         Assert.Equal(string.Concat(ids.Select(static id => $"{id},2\n")), await ExportAsync());
 
         async Task<string> ExportAsync() => (await _geo.OkAsync("export", "counts.t", "--format", "csv"))["id,n\n".Length..];
+    }
+
+    [Fact]
+    public async Task Rows_are_written_as_a_run_and_only_once()
+    {
+        await CreateAsync("runs", ["t", "id:int64"]);
+        string[] import = ["import", "runs.t", _geo.File("rows.csv", "id\n3\n1\n2\n"), "--mode", "insert"];
+        await _geo.OkAsync(import);
+        var rows = JsonElement.Parse(await _geo.OkAsync("scan", "runs.t", "-o", "json")).GetProperty("rows").EnumerateArray();
+        Assert.Single(rows.Select(static row => row.GetProperty("version").GetString()).Distinct());
+        Assert.Contains("3 rows were written by an earlier import", (await _geo.RunAsync(import)).Errors, StringComparison.Ordinal);
     }
 
     [Fact]
