@@ -56,6 +56,14 @@ internal sealed partial class Replica
         return ProposeOutcome.Accepted;
     }
 
+    /// <summary>Appends a command that continues the one that was just accepted. It is never refused, so it must be small.</summary>
+    public LogIndex ProposeFurther(ReadOnlyMemory<byte> command, bool mayLag)
+    {
+        Invariant.Holds(IsLeader && !IsTransferring && !IsWitness);
+        AppendOwn(EntryKind.Command, command, mayLag);
+        return LastIndex;
+    }
+
     /// <summary>True if this leader has commits that it has not announced to its followers.</summary>
     public bool HasUnannouncedCommits => IsLeader && _announceUpTo < _commit;
 

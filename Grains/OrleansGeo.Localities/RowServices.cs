@@ -66,8 +66,7 @@ internal sealed class RowServices
             ? Task.FromResult(scope.Fail<ImportedRows>(error))
             : new RowImport(core, Catalog, writes, request, scope.IdempotencyKey ?? Convert.ToHexString([.. core.RandomId()]))
                 .RunAsync(scope));
-        handlers.Add("transact", (RequestState scope, Transact request) =>
-            transactions.RunAsync(scope, request.Database, request.Transaction, scope.IdempotencyKey));
+        handlers.Add("transact", (RequestState scope, Transact request) => transactions.RunAsync(scope, request));
         handlers.Add("begin-transaction", (RequestState scope, BeginTransaction request) =>
             open.BeginAsync(scope, request.Database, request.Begin));
         handlers.Add("step-transaction", (RequestState scope, StepTransaction request) =>

@@ -20,7 +20,7 @@ internal sealed partial record WriteRow(TableRef Table, RowWrite Write) : TableR
 internal sealed partial record WriteRows(TableRef Table, ImmutableArray<RowWrite> Writes)
     : TableRequest<Listing<GeoResult<WriteResult>>>(Table)
 {
-    public override bool IsBulk => Writes.Length > FewRows;
+    public override bool IsBulk => Writes.Length > FewRows || Writes.Sum(WriteSizes.Of) > FewBytes;
 }
 
 [StoreOperation(21, StoreArea.Read, RightLevel.Read)]
@@ -53,7 +53,8 @@ internal sealed partial record Transact(string Database, TransactionRequest Tran
 {
     public override StoreRight Right => new(Transaction.Writes.IsEmpty ? RightLevel.Read : RightLevel.Write, Database);
 
-    public override bool IsBulk => Transaction.Reads.Length + Transaction.Conditions.Length + Transaction.Writes.Length > FewRows;
+    public override bool IsBulk => Transaction.Reads.Length + Transaction.Conditions.Length + Transaction.Writes.Length > FewRows
+        || Transaction.Writes.Sum(static write => WriteSizes.Of(write.Write)) > FewBytes;
 }
 
 [StoreOperation(23, StoreArea.Write, RightLevel.Read)]

@@ -13,6 +13,9 @@ internal abstract record StoreRequest<T>
     /// <summary>A request for more rows is <see cref="IsBulk"/>.</summary>
     protected const int FewRows = 100;
 
+    /// <summary>A request that writes more bytes is <see cref="IsBulk"/>.</summary>
+    protected const long FewBytes = 256 << 10;
+
     /// <summary>How the request and its answer are encoded.</summary>
     public abstract StoreOperation<T> Operation { get; }
 

@@ -17,6 +17,7 @@ internal sealed class RowBatch(
     private const int ParallelMin = 64;
     private const int ParallelMax = 1_024;
     private const int WorkersPerReplay = 3;
+    private const int LargeWriteBytes = 8 << 10;
 
     private readonly GeoResult<WriteResult>[] _results = new GeoResult<WriteResult>[writes.Length];
     private readonly RequestState[] _scopes = [.. writes.Select(_ => scope.ForkWrite())];
@@ -67,6 +68,12 @@ internal sealed class RowBatch(
     private async Task WriteAsync(int position, Task before)
     {
         await before;
+        if (Requests.WriteSizes.Of(writes[position]) > LargeWriteBytes)
+        {
+            // Many writes begin at once, and to map and hash a large one takes a while.
+            await Task.Yield();
+        }
+
         var part = _scopes[position];
         if (scope.IsOver)
         {

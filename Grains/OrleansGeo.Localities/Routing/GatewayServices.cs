@@ -221,8 +221,15 @@ internal sealed class GatewayServices
     /// <summary>Returns the error of a range whose queue or disk is full, or that is too large.</summary>
     public static GeoError TooBusy(RangeOutcome.Overloaded overloaded) =>
         overloaded.IsDiskFull ? StorageFull
-            : overloaded.Queue == OversizedRanges.Queue ? OversizedRanges.Error
+            : overloaded.IsRangeTooLarge ? RangeTooLarge
             : new(GeoErrorKind.Overloaded, "overloaded", $"a queue is full: {overloaded.Queue}; nothing was done", RetryAfterMs: 100);
+
+    private static GeoError RangeTooLarge { get; } = new(
+        GeoErrorKind.Overloaded,
+        "range-too-large",
+        "the range of this row is too large and cannot be split, usually because one row has many old versions, so it accepts writes only "
+        + "slowly; this attempt wrote nothing: retry later, and lower keepVersions of the table, or write the row less often or smaller",
+        RetryAfterMs: 1_000);
 
     private static GeoError StorageFull { get; } = new(
         GeoErrorKind.StorageFull,

@@ -61,11 +61,12 @@ internal static class KeysByRange
 
     /// <summary>
     /// Asks every range about its keys, and passes each answer on with its group. Returns null when all have answered, else the first
-    /// error, after all calls have ended. Only the hops of the slowest call count.
+    /// error, after all calls have ended. Only the hops of the slowest call count. With <paramref name="large"/>, a range may get several
+    /// calls, and only some calls run at a time.
     /// </summary>
     public static async Task<GeoError?> AskAsync(
         GatewayServices core, RequestState scope, IReadOnlyList<Key> keys, Func<KeyPart, RangeOperation> ask,
-        Action<KeyPart, CallEnd> answered)
+        Action<KeyPart, CallEnd> answered, LargePlan? large = null)
     {
         List<IEnumerable<int>> open = keys.Count == 0 ? [] : [Enumerable.Range(0, keys.Count)];
         GeoError? failed = null;
@@ -83,16 +84,18 @@ internal static class KeysByRange
                     return missing;
                 }
 
-                parts.AddRange(divided);
+                parts.AddRange(large is null ? divided : divided.SelectMany(large.Divide));
             }
 
             open.Clear();
-            var scopes = new RequestState[parts.Count];
+            var scopes = new RequestState[Math.Min(parts.Count, large?.CallsAtOnce(parts.Count) ?? int.MaxValue)];
             var calls = new Task<CallEnd>[parts.Count];
             for (var i = 0; i < calls.Length; i++)
             {
-                scopes[i] = scope.Fork();
-                calls[i] = scopes[i].FinishAsync(core.AskAsync(scopes[i], keys[parts[i].Positions[0]], ask(parts[i])));
+                var (fork, route) = (scopes[i % scopes.Length] ??= scope.Fork(), keys[parts[i].Positions[0]]);
+                calls[i] = fork.FinishAsync(i < scopes.Length
+                    ? core.AskAsync(fork, route, ask(parts[i]))
+                    : AskAfterAsync(calls, i - scopes.Length, core, fork, route, ask(parts[i])));
             }
 
             for (var i = 0; i < calls.Length; i++)
@@ -119,6 +122,16 @@ internal static class KeysByRange
         }
 
         return failed;
+    }
+
+    // After one part has failed, the attempt cannot commit. So the parts that are left end without an outcome and without an error.
+    private static async Task<CallEnd> AskAfterAsync(
+        Task<CallEnd>[] calls, int before, GatewayServices core, RequestState scope, Key route, RangeOperation operation)
+    {
+        await calls[before];
+        var hasFailed = Array.Exists(calls, static call =>
+            call is { IsCompletedSuccessfully: true, Result.Outcome: not (RangeOutcome.IntentsWritten or RangeOutcome.Moved) });
+        return hasFailed ? default : await core.AskAsync(scope, route, operation);
     }
 
     private static List<KeyPart>? TryPart(GatewayServices core, IReadOnlyList<Key> keys, int[] positions)

@@ -5,19 +5,20 @@ namespace OrleansGeo.Localities;
 /// <summary>The errors of requests that need versions which were collected.</summary>
 internal static class TooOldErrors
 {
-    private const string Collected = "older versions of these rows are no longer kept; ";
+    private const string Code = "timestamp-too-old";
 
     /// <summary>Returns the error for the answer of a range, which knows nothing of tables.</summary>
     public static GeoError Of(HlcTimestamp oldest) => new(
         GeoErrorKind.TooOld,
-        "timestamp-too-old",
-        $"{Collected}the oldest timestamp that can be read is {oldest}",
+        Code,
+        $"older versions of these rows are no longer kept; the oldest timestamp that can be read is {oldest}",
         Facts: ImmutableSortedDictionary<string, string>.Empty.Add("oldest", oldest.ToString()));
 
     /// <summary>Adds the setting of a table to an error of <see cref="Of"/>, and returns other errors unchanged.</summary>
     public static GeoError WithSetting(GeoError error, TableInfo table, IGatewayHost host)
     {
-        if (!error.Detail.StartsWith(Collected, StringComparison.Ordinal) || !HlcTimestamp.TryParse(error.Facts!["oldest"], out var oldest))
+        if (error is not { Code: Code, Facts: { } facts } || facts.ContainsKey("table")
+            || !HlcTimestamp.TryParse(facts.GetValueOrDefault("oldest"), out var oldest))
         {
             return error;
         }
@@ -27,7 +28,7 @@ internal static class TooOldErrors
         return error with
         {
             Detail = $"{Setting(table, host)}{raised}; the oldest timestamp that can be read is {oldest}",
-            Facts = error.Facts.Add("table", table.Spec.Name)
+            Facts = facts.Add("table", table.Spec.Name)
                 .Add("keepVersionsSeconds", (keptMs / 1_000).ToString(CultureInfo.InvariantCulture)),
         };
     }

@@ -10,9 +10,9 @@ internal sealed class RowTransactions(
     // Executes a valid transaction on this node. The name is null unless another node may execute the transaction too.
     private delegate Task<GeoResult<TransactionResult>> Attempt(RequestName? name);
 
-    public async Task<GeoResult<TransactionResult>> RunAsync(
-        RequestState scope, string database, TransactionRequest request, string? idempotencyKey)
+    public async Task<GeoResult<TransactionResult>> RunAsync(RequestState scope, Requests.Transact transact)
     {
+        var (database, request, idempotencyKey) = (transact.Database, transact.Transaction, scope.IdempotencyKey);
         if (TransactionMapper.Check(request) is { } malformed)
         {
             return scope.Fail<TransactionResult>(malformed);
@@ -25,21 +25,25 @@ internal sealed class RowTransactions(
         }
 
         var id = scope.ForwardedAs?.Id ?? (idempotencyKey is null ? core.RandomId() : RequestIds.FromKey(database, idempotencyKey, 0));
-        var (attempt, invalid) = Map(scope, request, tables, id, isNamed: idempotencyKey is not null);
+        var isWrite = !request.Writes.IsEmpty;
+        var ((attempt, invalid), bodyHash) = transact.IsBulk ? await core.Host.RunBesideAsync(Prepare) : Prepare();
         if (attempt is null)
         {
             return await RefuseAsync(scope, request, tables, idempotencyKey is null ? null : id, invalid!);
         }
 
-        var isWrite = !request.Writes.IsEmpty;
         return await (scope.ForwardedAs is { } forwarded ? ExecuteHereAsync(forwarded)
-            : idempotencyKey is not null && isWrite ? ExecuteOnceAsync(scope, request, id, name => ExecuteAsync(name, isNamed: true))
+            : idempotencyKey is not null && isWrite ? ExecuteOnceAsync(scope, id, bodyHash, name => ExecuteAsync(name, isNamed: true))
             : ExecuteAsync(isWrite ? RequestForwarder.NameOf(id) : RequestName.None, isNamed: false));
+
+        ((Attempt?, GeoError?), ImmutableArray<byte>) Prepare() => (
+            Map(scope, request, tables, id, isNamed: idempotencyKey is not null),
+            idempotencyKey is not null && isWrite ? RequestIds.BodyHash(request) : []);
 
         Task<GeoResult<TransactionResult>> ExecuteAsync(RequestName name, bool isNamed) =>
             core.Homes.OfTransaction(request, tables) is not { } home ? ExecuteHereAsync(isNamed ? name : RequestName.None)
             : core.Forwarder.RunAsync(
-                scope, home, new Requests.Transact(database, request), name,
+                scope, home, transact, name,
                 [.. TransactionMapper.TableNames(request)
                     .Select(table => KeyValuePair.Create(new TableRef(database, table), tables[table]))],
                 isOpen => ExecuteHereAsync(isNamed || isOpen ? name : RequestName.None));
@@ -50,6 +54,7 @@ internal sealed class RowTransactions(
             : await attempt(name);
     }
 
+    // It uses no state of the node that can change. The attempt does.
     private (Attempt? Attempt, GeoError? Invalid) Map(
         RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> id, bool isNamed)
     {
@@ -111,10 +116,10 @@ internal sealed class RowTransactions(
         new TransactionCoordinator(core, resolver, transactionReads, scope, body, name, isNamed).RunAsync();
 
     private async Task<GeoResult<TransactionResult>> ExecuteOnceAsync(
-        RequestState scope, TransactionRequest request, ImmutableArray<byte> id,
+        RequestState scope, ImmutableArray<byte> id, ImmutableArray<byte> bodyHash,
         Func<RequestName, Task<GeoResult<TransactionResult>>> execute)
     {
-        var name = new RequestName(id, RequestIds.BodyHash(request), (long)IdempotencyTable.Kept.TotalMilliseconds);
+        var name = new RequestName(id, bodyHash, (long)IdempotencyTable.Kept.TotalMilliseconds);
         var key = new Key([.. name.Id]);
         if (idempotency.Begin(key, name.BodyHash) is { } refused)
         {

@@ -17,7 +17,6 @@ internal sealed class TransactionAttempt(
     /// <summary>All keys that it writes or locks.</summary>
     public ImmutableArray<Key> Keys { get; private set; } = plan.Keys;
 
-
     /// <summary>The highest timestamp of its intents.</summary>
     public HlcTimestamp Latest { get; private set; }
 
@@ -47,7 +46,7 @@ internal sealed class TransactionAttempt(
     public IReadOnlyList<bool> Created => _created;
 
     /// <summary>
-    /// Writes all intents at once and waits for every answer, so that no message is in flight when the attempt is decided. Returns true
+    /// Writes all intents and waits for every answer, so that no message is in flight when the attempt is decided. Returns true
     /// when every intent was written.
     /// </summary>
     /// <param name="at">The timestamp to commit at.</param>
@@ -55,7 +54,7 @@ internal sealed class TransactionAttempt(
     /// <param name="stages">The record is staged together with the intents in its range.</param>
     public async Task<bool> WriteIntentsAsync(HlcTimestamp at, bool mayMove, bool stages)
     {
-        var error = await KeysByRange.AskAsync(core, scope, plan.Keys, Ask, Note);
+        var error = await KeysByRange.AskAsync(core, scope, plan.Keys, Ask, Note, LargePlan.Of(plan, core.Host.TransactionPartBytes));
         Error ??= error;
         return Array.TrueForAll(_isWritten, static written => written);
 
@@ -126,7 +125,9 @@ internal sealed class TransactionAttempt(
         }
 
         _found.AddRange(written.Checked.AsSpan());
-        if (written.Staged)
+
+        // Only the part with the anchor has the timestamp of the record. Ranges of 0.1.0 may call a repeated other part staged too.
+        if (written.Staged && (part.Positions[0] == 0 || PlantedBug.Is(RecordRules.BugAnyPartIsStaged)))
         {
             StagedAt = written.Timestamp;
         }

@@ -11,7 +11,8 @@ namespace OrleansGeo.Localities;
 /// and not written are read first, at a timestamp that the writes then try to keep. All ranges write their intents at once, and the range
 /// of the anchor stages the record with them. If every intent is at or below the staged timestamp, the transaction is committed and the
 /// client gets its answer; the record and the intents are finished afterwards. If an intent is above it, the reads are refreshed to that
-/// timestamp and the record is committed explicitly, one round later. See <see cref="RecordRules"/>.
+/// timestamp and the record is committed explicitly, one round later. See <see cref="RecordRules"/>. A <b>large transaction</b> takes this
+/// way even in one range, and writes its intents in parts.
 /// </para>
 /// <para>
 /// <b>Locks instead of reads.</b> Rows may change between the read and the writes, and again at every retry. So after two such conflicts,
@@ -91,7 +92,7 @@ internal sealed class TransactionCoordinator(
     // Null when another attempt is needed.
     private async Task<GeoResult<TransactionResult>?> AttemptAsync()
     {
-        if (!body.Spans.IsEmpty || body.Plan.Keys.IsEmpty)
+        if (!body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
         {
             return await WriteOverRangesAsync();
         }

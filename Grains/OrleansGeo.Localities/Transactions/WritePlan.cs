@@ -14,6 +14,11 @@ internal sealed class WritePlan
     {
         (Writes, Checks) = (writes, checks);
         Keys = [.. writes.Select(write => write.Key)];
+        foreach (var write in writes)
+        {
+            Bytes += write.Key.Length + write.Value.Length;
+        }
+
         for (var i = 0; i < checks.Length; i++)
         {
             if (!_checksOf.TryGetValue(checks[i].Key, out var positions))
@@ -33,6 +38,9 @@ internal sealed class WritePlan
 
     /// <summary>Every key that is written, in the order given.</summary>
     public ImmutableArray<Key> Keys { get; }
+
+    /// <summary>The size of the keys and values of all writes.</summary>
+    public long Bytes { get; }
 
     /// <summary>Returns the same plan with shared locks on keys that are read and not written. The locks come last.</summary>
     public WritePlan WithSharedLocks(ImmutableArray<Key> keys) =>

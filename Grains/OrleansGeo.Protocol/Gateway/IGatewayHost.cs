@@ -64,6 +64,9 @@ internal interface IGatewayHost
     /// <summary>The maximum size of all reads and writes of open transactions on this node, in bytes.</summary>
     long OpenTransactionBytesMax { get; }
 
+    /// <summary>A large transaction is written and resolved in log entries of this size, so that none holds a node for long.</summary>
+    long TransactionPartBytes => GeoLimits.TransactionBytesMax;
+
     /// <summary>The backup location with a name in the settings of this node; null if there is none.</summary>
     IBackupLocation? BackupLocation(string name) => null;
 

@@ -318,9 +318,16 @@ internal abstract partial record RangeOutcome
         /// <summary>The outcome of a write of new data while the disks are full.</summary>
         public static Overloaded DiskFull { get; } = new(ReleasedTexts.DiskSpace) { IsDiskFull = true };
 
+        /// <summary>The outcome of a write that would have to wait too long for its turn in a range that is too large.</summary>
+        public static Overloaded RangeTooLarge { get; } = new("writes to an oversized range") { IsRangeTooLarge = true };
+
         /// <summary>True if disks are full, and not a queue.</summary>
         [Since(2)]
         internal bool IsDiskFull { get => field || Queue == ReleasedTexts.DiskSpace; init; }
+
+        /// <summary>True if the range slows its writers, because it is too large.</summary>
+        [Since(2)]
+        internal bool IsRangeTooLarge { get; init; }
     }
 
     /// <summary>The deadline passed at the range. <paramref name="Ambiguous"/> as for <see cref="NotLeaseholder"/>.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using OrleansGeo.Storage;
 
 namespace OrleansGeo.Ranges;
@@ -71,8 +70,7 @@ internal sealed class ChangeScans(Node node, RangeReplica replica)
         }
         catch (Exception failure) when (!node.IsStopped && !replica.Stopped)
         {
-            // It has the same effects as a failure on the node's scheduler.
-            node.Enter(replica, failure, static (_, failure) => ExceptionDispatchInfo.Throw(failure));
+            node.Supervisor.Fail(replica, failure);
         }
         catch (Exception)
         {

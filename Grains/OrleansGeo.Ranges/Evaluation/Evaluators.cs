@@ -14,6 +14,7 @@ internal sealed class Evaluators
     public Evaluators(IRangeView view, ILease lease, RangeData data, NodeClock clock)
     {
         var (recorded, rows) = (new RecordedRequests(view, data), new KeyWriteEvaluator(view, lease, data));
+        Recorded = recorded;
         Schema = new(view, lease);
         Reads = new(view, lease, data, clock, Schema);
         Records = new(view, lease, data, clock, Schema, recorded);
@@ -22,6 +23,8 @@ internal sealed class Evaluators
     }
 
     public SchemaFence Schema { get; }
+
+    public RecordedRequests Recorded { get; }
 
     public ReadEvaluator Reads { get; }
 

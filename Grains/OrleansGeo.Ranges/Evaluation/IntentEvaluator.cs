@@ -57,7 +57,10 @@ internal sealed class IntentEvaluator(
         var tag = operation.Transaction;
         if (operation.Stage is not { } stage)
         {
-            return null;
+            // The coordinator then sends no further parts.
+            return data.Records.Find(tag.Id) is { Status: TransactionStatus.Aborted } aborted
+                ? new RangeOutcome.CurrentRecord(aborted, null)
+                : null;
         }
 
         if (data.Records.TryGet(tag.Id, out var record) && record.Status != TransactionStatus.Staging)
@@ -79,9 +82,11 @@ internal sealed class IntentEvaluator(
     {
         var operation = pending.Operation;
 
-        // Each intent is logged with the key of its transaction's record.
-        pending.Result = rows.Evaluate(operation.Writes, operation.Checks, extraBytesEach: operation.Transaction.Anchor.Length);
+        // Each intent is logged with the key of its transaction's record. The limit of the size also counts its other parts.
         var existing = data.Intents.Find(operation.Writes[0].Key, operation.Transaction.Id);
+        pending.Result = rows.Evaluate(
+            operation.Writes, operation.Checks, extraBytesEach: operation.Transaction.Anchor.Length,
+            bytes: existing is null ? data.Intents.BytesOf(operation.Transaction.Id) : 0);
 
         // The versions of an earlier copy lie at or above the timestamp that it asked for. After a refusal not all keys were checked, so
         // search then, too.
@@ -100,7 +105,8 @@ internal sealed class IntentEvaluator(
         if (existing is not null)
         {
             pending.Timestamp = existing.Timestamp;
-            pending.Staged = data.Records.TryGet(operation.Transaction.Id, out var record) && record.Status == TransactionStatus.Staging;
+            pending.Staged = (operation.Stage is not null || PlantedBug.Is(RecordRules.BugAnyPartIsStaged))
+                && data.Records.Find(operation.Transaction.Id) is { Status: TransactionStatus.Staging };
             return new NextStep.Answer(pending.Outcome(null));
         }
 

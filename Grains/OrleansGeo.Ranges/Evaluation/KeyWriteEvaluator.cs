@@ -12,8 +12,10 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
         OutOfRange(writes, checks) is { } moved ? new(moved) : lease.MayServe() ? null : new(lease.NotLeaseholder());
 
     // The new value of each key, or the reason why the write is refused. If there is only one key, its row can be given as missing.
+    // The given bytes count toward the limit of the size.
     public Evaluation Evaluate(
-        ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks, FoundValue? missing = null, int extraBytesEach = 0)
+        ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks, FoundValue? missing = null, int extraBytesEach = 0,
+        long bytes = 0)
     {
         var newest = HlcTimestamp.Zero;
         var last = missing;
@@ -32,7 +34,6 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
 
         var values = new byte[]?[writes.Length];
         var created = new bool[writes.Length];
-        long bytes = 0;
         for (var i = 0; i < writes.Length; i++)
         {
             var write = writes[i];

@@ -15,7 +15,11 @@ internal abstract record NextStep
     public sealed record RefuseCheck(RangeOutcome.Refused Refusal) : NextStep;
 
     /// <summary>Propose a command, and answer when it is applied.</summary>
-    public sealed record Propose(byte[] Command) : NextStep;
+    public sealed record Propose(byte[] Command) : NextStep
+    {
+        /// <summary>Commands that follow it in the log, directly. The answer waits for the last. A new leader may commit only some.</summary>
+        public ImmutableArray<byte[]> Further { get; init; } = [];
+    }
 
     /// <summary>Queue a write behind the lock on a key.</summary>
     public sealed record AwaitLock(Key Key) : NextStep;

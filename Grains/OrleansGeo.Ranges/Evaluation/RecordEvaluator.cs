@@ -22,6 +22,9 @@ internal sealed class RecordEvaluator(
 
     public bool HasRemovals => _recordsToRemove.Count > 0;
 
+    // A leader of an older build would take a committed record as proof that the intents beside it are resolved.
+    private bool MayNeedParts => data.Intents.Bytes > data.Rows.Limits.TransactionPartBytes && view.Version >= ClusterVersion.TaggedFields;
+
     public NextStep Evaluate(PendingDecision pending) => !lease.MayServe()
         ? new NextStep.Redirect(lease.NotLeaseholder())
         : pending.Operation switch
@@ -80,7 +83,7 @@ internal sealed class RecordEvaluator(
         }
 
         pending.Outcome = path => new RangeOutcome.CurrentRecord(decision.Record, path);
-        return new NextStep.Propose(command.Encode(data.Rows.Scratch));
+        return MayNeedParts ? ResolutionParts.Of(command, [decision.Record!], data) : new(command.Encode(data.Rows.Scratch));
     }
 
     // Null if the transaction is so old that this range cannot tell its outcome any more.
@@ -128,17 +131,21 @@ internal sealed class RecordEvaluator(
         }
 
         var isCommitted = record.Status == TransactionStatus.Committed;
-        foreach (var key in data.Intents.Of(tag.Id))
-        {
-            command.Resolutions.Add(new(key, tag.Id, isCommitted ? record.Timestamp : null));
-        }
-
+        AddResolutions(command, tag.Id, record.CommittedAt);
         var isAllHere = isCommitted && record.Keys.All(view.Descriptor.Span.Contains);
         command.Records.Add(new(tag.Anchor, tag.Id, isAllHere ? null : record));
         if (isCommitted)
         {
             RecordedRequests.Remember(
                 command, tag.Anchor, record.Request, record.Timestamp, new RecordedOutcome.Made(record.Timestamp, []));
+        }
+    }
+
+    private void AddResolutions(TransactCommand command, TransactionId id, HlcTimestamp? commit)
+    {
+        foreach (var key in data.Intents.Of(id))
+        {
+            command.Resolutions.Add(new(key, id, commit));
         }
     }
 
@@ -151,12 +158,19 @@ internal sealed class RecordEvaluator(
 
         var command = data.Rows.ScratchCommand.Clear();
         var committedAt = ImmutableArray.CreateBuilder<HlcTimestamp?>(finish.Commits.Length);
+        var decided = MayNeedParts ? new List<TransactionRecord>() : null;
         foreach (var commit in finish.Commits)
         {
             var decision = DecisionOn(commit);
             if (decision is { IsNew: true })
             {
                 Add(command, decision.Value.Record!);
+                decided?.Add(decision.Value.Record!);
+            }
+            else if (decision?.Record?.CommittedAt is { } at)
+            {
+                // An earlier leader may have resolved only some parts. The answer says that no intent is left here.
+                AddResolutions(command, commit.Transaction.Id, at);
             }
 
             committedAt.Add(decision?.Record is { } record ? record.CommittedAt : null);
@@ -188,7 +202,7 @@ internal sealed class RecordEvaluator(
         }
 
         pending.Outcome = _ => outcome;
-        return new NextStep.Propose(command.Encode(data.Rows.Scratch));
+        return decided is null ? new(command.Encode(data.Rows.Scratch)) : ResolutionParts.Of(command, decided, data);
     }
 
     // A shared lock protects a key that the transaction has read. When the lock is released, record that read at the commit timestamp:

@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using OrleansGeo.Storage;
 using OrleansGeo.Transactions;
 
@@ -69,7 +68,7 @@ internal sealed class GarbageCollectionPacer(Node node)
         {
             if (IsRunning(replica))
             {
-                node.Enter(replica, failure, static (_, failure) => ExceptionDispatchInfo.Throw(failure));
+                node.Supervisor.Fail(replica, failure);
             }
         }
 

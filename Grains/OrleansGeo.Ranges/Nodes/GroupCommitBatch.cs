@@ -67,13 +67,8 @@ internal sealed class GroupCommitBatch(Node node)
 
     public void SystemChanges(HlcTimestamp timestamp, (Key Key, byte[]? Value)[] operations) => _systemChanges.Add((timestamp, operations));
 
-    /// <summary>Copies a list that is about to be cleared into a pooled list.</summary>
-    public List<LogEntry> Rent(List<LogEntry> entries)
-    {
-        var list = _rented.Count > 0 ? _rented.Pop() : [];
-        list.AddRange(entries);
-        return list;
-    }
+    /// <summary>Returns an empty list from a pool.</summary>
+    public List<LogEntry> Rent() => _rented.Count > 0 ? _rented.Pop() : [];
 
     public void Return(List<LogEntry> entries)
     {

@@ -24,7 +24,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Identity = identity;
         Incarnation = incarnation;
         Storage = parts.Storage;
-        Rows = new(Storage, options.NewestVersionsBytes, options.ScanLimits);
+        Rows = new(Storage, options.NewestVersionsBytes, options.WorkLimits);
         _scheduler = parts.Scheduler;
         Prng = new(parts.Seed);
         Clock = new(parts.Time, limit);
@@ -98,6 +98,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     public long VersionRetentionMs => Options.VersionRetentionMs;
 
     public long OpenTransactionBytesMax => Options.OpenTransactionBytesMax;
+
+    public long TransactionPartBytes => Options.WorkLimits.TransactionPartBytes;
 
     public TimeProvider Time => Clock.Time;
 

@@ -90,8 +90,8 @@ public sealed record NodeOptions
     /// <summary>The memory for rows that were read repeatedly.</summary>
     public long NewestVersionsBytes { get; init; } = 16L << 20;
 
-    /// <summary>The limits on the work of scans.</summary>
-    internal ScanLimits ScanLimits { get; init; } = new();
+    /// <summary>The sizes of the pieces of long work.</summary>
+    internal WorkLimits WorkLimits { get; init; } = new();
 
     /// <summary>Log bytes a replica keeps for slow followers before they need a snapshot.</summary>
     public long LogKeepBytes { get; init; } = 1L << 20;

@@ -11,8 +11,8 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
     // A turn in which replicas keep creating work for each other would never end.
     private const int RoundsMax = 1_000;
     private const long ArrivedBytesMax = 256 << 10;
+    private const long UnsyncedBytesMax = 2 << 20;
 
-    private readonly ApplyPacer _pacer = new(node.Options.ScanLimits.AppliedBytes);
     private List<RangeReplica> _dirty = [];
     private List<RangeReplica> _draining = [];
     private SyncWork _spareSync = new();
@@ -26,12 +26,14 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
     /// <summary>The effects that the current turn collects.</summary>
     public GroupCommitBatch Current { get; } = new(node);
 
+    public ApplyPacer Pacer { get; } = new(node.Options.WorkLimits.AppliedBytes);
+
     // Storage that has completed no sync for half a support duration is not healthy. The node then counts as dead, and shows this by
     // silence.
     public bool IsStorageHealthy() => node.Clock.Mono().MicrosSince(_lastSync) <= node.Options.SupportMicros / 2;
 
-    /// <summary>The bytes that turns have written and that are not durable yet.</summary>
-    public long UnsyncedBytes => node.Counters.StorageBytesWritten - _syncedBytes;
+    /// <summary>True if so much is written and not durable yet that large writes should wait. Every small one waits for its sync.</summary>
+    public bool IsDiskBehind => node.Counters.StorageBytesWritten - _syncedBytes > UnsyncedBytesMax;
 
     public void MarkDirty(RangeReplica replica)
     {
@@ -103,19 +105,22 @@ internal sealed class NodeTurns(Node node, NodeScheduler scheduler)
             (_dirty, _draining) = (_draining, _dirty);
             foreach (var replica in _draining)
             {
-                node.Enter(replica, this, static (replica, turns) => turns._pacer.Drain(replica, turns.Current));
+                node.Enter(replica, Current, static (replica, turn) => replica.Drain(turn));
             }
 
             _draining.Clear();
             node.Removal.RemoveDue();
         }
 
-        _pacer.EndTurn(this);
+        Pacer.EndTurn(this);
         node.Creation.EndTurn();
         node.Removal.EndTurn();
         if (!node.IsStopped)
         {
             Current.Complete();
+
+            // Applied entries need no sync of their own, but large writes wait for one.
+            Current.Sync.IsNeeded |= IsDiskBehind;
         }
 
         // Storage may have failed in this turn. Then the node sends nothing more.

@@ -197,7 +197,7 @@ internal sealed class RangeReplica
         _node.Turns.MarkDirty(this);
     }
 
-    /// <summary>Performs all effects of the core, into the node's current turn.</summary>
+    /// <summary>Performs the effects of the core, into the node's current turn. Committed entries may be left for the next one.</summary>
     public void Drain(GroupCommitBatch turn)
     {
         IsDirty = false;
@@ -322,16 +322,27 @@ internal sealed class RangeReplica
         }
     }
 
+    // Entries that must wait return to the effects, as if this turn had not reached them.
     private void PerformAll(ReplicaEffects effects, GroupCommitBatch turn)
     {
+        var (committed, path, before) = (turn.Rent(), effects.CommitPath, Applied);
         for (var step = 0; !effects.IsEmpty && !_stopped; step++)
         {
             Invariant.Holds(step < StepsMax);
-            Perform(effects, turn);
+            Perform(effects, committed, path = effects.CommitPath ?? path, turn);
         }
+
+        if (committed.Count > 0 && !_stopped)
+        {
+            effects.Committed.AddRange(committed);
+            effects.CommitPath = path;
+            _node.Turns.Pacer.NoteBehind(this, Applied != before);
+        }
+
+        turn.Return(committed);
     }
 
-    private void Perform(ReplicaEffects effects, GroupCommitBatch turn)
+    private void Perform(ReplicaEffects effects, List<LogEntry> committed, WanPath? path, GroupCommitBatch turn)
     {
         turn.Send(effects.SendNow);
         if (effects.HasPersist)
@@ -347,15 +358,17 @@ internal sealed class RangeReplica
         turn.SendAfterSync(effects.SendAfterPersist);
         var statusChanged = effects.StatusChanged;
         var offered = effects.SnapshotOffered;
-        var path = effects.CommitPath;
-        var committed = turn.Rent(effects.Committed);
+
+        // These effects follow the committed entries.
+        var needsAll = statusChanged || offered is not null || effects.DropsState || Snapshots.HasArrived || Stopped;
+        var isPaused = committed.Count > 0;
+        committed.AddRange(effects.Committed);
         effects.Clear();
-        foreach (var entry in committed)
+        if (needsAll || !isPaused)
         {
-            Applier.Apply(entry, path, turn);
+            _node.Turns.Pacer.Apply(this, committed, path, turn, needsAll);
         }
 
-        turn.Return(committed);
         if (offered is not null)
         {
             Snapshots.Fetch(offered.From, offered.Index);

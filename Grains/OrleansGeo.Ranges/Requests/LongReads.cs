@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Ranges;
@@ -27,7 +26,7 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
         try
         {
             var now = node.Clock.Mono();
-            var micros = caller.Deadline > now ? caller.Deadline.MicrosSince(now) : 0;
+            var micros = caller.MicrosLeft(now);
             var isScan = read.Scan is not null;
             var hasRoom = _running < (isScan ? Math.Min(ScansMax, micros / 2 / PieceMicros) : RunningMax);
             if (hasRoom)
@@ -46,8 +45,7 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
         }
         catch (Exception failure) when (!node.IsStopped && node.Replicas.TryGetValue(read.Range, out var replica) && !replica.Stopped)
         {
-            // It has the same effects as a failure on the node's thread.
-            node.Enter(replica, failure, static (_, failure) => ExceptionDispatchInfo.Throw(failure));
+            node.Supervisor.Fail(replica, failure);
         }
         catch (Exception)
         {

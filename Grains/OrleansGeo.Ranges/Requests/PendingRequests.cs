@@ -13,7 +13,11 @@ namespace OrleansGeo.Ranges;
 /// <param name="SchemaVersion">The schema version of the range's table that the caller uses; zero if it names none.</param>
 /// <param name="Generation">The generation of the range that the caller knows; zero if it names none.</param>
 internal readonly record struct Caller(
-    NodeId From, long CallId, WanPath? Path, MonoTime Deadline, Activity? Span = null, int SchemaVersion = 0, long Generation = 0);
+    NodeId From, long CallId, WanPath? Path, MonoTime Deadline, Activity? Span = null, int SchemaVersion = 0, long Generation = 0)
+{
+    /// <summary>The time until the deadline; zero after it.</summary>
+    public long MicrosLeft(MonoTime now) => Deadline > now ? Deadline.MicrosSince(now) : 0;
+}
 
 /// <summary>A request that holds or waits for latches.</summary>
 internal abstract class LatchedRequest(Caller caller)

@@ -18,18 +18,24 @@ internal sealed class Proposals(Node node, RangeReplica replica)
     public HlcTimestamp ClosedLimit() => EarliestInFlight().Previous;
 
     /// <summary>False if the proposal was refused. The caller then has its answer.</summary>
-    public bool TryPropose(LatchedRequest request, byte[] command)
+    public bool TryPropose(LatchedRequest request, byte[] command, params ReadOnlySpan<byte[]> further)
     {
         (request as PendingWrite)?.ProposedAt = node.Clock.Mono();
 
         // Followers apply a merge at once, to redirect requests.
-        var proposed = replica.Log.Propose(command, out var index, replica.Log.MayLag && request is not PendingMerge);
+        var mayLag = replica.Log.MayLag && request is not PendingMerge;
+        var proposed = replica.Log.Propose(command, out var index, mayLag);
         if (proposed != ProposeOutcome.Accepted)
         {
             replica.Sequencer.Finish(request, proposed == ProposeOutcome.TooMuchInFlight
                 ? new RangeOutcome.Overloaded("bytes in flight of the range")
                 : replica.Lease.NotLeaseholder());
             return false;
+        }
+
+        foreach (var next in further)
+        {
+            index = replica.Core.ProposeFurther(next, mayLag);
         }
 
         node.Counters.Proposals++;

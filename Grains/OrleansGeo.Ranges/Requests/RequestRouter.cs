@@ -209,7 +209,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
         switch (step)
         {
             case NextStep.Propose propose:
-                replica.Proposals.TryPropose(request, propose.Command);
+                replica.Proposals.TryPropose(request, propose.Command, propose.Further.AsSpan());
                 break;
             case NextStep.Answer answer:
                 sequencer.Finish(request, IfLeased(answer.Outcome));

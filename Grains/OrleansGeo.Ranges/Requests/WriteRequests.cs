@@ -52,7 +52,9 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             return;
         }
 
-        if (replica.Data.Intents.Bytes > node.Options.IntentBytesMax)
+        // A transaction that has written some of its parts may finish, or large ones could keep each other from ever completing.
+        var intents = replica.Data.Intents;
+        if (intents.Bytes > node.Options.IntentBytesMax * (intents.Of(operation.Transaction.Id).Count > 0 ? 2 : 1))
         {
             node.Reply(caller, new RangeOutcome.Overloaded("intents of the range"));
             return;
@@ -131,7 +133,8 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         }
     }
 
-    // Only new data waits. Deletes, locks and the decisions of transactions add little, and others may be waiting for them.
+    // Only new data waits. Deletes, locks and the decisions of transactions add little, and others may be waiting for them. A repeated write
+    // that has its record adds nothing, and must not be told that it failed.
     private bool MustWaitForTurn(Caller caller, RangeOperation operation, ImmutableArray<KeyWrite> writes)
     {
         if (!replica.Splits.IsOversized || PlantedBug.Is(BugNeverSlows))
@@ -140,22 +143,22 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             return false;
         }
 
-        var bytes = writes.Where(static write => write is { Kind: not WriteKind.Delete, IsSharedLock: false, Value.IsEmpty: false })
-            .Sum(static write => (long)write.Key.Length + write.Value.Length + VersionOverheadBytes);
-        if (bytes == 0)
+        var bytes = writes.Where(DiskSpace.AddsData).Sum(static write => (long)write.Key.Length + write.Value.Length + VersionOverheadBytes);
+        if (bytes == 0
+            || (operation is RangeOperation.Write { MayRepeat: true } write && replica.Evaluators.Recorded.OutcomeOf(write) is not null))
         {
             return false;
         }
 
-        // What was applied under other leaders is not charged.
+        // A new leader starts a new throttle, so that the writes of earlier leaders do not delay its own.
         (_throttle, _throttledIn) = (_throttledIn == replica.Core.Term ? _throttle : null, replica.Core.Term);
         var now = node.Clock.Mono();
-        var patience = caller.Deadline > now && _waitingForTurn < node.Options.ProposalsMax ? caller.Deadline.MicrosSince(now) / 2 : 0;
+        var patience = _waitingForTurn < node.Options.ProposalsMax ? caller.MicrosLeft(now) / 2 : 0;
         var turn = (_throttle ??= new(node.Options.OversizedBytes)).Reserve(
             bytes, (replica.Data.SizeBytes, replica.Data.BytesWritten), now, now.AddMicros(Math.Min(patience, TurnWaitMicrosMax)));
         if (turn is null)
         {
-            node.Reply(caller, OversizedRanges.Refusal);
+            node.Reply(caller, RangeOutcome.Overloaded.RangeTooLarge);
         }
         else if (turn > now)
         {

@@ -28,14 +28,14 @@ internal sealed class KeptPositions(IReplicaHost host, LockQueues<PendingChange>
 
     private readonly SortedDictionary<(HlcTimestamp Since, NodeId Coordinator), Refused> _refused = [];
 
-    /// <summary>The position that is kept for the transaction of a request; null if there is none.</summary>
+    /// <summary>The position that is kept for the transaction of a request; null if there is none, or if it is for another part.</summary>
     public LockQueuePosition? PositionOf(PendingIntentWrite intentWrite)
     {
         var tag = intentWrite.Operation.Transaction;
         if (_refused.Count > 0 && _refused.TryGetValue(AgeOf(tag), out var refused))
         {
             intentWrite.IsRetry = refused.Attempt != tag.Id;
-            return refused.Kept;
+            return refused.Kept is { } kept && locks.At(kept) is { } there && !ShareKeys(there, intentWrite) ? null : refused.Kept;
         }
 
         return null;
@@ -100,6 +100,9 @@ internal sealed class KeptPositions(IReplicaHost host, LockQueues<PendingChange>
     public void Clear() => _refused.Clear();
 
     private static (HlcTimestamp Since, NodeId Coordinator) AgeOf(TransactionTag tag) => (tag.Priority, tag.Coordinator);
+
+    private static bool ShareKeys(PendingChange one, PendingChange other) =>
+        one.LockNeeds().Select(static need => need.Key).Intersect(other.LockNeeds().Select(static need => need.Key)).Any();
 
     // A transaction has one position. An earlier attempt that was delayed may have another one, which it leaves when it is done.
     private void KeepPosition(PendingIntentWrite pending, (HlcTimestamp Since, NodeId Coordinator) age, Refused refused)

@@ -72,6 +72,7 @@ internal sealed class IntentTable
         }
 
         keys.Add(intent.Key);
+        keys.Bytes += SizeOf(intent);
     }
 
     /// <summary>The intent of a key.</summary>
@@ -124,6 +125,9 @@ internal sealed class IntentTable
 
     /// <summary>The keys on which a transaction has intents or shared locks here, in the order in which they were written.</summary>
     public IReadOnlyList<Key> Of(TransactionId id) => _byTransaction.TryGetValue(id, out var keys) ? keys : [];
+
+    /// <summary>The size of the keys and values of a transaction here.</summary>
+    public long BytesOf(TransactionId id) => _byTransaction.TryGetValue(id, out var keys) ? keys.Bytes : 0;
 
     /// <summary>Since when a transaction has intents or shared locks here, on this node's clock; now if it has none.</summary>
     public MonoTime Since(TransactionId id, MonoTime now) => _byTransaction.TryGetValue(id, out var keys) ? keys.Since : now;
@@ -222,6 +226,7 @@ internal sealed class IntentTable
         Bytes -= SizeOf(intent);
         var keys = _byTransaction[intent.By.Id];
         keys.Remove(intent.Key);
+        keys.Bytes -= SizeOf(intent);
         if (keys.Count == 0)
         {
             _byTransaction.Remove(intent.By.Id);
@@ -231,5 +236,7 @@ internal sealed class IntentTable
     private sealed class TransactionKeys(MonoTime since) : List<Key>
     {
         public MonoTime Since => since;
+
+        public long Bytes { get; set; }
     }
 }

@@ -47,6 +47,9 @@ internal static class RecordRules
     /// <summary>Test builds only: an attempt can be staged after it was aborted.</summary>
     public const string BugStagesAborted = "transactions.stages-aborted";
 
+    /// <summary>Test builds only: the timestamp of any repeated intents beside a staged record counts as that of the record.</summary>
+    public const string BugAnyPartIsStaged = "transactions.any-part-is-staged";
+
     /// <summary>Test builds only: an attempt whose record is missing can be committed although its intents were removed.</summary>
     public const string BugTrustsMissingRecord = "transactions.trusts-missing-record";
 

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Benchmarks.Peers.Soak;
 
-/// <summary>What a soak test has measured. Times are seconds since its mix of requests began.</summary>
+/// <summary>The measurements of a soak test. Times are seconds since its mix of requests began.</summary>
 /// <param name="Seconds">The length of the mix.</param>
 /// <param name="MemoryLimitBytes">The memory that each silo may use.</param>
 internal sealed record SoakRecord(int Seconds, long MemoryLimitBytes, ImmutableArray<SoakSample> Samples)

@@ -12,7 +12,7 @@ internal sealed class LongScansAndCounts : BulkFeature
     private const int Keys = 12;
     private readonly List<(HlcTimestamp At, ImmutableSortedSet<string> Keys)> _states = [];
     private readonly List<(HlcTimestamp At, string Below, bool IsDescending, string[]? Found, long Count)> _answers = [];
-    private ScanLimits _limits = new();
+    private WorkLimits _limits = new();
 
     public override IEnumerable<string> Events => [Checked];
 
@@ -22,7 +22,7 @@ internal sealed class LongScansAndCounts : BulkFeature
         return options;
     }
 
-    public override NodeOptions Tune(NodeOptions options) => options with { ScanLimits = _limits };
+    public override NodeOptions Tune(NodeOptions options) => options with { WorkLimits = _limits };
 
     public override Task RunAsync()
     {

@@ -58,6 +58,15 @@ public sealed class OversizedRangeTests
     }
 
     [Fact]
+    public void A_repeated_write_gets_its_first_answer()
+    {
+        var once = RequestOptions.Default with { IdempotencyKey = "once" };
+        var first = Host.Write(1, s_table, "k", s_large, once).Value!.Version;
+        WriteUntilRefused();
+        Assert.Equal(first, Host.Write(1, s_table, "k", s_large, once).Value?.Version);
+    }
+
+    [Fact]
     public void A_write_waits_for_a_turn_that_is_near()
     {
         for (var i = 0; i < 11; i++)

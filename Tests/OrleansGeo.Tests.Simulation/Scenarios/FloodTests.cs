@@ -1,3 +1,4 @@
+using OrleansGeo.Localities;
 using OrleansGeo.Ranges;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
@@ -99,6 +100,59 @@ public sealed class FloodTests
             },
             _host.World.NowMicros + 5_000_000));
         Assert.True(most <= 2, $"{most} entries were applied in one piece");
+    }
+
+    [Fact]
+    [ShowsPlantedBug(LargePlan.BugWritesWhole, "bytes in one piece")]
+    [ShowsPlantedBug(ResolutionParts.BugResolvesWhole, "bytes in one piece")]
+    public void A_large_transaction_is_stored_in_small_pieces()
+    {
+        const int Large = 300;
+        var counters = ScenarioHost.NodesOf(ScenarioHost.Home).Select(node => _host.NodeOf(node).Counters).ToList();
+        var (last, most) = (counters.Sum(static one => one.StorageBytesWritten), 0L);
+        Flood(_leader, 1, static (store, _) => WriteAsync(store, 0, Large, 16_000));
+        _host.World.RunUntil(
+            () =>
+            {
+                var written = counters.Sum(static one => one.StorageBytesWritten);
+                (most, last) = (Math.Max(most, written - last), written);
+                return false;
+            },
+            _host.World.NowMicros + 2_000_000);
+        Assert.True(most < 2_000_000, $"a node stored {most} bytes in one piece");
+        var data = _host.NodeOf(_leader).Replicas[_host.RangeOf(s_table).Id].Data;
+        Assert.Equal((0, 0, 0), (_running, data.Intents.Count, data.Records.Count));
+        var count = Ok(_host.Ask(1, store => store.CountRowsAsync(s_table, s_all, ReadBound.Strong, s_other, default)));
+        Assert.Equal(Large, count.Rows);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(LargeWrites.BugIgnoresFollowers, "on their way")]
+    public void Large_writes_wait_for_slow_followers()
+    {
+        var core = _host.NodeOf(_leader).Replicas[_host.RangeOf(s_table).Id].Core;
+        foreach (var follower in ScenarioHost.NodesOf(ScenarioHost.Home).Where(node => node != _leader))
+        {
+            _host.Cluster.Pause(follower, 300_000);
+        }
+
+        Flood(_leader, 10, static (store, i) => WriteAsync(store, i * 100, 100, 5_000));
+        _host.RunFor(250);
+        Assert.True(core.UncommittedBytes < 2_000_000, $"{core.UncommittedBytes} bytes are on their way");
+        _host.RunUntil(() => _running == 0, 5_000, "the writes did not end");
+    }
+
+    [Fact]
+    [ShowsPlantedBug(LargeWrites.BugIgnoresBacklog, "did not wait")]
+    public void Only_large_writes_wait_while_storage_is_behind()
+    {
+        _host.Cluster.DiskOf(_leader).IsBehind = true;
+        Flood(_leader, 1, static (store, _) => WriteAsync(store, 0, 96, 16_000));
+        Ok(_host.Write(_leader.Value, s_table, "other", "v", s_other));
+        _host.RunFor(3_000);
+        Assert.True(_running == 1, "the large write did not wait");
+        _host.Cluster.DiskOf(_leader).IsBehind = false;
+        _host.RunUntil(() => _running == 0, 5_000, "the write did not end");
     }
 
     private static Task<GeoResult<TransactionResult>> WriteAsync(IGeoStore store, int from, int rows = Rows, int bytes = 1)

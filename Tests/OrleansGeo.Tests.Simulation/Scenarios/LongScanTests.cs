@@ -73,7 +73,7 @@ public sealed class LongScanTests
     [InlineData(true)]
     public void Replicas_choose_the_same_rows_as_the_gateway(bool isByRow)
     {
-        var (host, chance) = (new ScenarioHost(73, static options => options with { ScanLimits = new(3, 7, 1) }, 200), new Prng(5));
+        var (host, chance) = (new ScenarioHost(73, static options => options with { WorkLimits = new(3, 7, 1) }, 200), new Prng(5));
         var (number, text) = (DatumType.Int64, DatumType.String);
         IndexSpec[] indexes =
         [

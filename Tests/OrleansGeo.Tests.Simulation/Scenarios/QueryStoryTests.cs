@@ -13,7 +13,7 @@ public sealed class QueryStoryTests
     private static readonly ScanRequest s_all = new([], null, null, [], false, 2, null);
     private static readonly IndexSpec s_byMail = new("byMail", [IndexSpec.Lower("mail")], Unique: true);
 
-    private readonly ScenarioHost _host = new(71, static options => options with { ScanLimits = new(FirstWork: 1, PieceWork: 2) });
+    private readonly ScenarioHost _host = new(71, static options => options with { WorkLimits = new(FirstWork: 1, PieceWork: 2) });
 
     [Theory]
     [InlineData("regional")]

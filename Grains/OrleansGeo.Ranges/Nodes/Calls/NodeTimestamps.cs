@@ -7,7 +7,7 @@ internal static class NodeTimestamps
     {
         // Answer in time, also if some ranges still wait for transactions.
         var now = node.Clock.Mono();
-        var until = now.AddMicros(caller.Deadline > now ? caller.Deadline.MicrosSince(now) / 4 * 3 : 0);
+        var until = now.AddMicros(caller.MicrosLeft(now) / 4 * 3);
         var calls = new Task<CallResult>[parts.Length];
         for (var i = 0; i < parts.Length; i++)
         {

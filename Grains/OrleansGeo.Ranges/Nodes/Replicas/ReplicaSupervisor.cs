@@ -71,6 +71,10 @@ internal sealed class ReplicaSupervisor(Node node)
         return result;
     }
 
+    /// <summary>Handles an exception of a replica's work that did not run through <see cref="Enter"/>, with the same effects.</summary>
+    public void Fail(RangeReplica replica, Exception failure) =>
+        Enter(replica, failure, static (_, failure) => ExceptionDispatchInfo.Throw(failure));
+
     /// <summary>Stops a replica when its background work violates an invariant.</summary>
     public async Task WatchAsync(RangeReplica replica, Task work)
     {
@@ -80,7 +84,7 @@ internal sealed class ReplicaSupervisor(Node node)
         }
         catch (InvariantViolationException broken)
         {
-            Enter(replica, broken, static (_, broken) => ExceptionDispatchInfo.Throw(broken));
+            Fail(replica, broken);
         }
     }
 

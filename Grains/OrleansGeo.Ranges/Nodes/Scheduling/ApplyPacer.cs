@@ -3,10 +3,9 @@ using OrleansGeo.Consensus;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Limits the committed entries that one turn applies. The rest stays among the effects of its core, as if that turn had not yet reached
-/// the replica. Small entries of other ranges do not wait for it.
+/// Limits the committed entries that one turn applies. The rest waits for the next turn. Small entries of other ranges do not wait for it.
 /// </summary>
-/// <param name="bytesMax">A turn begins no further large entry after so many bytes.</param>
+/// <param name="bytesMax">A turn begins no further large entry after it has written so many bytes.</param>
 internal sealed class ApplyPacer(long bytesMax)
 {
     /// <summary>Test builds only: a turn applies all that is committed.</summary>
@@ -15,32 +14,34 @@ internal sealed class ApplyPacer(long bytesMax)
     // Every replica may apply this fraction of the limit.
     private const int SmallFraction = 16;
 
-    // A replica applies at least this fraction of what waits, so that its backlog cannot grow without end.
+    // A backlog of more than so many turns enlarges the share of its replica by a fraction of the excess, so that it cannot grow without end.
+    private const int BacklogTurns = 64;
     private const int BacklogFraction = 8;
 
     private readonly List<RangeReplica> _behind = [];
     private long _bytes;
 
-    /// <summary>Performs the effects of a replica, but for the entries that must wait.</summary>
-    public void Drain(RangeReplica replica, GroupCommitBatch turn)
+    /// <summary>Applies entries from the start of a list, and removes them from it.</summary>
+    public void Apply(RangeReplica replica, List<LogEntry> entries, WanPath? path, GroupCommitBatch turn, bool needsAll)
     {
-        var effects = replica.Core.Effects;
-        var count = CountToApply(effects.Committed);
-        if (count == effects.Committed.Count || NeedsAllApplied(replica) || PlantedBug.Is(BugAppliesAll))
+        var (own, count) = (0L, 0);
+        var share = needsAll || PlantedBug.Is(BugAppliesAll) ? long.MaxValue : ShareOf(entries);
+        while (count < entries.Count && (_bytes + own < bytesMax || own + entries[count].Payload.Length <= share))
         {
-            replica.Drain(turn);
-            return;
+            // A small entry can write much: it may turn intents into versions.
+            var (entry, before) = (entries[count++], turn.Batch.Bytes);
+            replica.Applier.Apply(entry, path, turn);
+            own += Math.Max(entry.Payload.Length, turn.Batch.Bytes - before);
         }
 
-        var (waiting, path) = (effects.Committed[count..], effects.CommitPath);
-        effects.Committed.RemoveRange(count, waiting.Count);
-        replica.Drain(turn);
-        effects.Committed.InsertRange(0, waiting);
-        effects.CommitPath ??= path;
-        _behind.Insert(count == 0 ? 0 : _behind.Count, replica);
+        _bytes += own;
+        entries.RemoveRange(0, count);
     }
 
-    /// <summary>Asks for another turn for the replicas that are behind. Those that could apply nothing go first.</summary>
+    /// <summary>Notes that a replica needs another turn. One that could apply nothing goes first.</summary>
+    public void NoteBehind(RangeReplica replica, bool hasApplied) => _behind.Insert(hasApplied ? _behind.Count : 0, replica);
+
+    /// <summary>Asks for another turn for the replicas that are behind.</summary>
     public void EndTurn(NodeTurns turns)
     {
         foreach (var replica in _behind)
@@ -52,25 +53,14 @@ internal sealed class ApplyPacer(long bytesMax)
         _bytes = 0;
     }
 
-    // These effects follow the committed entries.
-    private static bool NeedsAllApplied(RangeReplica replica) => replica.Stopped || replica.Snapshots.HasArrived
-        || replica.Core.Effects is { StatusChanged: true } or { SnapshotOffered: not null } or { DropsState: true };
-
-    private int CountToApply(List<LogEntry> entries)
+    private long ShareOf(List<LogEntry> entries)
     {
-        var (backlog, own, count) = (0L, 0L, 0);
+        var backlog = 0L;
         foreach (var entry in entries)
         {
             backlog += entry.Payload.Length;
         }
 
-        var share = Math.Max(bytesMax / SmallFraction, backlog / BacklogFraction);
-        while (count < entries.Count && (_bytes + own < bytesMax || own + entries[count].Payload.Length <= share))
-        {
-            own += entries[count++].Payload.Length;
-        }
-
-        _bytes += own;
-        return count;
+        return Math.Max(bytesMax / SmallFraction, (backlog - (BacklogTurns * bytesMax)) / BacklogFraction);
     }
 }

@@ -1,8 +1,8 @@
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Decides when an operation enters its range: at once, or as a piece of bulk work if it would make the running piece long. To the caller,
-/// that is a delay like one of the network.
+/// Decides when an operation enters its range: at once, or as a piece of bulk work if it would make the running piece long.
+/// <see cref="LargeWrites"/> may delay it further.
 /// </summary>
 internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
 {
@@ -12,8 +12,7 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
     /// <summary>Test builds only: all reads that have waited for one write are evaluated in one piece.</summary>
     public const string BugRunsAllWoken = "scheduler.runs-all-woken-reads";
 
-    // Large writes wait for the disk. Heartbeats share their syncs, and a node whose sync takes too long counts as dead.
-    private const long UnsyncedBytesMax = 4 << 20;
+    private readonly LargeWrites _largeWrites = new(node, scheduler);
 
     // The operations that the running piece has brought. Those for a few keys count only in bulk work.
     private PieceWeight _admitted;
@@ -30,11 +29,16 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
     {
         var weight = OperationWeights.Of(operation.Unwrapped);
         var isCounted = weight >= (scheduler.BulkCaller is null ? OperationWeights.ScanStart : 1);
-        if (isCounted && _admitted.Add(scheduler.Piece, weight) > OperationWeights.LightMax && !PlantedBug.Is(BugAdmitsAll))
+        var isLargeWrite = operation.Unwrapped is RangeOperation.Write { Run: not null }
+            || (weight > OperationWeights.LightMax && operation.Unwrapped is RangeOperation.Write or RangeOperation.WriteIntents);
+        var isPieceLong = isCounted && _admitted.Add(scheduler.Piece, weight) > OperationWeights.LightMax && !PlantedBug.Is(BugAdmitsAll);
+        if (isLargeWrite && (isPieceLong || !_largeWrites.HasRoom(range)))
         {
-            var isLargeWrite = weight > OperationWeights.LightMax
-                && operation.Unwrapped is not ({ IsRead: true } or RangeOperation.LatestTimestamps);
-            Postpone(new(scheduler.BulkCaller ?? sender, range, caller, operation, isLargeWrite));
+            _largeWrites.Add(new(scheduler.BulkCaller ?? sender, range, caller, operation));
+        }
+        else if (isPieceLong)
+        {
+            Postpone(new(scheduler.BulkCaller ?? sender, range, caller, operation));
         }
         else
         {
@@ -57,7 +61,7 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
         if (read.Start is null)
         {
             // Writes would wait for its latches.
-            Postpone(new(read.Caller.From, replica.Id, read.Caller, read.Operation, IsLargeWrite: false));
+            Postpone(new(read.Caller.From, replica.Id, read.Caller, read.Operation));
             replica.Sequencer.Release(read);
             return true;
         }
@@ -80,9 +84,9 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
         }
     }
 
-    private void Postpone(Postponed postponed) => scheduler.PostBulkStep(postponed.Owner, _ => node.Guard(postponed, Run), null);
+    private void Postpone(PostponedOperation postponed) => scheduler.PostBulkStep(postponed.Owner, _ => node.Guard(postponed, Run), null);
 
-    private void Run(Node _, Postponed postponed)
+    private void Run(Node _, PostponedOperation postponed)
     {
         if (node.IsStopped)
         {
@@ -93,17 +97,11 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
         {
             node.Reply(postponed.Caller, new RangeOutcome.Expired(false));
         }
-        else if (postponed.IsLargeWrite && node.Turns.UnsyncedBytes > UnsyncedBytesMax)
-        {
-            node.Turns.AfterSync(() => Postpone(postponed));
-        }
         else
         {
             node.IncomingRequests.Handle(postponed.Range, postponed.Caller, postponed.Operation);
         }
     }
-
-    private sealed record Postponed(object Owner, RangeId Range, Caller Caller, RangeOperation Operation, bool IsLargeWrite);
 
     private struct PieceWeight
     {

@@ -9,7 +9,7 @@ internal static class OperationWeights
     /// <summary>The weight of the part of a scan that runs on the thread.</summary>
     public const int ScanStart = 8;
 
-    private const int BytesPerLookup = 4 << 10;
+    private const int BytesPerLookup = 1 << 10;
 
     public static int Of(RangeOperation operation) => operation switch
     {
@@ -29,12 +29,12 @@ internal static class OperationWeights
 
     private static int Of(ImmutableArray<KeyWrite> writes)
     {
-        var weight = writes.Length;
+        var bytes = 0;
         foreach (var write in writes)
         {
-            weight += write.Value.Length / BytesPerLookup;
+            bytes += write.Value.Length;
         }
 
-        return weight;
+        return writes.Length + (bytes / BytesPerLookup);
     }
 }

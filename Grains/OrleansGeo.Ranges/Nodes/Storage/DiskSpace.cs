@@ -138,7 +138,8 @@ internal sealed class DiskSpace(Node node)
     /// <summary>Counts bytes of a snapshot that go to the disk. They may fill it before the next measurement.</summary>
     public void NoteStaged(long bytes) => _stagedSinceMeasured += bytes;
 
-    private static bool AddsData(KeyWrite write) => write is { Kind: not WriteKind.Delete, IsSharedLock: false, Value.IsEmpty: false };
+    /// <summary>True unless a write only deletes or locks.</summary>
+    public static bool AddsData(KeyWrite write) => write is { Kind: not WriteKind.Delete, IsSharedLock: false, Value.IsEmpty: false };
 
     private bool HasRoom(Configuration configuration) =>
         HasRoom(configuration.Voters) && (!configuration.IsJoint || HasRoom(configuration.OutgoingVoters));

@@ -6,7 +6,7 @@ namespace OrleansGeo.Ranges;
 /// <summary>The stored rows of a node, with the readers and buffers that all its replicas share. Not thread-safe.</summary>
 internal sealed class RowStorage
 {
-    public RowStorage(IStorageEngine storage, long newestVersionsBytes, ScanLimits limits)
+    public RowStorage(IStorageEngine storage, long newestVersionsBytes, WorkLimits limits)
     {
         (Storage, Limits) = (storage, limits);
         Deleted = new(limits.DeletedKeysMin);
@@ -22,7 +22,7 @@ internal sealed class RowStorage
 
     public DeletedRows Deleted { get; }
 
-    public ScanLimits Limits { get; }
+    public WorkLimits Limits { get; }
 
     public CodecWriter Scratch { get; } = new(1024);
 

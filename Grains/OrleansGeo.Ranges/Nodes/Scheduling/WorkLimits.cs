@@ -1,14 +1,20 @@
 namespace OrleansGeo.Ranges;
 
-/// <summary>The limits on the work of scans. A unit is a key, or 256 bytes of a value, and takes about 0.4 microseconds.</summary>
-/// <param name="FirstWork">A scan does this much on the node's thread, so that a short one need not change threads.</param>
+/// <summary>
+/// The sizes of the pieces into which a node divides long work. A unit of reading is a key, or 256 bytes of a value, and takes about 0.4
+/// microseconds.
+/// </summary>
+/// <param name="FirstWork">A scan reads this much on the node's thread, so that a short one need not change threads.</param>
 /// <param name="PieceWork">The size of each later piece, and of a whole answer to a transaction.</param>
 /// <param name="DeletedKeysMin">So many consecutive deleted rows are worth remembering.</param>
-internal sealed record ScanLimits(int FirstWork = 256, int PieceWork = 8_192, int DeletedKeysMin = 32)
+internal sealed record WorkLimits(int FirstWork = 256, int PieceWork = 8_192, int DeletedKeysMin = 32)
 {
     /// <summary>A read or a check of keys does this much on the node's thread; about 128 keys.</summary>
     public int KeysWork => Math.Max(1, PieceWork / 4);
 
     /// <summary>The bytes of log entries that a turn applies; about 2,500 small rows.</summary>
     public long AppliedBytes => PieceWork * 32L;
+
+    /// <inheritdoc cref="IGatewayHost.TransactionPartBytes"/>
+    public long TransactionPartBytes { get; init; } = 256 << 10;
 }

@@ -1,0 +1,49 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// Divides the writes of a large transaction into parts, each of which becomes one log entry. To the protocol, the parts of one range are
+/// like the parts of ranges that were merged meanwhile. Pure.
+/// </summary>
+internal sealed class LargePlan
+{
+    /// <summary>Test builds only: a large transaction is one log entry in each range.</summary>
+    public const string BugWritesWhole = "transactions.writes-whole";
+
+    // A transaction of up to so many parts is not divided, because intents double what is written to the disk.
+    private const int WholeParts = 4;
+
+    // More parts would only wait at their range, until they are sent again.
+    private const int FullPartsAtOnce = 8;
+
+    private readonly WritePlan _plan;
+    private readonly long _partBytes;
+
+    private LargePlan(WritePlan plan, long partBytes) => (_plan, _partBytes) = (plan, partBytes);
+
+    /// <summary>Returns null if the plan is small enough to be written whole.</summary>
+    public static LargePlan? Of(WritePlan plan, long partBytes) =>
+        plan.Bytes > WholeParts * partBytes && plan.Writes.Length > 1 && !PlantedBug.Is(BugWritesWhole) ? new(plan, partBytes) : null;
+
+    /// <summary>Divides the writes of one range. A write above the size of a part is a part of its own.</summary>
+    public IEnumerable<KeyPart> Divide(KeyPart whole)
+    {
+        var (part, bytes) = (whole with { Positions = [] }, 0L);
+        foreach (var position in whole.Positions)
+        {
+            var size = _plan.Writes[position].Key.Length + _plan.Writes[position].Value.Length;
+            if (part.Positions.Count > 0 && bytes + size > _partBytes)
+            {
+                yield return part;
+                (part, bytes) = (whole with { Positions = [] }, 0);
+            }
+
+            part.Positions.Add(position);
+            bytes += size;
+        }
+
+        yield return part;
+    }
+
+    /// <summary>Returns how many of the parts are sent at a time: more if they are small.</summary>
+    public int CallsAtOnce(int parts) => (int)Math.Max(FullPartsAtOnce, FullPartsAtOnce * _partBytes * parts / _plan.Bytes);
+}
