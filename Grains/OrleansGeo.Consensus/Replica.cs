@@ -285,11 +285,12 @@ internal sealed partial class Replica
     /// compacted to half of that. A leader keeps the entries that a reachable peer still needs, up to four times the limit. Entries needed
     /// after a snapshot are kept up to <paramref name="snapshotBytesMax"/>: by the leader for its peers, and by a replica that receives a
     /// snapshot and keeps its own log, from <paramref name="neededFrom"/> on. A witness keeps all entries that others may need.
+    /// With <paramref name="halves"/>, a shorter log is compacted too, to half of its size.
     /// </summary>
-    public LogIndex CompactableIndex(long bytesMax, long snapshotBytesMax, LogIndex? neededFrom, MonoTime now)
+    public LogIndex CompactableIndex(long bytesMax, long snapshotBytesMax, LogIndex? neededFrom, MonoTime now, bool halves = false)
     {
-        var bytes = _log.Bytes;
-        if (bytes <= bytesMax)
+        var (bytes, keptBytes) = (_log.Bytes, Math.Min(_log.Bytes, bytesMax) / 2);
+        if (bytes <= bytesMax && !halves)
         {
             return _log.Truncated;
         }
@@ -311,7 +312,7 @@ internal sealed partial class Replica
         }
 
         var upTo = _log.Truncated;
-        while (upTo < limit && bytes > bytesMax / 2)
+        while (upTo < limit && bytes > keptBytes)
         {
             upTo = upTo.Next;
             bytes -= ReplicaLog.SizeOf(_log[upTo]);

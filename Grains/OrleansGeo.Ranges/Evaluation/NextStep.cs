@@ -17,7 +17,7 @@ internal abstract record NextStep
     /// <summary>Propose a command, and answer when it is applied.</summary>
     public sealed record Propose(byte[] Command) : NextStep
     {
-        /// <summary>Commands that follow it in the log, directly. The answer waits for the last. A new leader may commit only some.</summary>
+        /// <summary>Commands that directly follow it in the log. The answer waits for all. A new leader may commit only some.</summary>
         public ImmutableArray<byte[]> Further { get; init; } = [];
     }
 

@@ -16,6 +16,7 @@ internal sealed class Housekeeping(Node node)
 
     private readonly List<RangeReplica> _queued = [];
     private readonly Queue<RangeReplica> _pass = [];
+    private readonly LogBudget _logs = new(node);
     private RangeReplica[] _visiting = [];
     private int _idlePass;
     private NodeStatistics? _statistics;
@@ -43,6 +44,7 @@ internal sealed class Housekeeping(Node node)
         node.QuorumRecoveries.ReportUnrecoveredWrites();
         var isUnderWay = _pass.Count > 0;
         QueuePass();
+        _logs.Step();
         if (!isUnderWay)
         {
             ContinuePass();
@@ -138,6 +140,7 @@ internal sealed class Housekeeping(Node node)
         if (_idlePass == 0)
         {
             _visiting = [.. node.Replicas.Values];
+            _logs.Plan();
         }
 
         var from = (int)((long)_visiting.Length * _idlePass / IdlePasses);

@@ -96,6 +96,9 @@ public sealed record NodeOptions
     /// <summary>Log bytes a replica keeps for slow followers before they need a snapshot.</summary>
     public long LogKeepBytes { get; init; } = 1L << 20;
 
+    /// <summary>The size of all logs of a node together, above which the longest are shortened. Logs are in memory.</summary>
+    internal long AllLogsBytes { get; init; } = 128L << 20;
+
     /// <summary>How many requests of one range may wait for latches.</summary>
     public int LatchWaitersMax { get; init; } = 10_000;
 

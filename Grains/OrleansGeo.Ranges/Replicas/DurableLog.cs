@@ -61,6 +61,9 @@ internal sealed class DurableLog
     /// <summary>The last entry that was written to storage.</summary>
     public LogIndex LastStored { get; private set; }
 
+    /// <summary>Makes the next compaction remove the older half of the log, however short it is.</summary>
+    public bool MustHalve { get; set; }
+
     /// <summary>The range as of the last applied entry; null while the replica waits for its first snapshot.</summary>
     public RangeDescriptor? Descriptor => State.Descriptor;
 
@@ -155,7 +158,8 @@ internal sealed class DurableLog
     {
         var keepBytes = _host.Options.LogKeepBytes;
         var snapshotBytesMax = Math.Max(4 * keepBytes, _host.Options.SplitBytes);
-        var upTo = LogIndex.Min(Applied, Core.CompactableIndex(keepBytes, snapshotBytesMax, neededFrom, _host.Clock.Mono()));
+        var upTo = LogIndex.Min(Applied, Core.CompactableIndex(keepBytes, snapshotBytesMax, neededFrom, _host.Clock.Mono(), MustHalve));
+        MustHalve = false;
         if (upTo <= State.Truncated)
         {
             return;

@@ -225,7 +225,7 @@ internal sealed class RangeReplica
             return;
         }
 
-        if (Applied != before)
+        if (Applied != before || Log.MustHalve)
         {
             Log.Compact(_core.IsLogOnly ? Snapshots.NeededFrom : null, turn);
             Log.StoreApplied(turn);

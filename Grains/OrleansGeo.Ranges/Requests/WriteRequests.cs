@@ -133,8 +133,8 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         }
     }
 
-    // Only new data waits. Deletes, locks and the decisions of transactions add little, and others may be waiting for them. A repeated write
-    // that has its record adds nothing, and must not be told that it failed.
+    // Only new data waits. Deletes, locks and the decisions of transactions add little, and others may be waiting for them. A repeated
+    // write that has its record adds nothing, and must not be told that it failed.
     private bool MustWaitForTurn(Caller caller, RangeOperation operation, ImmutableArray<KeyWrite> writes)
     {
         if (!replica.Splits.IsOversized || PlantedBug.Is(BugNeverSlows))
@@ -143,7 +143,8 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             return false;
         }
 
-        var bytes = writes.Where(DiskSpace.AddsData).Sum(static write => (long)write.Key.Length + write.Value.Length + VersionOverheadBytes);
+        var bytes = writes.Where(DiskSpace.AddsData)
+            .Sum(static write => (long)write.Key.Length + write.Value.Length + VersionOverheadBytes);
         if (bytes == 0
             || (operation is RangeOperation.Write { MayRepeat: true } write && replica.Evaluators.Recorded.OutcomeOf(write) is not null))
         {

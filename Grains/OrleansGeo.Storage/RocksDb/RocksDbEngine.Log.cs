@@ -28,7 +28,7 @@ public sealed unsafe partial class RocksDbEngine
     private long _memtableBytes;
     private long _storedSegment;
 
-    // The bytes of old sections that may be read now. Each write earns twice its size, so old sections are emptied faster than new ones fill.
+    // The bytes of old sections that may be read now. Each write adds twice its size, so they are emptied faster than new ones fill.
     private long _movableBytes;
 
     private void Log(WriteBatch batch)

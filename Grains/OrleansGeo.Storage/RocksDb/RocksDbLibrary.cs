@@ -25,6 +25,7 @@ internal static class RocksDbLibrary
             {
                 s_library = library;
                 NativeLibrary.SetDllImportResolver(typeof(RocksDbLibrary).Assembly, Resolve);
+                NativeHeapTrimmer.Start();
             }
         }
     }

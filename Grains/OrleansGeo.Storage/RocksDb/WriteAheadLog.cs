@@ -231,7 +231,8 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
     private long AddToSection(WriteBatch batch)
     {
         var segment = _active!;
-        if (_sections is not [.., var last] || last.Segment != segment || last.End - last.Start >= options.SegmentBytes / SectionsPerSegment)
+        if (_sections is not [.., var last] || last.Segment != segment
+            || last.End - last.Start >= options.SegmentBytes / SectionsPerSegment)
         {
             _sections.Add(last = new(++_lastSection, segment, segment.Written, Sequence + 1));
         }

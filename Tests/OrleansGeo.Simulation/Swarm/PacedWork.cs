@@ -17,6 +17,12 @@ internal sealed class DividedTransactions : SwarmFeature
         options with { WorkLimits = options.WorkLimits with { TransactionPartBytes = _partBytes } };
 }
 
+/// <summary>The logs of a node are above their common limit, so each is halved from time to time.</summary>
+internal sealed class HalvedLogs : SwarmFeature
+{
+    public override NodeOptions Tune(NodeOptions options) => options with { AllLogsBytes = 1 };
+}
+
 /// <summary>
 /// One caller sends several transactions of many rows at once, again and again, while the storage of some nodes is behind. Each of them
 /// gives all rows the same value, so a scan must find one value.

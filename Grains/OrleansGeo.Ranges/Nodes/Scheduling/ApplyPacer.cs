@@ -14,7 +14,7 @@ internal sealed class ApplyPacer(long bytesMax)
     // Every replica may apply this fraction of the limit.
     private const int SmallFraction = 16;
 
-    // A backlog of more than so many turns enlarges the share of its replica by a fraction of the excess, so that it cannot grow without end.
+    // A replica whose backlog exceeds so many turns applies a fraction of the excess, so that the backlog cannot grow without end.
     private const int BacklogTurns = 64;
     private const int BacklogFraction = 8;
 
