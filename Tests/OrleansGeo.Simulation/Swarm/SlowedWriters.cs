@@ -9,7 +9,9 @@ internal sealed class SlowedWriters : SwarmFeature
 
     // These features write more than a slowed range accepts during a run.
     public override SimRunOptions? Configure(SimRunOptions options) =>
-        options.Features.Any(static one => one is DiskFullOfRows or LargeTransactions or LongScansAndCounts) ? null : options;
+        options.Features.Any(static one => one is DiskFullOfRows or LargeTransactions or LongScansAndCounts or MissedSplits)
+            ? null
+            : options;
 
     public override NodeOptions Tune(NodeOptions options) => options with { OversizedBytes = 1 << 10 };
 }
