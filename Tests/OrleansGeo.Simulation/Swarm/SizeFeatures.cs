@@ -6,7 +6,7 @@ namespace OrleansGeo.Simulation.Swarm;
 
 /// <summary>
 /// Indexes multiply the size of a write, sometimes beyond the limit of a transaction. The network carries nothing much larger than that
-/// limit. The write must be executed or refused, and its range must accept the next one.
+/// limit. Such a write must be refused, and its range must accept the next one.
 /// </summary>
 internal sealed class LargeTransactions : BulkFeature
 {
@@ -26,6 +26,10 @@ internal sealed class LargeTransactions : BulkFeature
             await DelayAsync(1, 6_000);
             var written = await PutAsync("k", bytes);
             Run.Note($"a row of {bytes} bytes is written: {written.Error?.Code ?? "accepted"}");
+            if (written.IsOk && (long)bytes * Indexes.Length > GeoLimits.TransactionBytesMax)
+            {
+                Fail($"a row of {bytes} bytes was stored in {Indexes.Length} indexes, which is more than a transaction may store");
+            }
         }
     }
 
