@@ -3,12 +3,12 @@ using System.Runtime.InteropServices;
 namespace OrleansGeo.Storage.RocksDb;
 
 /// <summary>
-/// Returns the free memory of the C library to the operating system. glibc has eight arenas for each core, and each keeps the most memory
-/// that it has ever had. RocksDB fills its cache from all threads, so the process would grow to several times the size of that cache.
+/// Returns the free memory of the C library to the operating system. glibc uses up to eight arenas for each core, and an arena keeps
+/// freed memory. RocksDB allocates cache blocks on many threads, so without trimming the process grows to a multiple of the cache size.
 /// </summary>
 internal static unsafe class NativeHeapTrimmer
 {
-    // To trim locks one arena after the other, each for some milliseconds. So it is done only after the process has grown.
+    // malloc_trim locks each arena in turn, which delays allocations. So the thread calls it only after the process has grown.
     private const long GrowthBytes = 64L << 20;
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 

@@ -15,7 +15,7 @@ public sealed unsafe partial class RocksDbEngine
     // RocksDB's memory overhead per entry, in addition to the key and the value.
     private const int KeyOverheadBytes = 64;
 
-    // With so many memtables that are not tables yet, RocksDB makes the thread wait that closes another one.
+    // If so many closed memtables are not tables yet, RocksDB blocks the caller that closes another one.
     private const int ClosedMemtablesMax = 2;
 
     private readonly RocksDbOptions _options;
