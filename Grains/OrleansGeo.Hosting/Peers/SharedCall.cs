@@ -32,7 +32,7 @@ internal sealed class SharedCall(NodeRecord to, RangeId range)
         _bytes += WriteOverheadBytes;
         foreach (var write in ((RangeOperation.Write)request.Operation.Unwrapped).Writes)
         {
-            _bytes += write.Key.Length + write.Value.Length;
+            _bytes += write.Bytes;
         }
 
         return result.Task;

@@ -30,7 +30,7 @@ internal sealed class LargePlan
         var (part, bytes) = (whole with { Positions = [] }, 0L);
         foreach (var position in whole.Positions)
         {
-            var size = _plan.Writes[position].Key.Length + _plan.Writes[position].Value.Length;
+            var size = _plan.Writes[position].Bytes;
             if (part.Positions.Count > 0 && bytes + size > _partBytes)
             {
                 yield return part;

@@ -162,7 +162,7 @@ internal static class TransactionMapper
                     $"writes[{firsts[write.Key]}] writes the same row; a transaction can write a row only once"));
             }
 
-            bytes += write.Key.Length + write.Value.Length;
+            bytes += write.Bytes;
             mapped.Add(write);
             completed.Add(key);
         }

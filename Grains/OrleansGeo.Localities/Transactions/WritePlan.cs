@@ -16,7 +16,7 @@ internal sealed class WritePlan
         Keys = [.. writes.Select(write => write.Key)];
         foreach (var write in writes)
         {
-            Bytes += write.Key.Length + write.Value.Length;
+            Bytes += write.Bytes;
         }
 
         for (var i = 0; i < checks.Length; i++)

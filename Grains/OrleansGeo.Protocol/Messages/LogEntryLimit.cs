@@ -21,7 +21,7 @@ internal static class LogEntryLimit
         long bytes = 0;
         foreach (var write in writes)
         {
-            bytes += write.Key.Length + write.Value.Length;
+            bytes += write.Bytes;
         }
 
         return IsExceeded(bytes);

@@ -192,6 +192,9 @@ internal sealed record KeyWrite(
     /// <summary>True when the row is only locked; see <see cref="Transactions.Intent.IsSharedLock"/>. Only transactions do this.</summary>
     public bool IsSharedLock => Kind == SharedLockKind;
 
+    /// <summary>The length of the key and the value.</summary>
+    public int Bytes => Key.Length + Value.Length;
+
     /// <summary>Returns a shared lock on a key.</summary>
     public static KeyWrite SharedLock(Key key) => new(SharedLockKind, key, default, Precondition.None);
 

@@ -144,7 +144,7 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         }
 
         var bytes = writes.Where(DiskSpace.AddsData)
-            .Sum(static write => (long)write.Key.Length + write.Value.Length + VersionOverheadBytes);
+            .Sum(static write => (long)write.Bytes + VersionOverheadBytes);
         if (bytes == 0
             || (operation is RangeOperation.Write { MayRepeat: true } write && replica.Evaluators.Recorded.OutcomeOf(write) is not null))
         {

@@ -1,12 +1,5 @@
 namespace OrleansGeo.Ranges;
 
-/// <summary>An operation that has arrived and not entered its range yet. It holds nothing, like one that the network has delayed.</summary>
-/// <param name="Owner">The caller whose bulk work it is.</param>
-/// <param name="Range">The range.</param>
-/// <param name="Caller">The receiver of the answer.</param>
-/// <param name="Operation">The operation.</param>
-internal sealed record PostponedOperation(object Owner, RangeId Range, Caller Caller, RangeOperation Operation);
-
 /// <summary>
 /// Lets large writes enter their range one by one, no faster than the disk and the followers take them. Otherwise small writes and
 /// heartbeats would wait behind them: for the same sync, and in the same connections.
@@ -64,8 +57,7 @@ internal sealed class LargeWrites(Node node, NodeScheduler scheduler)
         }
 
         var (write, now) = (queue.Peek(), node.Clock.Mono());
-        var isExpired = now > write.Caller.Deadline;
-        if (!isExpired && PauseFor(write.Range) is > 0 and var pause)
+        if (now <= write.Caller.Deadline && PauseFor(write.Range) is > 0 and var pause)
         {
             node.Timers.At(now.AddMicros(pause), () => Schedule(queue));
             return;
@@ -81,14 +73,7 @@ internal sealed class LargeWrites(Node node, NodeScheduler scheduler)
             Schedule(queue);
         }
 
-        if (isExpired)
-        {
-            node.Reply(write.Caller, new RangeOutcome.Expired(false));
-        }
-        else
-        {
-            node.IncomingRequests.Handle(write.Range, write.Caller, write.Operation);
-        }
+        write.Enter(node);
     }
 
     // A replica that does not lead only redirects the write.

@@ -84,24 +84,8 @@ internal sealed class OperationAdmission(Node node, NodeScheduler scheduler)
         }
     }
 
-    private void Postpone(PostponedOperation postponed) => scheduler.PostBulkStep(postponed.Owner, _ => node.Guard(postponed, Run), null);
-
-    private void Run(Node _, PostponedOperation postponed)
-    {
-        if (node.IsStopped)
-        {
-            return;
-        }
-
-        if (node.Clock.Mono() > postponed.Caller.Deadline)
-        {
-            node.Reply(postponed.Caller, new RangeOutcome.Expired(false));
-        }
-        else
-        {
-            node.IncomingRequests.Handle(postponed.Range, postponed.Caller, postponed.Operation);
-        }
-    }
+    private void Postpone(PostponedOperation postponed) =>
+        scheduler.PostBulkStep(postponed.Owner, _ => node.Guard(postponed, static (node, postponed) => postponed.Enter(node)), null);
 
     private struct PieceWeight
     {
