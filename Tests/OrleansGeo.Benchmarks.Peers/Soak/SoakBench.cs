@@ -14,6 +14,8 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
     // Three replicas, their new versions, and room for compactions.
     private const long DiskFactor = 5;
 
+    private static readonly TimeSpan s_fillInterval = TimeSpan.FromSeconds(5);
+
     private readonly Stopwatch _clock = new();
     private readonly Dictionary<BenchSilo, long> _elections = [];
     private double _killedAt;
@@ -37,15 +39,9 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
 
         using var cluster = new SiloCluster(folder.Path, options.Silo, options.MemoryMb);
         await cluster.StartAsync(cancellation);
-        var (load, began) = (new SoakLoad(cluster, rows, options.Clients), Stopwatch.GetTimestamp());
+        var load = new SoakLoad(cluster, rows, options.Clients);
         var bench = new SoakBench(options, cluster, load);
-
-        // The first leader of a new cluster may come from an election.
-        await bench.TakeElectionsAsync(cancellation);
-        await load.FillAsync(cancellation);
-        var (elections, failures) = (await bench.TakeElectionsAsync(cancellation), load.TakeResults().Failures);
-        Print($"Loaded in {Stopwatch.GetElapsedTime(began).TotalSeconds:F0} s, with {failures} failed requests and {elections} elections.");
-
+        await bench.FillAsync(cancellation);
         var record = await bench.MeasureAsync(cancellation);
         SoakChart.Create(record).Save(options.Plot);
         Print($"The plot is in {options.Plot}. Verifying all rows at {load.Targets[^1].Name}.\n");
@@ -62,10 +58,28 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
 
     private static void Print(FormattableString line) => Console.WriteLine(line.ToString(CultureInfo.InvariantCulture));
 
+    private async Task FillAsync(CancellationToken cancellation)
+    {
+        // The first leader of a new cluster may come from an election.
+        await TakeElectionsAsync(cancellation);
+        _clock.Start();
+        var (fill, samples) = (load.FillAsync(cancellation), new List<SoakSample>());
+        do
+        {
+            await fill.WaitAsync(s_fillInterval, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            samples.Add(await SampleAsync(samples.Count == 0 ? 0 : samples[^1].To, cancellation));
+        }
+        while (!fill.IsCompleted);
+        await fill;
+        var (failures, elections) = (samples.Sum(static sample => sample.Failures), samples.Sum(static sample => sample.Elections));
+        Print($"Loaded in {Now:F0} s, with {failures} failed requests and {elections} elections.");
+    }
+
     private async Task<SoakRecord> MeasureAsync(CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        _clock.Start();
+        _clock.Restart();
+        load.TakeResults();
         var (mix, fault) = (load.RunAsync(() => Now < options.Seconds, ended.Token), ReplaceNodeAsync(ended.Token));
         var samples = new List<SoakSample>();
         try
@@ -99,6 +113,16 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
     {
         var elections = await TakeElectionsAsync(cancellation);
         var (to, (latencies, failures)) = (Now, load.TakeResults());
+        if (failures.Count > 0)
+        {
+            Print($"At {to:F0} s: {failures.Count} failed requests. The first: {failures[0]}");
+        }
+
+        if (elections > 0)
+        {
+            Print($"At {to:F0} s: {elections} elections.");
+        }
+
         var silos = ImmutableArray.CreateBuilder<SiloSample>();
         foreach (var silo in cluster.Silos)
         {
@@ -112,7 +136,7 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
             }
         }
 
-        return new(from, to, latencies, failures, elections, silos.ToImmutable());
+        return new(from, to, latencies, failures.Count, elections, silos.ToImmutable());
     }
 
     // The elections since the last call. If a silo does not answer, they are unknown, and the next call counts them.

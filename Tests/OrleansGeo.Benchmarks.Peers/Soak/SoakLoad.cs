@@ -18,7 +18,7 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
 
     private readonly Lock _gate = new();
     private List<float> _latenciesMs = [];
-    private int _failures;
+    private List<string> _failures = [];
     private long _wrongRows;
 
     /// <summary>The nodes that get requests.</summary>
@@ -27,13 +27,13 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
     /// <summary>The number of rows that a request or the verification has found wrong, missing, or present after their deletion.</summary>
     public long WrongRows => Interlocked.Read(ref _wrongRows);
 
-    /// <summary>Takes the durations of the requests that have ended, with their retries, and the number of failed attempts.</summary>
-    public (List<float> LatenciesMs, int Failures) TakeResults()
+    /// <summary>Takes the durations of the requests that have ended, with their retries, and the errors of failed attempts.</summary>
+    public (List<float> LatenciesMs, List<string> Failures) TakeResults()
     {
         lock (_gate)
         {
             var results = (_latenciesMs, _failures);
-            (_latenciesMs, _failures) = ([], 0);
+            (_latenciesMs, _failures) = ([], []);
             return results;
         }
     }
@@ -143,8 +143,9 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
     {
         for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(100, cancellation))
         {
-            var targets = Targets;
-            var result = await ask(targets[client % targets.Length].Client.Store);
+            var (targets, sent) = (Targets, Stopwatch.GetTimestamp());
+            var target = targets[client % targets.Length];
+            var result = await ask(target.Client.Store);
             if (result.Error is null or { Code: "row-not-found" })
             {
                 return result.Value;
@@ -152,7 +153,8 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
 
             lock (_gate)
             {
-                _failures++;
+                _failures.Add($"{result.Error.Code} at {target.Name} after {Stopwatch.GetElapsedTime(sent).TotalMilliseconds:F0} ms: "
+                    + result.Error.Detail);
             }
 
             if (Stopwatch.GetElapsedTime(began) > s_patience)
