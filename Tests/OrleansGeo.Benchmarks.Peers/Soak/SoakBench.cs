@@ -60,8 +60,6 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
 
     private async Task FillAsync(CancellationToken cancellation)
     {
-        // The first leader of a new cluster may come from an election.
-        await TakeElectionsAsync(cancellation);
         _clock.Start();
         var (fill, samples) = (load.FillAsync(cancellation), new List<SoakSample>());
         do
@@ -79,7 +77,6 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         _clock.Restart();
-        load.TakeResults();
         var (mix, fault) = (load.RunAsync(() => Now < options.Seconds, ended.Token), ReplaceNodeAsync(ended.Token));
         var samples = new List<SoakSample>();
         try

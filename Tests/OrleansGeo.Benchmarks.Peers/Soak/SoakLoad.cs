@@ -8,7 +8,7 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
 {
     public const string Mix = "35% puts, 5% deletes, 55% gets, 4.9% scans of 20 rows, 0.1% counts over 5,000 rows";
 
-    private const int BatchRows = 250;
+    private const int BatchRows = 500;
     private const int Loaders = 8;
     private const int ScanRows = 20;
     private const int CountRows = 5_000;
@@ -38,15 +38,14 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
         }
     }
 
-    /// <summary>Writes all rows. Each loader has its own part of the keys, so that they soon write to different ranges.</summary>
+    /// <summary>Imports all rows. Each loader has its own part of the keys, so that they soon write to different ranges.</summary>
     public Task FillAsync(CancellationToken cancellation) => InParallelAsync(Loaders, async (loader, token) =>
     {
         var (first, end) = ((int)((long)rows.Count * loader / Loaders), (int)((long)rows.Count * (loader + 1) / Loaders));
         foreach (var keys in Enumerable.Range(first, end - first).Chunk(BatchRows))
         {
-            var writes = keys.Select(static key => new TransactionWrite(BenchCluster.Table.Table, SoakRows.PutOf(key, 0)));
-            var request = new TransactionRequest(TransactionIsolation.Serializable, [], [], [.. writes]);
-            await AskAsync(loader, store => store.TransactAsync(BenchCluster.Database, request, s_options, token), token);
+            ImmutableArray<RowWrite> writes = [.. keys.Select(static key => SoakRows.PutOf(key, 0))];
+            await AskAsync(loader, store => ImportAsync(store, writes, token), token);
         }
     }, cancellation);
 
@@ -80,6 +79,14 @@ internal sealed class SoakLoad(SiloCluster cluster, SoakRows rows, int clients)
                 NoteWrong(Enumerable.Range(first, end - first).Count(key => !rows.IsLatest(key, found.GetValueOrDefault(key))));
             }
         }, cancellation);
+    }
+
+    // The failure of one row counts as that of the batch.
+    private static async Task<GeoResult<ImportedRows>> ImportAsync(
+        IGeoStore store, ImmutableArray<RowWrite> writes, CancellationToken token)
+    {
+        var result = await store.ImportRowsAsync(BenchCluster.Table, writes, s_options, token);
+        return result.Value is { Failures: [var first, ..] } ? new(null, first.Error, result.Meta) : result;
     }
 
     private static ScanRequest ScanOf(int first, int end, int limit) =>
