@@ -445,7 +445,9 @@ internal sealed class RangeReplica
         {
             _campaignTerm = _core.Term;
             _node.Counters.Campaigns++;
-            _node.Counters.Elections += _core.PreVotedTerm == _core.Term ? 1 : 0;
+
+            // A new range has lost no leader, even if its first campaign has to be repeated.
+            _node.Counters.Elections += _core.PreVotedTerm == _core.Term && _core.LastIndex > InitialIndex ? 1 : 0;
         }
     }
 

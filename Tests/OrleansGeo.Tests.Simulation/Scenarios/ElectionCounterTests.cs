@@ -1,3 +1,4 @@
+using OrleansGeo.Consensus;
 using OrleansGeo.Simulation.Scenarios;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -21,5 +22,20 @@ public sealed class ElectionCounterTests
         host.Crash([next]);
         host.RunFor(4_000);
         Assert.True(all.Sum(static node => node.Elections) > elections);
+    }
+
+    // Busy followers apply a split late, and so vote late.
+    [Fact]
+    public void Repeated_first_campaign_of_a_new_range_is_not_an_election()
+    {
+        var (host, table) = (new ScenarioHost(1), ScenarioHost.Zonal);
+        var (range, all) = (host.RangeOf(table).Id, host.Nodes.Select(node => host.NodeOf(node).Counters).ToList());
+        var (campaigns, elections) = (all.Sum(static node => node.Campaigns), all.Sum(static node => node.Elections));
+        host.Cluster.Net.Delays = message =>
+            message is Message { Kind: MessageKind.VoteReply } && all.Sum(static node => node.Campaigns) == campaigns + 1 ? 700_000 : 0;
+
+        Assert.True(host.Ask(1, store => store.SplitRangeAsync(range.Value, ScenarioHost.Key("m"), RequestOptions.Default, default)).IsOk);
+        Assert.True(host.Write(1, table, "z", "v").IsOk);
+        Assert.Equal((campaigns + 2, elections), (all.Sum(static node => node.Campaigns), all.Sum(static node => node.Elections)));
     }
 }
