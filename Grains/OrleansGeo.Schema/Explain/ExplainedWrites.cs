@@ -158,12 +158,15 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         isStrict && ranges.Holding(keys).Length > 1 ? RequestWork.Then(ranges.Read(keys), ranges.Read(keys)) : ranges.Read(keys);
 
     // In one range, all is one write. Over several ranges, the rows to check are read first, then everything is written at once. A strict
-    // transaction locks the rows to check while it writes the others.
-    private static RequestWork Coordinate(ExplainedRanges ranges, ITransactionBody body, bool isFresh)
+    // transaction locks the rows to check while it writes the others. A large transaction is written in rounds, as if over several ranges.
+    private RequestWork Coordinate(ExplainedRanges ranges, ITransactionBody body, bool isFresh)
     {
         Key[] all = [.. body.Plan.Keys, .. body.ReadOnlyKeys];
-        return body.IsStrict || body.ReadOnlyKeys.IsEmpty || ranges.Holding(all).Length == 1
+        var large = LargePlan.Of(body.Plan, core.Host.TransactionPartBytes);
+        var first = body.IsStrict || body.ReadOnlyKeys.IsEmpty || (large is null && ranges.Holding(all).Length == 1)
             ? ranges.Write(all)
             : RequestWork.Then(isFresh ? RequestWork.None : ranges.Read(body.ReadOnlyKeys), ranges.Write(body.Plan.Keys));
+        return large is null ? first
+            : RequestWork.Then([first, .. Enumerable.Repeat(ranges.Write(body.Plan.Keys), large.CountRounds() - 1)]);
     }
 }

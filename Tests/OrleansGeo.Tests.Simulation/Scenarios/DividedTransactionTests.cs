@@ -57,7 +57,20 @@ public sealed class DividedTransactionTests
         Assert.Equal("row-not-found", _story.Host.Read(_leader, s_table, "0").Error?.Code);
     }
 
-    private static TransactionRequest PutAll(params IEnumerable<string> keys) => new(
+    [Theory]
+    [InlineData(8, 1)]
+    [InlineData(20, 3)]
+    public void Explain_predicts_a_round_trip_for_each_round_of_parts(int rows, int roundTrips)
+    {
+        var request = PutAll(TransactionStory.Wide, Enumerable.Range(0, rows).Select(static key => $"{key}"));
+        var explained = Ok(_story.Host.Ask(
+            _coordinator, store => store.ExplainAsync(new ExplainRequest.Transact("geo", request), RequestOptions.Default, default)));
+        Assert.Equal((roundTrips, roundTrips), (explained.RoundTrips, _story.Transact(_coordinator, request).Meta.RoundTrips));
+    }
+
+    private static TransactionRequest PutAll(params IEnumerable<string> keys) => PutAll(s_table, keys);
+
+    private static TransactionRequest PutAll(TableRef table, IEnumerable<string> keys) => new(
         TransactionIsolation.Serializable, [], [],
-        [.. keys.Select(static key => new TransactionWrite(s_table.Table, TransactionStory.PutOf(key, 1)))]);
+        [.. keys.Select(key => new TransactionWrite(table.Table, TransactionStory.PutOf(key, 1)))]);
 }
