@@ -33,6 +33,9 @@ internal sealed class RangeRequestSender
     /// <summary>The error code when no range holds a key any more.</summary>
     public const string TableDropped = "table-dropped";
 
+    /// <summary>Test builds only: keys that were grouped before a split are sent again and again, if the call began after it.</summary>
+    public const string BugKeepsOldGroup = "gateway.keeps-old-group";
+
     // While a range moves, its hints can form a circle. After this many hints without a pause, the call waits.
     private const int RedirectsMax = 4;
 
@@ -297,7 +300,12 @@ internal sealed class RangeRequestSender
 
         // Only the caller can group keys again that are no longer in one range. Return once the router has the new ranges, from any source.
         news |= MayNeedGrouping && _core.Router.Find(_core.View, _route) != _firstRange;
-        return news && MayNeedGrouping ? new(moved, null, _hasOpenAttempt) : null;
+
+        // The caller may have grouped the keys before the router learned of a split. Then no news ever comes: the range is as it is known
+        // here. Return only after a pause, because the caller forms the same group as long as the other half is unknown.
+        var isOldGroup = _rounds > 0 && moved.Descriptors is [var asked, ..] && (asked.Id, asked.Generation) == (range.Id, range.Generation)
+            && !PlantedBug.Is(BugKeepsOldGroup);
+        return (news || isOldGroup) && MayNeedGrouping ? new(moved, null, _hasOpenAttempt) : null;
     }
 
     private bool MayNeedGrouping => _operation switch

@@ -54,6 +54,29 @@ public sealed class StrongScanTests
         });
     }
 
+    // The node's answer is lost. When each range is asked instead, the gateway knows of a split that came after the scan began.
+    [Fact]
+    [ShowsPlantedBug(RangeRequestSender.BugKeepsOldGroup, "deadline-exceeded")]
+    public void Scan_follows_a_split_between_its_requests_for_timestamps()
+    {
+        var (first, leader) = (LastRange(), Host.LeaseholderOf(Near));
+        var gateway = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != leader);
+        Ok(Host.Ask(1, store => store.SplitRangeAsync(first, ScenarioHost.Key("m"), s_patient, default)));
+        Host.RunFor(1_000);
+        Scan(gateway.Value);
+        _story.Lose(static passing => passing.Outcome is RangeOutcome.TimestampsFound);
+        GeoResult<ScanPage>? answer = null;
+        Host.Begin(async () => answer = await Host.StoreOf(gateway)!.ScanAsync(Near, s_all, ReadBound.Strong, s_patient, default));
+        Host.RunFor(100);
+        Ok(Host.Ask(gateway.Value, store => store.SplitRangeAsync(first, ScenarioHost.Key("f"), s_patient, default)));
+        Assert.Null(answer);
+
+        _story.LoseNothing();
+        Host.RunUntil(() => answer is not null, 20_000, "the scan did not end");
+        Assert.Null(answer!.Error?.Code);
+        Assert.Single(answer.Value!.Rows);
+    }
+
     [Fact]
     [ShowsPlantedBug(ImpatientScans.BugWaitsForBlocked, "waited")]
     public void Scan_does_not_wait_long_for_a_blocked_transaction()
