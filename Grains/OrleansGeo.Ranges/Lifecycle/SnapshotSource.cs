@@ -97,7 +97,7 @@ internal sealed class SnapshotSource(Node node)
         node.SendBulk(send.To, part);
         _sender.Sent(part.Next, part.Bytes, part.IsLast, now);
         node.Counters.SnapshotsSent += part.IsLast ? 1 : 0;
-        if (!part.IsLast)
+        if (!part.IsLast && !view.HasParts)
         {
             _ = ReadAsync(view, part.Next);
         }

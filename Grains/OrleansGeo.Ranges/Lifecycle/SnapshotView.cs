@@ -6,17 +6,20 @@ namespace OrleansGeo.Ranges;
 
 /// <summary>
 /// One snapshot that a node sends. It holds a view of storage from when it was taken, so its parts fit together whatever is written
-/// meanwhile. Parts are read beside the node's thread, one at a time.
+/// meanwhile. Parts are read beside the node's thread, several at a time: on a busy node, each change of threads takes milliseconds.
 /// </summary>
 internal sealed class SnapshotView : IDisposable
 {
+    private const int PartsPerReadMax = 16;
+    private const int BytesPerReadMax = 1 << 20;
+
     private readonly Node _node;
     private readonly SnapshotSenderEffect.Open _asked;
     private readonly RangeDescriptor _descriptor;
     private readonly Term _term;
     private readonly IStorageSnapshot _storage;
     private readonly StorageBounds[] _stretches;
-    private SnapshotPart? _read;
+    private Queue<SnapshotPart> _read = [];
 
     /// <summary>Takes a snapshot of a replica. Call it between turns, when storage holds exactly what is applied.</summary>
     public SnapshotView(Node node, RangeReplica replica, SnapshotSenderEffect.Open asked)
@@ -35,6 +38,9 @@ internal sealed class SnapshotView : IDisposable
     public LogIndex Index { get; }
 
     public bool IsReading { get; private set; }
+
+    /// <summary>True if parts were read and not taken yet.</summary>
+    public bool HasParts => _read.Count > 0;
 
     /// <summary>Reads pairs until a budget of bytes is used. True if everything after the given key was read.</summary>
     public static bool Read(IOrderedCursor cursor, ReadOnlySpan<byte> after, List<(byte[] Key, byte[] Value)> pairs, ref long budget)
@@ -62,11 +68,16 @@ internal sealed class SnapshotView : IDisposable
     /// <summary>Takes the part after a position; null if it was not read yet.</summary>
     public SnapshotPart? TakePart(ReadOnlySpan<byte> position)
     {
-        (var part, _read) = (_read, null);
-        return part is not null && position.SequenceEqual(part.After) ? part : null;
+        if (_read.TryDequeue(out var part) && position.SequenceEqual(part.After))
+        {
+            return part;
+        }
+
+        _read.Clear();
+        return null;
     }
 
-    /// <summary>Reads the part after a position for <see cref="TakePart"/>.</summary>
+    /// <summary>Reads the parts after a position for <see cref="TakePart"/>.</summary>
     public async Task ReadAsync(byte[] after)
     {
         DetachedCursor[] cursors =
@@ -79,7 +90,7 @@ internal sealed class SnapshotView : IDisposable
         {
             try
             {
-                return PartOf(cursors, after);
+                return PartsOf(cursors, after);
             }
             finally
             {
@@ -90,6 +101,19 @@ internal sealed class SnapshotView : IDisposable
     }
 
     public void Dispose() => _storage.Dispose();
+
+    private Queue<SnapshotPart> PartsOf(DetachedCursor[] cursors, byte[] after)
+    {
+        var (parts, bytes) = (new Queue<SnapshotPart>(), 0L);
+        SnapshotPart part;
+        do
+        {
+            parts.Enqueue(part = PartOf(cursors, after));
+            (after, bytes) = (part.Next, bytes + part.Bytes);
+        }
+        while (!part.IsLast && parts.Count < PartsPerReadMax && bytes < BytesPerReadMax);
+        return parts;
+    }
 
     private SnapshotPart PartOf(DetachedCursor[] cursors, byte[] after)
     {

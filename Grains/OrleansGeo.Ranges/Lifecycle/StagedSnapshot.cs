@@ -18,6 +18,7 @@ internal sealed class StagedSnapshot
 
     // Writing a pair to storage takes as long as writing so many more bytes.
     private const int PairOverheadBytes = 128;
+    private const long BytesPerWriteMax = 1 << 20;
 
     private readonly Node _node;
     private readonly RangeReplica _replica;
@@ -184,19 +185,33 @@ internal sealed class StagedSnapshot
     {
         // The work that adds a part ends first.
         await Task.Yield();
-        while (_steps.TryPeek(out var step) && !_node.IsStopped)
+        while (_steps.Count > 0 && !_node.IsStopped)
         {
-            if (!IsDiscarded && !step.IsBeside)
-            {
-                _node.Enter(_replica, step.Work, static (_, work) => work());
-            }
-            else if (!IsDiscarded && await RunBesideAsync(step.Work) is { } failure && !IsDiscarded && !_node.IsStopped)
+            var steps = NextSteps();
+            var writes = steps.FindAll(static step => step.IsBeside);
+            if (!IsDiscarded && writes.Count > 0 && await RunBesideAsync(() => writes.ForEach(static write => write.Work())) is { } failure
+                && !IsDiscarded && !_node.IsStopped)
             {
                 _node.Enter(_replica, failure, static (replica, failure) => replica.Snapshots.HandleFailedWrite(failure));
             }
 
-            _node.SnapshotIntake.BacklogBytes -= _steps.Dequeue().Bytes;
+            foreach (var step in steps)
+            {
+                if (!step.IsBeside && !IsDiscarded && !_node.IsStopped)
+                {
+                    _node.Enter(_replica, step.Work, static (_, work) => work());
+                }
+
+                _node.SnapshotIntake.BacklogBytes -= _steps.Dequeue().Bytes;
+            }
         }
+    }
+
+    // The writes of these steps run together, because each change of threads takes milliseconds on a busy node.
+    private List<Step> NextSteps()
+    {
+        var bytes = 0L;
+        return [.. _steps.TakeWhile(step => (bytes += step.Bytes) - step.Bytes < BytesPerWriteMax)];
     }
 
     private Task<ExceptionDispatchInfo?> RunBesideAsync(Action work) => _node.RunBesideAsync(() =>
