@@ -25,34 +25,25 @@ internal sealed class LargePlan
         plan.Bytes > WholeParts * partBytes && plan.Writes.Length > 1 && !PlantedBug.Is(BugWritesWhole) ? new(plan, partBytes) : null;
 
     /// <summary>Divides the writes of one range. A write above the size of a part is a part of its own.</summary>
-    public IEnumerable<KeyPart> Divide(KeyPart whole) => Divide(whole.Positions).Select(part => whole with { Positions = part });
-
-    /// <summary>Returns how many of the parts are sent at a time: more if they are small.</summary>
-    public int CallsAtOnce(int parts) => (int)Math.Max(FullPartsAtOnce, FullPartsAtOnce * _partBytes * parts / _plan.Bytes);
-
-    /// <summary>Returns how many calls follow each other, if all writes are in one range. Several ranges need about as many.</summary>
-    public int CountRounds()
+    public IEnumerable<KeyPart> Divide(KeyPart whole)
     {
-        var parts = Divide(Enumerable.Range(0, _plan.Writes.Length)).Count();
-        return ((parts - 1) / CallsAtOnce(parts)) + 1;
-    }
-
-    private IEnumerable<List<int>> Divide(IEnumerable<int> positions)
-    {
-        var (part, bytes) = (new List<int>(), 0L);
-        foreach (var position in positions)
+        var (part, bytes) = (whole with { Positions = [] }, 0L);
+        foreach (var position in whole.Positions)
         {
             var size = _plan.Writes[position].Bytes;
-            if (part.Count > 0 && bytes + size > _partBytes)
+            if (part.Positions.Count > 0 && bytes + size > _partBytes)
             {
                 yield return part;
-                (part, bytes) = ([], 0);
+                (part, bytes) = (whole with { Positions = [] }, 0);
             }
 
-            part.Add(position);
+            part.Positions.Add(position);
             bytes += size;
         }
 
         yield return part;
     }
+
+    /// <summary>Returns how many of the parts are sent at a time: more if they are small.</summary>
+    public int CallsAtOnce(int parts) => (int)Math.Max(FullPartsAtOnce, FullPartsAtOnce * _partBytes * parts / _plan.Bytes);
 }

@@ -59,6 +59,16 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
     public RequestWork Write(IEnumerable<Key> keys) =>
         RequestWork.Together(Holding(keys).Select(range => Of(range).Write(Caller, rtts)));
 
+    /// <summary>The work of writing the keys of a large plan. Its parts follow each other as in <see cref="KeysByRange"/>.</summary>
+    public RequestWork WriteInParts(ImmutableArray<Key> keys, LargePlan large)
+    {
+        var parts = Holding(keys).SelectMany(range =>
+            large.Divide(new(range, [.. Enumerable.Range(0, keys.Length).Where(at => range.Span.Contains(keys[at]))]))).ToList();
+        var atOnce = large.CallsAtOnce(parts.Count);
+        return RequestWork.Together(parts.Index().GroupBy(part => part.Index % atOnce, part => Of(part.Item.Range).Write(Caller, rtts))
+            .Select(static writes => RequestWork.Then([.. writes])));
+    }
+
     /// <summary>Returns the ranges that hold the keys, each once. Ranges that this node does not know yet are left out.</summary>
     public ImmutableArray<RangeDescriptor> Holding(IEnumerable<Key> keys) =>
         [.. keys.Select(key => core.Router.Find(core.View, key)).OfType<RangeDescriptor>().DistinctBy(static range => range.Id)];

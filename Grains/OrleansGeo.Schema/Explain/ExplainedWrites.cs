@@ -158,15 +158,18 @@ internal sealed class ExplainedWrites(GatewayServices core, TransactionReads rea
         isStrict && ranges.Holding(keys).Length > 1 ? RequestWork.Then(ranges.Read(keys), ranges.Read(keys)) : ranges.Read(keys);
 
     // In one range, all is one write. Over several ranges, the rows to check are read first, then everything is written at once. A strict
-    // transaction locks the rows to check while it writes the others. A large transaction is written in rounds, as if over several ranges.
+    // transaction locks the rows to check while it writes the others. A large transaction is written in parts, as if over several ranges.
     private RequestWork Coordinate(ExplainedRanges ranges, ITransactionBody body, bool isFresh)
     {
         Key[] all = [.. body.Plan.Keys, .. body.ReadOnlyKeys];
         var large = LargePlan.Of(body.Plan, core.Host.TransactionPartBytes);
-        var first = body.IsStrict || body.ReadOnlyKeys.IsEmpty || (large is null && ranges.Holding(all).Length == 1)
-            ? ranges.Write(all)
-            : RequestWork.Then(isFresh ? RequestWork.None : ranges.Read(body.ReadOnlyKeys), ranges.Write(body.Plan.Keys));
-        return large is null ? first
-            : RequestWork.Then([first, .. Enumerable.Repeat(ranges.Write(body.Plan.Keys), large.CountRounds() - 1)]);
+        if (large is null && (body.IsStrict || body.ReadOnlyKeys.IsEmpty || ranges.Holding(all).Length == 1))
+        {
+            return ranges.Write(all);
+        }
+
+        var write = large is null ? ranges.Write(body.Plan.Keys) : ranges.WriteInParts(body.Plan.Keys, large);
+        return body.IsStrict ? RequestWork.Together([write, ranges.Write(body.ReadOnlyKeys)])
+            : RequestWork.Then(isFresh ? RequestWork.None : ranges.Read(body.ReadOnlyKeys), write);
     }
 }

@@ -58,19 +58,22 @@ public sealed class DividedTransactionTests
     }
 
     [Theory]
-    [InlineData(8, 1)]
-    [InlineData(20, 3)]
-    public void Explain_predicts_a_round_trip_for_each_round_of_parts(int rows, int roundTrips)
+    [InlineData(0, 8, 1)]
+    [InlineData(0, 20, 3)]
+    [InlineData(20, 1, 1)]
+    public void Explain_predicts_the_round_trips_of_the_parts(int nearRows, int wideRows, int roundTrips)
     {
-        var request = PutAll(TransactionStory.Wide, Enumerable.Range(0, rows).Select(static key => $"{key}"));
+        var request = PutAll(Enumerable.Range(0, nearRows).Select(static key => $"{key}"));
+        var wide = PutsOf(TransactionStory.Wide, Enumerable.Range(0, wideRows).Select(static key => $"{key}"));
+        request = request with { Writes = [.. request.Writes, .. wide] };
         var explained = Ok(_story.Host.Ask(
             _coordinator, store => store.ExplainAsync(new ExplainRequest.Transact("geo", request), RequestOptions.Default, default)));
         Assert.Equal((roundTrips, roundTrips), (explained.RoundTrips, _story.Transact(_coordinator, request).Meta.RoundTrips));
     }
 
-    private static TransactionRequest PutAll(params IEnumerable<string> keys) => PutAll(s_table, keys);
+    private static TransactionRequest PutAll(params IEnumerable<string> keys) =>
+        new(TransactionIsolation.Serializable, [], [], [.. PutsOf(s_table, keys)]);
 
-    private static TransactionRequest PutAll(TableRef table, IEnumerable<string> keys) => new(
-        TransactionIsolation.Serializable, [], [],
-        [.. keys.Select(key => new TransactionWrite(table.Table, TransactionStory.PutOf(key, 1)))]);
+    private static IEnumerable<TransactionWrite> PutsOf(TableRef table, IEnumerable<string> keys) =>
+        keys.Select(key => new TransactionWrite(table.Table, TransactionStory.PutOf(key, 1)));
 }
