@@ -160,7 +160,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
                     case RangeOutcome.TooFresh fresh:
                         newest = HlcTimestamp.Later(newest, fresh.Newest);
                         break;
-                    case RangeOutcome.Moved moved when Learn(moved):
+                    case RangeOutcome.Moved moved when Learn(moved) || IsRoutedElsewhere(range, route, before, operation):
                         return new(moved, null);
                     default:
                         break;
@@ -242,6 +242,15 @@ internal sealed class FixedTimestampReads(GatewayServices core)
 
     private bool WasSilent(NodeId node) =>
         _silentSince.TryGetValue(node, out var since) && core.Host.Time.GetElapsedTime(since) < 2 * core.Host.SupportDuration;
+
+    // Another request may have taught the router a split, after this one had chosen its range or grouped its keys.
+    private bool IsRoutedElsewhere(RangeDescriptor asked, Key route, bool before, RangeOperation operation)
+    {
+        return IsOther(before ? core.Router.FindBefore(core.View, route) : core.Router.Find(core.View, route))
+            || (operation is RangeOperation.Get get && get.Keys.Any(key => IsOther(core.Router.Find(core.View, key))));
+
+        bool IsOther(RangeDescriptor? range) => range is not null && range.Id != asked.Id;
+    }
 
     private bool Learn(RangeOutcome.Moved moved)
     {
