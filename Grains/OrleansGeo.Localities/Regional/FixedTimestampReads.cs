@@ -138,7 +138,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     /// </summary>
     public async Task<CallEnd> AskAsync(RequestState scope, Key route, bool before, FixedReadTimestamp pin, RangeOperation operation)
     {
-        if ((before ? core.Router.FindBefore(core.View, route) : core.Router.Find(core.View, route)) is { } range)
+        if (core.Router.Find(core.View, route, before) is { } range)
         {
             var newest = HlcTimestamp.Zero;
             if (PlantedBug.Is("gateway.bounded-ignores-one-range") && core.Host.LocalReplica(range.Id) is { } behind
@@ -160,7 +160,8 @@ internal sealed class FixedTimestampReads(GatewayServices core)
                     case RangeOutcome.TooFresh fresh:
                         newest = HlcTimestamp.Later(newest, fresh.Newest);
                         break;
-                    case RangeOutcome.Moved moved when Learn(moved) || IsRoutedElsewhere(range, route, before, operation):
+                    case RangeOutcome.Moved moved
+                        when core.Router.Learn(core.View, moved) || IsRoutedElsewhere(range, route, before, operation):
                         return new(moved, null);
                     default:
                         break;
@@ -246,21 +247,10 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     // Another request may have taught the router a split, after this one had chosen its range or grouped its keys.
     private bool IsRoutedElsewhere(RangeDescriptor asked, Key route, bool before, RangeOperation operation)
     {
-        return IsOther(before ? core.Router.FindBefore(core.View, route) : core.Router.Find(core.View, route))
+        return IsOther(core.Router.Find(core.View, route, before))
             || (operation is RangeOperation.Get get && get.Keys.Any(key => IsOther(core.Router.Find(core.View, key))));
 
         bool IsOther(RangeDescriptor? range) => range is not null && range.Id != asked.Id;
-    }
-
-    private bool Learn(RangeOutcome.Moved moved)
-    {
-        var news = false;
-        foreach (var descriptor in moved.Descriptors)
-        {
-            news |= core.Router.Learn(core.View, descriptor);
-        }
-
-        return news;
     }
 
     // Replicas to ask before the leaseholder: only this node's own if it has resolved the timestamp, otherwise the others in this region,

@@ -134,7 +134,8 @@ internal static class KeysByRange
         return hasFailed ? default : await core.AskAsync(scope, route, operation);
     }
 
-    private static List<KeyPart>? TryPart(GatewayServices core, IReadOnlyList<Key> keys, int[] positions)
+    /// <summary>Groups keys by range, in the order of their first positions. Returns null if a range is not known.</summary>
+    public static List<KeyPart>? TryPart(GatewayServices core, IReadOnlyList<Key> keys, int[] positions)
     {
         var parts = new List<KeyPart>();
         Dictionary<RangeId, KeyPart>? byRange = null;

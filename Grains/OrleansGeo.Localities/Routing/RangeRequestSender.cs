@@ -81,7 +81,7 @@ internal sealed class RangeRequestSender
     {
         while (true)
         {
-            var range = _before ? _core.Router.FindBefore(_core.View, _route) : _core.Router.Find(_core.View, _route);
+            var range = _core.Router.Find(_core.View, _route, _before);
             if (_scope.IsOver || (_isOnce && _hasOpenAttempt))
             {
                 return _scope.Ended(AtDeadline(range));
@@ -285,12 +285,7 @@ internal sealed class RangeRequestSender
 
     private CallEnd? HandleMove(RangeDescriptor range, NodeId target, RangeOutcome.Moved moved)
     {
-        var news = false;
-        foreach (var descriptor in moved.Descriptors)
-        {
-            news |= _core.Router.Learn(_core.View, descriptor);
-        }
-
+        var news = _core.Router.Learn(_core.View, moved);
         if (!news || _redirects++ >= RedirectsMax)
         {
             MarkTried(range, target);
@@ -433,8 +428,7 @@ internal sealed class RangeRequestSender
         }
 
         var error = await _core.RefreshSystemAsync(_scope);
-        var found = _before ? _core.Router.FindBefore(_core.View, _route) : _core.Router.Find(_core.View, _route);
-        if (found is not null)
+        if (_core.Router.Find(_core.View, _route, _before) is not null)
         {
             return null;
         }

@@ -32,8 +32,10 @@ internal sealed class RangeRouter
         return known;
     }
 
-    /// <summary>The range that holds the last keys before an end; null when none is known.</summary>
-    public RangeDescriptor? FindBefore(SystemView view, Key end)
+    /// <summary>The range that holds a key, or with <paramref name="before"/> the last keys before it; null when none is known.</summary>
+    public RangeDescriptor? Find(SystemView view, Key key, bool before) => before ? FindBefore(view, key) : Find(view, key);
+
+    private RangeDescriptor? FindBefore(SystemView view, Key end)
     {
         UpdateBase(view);
         RangeDescriptor? known = null;
@@ -155,6 +157,18 @@ internal sealed class RangeRouter
         }
 
         return ranges;
+    }
+
+    /// <summary>Records the descriptors that a range has sent. Returns true when one is newer than what was known.</summary>
+    public bool Learn(SystemView view, RangeOutcome.Moved moved)
+    {
+        var news = false;
+        foreach (var descriptor in moved.Descriptors)
+        {
+            news |= Learn(view, descriptor);
+        }
+
+        return news;
     }
 
     /// <summary>Records a descriptor that a range has sent. Returns true when it is newer than what was known.</summary>

@@ -62,8 +62,12 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
     /// <summary>The work of writing the keys of a large plan. Its parts follow each other as in <see cref="KeysByRange"/>.</summary>
     public RequestWork WriteInParts(ImmutableArray<Key> keys, LargePlan large)
     {
-        var parts = Holding(keys).SelectMany(range =>
-            large.Divide(new(range, [.. Enumerable.Range(0, keys.Length).Where(at => range.Span.Contains(keys[at]))]))).ToList();
+        if (KeysByRange.TryPart(core, keys, [.. Enumerable.Range(0, keys.Length)]) is not { } groups)
+        {
+            return Write(keys);
+        }
+
+        var parts = groups.SelectMany(large.Divide).ToList();
         var atOnce = large.CallsAtOnce(parts.Count);
         return RequestWork.Together(parts.Index().GroupBy(part => part.Index % atOnce, part => Of(part.Item.Range).Write(Caller, rtts))
             .Select(static writes => RequestWork.Then([.. writes])));

@@ -141,7 +141,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
             }
 
             var at = transaction.ReadAt ?? HlcTimestamp.Later(core.Host.Clock, scope.Session);
-            var range = page.Descending ? core.Router.FindBefore(core.View, todo.End) : core.Router.Find(core.View, todo.Start);
+            var range = core.Router.Find(core.View, page.Descending ? todo.End : todo.Start, before: page.Descending);
             var upTo = range is null || hasGrown ? HlcTimestamp.Max : transaction.IgnoredAbove(range.Span.Intersect(todo));
             var scan = new RangeOperation.TransactionalScan(todo, at, upTo, page.Descending, page.RowsWanted, page.BytesWanted);
             var end = page.Descending ? await core.AskBeforeAsync(scope, todo.End, scan) : await core.AskAsync(scope, todo.Start, scan);
