@@ -144,10 +144,10 @@ VALUES
     $statement$
 ),
 (
-    -- 3 is an active silo. Only the other silos may declare it dead.
+    -- 6 is a dead silo. Any other silo may still run.
     'CleanupDefunctSiloEntriesKey',
     $statement$
-    DELETE FROM geo_silos WHERE cluster = @DeploymentId AND status <> 3 AND alive_at < @IAmAliveTime
+    DELETE FROM geo_silos WHERE cluster = @DeploymentId AND status = 6 AND alive_at < @IAmAliveTime
     $statement$
 ),
 (

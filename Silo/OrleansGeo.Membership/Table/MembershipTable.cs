@@ -41,6 +41,7 @@ public sealed record MembershipTable(int Version, ImmutableSortedDictionary<stri
     /// <summary>The protocol's number for an active silo.</summary>
     public const int ActiveStatus = 3;
 
+    private const int DeadStatus = 6;
     private const byte FormatNewest = 1;
 
     /// <summary>The table before the first silo.</summary>
@@ -65,13 +66,13 @@ public sealed record MembershipTable(int Version, ImmutableSortedDictionary<stri
         : this with { Rows = Rows.SetItem(silo, found with { AliveTicks = atTicks }) };
 
     /// <summary>
-    /// Removes silos that are not active and had no event since a time: no start, no sign of life, no suspicion. The version does not
+    /// Removes silos that are dead and had no event since a time: no start, no sign of life, no suspicion. The version does not
     /// change, because changes that are based on the previous table remain valid.
     /// </summary>
     public MembershipTable ForgetDefunct(long beforeTicks) => this with
     {
         Rows = Rows.RemoveRange(Rows.Values
-            .Where(row => row.Status != ActiveStatus && LastEventOf(row) < beforeTicks)
+            .Where(row => row.Status == DeadStatus && LastEventOf(row) < beforeTicks)
             .Select(row => row.Silo)),
     };
 

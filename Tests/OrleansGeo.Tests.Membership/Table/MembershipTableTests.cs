@@ -41,7 +41,7 @@ public sealed class MembershipTableTests
     }
 
     [Fact]
-    public void Only_inactive_silos_without_recent_heartbeats_are_removed()
+    public void Only_dead_silos_without_recent_heartbeats_are_removed()
     {
         var table = MembershipTable.Empty
             .Insert(Row("active"), 0)!
@@ -49,9 +49,9 @@ public sealed class MembershipTableTests
             .Insert(Row("dead lately") with { Status = Dead, AliveTicks = 900 }, 2)!
             .Insert(Row("joining") with { Status = Joining }, 3)!
             .Insert(Row("suspected lately") with { Status = Dead, Suspicions = [new("s9", 901), new("s8", 20)] }, 4)!
-            .Insert(Row("started lately") with { Status = Joining, StartTicks = 902 }, 5)!;
+            .Insert(Row("started lately") with { Status = Dead, StartTicks = 902 }, 5)!;
         var left = table.ForgetDefunct(500);
-        Assert.Equal(["active", "dead lately", "started lately", "suspected lately"], left.Rows.Keys);
+        Assert.Equal(["active", "dead lately", "joining", "started lately", "suspected lately"], left.Rows.Keys);
         Assert.Equal(table.Version, left.Version);
     }
 

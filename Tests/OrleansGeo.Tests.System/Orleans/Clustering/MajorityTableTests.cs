@@ -132,7 +132,7 @@ public abstract class MajorityTableTests
     }
 
     [Fact]
-    public async Task Only_inactive_silos_without_recent_heartbeats_are_cleaned_up()
+    public async Task Only_dead_silos_without_recent_heartbeats_are_cleaned_up()
     {
         await using var membership = await Membership.FoundAsync(Databases);
         var table = membership.Table();
@@ -150,9 +150,8 @@ public abstract class MajorityTableTests
         await table.CleanupDefunctSiloEntries(new DateTimeOffset(Now).AddDays(-3));
         var after = await table.ReadAll();
         Assert.Equal(before.Version, after.Version);
-        Assert.Equal(
-            ["silo-4", $"silo-{number - 1}", $"silo-{number}"],
-            after.Members.Select(member => member.Item1.SiloName).Order(StringComparer.Ordinal));
+        var removed = Assert.Single(before.Members, member => after.TryGet(member.Item1.SiloAddress) is null).Item1;
+        Assert.Equal((SiloStatus.Dead, $"silo-{number - 2}"), (removed.Status, removed.SiloName));
         Assert.Equal(SiloStatus.Active, after.TryGet(Entry(4).SiloAddress)!.Item1.Status);
     }
 

@@ -148,7 +148,7 @@ public sealed class SingleDatabaseTests(PostgresFixture fixture) : IAsyncLifetim
     }
 
     [Fact]
-    public async Task Only_inactive_silos_without_recent_heartbeats_are_cleaned_up()
+    public async Task Only_dead_silos_without_recent_heartbeats_are_cleaned_up()
     {
         var table = await TableAsync();
         var number = 0;
@@ -158,13 +158,12 @@ public sealed class SingleDatabaseTests(PostgresFixture fixture) : IAsyncLifetim
         }
 
         await InsertAsync(table, Entry(++number, SiloStatus.Dead));
-        var before = (await table.ReadAll()).Version.Version;
+        var before = await table.ReadAll();
         await table.CleanupDefunctSiloEntries(new DateTimeOffset(Now).AddDays(-3));
         var after = await table.ReadAll();
-        Assert.Equal(before, after.Version.Version);
-        Assert.Equal(
-            [$"{SiloStatus.Active} silo-4", $"{SiloStatus.Dead} silo-{number}"],
-            after.Members.Select(member => $"{member.Item1.Status} {member.Item1.SiloName}").Order(StringComparer.Ordinal));
+        Assert.Equal(before.Version.Version, after.Version.Version);
+        var removed = Assert.Single(before.Members, member => after.TryGet(member.Item1.SiloAddress) is null).Item1;
+        Assert.Equal((SiloStatus.Dead, $"silo-{number - 1}"), (removed.Status, removed.SiloName));
     }
 
     [Fact]
