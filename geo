@@ -36,6 +36,7 @@ usage: ./geo <command>
 
   demo [options]           an Orleans cluster of nine silos in three regions in one process, with REST on port 7100
        --http-port P         first port: the load balancer listens on P, node k on P+k
+       --gateway-port G      node k accepts Orleans clients on G+k
        --data DIR            keep the data in RocksDB in DIR; the default is in memory
        --backups DIR         keep backups in DIR; by default they end with the demo
        --keep-versions-seconds N  how long old versions of rows can be read (default 25 hours)

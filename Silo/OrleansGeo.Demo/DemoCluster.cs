@@ -37,7 +37,10 @@ internal sealed class DemoCluster : ISiloEvents, IAsyncDisposable
         var identity = _data?.Open(records) ?? DemoIdentity.New();
         _backups = new(options.Backups);
         _backups.Create(records.Select(static node => node.Region));
-        _silos = new(new(identity.ClusterId, identity.TokenSecret, records), folder, OptionsOf, this, new SiloLog(log), Unhandled);
+        _silos = new(new(identity.ClusterId, identity.TokenSecret, records), folder, OptionsOf, this, new SiloLog(log), Unhandled)
+        {
+            GatewayPort = options.GatewayPort,
+        };
         Nodes = [.. records.Select(node => new DemoNode(_silos[node.Id], options.Bind, options.HttpPort + node.Id.Value))];
         Faults = new(this);
         Console = new(this);

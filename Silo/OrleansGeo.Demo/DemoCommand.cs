@@ -19,19 +19,9 @@ public static class DemoCommand
     /// <summary>Creates the command with its options.</summary>
     public static Command Make()
     {
-        var port = new Option<int>("--http-port")
-        {
-            Description = "first port: the load balancer listens on P, node k on P+k",
-            HelpName = "P",
-            DefaultValueFactory = static _ => DemoOptions.DefaultPort,
-        };
-        port.Validators.Add(static result =>
-        {
-            if (result.Tokens is [{ Value: var text }] && int.TryParse(text, out var first) && (first < 1 || first > PortMax))
-            {
-                result.AddError($"--http-port must be between 1 and {PortMax}, because the demo uses ten consecutive ports.");
-            }
-        });
+        var port = Ports(
+            "--http-port", "P", $"first port: the load balancer listens on P, node k on P+k (default {DemoOptions.DefaultPort})");
+        var gateway = Ports("--gateway-port", "G", "node k accepts Orleans clients on G+k");
         var data = Folder("--data", "keep the data in RocksDB in DIR; the default is in memory");
         var backups = Folder("--backups", "keep backups in DIR; by default they end with the demo");
         var keep = Seconds(
@@ -61,7 +51,7 @@ public static class DemoCommand
         var otlp = OtlpEndpoint();
         var command = new Command("demo", "an Orleans cluster of nine silos in three regions in one process, with REST")
         {
-            port, data, backups, keep, dead, load, script, region, bind, insecure, otlp,
+            port, gateway, data, backups, keep, dead, load, script, region, bind, insecure, otlp,
         };
         command.Validators.Add(result =>
         {
@@ -72,7 +62,8 @@ public static class DemoCommand
         });
         command.SetAction((parsed, _) => RunAsync(new()
         {
-            HttpPort = parsed.GetValue(port),
+            HttpPort = parsed.GetValue(port) ?? DemoOptions.DefaultPort,
+            GatewayPort = parsed.GetValue(gateway),
             Data = parsed.GetValue(data),
             Backups = parsed.GetValue(backups),
             KeepVersions = parsed.GetValue(keep) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
@@ -84,6 +75,19 @@ public static class DemoCommand
             Bind = IPAddress.Parse(parsed.GetValue(bind)!),
         }));
         return command;
+    }
+
+    private static Option<int?> Ports(string name, string helpName, string description)
+    {
+        var port = new Option<int?>(name) { Description = description, HelpName = helpName };
+        port.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: var text }] && int.TryParse(text, out var first) && (first < 1 || first > PortMax))
+            {
+                result.AddError($"{name} must be between 1 and {PortMax}, because the demo uses ten consecutive ports.");
+            }
+        });
+        return port;
     }
 
     private static Option<string?> Folder(string name, string description) => new(name) { Description = description, HelpName = "DIR" };

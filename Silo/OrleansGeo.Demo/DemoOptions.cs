@@ -11,6 +11,9 @@ public sealed record DemoOptions
     /// <summary>The port of the load balancer. Node k listens on the k-th port after it.</summary>
     public int HttpPort { get; init; } = DefaultPort;
 
+    /// <summary>Node k accepts Orleans clients on the k-th port after this one, on loopback; null to accept none.</summary>
+    public int? GatewayPort { get; init; }
+
     /// <summary>The address on which the load balancer and all nodes listen.</summary>
     public IPAddress Bind { get; init; } = IPAddress.Loopback;
 

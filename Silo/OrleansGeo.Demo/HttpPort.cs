@@ -43,7 +43,7 @@ public sealed class HttpPort : IAsyncDisposable
 
     /// <summary>Binds a port.</summary>
     /// <exception cref="DemoRefusedException">The port is in use, or binding it is not allowed.</exception>
-    public static Socket Bind(IPAddress address, int port)
+    public static Socket Bind(IPAddress address, int port, string option = "--http-port")
     {
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
@@ -56,7 +56,7 @@ public sealed class HttpPort : IAsyncDisposable
         {
             socket.Dispose();
             throw new DemoRefusedException(
-                $"Port {port} on {address} cannot be used ({taken.SocketErrorCode}): choose ten free consecutive ports with --http-port.");
+                $"Port {port} on {address} cannot be used ({taken.SocketErrorCode}): choose ten free consecutive ports with {option}.");
         }
     }
 

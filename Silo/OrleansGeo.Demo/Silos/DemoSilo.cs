@@ -185,7 +185,7 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
     {
         silo.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (silos.Seed.ClusterId, "orleansgeo"));
         silo.Configure<SiloOptions>(options => options.SiloName = record.Name);
-        silo.ConfigureEndpoints(IPAddress.Loopback, Port.Number, 0, listenOnAnyHostAddress: false);
+        silo.ConfigureEndpoints(IPAddress.Loopback, Port.Number, (silos.GatewayPort + record.Id.Value) ?? 0, listenOnAnyHostAddress: false);
         silo.Configure<SiloConnectionOptions>(connections =>
             connections.ConfigureSiloOutboundConnection(connection => connection.UseMiddleware(_connection!)));
 

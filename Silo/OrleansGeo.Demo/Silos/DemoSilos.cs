@@ -46,6 +46,9 @@ internal sealed class DemoSilos : IDisposable
 
     public ClusterSeed Seed { get; }
 
+    /// <inheritdoc cref="DemoOptions.GatewayPort" />
+    public int? GatewayPort { get; init; }
+
     public Func<NodeRecord, NodeOptions> OptionsOf { get; }
 
     public ISiloEvents Events { get; }
@@ -67,6 +70,12 @@ internal sealed class DemoSilos : IDisposable
     /// <summary>Starts all silos concurrently.</summary>
     public async Task StartAsync()
     {
+        // Orleans would share a port with another demo.
+        foreach (var node in GatewayPort is null ? [] : _silos.Keys)
+        {
+            HttpPort.Bind(System.Net.IPAddress.Loopback, GatewayPort!.Value + node.Value, "--gateway-port").Dispose();
+        }
+
         await Membership.FoundAsync();
         await Task.WhenAll(_silos.Values.Select(static silo => silo.StartAsync()));
     }
