@@ -21,7 +21,7 @@ public static class GeoClientConnection
         public static GeoClient Connect(HttpGeoStoreOptions nodes, GeoClientOptions? calls = null)
         {
             var store = new HttpGeoStore(nodes);
-            return new(store, nodes.InRegion(calls ?? new())) { Connection = store };
+            return new(store, (calls ?? new()) with { Region = calls?.Region ?? nodes.Region }) { Connection = store };
         }
     }
 }

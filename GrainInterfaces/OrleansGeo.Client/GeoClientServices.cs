@@ -32,10 +32,7 @@ public static class GeoClientServices
             () => provider.GetRequiredService<IHttpClientFactory>().CreateClient(HttpClientName),
             provider.GetService<TimeProvider>() ?? TimeProvider.System));
         services.TryAddSingleton<IGeoStore>(static provider => provider.GetRequiredService<HttpGeoStore>());
-        services.TryAddSingleton(static provider => new GeoClient(
-            provider.GetRequiredService<IGeoStore>(),
-            provider.GetRequiredService<IOptions<HttpGeoStoreOptions>>().Value.InRegion(
-                provider.GetRequiredService<IOptions<GeoClientOptions>>().Value)));
+        services.TryAddSingleton(static provider => HostedClient.Create(provider, provider.GetRequiredService<IGeoStore>()));
         return services.AddHttpClient(HttpClientName, static http => http.Timeout = Timeout.InfiniteTimeSpan)
             .ConfigurePrimaryHttpMessageHandler(
                 static provider => RestClient.CreateHandler(

@@ -36,9 +36,6 @@ public sealed class HttpGeoStoreOptions
     /// <summary>How often the client checks whether a better endpoint answers again. It checks only while it is in use.</summary>
     public TimeSpan CheckPeriod { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Returns options for calls that have a region if one is known.</summary>
-    internal GeoClientOptions InRegion(GeoClientOptions calls) => calls with { Region = calls.Region ?? Region };
-
     /// <summary>Returns everything that is wrong with the options.</summary>
     internal IEnumerable<string> Errors()
     {

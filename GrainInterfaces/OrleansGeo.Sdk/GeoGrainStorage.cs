@@ -3,6 +3,7 @@ using System.ComponentModel.DataAnnotations.Schema;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 using OrleansGeo.Primitives;
+using OrleansGeo.Sdk.Providers;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk;
@@ -27,8 +28,7 @@ internal sealed record GrainStateRow(
 public sealed class GeoGrainStorage(GeoClient client, GeoGrainStorageOptions options, string serviceId, IActivatorProvider activators)
     : IGrainStorage
 {
-    private readonly Lock _lock = new();
-    private Task<GeoTable<GrainStateRow>>? _table;
+    private readonly ProviderTable<GrainStateRow> _table = new(client, options);
 
     /// <inheritdoc />
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
@@ -46,8 +46,7 @@ public sealed class GeoGrainStorage(GeoClient client, GeoGrainStorageOptions opt
     public async Task ReadStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var table = await TableAsync(cancellationToken);
-        var read = await table.GetAsync(KeyOf(stateName, grainId), ReadBound.Strong, cancellationToken);
+        var read = await ReadRowAsync(stateName, grainId, cancellationToken);
         if (read.Found)
         {
             var state = Deserialize<T>(stateName, grainId, read.Value.Data);
@@ -63,10 +62,12 @@ public sealed class GeoGrainStorage(GeoClient client, GeoGrainStorageOptions opt
     public async Task WriteStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var condition = grainState.ETag is { } etag ? Precondition.VersionIs(VersionOf(stateName, grainId, etag)) : Precondition.Absent;
+        var condition = grainState.ETag is { Length: > 0 } etag
+            ? Precondition.VersionIs(VersionOf(stateName, grainId, etag))
+            : Precondition.Absent;
         var data = options.GrainStorageSerializer.Serialize(grainState.State).ToArray();
-        var row = new GrainStateRow(serviceId, grainId.Type.ToString()!, grainId.Key.ToString()!, stateName, data);
-        var table = await TableAsync(cancellationToken);
+        var row = new GrainStateRow(serviceId, grainId.Type.ToString()!, GrainKeyText.Of(grainId.Key), stateName, data);
+        var table = await _table.OpenAsync(cancellationToken);
         try
         {
             var written = await table.PutAsync(row, condition, cancellationToken);
@@ -75,7 +76,7 @@ public sealed class GeoGrainStorage(GeoClient client, GeoGrainStorageOptions opt
         }
         catch (GeoConditionException refused)
         {
-            throw Inconsistent(stateName, grainId, refused.CurrentVersion, grainState.ETag, refused);
+            throw Inconsistent(stateName, grainId, refused.CurrentVersion, grainState.ETag);
         }
     }
 
@@ -83,8 +84,8 @@ public sealed class GeoGrainStorage(GeoClient client, GeoGrainStorageOptions opt
     public async Task ClearStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var table = await TableAsync(cancellationToken);
-        if (grainState.ETag is { } etag)
+        var table = await _table.OpenAsync(cancellationToken);
+        if (grainState.ETag is { Length: > 0 } etag)
         {
             var version = VersionOf(stateName, grainId, etag);
             try
@@ -93,12 +94,12 @@ public sealed class GeoGrainStorage(GeoClient client, GeoGrainStorageOptions opt
             }
             catch (GeoConditionException refused)
             {
-                throw Inconsistent(stateName, grainId, refused.CurrentVersion, etag, refused);
+                throw Inconsistent(stateName, grainId, refused.CurrentVersion, etag);
             }
         }
-        else if (await table.GetAsync(KeyOf(stateName, grainId), ReadBound.Strong, cancellationToken) is { Found: true } found)
+        else if (await ReadRowAsync(stateName, grainId, cancellationToken) is { Found: true } found)
         {
-            throw Inconsistent(stateName, grainId, found.Version, null, null);
+            throw Inconsistent(stateName, grainId, found.Version, null);
         }
 
         SetState(grainState, default, null);
@@ -112,37 +113,31 @@ public sealed class GeoGrainStorage(GeoClient client, GeoGrainStorageOptions opt
     }
 
     private RowKey KeyOf(string stateName, GrainId grainId) =>
-        RowKey.Of(serviceId, grainId.Type.ToString()!, grainId.Key.ToString()!, stateName);
+        RowKey.Of(serviceId, grainId.Type.ToString()!, GrainKeyText.Of(grainId.Key), stateName);
 
-    // The first use opens or creates the table, because on a silo that is a node, the node starts after the storage providers. All grains
-    // wait for this, so it must not run on the scheduler of the first grain.
-    private async Task<GeoTable<GrainStateRow>> TableAsync(CancellationToken cancellation)
+    // 0.1.0 stored all keys that differ only in invalid UTF-8 under one text. The first grain that reads such a row takes it.
+    private async Task<RowRead<GrainStateRow>> ReadRowAsync(string stateName, GrainId grainId, CancellationToken cancellation)
     {
-        Task<GeoTable<GrainStateRow>> opening;
-        lock (_lock)
+        var (table, key) = (await _table.OpenAsync(cancellation), KeyOf(stateName, grainId));
+        if (GrainKeyText.FormerOf(grainId.Key) is not { } text)
         {
-            if (_table is null or { IsFaulted: true } or { IsCanceled: true })
+            return await table.GetAsync(key, ReadBound.Strong, cancellation);
+        }
+
+        var formerKey = RowKey.Of(serviceId, grainId.Type.ToString()!, text, stateName);
+        while (true)
+        {
+            var rows = await table.GetManyAsync([key, formerKey], ReadBound.Strong, cancellation);
+            if (rows is not [{ Found: false }, { Found: true } former])
             {
-                _table = Task.Run(OpenAsync);
+                return rows[0];
             }
 
-            opening = _table;
+            await _table.TryTransactAsync(
+                steps => steps.RequireVersion(table, formerKey, former.Version).Delete(table, formerKey)
+                    .Insert(table, former.Value with { GrainKey = GrainKeyText.Of(grainId.Key) }),
+                cancellation);
         }
-
-        return await opening.WaitAsync(cancellation);
-    }
-
-    private async Task<GeoTable<GrainStateRow>> OpenAsync()
-    {
-        var database = client.Database(options.Database);
-        if (options.CreateTable)
-        {
-            return await database.EnsureTableAsync<GrainStateRow>(options.Table, options.Locality, options.Survive);
-        }
-
-        var table = database.Table<GrainStateRow>(options.Table);
-        await table.CheckAsync();
-        return table;
     }
 
     private T? Deserialize<T>(string stateName, GrainId grainId, byte[] data)
@@ -160,10 +155,9 @@ public sealed class GeoGrainStorage(GeoClient client, GeoGrainStorageOptions opt
 
     // An ETag of another provider, or a changed one, matches no version.
     private static HlcTimestamp VersionOf(string stateName, GrainId grainId, string etag) =>
-        HlcTimestamp.TryParse(etag, out var version) ? version : throw Inconsistent(stateName, grainId, null, etag, null);
+        HlcTimestamp.TryParse(etag, out var version) ? version : throw Inconsistent(stateName, grainId, null, etag);
 
-    private static InconsistentStateException Inconsistent(
-        string stateName, GrainId grainId, HlcTimestamp? stored, string? current, Exception? inner) => new(
-        $"The state {stateName} of grain {grainId} was changed since it was last read or written here.",
-        stored?.ToString(), current, inner);
+    // It has no inner exception, because the caller of the grain may lack its package.
+    private static InconsistentStateException Inconsistent(string stateName, GrainId grainId, HlcTimestamp? stored, string? current) =>
+        new($"The state {stateName} of grain {grainId} was changed since it was last read or written here.", stored?.ToString(), current);
 }

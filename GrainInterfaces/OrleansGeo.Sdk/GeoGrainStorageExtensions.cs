@@ -5,6 +5,7 @@ using Orleans.Providers;
 using Orleans.Runtime.Hosting;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
+using OrleansGeo.Sdk.Providers;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk;
@@ -22,7 +23,8 @@ public static class GeoGrainStorageExtensions
         silo.Services.AddOptions<GeoGrainStorageOptions>(name).Configure(configure);
         silo.Services.AddTransient<
             IPostConfigureOptions<GeoGrainStorageOptions>, DefaultStorageProviderSerializerOptionsConfigurator<GeoGrainStorageOptions>>();
-        silo.Services.AddTransient<IConfigurationValidator>(services => new NameValidator(name, services));
+        silo.Services.AddTransient<IConfigurationValidator>(services => new ProviderOptionsValidator(
+            $"grain storage {name}", services.GetRequiredService<IOptionsMonitor<GeoGrainStorageOptions>>().Get(name)));
         silo.Services.AddGrainStorage(name, static (services, name) => new GeoGrainStorage(
             services.GetRequiredService<GeoClient>(),
             services.GetRequiredService<IOptionsMonitor<GeoGrainStorageOptions>>().Get(name),
@@ -34,17 +36,4 @@ public static class GeoGrainStorageExtensions
     /// <summary>Adds grain storage for grains that name no storage.</summary>
     public static ISiloBuilder AddGeoGrainStorageAsDefault(this ISiloBuilder silo, Action<GeoGrainStorageOptions> configure) =>
         silo.AddGeoGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, configure);
-
-    private sealed class NameValidator(string name, IServiceProvider services) : IConfigurationValidator
-    {
-        public void ValidateConfiguration()
-        {
-            var options = services.GetRequiredService<IOptionsMonitor<GeoGrainStorageOptions>>().Get(name);
-            if (string.IsNullOrEmpty(options.Database) || string.IsNullOrEmpty(options.Table))
-            {
-                throw new OrleansConfigurationException(
-                    $"The grain storage {name} needs a {nameof(options.Database)} and a {nameof(options.Table)}.");
-            }
-        }
-    }
 }

@@ -1,9 +1,10 @@
 using Orleans.Storage;
+using OrleansGeo.Sdk.Providers;
 
 namespace OrleansGeo.Sdk;
 
 /// <summary>The options of the grain storage.</summary>
-public sealed class GeoGrainStorageOptions : IStorageProviderSerializerOptions
+public sealed class GeoGrainStorageOptions : IStorageProviderSerializerOptions, IProviderTableOptions
 {
     /// <summary>The database, which must exist. Its regions and survival goal apply to the states of grains.</summary>
     public string Database { get; set; } = "";
@@ -16,7 +17,10 @@ public sealed class GeoGrainStorageOptions : IStorageProviderSerializerOptions
     /// </summary>
     public bool CreateTable { get; set; }
 
-    /// <summary>The locality of a table that the provider creates; null for the database's primary region.</summary>
+    /// <summary>
+    /// The locality of a table that the provider creates; null for the database's primary region. An existing table keeps its own, and a
+    /// difference is logged as a warning.
+    /// </summary>
     public TableLocality? Locality { get; set; }
 
     /// <summary>The survival goal of a table that the provider creates; null for that of the database.</summary>

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
+using Orleans.Serialization;
+using OrleansGeo.Client;
 using OrleansGeo.GrainInterfaces;
+using OrleansGeo.Sdk.Remote;
 using OrleansGeo.Sdk.Streams;
 using OrleansGeo.Tables;
 
@@ -35,9 +37,14 @@ public static class GeoSdkBuilderExtensions
             services.Configure(configure);
         }
 
+        services.Configure<ExceptionSerializationOptions>(
+            static exceptions => exceptions.SupportedNamespacePrefixes.Add(typeof(GeoException).Namespace!));
         services.AddOptions<GeoClientOptions>();
-        services.TryAddSingleton(static provider => new GeoClient(
+        services.TryAddSingleton(static provider => HostedClient.Create(
+            provider,
             provider.GetService<IGeoStore>() ?? new GrainGeoStore(provider.GetRequiredService<IGrainFactory>()),
-            provider.GetRequiredService<IOptions<GeoClientOptions>>().Value));
+            provider.GetService<RemoteCluster>() is null && provider.GetService<HttpGeoStore>() is null
+                ? provider.GetService<NodeOnSilo>()?.Region
+                : null));
     }
 }

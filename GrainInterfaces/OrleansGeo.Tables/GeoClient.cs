@@ -34,6 +34,18 @@ public sealed record GeoClientOptions
     /// <summary>The random generator that varies the pauses, so that many callers do not retry together.</summary>
     public Random Chance { get; set; } = Random.Shared;
 
+    /// <summary>
+    /// Called if a database or table that the program ensures exists already with another placement. Throw here to refuse it. By default a
+    /// client of a host logs a warning, and any other client writes a line to the standard error.
+    /// </summary>
+    public Action<GeoMismatch>? OnMismatch { get; set; }
+
+    /// <summary>
+    /// The region of the node in this process, the default of <see cref="Region"/> for generated request ids. It does not apply to ids of
+    /// the program, which a silo in another region may repeat.
+    /// </summary>
+    internal string? NodeRegion { get; init; }
+
     internal void Validate()
     {
         if (Timeout <= TimeSpan.Zero || AttemptTimeout <= TimeSpan.Zero || AttemptTimeout > TimeSpan.FromSeconds(60))
@@ -82,19 +94,34 @@ public sealed class GeoClient : IDisposable
     /// <summary>Returns a database. Sends no request.</summary>
     public GeoDatabase Database(string name) => new(this, name, null);
 
-    /// <summary>Creates a database unless one with its name exists. An existing database is not changed.</summary>
+    /// <summary>
+    /// Creates a database unless one with its name exists. An existing database is not changed; its differences are reported to
+    /// <see cref="GeoClientOptions.OnMismatch"/>.
+    /// </summary>
     /// <exception cref="GeoException">The database could not be created, or the outcome is unknown.</exception>
     public async Task<GeoDatabase> EnsureDatabaseAsync(DatabaseSpec spec, CancellationToken cancellation = default)
     {
         // Check this first: an existing database can be used even if a new one could not be created now.
-        var found = await Requests.RunAsync(
-            (store, options, token) => store.GetDatabaseAsync(spec.Name, options, token), null, null, cancellation);
-        if (!found.IsOk)
+        var found = await FindAsync();
+        if (found is null
+            && !await Requests.TryCreateAsync((store, options, token) => store.CreateDatabaseAsync(spec, options, token), cancellation))
         {
-            await Requests.EnsureAsync((store, options, token) => store.CreateDatabaseAsync(spec, options, token), cancellation);
+            found = await FindAsync();
         }
 
+        Report(found is null ? [] : Mismatches.Of(spec, found.Spec));
         return Database(spec.Name);
+
+        async Task<DatabaseInfo?> FindAsync() => (await Requests.RunAsync(
+            (store, options, token) => store.GetDatabaseAsync(spec.Name, options, token), null, null, cancellation)).Value;
+    }
+
+    internal void Report(IEnumerable<GeoMismatch> mismatches)
+    {
+        foreach (var mismatch in mismatches)
+        {
+            (Options.OnMismatch ?? (static one => Console.Error.WriteLine($"OrleansGeo: {one}")))(mismatch);
+        }
     }
 
     /// <summary>Executes a call, with or without a session. Afterwards the session includes what the call read or wrote.</summary>
@@ -137,7 +164,8 @@ public sealed class GeoDatabase
     /// <summary>
     /// Creates a table with the columns of <typeparamref name="TRow"/> unless it exists. An existing table must match the type. A property
     /// that is not nullable becomes a column that is not nullable. The key consists of the properties with a <see cref="KeyAttribute"/>, or
-    /// else is <c>Id</c>.
+    /// else is <c>Id</c>. If an existing table has another locality or goal than is given here, that is reported to
+    /// <see cref="GeoClientOptions.OnMismatch"/>.
     /// </summary>
     /// <param name="name">The name of the table.</param>
     /// <param name="locality">The locality of a new table; the primary region by default.</param>
@@ -154,15 +182,19 @@ public sealed class GeoDatabase
         where TRow : class
     {
         var table = Table<TRow>(name);
-        if (!await table.ExistsAsync(cancellation))
+        var found = await table.FindAsync(cancellation);
+        if (found is null)
         {
             var spec = RowMap<TRow>.Instance.ToSpec(name, locality ?? new TableLocality.Regional(), survive) with
             {
                 Indexes = indexes.IsDefault ? [] : indexes,
             };
-            await Client.Requests.EnsureAsync((store, options, token) => store.CreateTableAsync(Name, spec, options, token), cancellation);
+            var isCreated = await Client.Requests.TryCreateAsync(
+                (store, options, token) => store.CreateTableAsync(Name, spec, options, token), cancellation);
+            found = isCreated ? null : await table.FindAsync(cancellation);
         }
 
+        Client.Report(found is null ? [] : Mismatches.Of(locality, survive, found));
         await table.CheckAsync(cancellation);
         return table;
     }
@@ -183,7 +215,7 @@ public sealed class GeoDatabase
         var building = new TransactionSteps(Name);
         steps(building);
         var request = await building.BuildAsync(options?.Isolation ?? TransactionIsolation.Serializable, cancellation);
-        var requestId = options?.RequestId ?? (request.Writes.IsEmpty ? null : WriteOptions.NewRequestId());
+        var requestId = options?.RequestId ?? (request.Writes.IsEmpty ? null : Client.Requests.NewRequestId());
         var result = await Client.RunAsync<TransactionResult>(
             (store, terms, token) => store.TransactAsync(Name, request, terms, token),
             _session, requestId, done => done.CommitTimestamp, cancellation);

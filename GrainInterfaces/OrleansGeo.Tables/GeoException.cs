@@ -1,3 +1,5 @@
+using OrleansGeo.Wire;
+
 namespace OrleansGeo.Tables;
 
 /// <summary>
@@ -6,18 +8,34 @@ namespace OrleansGeo.Tables;
 /// </summary>
 public abstract class GeoException : Exception
 {
+    // Orleans sends the message and the Data of an exception, and no fields. So the properties are kept in Data. Unlike a codec of their
+    // own, this also reaches a caller that lacks this package.
+    private const string KeyPrefix = "OrleansGeo.";
+
+    // Every version reads the first encoding of answers.
+    private const byte AnswerVersion = 1;
+
+    private GeoResult<object>? _answer;
+
     private protected GeoException(GeoError error, ResponseMeta meta, Exception? inner = null)
         : base(error.Detail, inner)
     {
-        Error = error;
-        Meta = meta;
+        _answer = new(null, error, meta);
+        Keep(nameof(Answer), StoreWire.EncodeAnswer(AnswerVersion, _answer, static (_, _) => { }));
     }
 
     /// <summary>The error of the cluster.</summary>
-    public GeoError Error { get; }
+    public GeoError Error => Answer.Error!;
 
     /// <summary>The cost of the call.</summary>
-    public ResponseMeta Meta { get; }
+    public ResponseMeta Meta => Answer.Meta;
+
+    private GeoResult<object> Answer =>
+        _answer ??= StoreWire.ReadAnswer<object>((byte[])Data[KeyPrefix + nameof(Answer)]!, static (ref _) => new());
+
+    private protected string? GetText(string property) => Data[KeyPrefix + property] as string;
+
+    private protected void Keep(string property, object? value) => Data[KeyPrefix + property] = value;
 
     internal static GeoException Of(GeoError error, ResponseMeta meta, string? requestId) => error.Kind switch
     {
@@ -50,13 +68,13 @@ public sealed class GeoConditionException : GeoException
     internal GeoConditionException(GeoError error, ResponseMeta meta)
         : base(error, meta)
     {
-        // For a transaction, the detail is called "found", and may be "absent".
-        var found = error.Facts?.GetValueOrDefault("version") ?? error.Facts?.GetValueOrDefault("found");
-        CurrentVersion = HlcTimestamp.TryParse(found, out var version) ? version : null;
     }
 
     /// <summary>The version of the row; null if there was no row, or the cluster did not return the version.</summary>
-    public HlcTimestamp? CurrentVersion { get; }
+    public HlcTimestamp? CurrentVersion => HlcTimestamp.TryParse(Found, out var version) ? version : null;
+
+    // For a transaction, the detail is called "found", and may be "absent".
+    private string? Found => Error.Facts?.GetValueOrDefault("version") ?? Error.Facts?.GetValueOrDefault("found");
 }
 
 /// <summary>
@@ -83,11 +101,11 @@ public sealed class GeoOutcomeUnknownException : GeoException
     internal GeoOutcomeUnknownException(GeoError error, ResponseMeta meta, string? requestId)
         : base(error, meta)
     {
-        RequestId = requestId;
+        Keep(nameof(RequestId), requestId);
     }
 
     /// <summary>The value for <see cref="WriteOptions.RequestId"/> of the next attempt; null if the call wrote no row.</summary>
-    public string? RequestId { get; }
+    public string? RequestId => GetText(nameof(RequestId));
 }
 
 /// <summary>
@@ -119,20 +137,23 @@ public sealed class GeoRequestException : GeoException
 /// </summary>
 public sealed class GeoMappingException : GeoException
 {
+    private readonly Type? _rowType;
+
     internal GeoMappingException(Type rowType, string? property, string? column, string detail, Exception? inner = null)
         : base(new(GeoErrorKind.Unprocessable, "type-mapping", detail, column), ResponseMeta.Local(), inner)
     {
-        RowType = rowType;
-        Property = property;
-        Column = column;
+        _rowType = rowType;
+        Keep(nameof(RowType), rowType.AssemblyQualifiedName);
+        Keep(nameof(Property), property);
+        Keep(nameof(Column), column);
     }
 
-    /// <summary>The type of the rows.</summary>
-    public Type RowType { get; }
+    /// <summary>The type of the rows; <see cref="object"/> in a process that received the exception and lacks the type.</summary>
+    public Type RowType => _rowType ?? Type.GetType(GetText(nameof(RowType))!, throwOnError: false) ?? typeof(object);
 
     /// <summary>The property that caused the error; null if the whole type did.</summary>
-    public string? Property { get; }
+    public string? Property => GetText(nameof(Property));
 
     /// <summary>The column that caused the error; null if the whole type did.</summary>
-    public string? Column { get; }
+    public string? Column => GetText(nameof(Column));
 }

@@ -119,13 +119,13 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
     /// <exception cref="GeoException">The table does not exist, or no node could be reached.</exception>
     public async Task CheckAsync(CancellationToken cancellation = default) => await FitAsync(cancellation);
 
-    internal async Task<bool> ExistsAsync(CancellationToken cancellation)
+    internal async Task<TableInfo?> FindAsync(CancellationToken cancellation)
     {
         var result = await LookUpAsync(ReadBound.Strong, cancellation);
         return result.Error switch
         {
-            null => true,
-            { Kind: GeoErrorKind.NotFound, Code: "table-not-found" } => false,
+            null => result.Value,
+            { Kind: GeoErrorKind.NotFound, Code: "table-not-found" } => null,
             { } error => throw GeoException.Of(error, result.Meta, null),
         };
     }
@@ -152,7 +152,7 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
         CancellationToken cancellation)
     {
         var write = new RowWrite(kind, key, values, options?.Condition ?? Precondition.None);
-        var requestId = options?.RequestId ?? WriteOptions.NewRequestId();
+        var requestId = options?.RequestId ?? _client.Requests.NewRequestId();
         var result = await RunAsync<WriteResult>(
             (store, terms, token) => store.WriteRowAsync(Reference, write, terms, token),
             requestId, written => written.Version, cancellation);

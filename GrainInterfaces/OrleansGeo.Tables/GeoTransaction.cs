@@ -77,7 +77,7 @@ public sealed class GeoTransaction : IAsyncDisposable
     public async Task<ImmutableArray<RowKey>> WriteAsync(Action<TransactionSteps> steps, CancellationToken cancellation = default)
     {
         var step = await BuildAsync(steps, static request => new TransactionStep.Write(request.Writes), cancellation);
-        var (answer, _) = await StepAsync<TransactionAnswer.Written>(step, WriteOptions.NewRequestId(), cancellation);
+        var (answer, _) = await StepAsync<TransactionAnswer.Written>(step, RequestIds.New(), cancellation);
         return [.. answer.Keys.Select(RowKey.OfValues)];
     }
 
@@ -110,12 +110,12 @@ public sealed class GeoTransaction : IAsyncDisposable
     /// <summary>Sets a savepoint after the writes so far.</summary>
     /// <exception cref="GeoException">The step failed, or the transaction has ended.</exception>
     public Task SavepointAsync(string name, CancellationToken cancellation = default) =>
-        StepAsync<TransactionAnswer.Done>(new TransactionStep.Savepoint(name), WriteOptions.NewRequestId(), cancellation);
+        StepAsync<TransactionAnswer.Done>(new TransactionStep.Savepoint(name), RequestIds.New(), cancellation);
 
     /// <summary>Undoes all writes after a savepoint, which remains.</summary>
     /// <exception cref="GeoException">The savepoint does not exist, or the transaction has ended.</exception>
     public Task RollbackToAsync(string name, CancellationToken cancellation = default) =>
-        StepAsync<TransactionAnswer.Done>(new TransactionStep.RollbackTo(name), WriteOptions.NewRequestId(), cancellation);
+        StepAsync<TransactionAnswer.Done>(new TransactionStep.RollbackTo(name), RequestIds.New(), cancellation);
 
     /// <summary>
     /// Commits all writes at one timestamp. Throws <see cref="GeoOutcomeUnknownException"/> if the outcome is unknown; call it again to

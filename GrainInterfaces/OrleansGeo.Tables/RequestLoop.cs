@@ -18,6 +18,9 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
     public RetryPolicy Policy { get; } =
         new(options.Timeout, options.Time) { PauseMin = options.PauseMin, PauseMax = options.PauseMax, Chance = options.Chance };
 
+    /// <summary>Returns an id for a write of rows.</summary>
+    public string NewRequestId() => RequestIds.NewWithRegion(options.Region ?? options.NodeRegion);
+
     /// <summary>Reads something that needs no session, and throws if that fails.</summary>
     public async Task<TResult> ReadAsync<TResult>(RequestAttempt<TResult> attempt, CancellationToken cancellation)
         where TResult : class => ValueOf(await RunAsync(attempt, null, null, cancellation), null);
@@ -26,19 +29,19 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
     public async Task<TResult> ChangeAsync<TResult>(RequestAttempt<TResult> attempt, CancellationToken cancellation)
         where TResult : class
     {
-        var requestId = WriteOptions.NewRequestId();
+        var requestId = RequestIds.New();
         return ValueOf(await RunAsync(attempt, requestId, null, cancellation), requestId);
     }
 
-    /// <summary>Creates something with a new request id, and throws if that fails, unless it exists already.</summary>
-    public async Task EnsureAsync<TResult>(RequestAttempt<TResult> attempt, CancellationToken cancellation)
+    /// <summary>Creates something with a new request id, and throws if that fails. Returns false if it exists already.</summary>
+    public async Task<bool> TryCreateAsync<TResult>(RequestAttempt<TResult> attempt, CancellationToken cancellation)
         where TResult : class
     {
-        var requestId = WriteOptions.NewRequestId();
-        if (await RunAsync(attempt, requestId, null, cancellation) is { Error: { Kind: not GeoErrorKind.AlreadyExists } error } result)
-        {
-            throw GeoException.Of(error, result.Meta, requestId);
-        }
+        var requestId = RequestIds.New();
+        var result = await RunAsync(attempt, requestId, null, cancellation);
+        return result.Error is { Kind: not GeoErrorKind.AlreadyExists } error
+            ? throw GeoException.Of(error, result.Meta, requestId)
+            : result.IsOk;
     }
 
     public async Task<GeoResult<TResult>> RunAsync<TResult>(
@@ -46,6 +49,7 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
         where TResult : class
     {
         var started = options.Time.GetTimestamp();
+        var region = RequestIds.RegionOf(requestId, options.Region);
         ResponseMeta? total = null;
         var result = await Policy.RunAsync(AttemptAsync, static result => result.Error, cancellation);
         var error = result.Error is { Kind: GeoErrorKind.IdempotencyInFlight } running
@@ -59,7 +63,7 @@ internal sealed class RequestLoop(IGeoStore store, GeoClientOptions options)
             var timeout = left < options.AttemptTimeout ? left : options.AttemptTimeout;
             using var deadline = new CancellationTokenSource(timeout + s_grace, options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
-            var last = await attempt(store, new(timeout, requestId, session) { Region = options.Region }, either.Token);
+            var last = await attempt(store, new(timeout, requestId, session) { Region = region }, either.Token);
             total = last.Meta with
             {
                 RoundTrips = (total?.RoundTrips ?? 0) + last.Meta.RoundTrips,

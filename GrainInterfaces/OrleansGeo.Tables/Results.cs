@@ -54,6 +54,4 @@ public sealed record WriteOptions
 
     /// <summary>Converts a precondition to options, for languages without conversion operators.</summary>
     public static WriteOptions FromPrecondition(Precondition condition) => condition;
-
-    internal static string NewRequestId() => Guid.NewGuid().ToString("N");
 }

@@ -1,10 +1,9 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Configuration;
 using Orleans.Runtime;
+using OrleansGeo.GrainInterfaces;
 using OrleansGeo.Membership;
 
 namespace OrleansGeo.Clustering;
@@ -15,9 +14,7 @@ namespace OrleansGeo.Clustering;
 /// </summary>
 public sealed class MajorityMembershipTable(MembershipRegister register, IOptions<ClusterOptions> cluster) : IMembershipTable
 {
-    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(2);
-
-    private readonly MajorityWatch _majority = new(register.Time);
+    private readonly OutdatedVotes _votes = new(register.Time, static failure => failure is MembershipUnavailableException);
 
     /// <summary>
     /// Checks that the table can be reached. Only an operator creates it, and only once: a database that lost the table must not be treated
@@ -32,7 +29,7 @@ public sealed class MajorityMembershipTable(MembershipRegister register, IOption
             : throw new ArgumentException(
                 $"this is the membership of cluster {cluster.Value.ClusterId}, not of {clusterId}", nameof(clusterId));
 
-    /// <summary>Removes silos that are not active and have shown no sign of life since a date.</summary>
+    /// <summary>Removes silos that are dead and have shown no sign of life since a date.</summary>
     public Task CleanupDefunctSiloEntries(DateTimeOffset beforeDate) =>
         ChangeAsync(table => table.ForgetDefunct(beforeDate.UtcTicks));
 
@@ -68,7 +65,7 @@ public sealed class MajorityMembershipTable(MembershipRegister register, IOption
     {
         var row = MembershipRows.RowOf(entry);
         return TryTag(tableVersion.VersionEtag, out var version) && TryTag(etag, out var tag)
-            && !await IsOutdatedVoteAsync(entry, row)
+            && !await _votes.IsAddedAsync((await ReadRow(entry.SiloAddress)).TryGet(entry.SiloAddress)?.Item1, entry)
             && await ChangeAsync(table => table.Update(row, tag, version));
     }
 
@@ -79,37 +76,9 @@ public sealed class MajorityMembershipTable(MembershipRegister register, IOption
         return ChangeAsync(table => table.Alive(silo, at));
     }
 
-    // Orleans retries a vote that it could not write until the databases can be reached again. So a silo that was cut off would evict
-    // healthy silos, only because it could not reach them at that time. Therefore it first tries to connect to the suspected silo.
-    private async Task<bool> IsOutdatedVoteAsync(MembershipEntry suspect, MemberRow row)
-    {
-        var table = await ReadAsync(); // Shows whether the majority is lost.
-        return _majority.WasLostRecently && HasNewVote(table, row, suspect) && await IsReachableAsync(suspect.SiloAddress.Endpoint);
-    }
+    private Task<MembershipTable> ReadAsync() => _votes.NoteAsync(register.ReadAsync());
 
-    // When a silo starts, it also votes against its own earlier instances, which have the same address.
-    private static bool HasNewVote(MembershipTable table, MemberRow row, MembershipEntry suspect) =>
-        row.Suspicions.Except(table.Rows.GetValueOrDefault(row.Silo)?.Suspicions ?? [])
-            .Any(vote => !SiloAddress.FromParsableString(vote.Silo).Endpoint.Equals(suspect.SiloAddress.Endpoint));
-
-    private static async Task<bool> IsReachableAsync(IPEndPoint silo)
-    {
-        using var connection = new TcpClient();
-        using var timeout = new CancellationTokenSource(s_connectTimeout);
-        try
-        {
-            await connection.ConnectAsync(silo, timeout.Token);
-            return true;
-        }
-        catch (Exception failure) when (failure is SocketException or OperationCanceledException)
-        {
-            return false;
-        }
-    }
-
-    private Task<MembershipTable> ReadAsync() => _majority.NoteAsync(register.ReadAsync());
-
-    private Task<bool> ChangeAsync(Func<MembershipTable, MembershipTable?> change) => _majority.NoteAsync(register.ChangeAsync(change));
+    private Task<bool> ChangeAsync(Func<MembershipTable, MembershipTable?> change) => _votes.NoteAsync(register.ChangeAsync(change));
 
     private static TableVersion VersionOf(MembershipTable table) => new(table.Version, MembershipRows.TagOf(table.Version));
 

@@ -71,9 +71,9 @@ public static class AllowedReferences
         ["Cli"] = ["Primitives", "Abstractions", "Client", "Files"],
         ["GrainInterfaces"] = ["Primitives", "Abstractions"],
         ["Tables"] = ["Primitives", "Abstractions"],
-        ["Sdk"] = ["Primitives", "Abstractions", "GrainInterfaces", "Tables", "Security"],
+        ["Sdk"] = ["Primitives", "Abstractions", "GrainInterfaces", "Tables", "Client", "Security"],
         ["Grains"] = ["Primitives", "Abstractions", "GrainInterfaces", "Protocol", "Ranges", "Hosting", "Storage", "BackupLocations"],
-        ["Clustering"] = ["Primitives", "Membership"],
+        ["Clustering"] = ["Primitives", "GrainInterfaces", "Membership"],
         ["Demo"] =
         [
             "Primitives", "Abstractions", "Storage", "Protocol", "Ranges", "Hosting", "Grains", "Membership", "Clustering", "Api",

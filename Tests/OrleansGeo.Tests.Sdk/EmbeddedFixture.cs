@@ -27,6 +27,9 @@ public sealed class EmbeddedFixture : IAsyncLifetime
     /// <summary>The store of the node in the other region.</summary>
     public IGeoStore AwayStore => _cluster.StoreOf(4);
 
+    /// <summary>The options of a client in virtual time.</summary>
+    public GeoClientOptions Options => new() { Timeout = TimeSpan.FromSeconds(60), Time = new ClientTime(_cluster) };
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
@@ -38,7 +41,7 @@ public sealed class EmbeddedFixture : IAsyncLifetime
 
     /// <summary>Returns a client of a store, in virtual time.</summary>
     public GeoClient Client(IGeoStore store, int timeoutSeconds = 60) =>
-        new(store, new() { Timeout = TimeSpan.FromSeconds(timeoutSeconds), Time = new ClientTime(_cluster) });
+        new(store, Options with { Timeout = TimeSpan.FromSeconds(timeoutSeconds) });
 
     /// <summary>Opens the database through a store.</summary>
     public GeoDatabase Database(IGeoStore store) => Client(store).Database("geo");

@@ -9,17 +9,36 @@ public sealed class PlacementTests(EmbeddedFixture cluster) : IClassFixture<Embe
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task EnsureDatabase_creates_a_database_once_and_does_not_change_it()
+    public async Task EnsureDatabase_creates_a_database_once_and_reports_later_differences()
     {
-        var client = cluster.Client(cluster.HomeStore);
+        var reported = new List<GeoMismatch>();
+        var client = new GeoClient(cluster.HomeStore, cluster.Options with { OnMismatch = reported.Add });
         var spec = new DatabaseSpec("fresh", EmbeddedFixture.Home, [EmbeddedFixture.Home]);
         var made = await client.EnsureDatabaseAsync(spec, Cancellation);
         await made.EnsureTableAsync<City>("cities", cancellation: Cancellation);
-        await client.EnsureDatabaseAsync(spec with { Survive = SurvivalGoal.Region }, Cancellation);
+        await client.EnsureDatabaseAsync(spec, Cancellation);
+        await client.EnsureDatabaseAsync(spec with { Survive = SurvivalGoal.Region, Regions = ["b", "a"] }, Cancellation);
+        Assert.Equal([new("fresh", null, "regions", "a, b", "us-east1"), new("fresh", null, "survive", "region", "zone")], reported);
         var there = await client.Store.GetDatabaseAsync("fresh", RequestOptions.Default, Cancellation);
         Assert.Equal((SurvivalGoal.Zone, "cities"), (there.Value!.Spec.Survive, Assert.Single(there.Value.Tables)));
         var wrong = spec with { Name = "no name" };
         await Assert.ThrowsAsync<GeoRequestException>(() => client.EnsureDatabaseAsync(wrong, Cancellation));
+    }
+
+    [Fact]
+    public async Task EnsureTable_reports_only_a_given_locality_that_the_table_lacks()
+    {
+        var reported = new List<GeoMismatch>();
+        var client = new GeoClient(cluster.HomeStore, cluster.Options with { OnMismatch = reported.Add });
+        var database = await client.EnsureDatabaseAsync(new("placed", EmbeddedFixture.Home, [EmbeddedFixture.Home]), Cancellation);
+        TableLocality?[] asked =
+            [null, null, new TableLocality.Regional(), new TableLocality.Regional(EmbeddedFixture.Home), new TableLocality.Global()];
+        foreach (var locality in asked)
+        {
+            await database.EnsureTableAsync<City>("cities", locality, SurvivalGoal.Zone, cancellation: Cancellation);
+        }
+
+        Assert.Equal([new("placed", "cities", "locality", "global", "regional in the primary region")], reported);
     }
 
     [Fact]

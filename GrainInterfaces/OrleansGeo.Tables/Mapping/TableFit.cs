@@ -1,9 +1,12 @@
 namespace OrleansGeo.Tables.Mapping;
 
 /// <summary>Maps objects of a row type to an existing table, after checking once that they match.</summary>
-internal sealed class TableFit<TRow>(RowMap<TRow> map, int[] keyPositions, int[] otherPositions)
+internal sealed class TableFit<TRow>(RowMap<TRow> map, TableInfo table, int[] keyPositions, int[] otherPositions)
     where TRow : class
 {
+    /// <summary>The table, as it was when it was checked.</summary>
+    public TableInfo Table { get; } = table;
+
     /// <summary>Creates the map. Throws <see cref="GeoMappingException"/> if the type does not match the table.</summary>
     public static TableFit<TRow> Of(RowMap<TRow> map, TableInfo table)
     {
@@ -37,7 +40,7 @@ internal sealed class TableFit<TRow>(RowMap<TRow> map, int[] keyPositions, int[]
             }
         }
 
-        return new(map, key, [.. Enumerable.Range(0, map.Columns.Length).Except(key)]);
+        return new(map, table, key, [.. Enumerable.Range(0, map.Columns.Length).Except(key)]);
     }
 
     /// <summary>True when a table has a column of the right type for every property.</summary>

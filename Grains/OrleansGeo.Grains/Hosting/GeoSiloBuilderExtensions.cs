@@ -10,6 +10,7 @@ using Orleans.Runtime;
 using Orleans.Runtime.Hosting;
 using Orleans.Runtime.MembershipService.SiloMetadata;
 using OrleansGeo.BackupLocations;
+using OrleansGeo.GrainInterfaces;
 using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Requests;
@@ -138,6 +139,7 @@ public static class GeoSiloBuilderExtensions
         silo.Services.AddSingleton<IRequestLog>(services =>
             new RequestLog(services.GetRequiredService<ILoggerFactory>(), node.Name, slowRequestMs, TimeProvider.System));
         silo.Services.AddSingleton(services => options(services) with { Log = services.GetRequiredService<IRequestLog>() });
+        silo.Services.AddSingleton(new NodeOnSilo(node.Region));
         silo.Services.AddSingleton<LocalNode>();
         silo.Services.AddSingleton<SiloDirectory>();
         silo.Services.AddSingleton(services => new NodeMetrics(

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Orleans.Runtime;
 using OrleansGeo.Clustering;
@@ -44,10 +42,9 @@ public sealed class MemoryFaultTests : MajorityFaultTests
         };
         var time = new MovedTime();
         var table = new MajorityMembershipTable(membership.Register(time), membership.Cluster);
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
+        using var listener = new SiloPort();
         var suspect = Entry(2, SiloStatus.Active);
-        suspect.SiloAddress = SiloAddress.New((IPEndPoint)listener.LocalEndpoint, 1);
+        suspect.SiloAddress = SiloAddress.New(listener.Endpoint, 1);
         await InsertAsync(table, suspect);
         var (entry, tag, version) = await ReadAsync(table, suspect);
         entry.AddSuspector(Entry(1).SiloAddress, Now);
@@ -168,10 +165,9 @@ public abstract class MajorityFaultTests
         await using var membership = await Membership.FoundAsync(Databases);
         var time = new MovedTime();
         var table = new MajorityMembershipTable(membership.Register(time), membership.Cluster);
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
+        using var listener = new SiloPort();
         var (voter, suspect) = (Entry(1, SiloStatus.Active), Entry(2, SiloStatus.Active));
-        suspect.SiloAddress = SiloAddress.New((IPEndPoint)listener.LocalEndpoint, 1);
+        suspect.SiloAddress = SiloAddress.New(listener.Endpoint, 1);
         await InsertAsync(table, voter);
         await InsertAsync(table, suspect);
         Assert.True(await VotesAsync());
