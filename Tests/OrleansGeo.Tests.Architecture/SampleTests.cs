@@ -14,6 +14,7 @@ public sealed class SampleTests
     [InlineData("docs/expiry.md")]
     [InlineData("docs/getting-started.md")]
     [InlineData("docs/orleans.md")]
+    [InlineData("docs/orleans-applications.md")]
     [InlineData("docs/queries.md")]
     [InlineData("docs/sdk.md")]
     public void Csharp_code_in_a_page_is_part_of_a_tested_sample(string page)
