@@ -8,7 +8,7 @@ internal static class WholeApplication
 {
     public static void AddSilo(HostApplicationBuilder builder, string geo)
     {
-        // geo is "Endpoints=https://geo-eu:7100;Region=europe-west1;Database=shop;ApiKey=..."
+        // geo is "Endpoints=https://geo-eu:7100;Region=europe-west1;Database=app;ApiKey=..."
         builder.UseOrleans(silo => silo.UseOrleansGeo(geo));
     }
 
