@@ -39,6 +39,9 @@ internal sealed record NodeHostSettings
     /// <summary>Receives changes and slow requests, or null.</summary>
     internal IRequestLog? Log { get; init; }
 
+    /// <summary>Receives the pieces of work that hold the node's thread for long, or null. Called on that thread.</summary>
+    public Action<LongTurn>? LongTurns { get; init; }
+
     /// <summary>Receives exceptions that node code does not catch. Each is a bug.</summary>
     public required Action<Exception> Unhandled { get; init; }
 }
@@ -99,7 +102,7 @@ internal sealed class NodeHost : IDisposable
     /// <exception cref="JoinRefusedException">The cluster rejected the node permanently.</exception>
     public static Task<NodeHost> StartAsync(NodeHostSettings settings, CancellationToken cancellation = default)
     {
-        var scheduler = new SerialTaskScheduler(settings.Unhandled);
+        var scheduler = new SerialTaskScheduler(settings.Unhandled) { Profiler = settings.LongTurns is { } report ? new(report) : null };
         return OnSchedulerAsync(scheduler, () => StartAsync(settings, scheduler, cancellation), CancellationToken.None);
     }
 

@@ -14,7 +14,7 @@ namespace OrleansGeo.Grains;
 /// </summary>
 internal sealed partial class NodeLifecycle(
     GeoNodeOptions options, LocalNode node, NodeMetrics metrics, IPeerCarrier carrier, ClusterJoinClient members, ILocalSiloDetails silo,
-    INodeFailure failure, ILogger<NodeLifecycle> log)
+    INodeFailure failure, ILogger<NodeLifecycle> log, ILoggerFactory loggers)
     : ILifecycleParticipant<ISiloLifecycle>, IHostedLifecycleService, INodeEvents
 {
     private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(5);
@@ -71,6 +71,7 @@ internal sealed partial class NodeLifecycle(
                 Time = options.Time ?? BootTimeProvider.Instance,
                 Events = this,
                 Log = options.Log,
+                LongTurns = LongTurnLog.Create(loggers, options.Node.Name),
                 Unhandled = LogBug,
             },
             cancellation);

@@ -36,6 +36,9 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
     private long _busyNanos;
     private volatile bool _stopped;
 
+    /// <summary>Measures each piece of work, or null.</summary>
+    public TurnProfiler? Profiler { get; init; }
+
     /// <summary>The number of waiting work items.</summary>
     public int Waiting => _arrived.Count + _queues.Count;
 
@@ -121,7 +124,10 @@ internal sealed class SerialTaskScheduler(Action<Exception> unhandled, int? besi
         var until = began + (DrainMicrosMax * s_ticksPerMicro);
         for (var i = 0; i < DrainMax && began < until && !_stopped && HasWork(); i++)
         {
-            Execute(_queues.Take());
+            var work = _queues.Take();
+            Profiler?.Begin();
+            Execute(work);
+            Profiler?.End(work);
             var ended = TimeProvider.System.GetTimestamp();
             _queues.Charge((ended - began) / s_ticksPerMicro);
             _longestTurn.Add(ended - began, ended);

@@ -37,11 +37,13 @@ internal sealed class BenchSilo : IDisposable
     /// <summary>True from a start until <see cref="Kill"/>, even if the process has ended by itself.</summary>
     public bool IsStarted => _process is not null;
 
-    public string LogTail => string.Join('\n', File.ReadLines($"{Data}.log").TakeLast(10));
+    public string Log => $"{Data}.log";
+
+    public string LogTail => string.Join('\n', File.ReadLines(Log).TakeLast(10));
 
     public void Start(IReadOnlyList<string> command)
     {
-        var process = new ServerProcess(Name, $"{Data}.log", command);
+        var process = new ServerProcess(Name, Log, command);
         (_processId, _process) = (process.Id, process);
     }
 

@@ -21,6 +21,9 @@ internal sealed class SiloCluster(string folder, string? program, int memoryMb) 
     public ImmutableArray<BenchSilo> Silos { get; private set; } =
         [.. "abc".Select((zone, i) => new BenchSilo($"n{i + 1}", $"{Region}-{zone}", folder))];
 
+    /// <summary>Further options of every silo.</summary>
+    public ImmutableArray<string> SiloOptions { get; init; } = [];
+
     private string ClusterFile => Path.Combine(folder, "cluster.json");
 
     public static T Of<T>(GeoResult<T> result)
@@ -56,7 +59,7 @@ internal sealed class SiloCluster(string folder, string? program, int memoryMb) 
         "env", $"DOTNET_GCHeapHardLimit={(long)memoryMb << 19:X}", ServerProcess.Dotnet, "exec", _program, "run", "--name", silo.Name,
         "--region", Region, "--zone", silo.Zone, "--data", silo.Data, "--cluster-file", ClusterFile, "--memory-mb", Text(memoryMb),
         "--silo-port", Text(silo.SiloPort), "--gateway-port", "0", "--http-port", Text(silo.HttpPort),
-        "--primary-silo-port", Text(Silos[0].SiloPort), .. options,
+        "--primary-silo-port", Text(Silos[0].SiloPort), .. SiloOptions, .. options,
     ]);
 
     /// <summary>Lets a new node join in a zone.</summary>

@@ -37,7 +37,7 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
                 $"The run needs {DiskFactor * options.DataMb} MB in {folder.Path}, but {freeMb} are free. Change --dir or --data-mb.");
         }
 
-        using var cluster = new SiloCluster(folder.Path, options.Silo, options.MemoryMb);
+        using var cluster = new SiloCluster(folder.Path, options.Silo, options.MemoryMb) { SiloOptions = TurnProfile.SiloOptions };
         await cluster.StartAsync(cancellation);
         var load = new SoakLoad(cluster, rows, options.Clients);
         var bench = new SoakBench(options, cluster, load);
@@ -53,6 +53,7 @@ internal sealed class SoakBench(SiloBenchOptions options, SiloCluster cluster, S
             Print($"| {criterion.What} | {criterion.Measured} | {(criterion.IsMet ? "met" : "NOT MET")} |");
         }
 
+        TurnProfile.Print(cluster.Silos);
         return criteria.All(static criterion => criterion.IsMet);
     }
 
