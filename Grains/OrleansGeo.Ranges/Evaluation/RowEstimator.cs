@@ -9,7 +9,7 @@ namespace OrleansGeo.Ranges;
 /// </summary>
 internal static class RowEstimator
 {
-    // The node does nothing else meanwhile. But a much smaller sample would be below the resolution of the estimates of storage.
+    // A sample is one piece of work. But a much smaller sample would be below the resolution of the estimates of storage.
     private const int SampleVersionsMax = 4_096;
     private const int SampleBytesMax = 1 << 20;
 
@@ -18,18 +18,29 @@ internal static class RowEstimator
     private const int HalvedBytesMin = 64 << 10;
 
     /// <summary>Returns the approximate number of keys whose newest version is a value. For a small span it is exact.</summary>
-    public static long Estimate(IStorageEngine storage, KeySpan span) => Estimate(storage, span, Halvings);
+    public static Task<long> EstimateAsync(IStorageEngine storage, KeySpan span) => EstimateAsync(storage, span, Halvings);
 
-    private static long Estimate(IStorageEngine storage, KeySpan span, int halvings)
+    private static async Task<long> EstimateAsync(IStorageEngine storage, KeySpan span, int halvings)
     {
         var bounds = MvccKey.SpanBounds(span);
         var bytes = storage.EstimateBytes(bounds.Start, bounds.End);
-        if (halvings > 0 && bytes > HalvedBytesMin && MiddleKey.Find(storage, span) is { } middle)
+        if (halvings == 0 || bytes <= HalvedBytesMin || await MiddleKey.FindAsync(storage, span) is not { } middle)
         {
-            return Estimate(storage, span with { End = middle }, halvings - 1)
-                + Estimate(storage, span with { Start = middle }, halvings - 1);
+            return Sample(storage, bounds, bytes);
         }
 
+        var rows = 0L;
+        foreach (var half in (KeySpan[])[span with { End = middle }, span with { Start = middle }])
+        {
+            await Task.Yield();
+            rows += await EstimateAsync(storage, half, halvings - 1);
+        }
+
+        return rows;
+    }
+
+    private static long Sample(IStorageEngine storage, StorageBounds bounds, long bytes)
+    {
         using var cursor = storage.OpenCursor(bounds.Start, bounds.End);
         var (rows, versions, sampled, row) = (0L, 0, 0L, new CodecWriter());
         for (cursor.SeekAtOrAfter(bounds.Start); cursor.IsValid; cursor.MoveNext())

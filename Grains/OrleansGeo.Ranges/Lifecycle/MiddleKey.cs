@@ -5,8 +5,8 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Finds the key that divides the bytes of a range into halves. The node does nothing else meanwhile, and a range can have millions of
-/// versions. So only a small range is read; in a large one, a binary search uses the size estimates of storage.
+/// Finds the key that divides the bytes of a range into halves. A range can have millions of versions. So only a small range is read, at
+/// once. In a large one, a binary search uses the size estimates of storage, and lets other work run between its steps.
 /// </summary>
 internal static class MiddleKey
 {
@@ -16,19 +16,25 @@ internal static class MiddleKey
     // Each step halves the distance between two stored keys. After this limit, the split is valid but uneven.
     private const int StepsMax = 64;
 
-    /// <summary>Returns a key inside the span at which to split it; null if there is none.</summary>
-    public static Key? Find(IStorageEngine storage, KeySpan span)
+    // A step seeks where nothing is cached, which takes up to a millisecond.
+    private const int StepsPerPiece = 4;
+
+    /// <summary>Returns a key inside the span at which to split it, as it was at the call; null if there is none.</summary>
+    public static async Task<Key?> FindAsync(IStorageEngine storage, KeySpan span)
     {
         var bounds = MvccKey.SpanBounds(span);
-        using var cursor = storage.OpenCursor(bounds.Start, bounds.End);
-        var row = SizeIfSmall(cursor, bounds) is { } bytes ? Walk(cursor, span, bounds, bytes / 2) : Search(storage, cursor, bounds);
+        using var stored = storage.OpenDetachedCursor(bounds.Start, bounds.End, isBulk: false);
+        var row = stored.Use(cursor => SizeIfSmall(cursor, bounds)) is { } bytes
+            ? stored.Use(cursor => Walk(cursor, span, bounds, bytes / 2))
+            : await SearchAsync(storage, stored, bounds);
         if (row is not { } key)
         {
             return null;
         }
 
         // Every node knows where ranges begin, including nodes that may hold nothing of this row. So reveal as little of it as possible.
-        return TableKeys.Between(cursor.SeekBefore(MvccKey.VersionsOf(key).Start) ? RowOf(cursor.Key) : span.Start, key);
+        var before = stored.Use(cursor => cursor.SeekBefore(MvccKey.VersionsOf(key).Start) ? RowOf(cursor.Key) : span.Start);
+        return TableKeys.Between(before, key);
     }
 
     private static long? SizeIfSmall(IOrderedCursor cursor, StorageBounds bounds)
@@ -62,7 +68,7 @@ internal static class MiddleKey
     }
 
     // The middle stays between two stored keys, low and high.
-    private static Key? Search(IStorageEngine storage, IOrderedCursor cursor, StorageBounds bounds)
+    private static async Task<Key?> SearchAsync(IStorageEngine storage, DetachedCursor stored, StorageBounds bounds)
     {
         var (low, high) = (AtOrAfter(bounds.Start), Before(bounds.End));
 
@@ -71,24 +77,28 @@ internal static class MiddleKey
         var half = storage.EstimateBytes(start, high) / 2;
         for (var step = 0; step < StepsMax && !MvccKey.PrefixOf(low).SequenceEqual(MvccKey.PrefixOf(high)); step++)
         {
+            if (step % StepsPerPiece == 0)
+            {
+                await Task.Yield();
+            }
+
             var probe = Average(low, high);
             (low, high) = storage.EstimateBytes(start, probe) < half ? (AtOrAfter(probe), high) : (low, Before(probe));
         }
 
         // The versions of one row cannot be divided. If the first row has the middle, the second half begins with the next row.
-        return RowOf(high) != first ? RowOf(high) : cursor.SeekAtOrAfter(MvccKey.VersionsOf(first).End) ? RowOf(cursor.Key) : null;
+        return RowOf(high) != first ? RowOf(high)
+            : stored.Use<Key?>(cursor => cursor.SeekAtOrAfter(MvccKey.VersionsOf(first).End) ? RowOf(cursor.Key) : null);
 
-        byte[] AtOrAfter(ReadOnlySpan<byte> key)
-        {
-            Invariant.Holds(cursor.SeekAtOrAfter(key));
-            return cursor.Key.ToArray();
-        }
+        byte[] AtOrAfter(byte[] key) => stored.Use(cursor => KeyAt(cursor, cursor.SeekAtOrAfter(key)));
 
-        byte[] Before(ReadOnlySpan<byte> key)
-        {
-            Invariant.Holds(cursor.SeekBefore(key));
-            return cursor.Key.ToArray();
-        }
+        byte[] Before(byte[] key) => stored.Use(cursor => KeyAt(cursor, cursor.SeekBefore(key)));
+    }
+
+    private static byte[] KeyAt(IOrderedCursor cursor, bool isFound)
+    {
+        Invariant.Holds(isFound);
+        return cursor.Key.ToArray();
     }
 
     // Reads the keys as fractions. With one more byte the average is exact, so it lies strictly between the keys of different rows.

@@ -16,6 +16,8 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
     /// <summary>Test builds only: a split that is applied late creates a replica that the node has removed before.</summary>
     public const string BugRevivesRemoved = "merges.revives-removed";
 
+    private static readonly RangeOutcome.Unsuitable s_noKey = new("the range has no key to split at");
+
     private bool _splitAsked;
 
     // The last search found no key to split at, for example because all data is versions of one row. Each attempt would use a range id.
@@ -52,7 +54,13 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
             return;
         }
 
-        if (split.At is { } at && (!replica.Descriptor!.Span.Contains(at) || at == replica.Descriptor.Span.Start))
+        if (split.At is not { } at)
+        {
+            _ = node.Supervisor.WatchAsync(replica, SplitInMiddleAsync(caller, split));
+            return;
+        }
+
+        if (!replica.Descriptor!.Span.Contains(at) || at == replica.Descriptor.Span.Start)
         {
             node.Reply(
                 caller,
@@ -82,11 +90,10 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
             return;
         }
 
-        var at = pending.Split.At ?? MiddleKey.Find(node.Storage, descriptor.Span);
-        _isIndivisible = at is null;
-        if (at is not { } key || !descriptor.Span.Contains(key) || key == descriptor.Span.Start)
+        _isIndivisible = false;
+        if (pending.Split.At is not { } key || !descriptor.Span.Contains(key) || key == descriptor.Span.Start)
         {
-            replica.Sequencer.Finish(pending, new RangeOutcome.Unsuitable("the range has no key to split at"));
+            replica.Sequencer.Finish(pending, s_noKey);
             return;
         }
 
@@ -164,7 +171,11 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
         if (hasGrown)
         {
             replica.Data.BytesWritten = 0;
-            _isIndivisible = _isIndivisible && MiddleKey.Find(node.Storage, descriptor.Span) is null;
+        }
+
+        if (hasGrown && _isIndivisible)
+        {
+            _ = node.Supervisor.WatchAsync(replica, FindMiddleAsync());
         }
     }
 
@@ -224,6 +235,26 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
     private RangeOutcome OutcomeOf(RangeDescriptor right) => replica.Descriptor!.Span.End == right.Span.Start
         ? replica.Describe([replica.Descriptor, right])
         : RangeOutcome.Unsuitable.CreateTemporary("the range was reconfigured meanwhile");
+
+    private async Task<Key?> FindMiddleAsync()
+    {
+        var middle = await MiddleKey.FindAsync(node.Storage, replica.Descriptor!.Span);
+        _isIndivisible = middle is null;
+        return middle;
+    }
+
+    // The range serves during the search, and may change. So the split begins again with its key.
+    private async Task SplitInMiddleAsync(Caller caller, RangeOperation.Split split)
+    {
+        if (await FindMiddleAsync() is { } middle)
+        {
+            node.IncomingRequests.Handle(replica.Id, caller, split with { At = middle });
+        }
+        else
+        {
+            node.Reply(caller, s_noKey);
+        }
+    }
 
     private async Task SplitAsync(Key? at)
     {

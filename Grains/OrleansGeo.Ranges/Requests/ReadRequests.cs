@@ -86,9 +86,21 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
             return;
         }
 
-        node.Reply(caller, replica.Descriptor!.Span.Intersect(estimate.Span) == estimate.Span
-            ? new RangeOutcome.RowsEstimated(RowEstimator.Estimate(node.Storage, estimate.Span))
-            : new RangeOutcome.Moved([replica.Descriptor]));
+        if (replica.Descriptor!.Span.Intersect(estimate.Span) == estimate.Span)
+        {
+            _ = node.Supervisor.WatchAsync(replica, EstimateAsync(caller, estimate.Span));
+        }
+        else
+        {
+            node.Reply(caller, new RangeOutcome.Moved([replica.Descriptor]));
+        }
+    }
+
+    // A replica that is removed meanwhile takes its rows with it.
+    private async Task EstimateAsync(Caller caller, KeySpan span)
+    {
+        var rows = await RowEstimator.EstimateAsync(node.Storage, span);
+        node.Reply(caller, replica.Stopped ? new RangeOutcome.NoReplica() : new RangeOutcome.RowsEstimated(rows));
     }
 
     // It takes a latch only to wait for an intent.

@@ -1,3 +1,4 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
 using OrleansGeo.Storage;
 using OrleansGeo.Storage.Memory;
@@ -29,34 +30,34 @@ public sealed class MiddleKeyTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Shapes))]
-    public void A_large_range_is_halved_without_reading_it(string shape)
+    public async Task A_large_range_is_halved_without_reading_it(string shape)
     {
         using var storage = new CountingEngine(new MemoryDisk().Open(TimeProvider.System));
         var keys = Fill(storage, KeyShapes[shape]);
-        var middle = MiddleKey.Find(storage, TableKeys.Span(Table))!.Value;
+        var middle = (await FindAsync(storage))!.Value;
         Assert.InRange(keys.Count(key => key < middle), Rows * 49 / 100, Rows * 51 / 100);
         Assert.InRange(storage.Moves, 1, Rows / 10);
     }
 
     [Theory]
     [MemberData(nameof(Shapes))]
-    public void The_estimates_of_RocksDB_find_about_the_middle(string shape)
+    public async Task The_estimates_of_RocksDB_find_about_the_middle(string shape)
     {
         using var storage = RocksDbEngine.Open(_folder.FullName, s_mostlyInFiles);
         var keys = Fill(storage, KeyShapes[shape]);
-        var middle = MiddleKey.Find(storage, TableKeys.Span(Table))!.Value;
+        var middle = (await FindAsync(storage))!.Value;
         Assert.InRange(keys.Count(key => key < middle), Rows / 5, Rows * 4 / 5);
     }
 
     [Fact]
-    public void Deleted_rows_before_the_first_one_do_not_count()
+    public async Task Deleted_rows_before_the_first_one_do_not_count()
     {
         using var storage = RocksDbEngine.Open(_folder.FullName, s_mostlyInFiles);
         var keys = Fill(storage, static i => Datum.FromInt64(i));
         var (deleted, batch) = (Rows * 3 / 5, new WriteBatch());
         batch.DeleteRange(MvccKey.VersionsOf(keys[0]).Start, MvccKey.VersionsOf(keys[deleted]).Start);
         storage.Write(batch);
-        var middle = MiddleKey.Find(storage, TableKeys.Span(Table))!.Value;
+        var middle = (await FindAsync(storage))!.Value;
         Assert.InRange(keys.Count(key => key < middle), deleted + (Rows / 20), Rows - (Rows / 20));
     }
 
@@ -65,7 +66,7 @@ public sealed class MiddleKeyTests : IDisposable
     [InlineData("hot z", "z")]
     [InlineData("a hot", "h")]
     [InlineData("hot", null)]
-    public void A_row_with_most_versions_is_separated_from_the_others(string rows, string? expected)
+    public async Task A_row_with_most_versions_is_separated_from_the_others(string rows, string? expected)
     {
         using var storage = new CountingEngine(new MemoryDisk().Open(TimeProvider.System));
         var batch = new WriteBatch();
@@ -78,9 +79,23 @@ public sealed class MiddleKeyTests : IDisposable
         }
 
         storage.Write(batch);
-        Assert.Equal(expected is null ? null : (Key?)KeyOf(Datum.FromString(expected)), MiddleKey.Find(storage, TableKeys.Span(Table)));
+        Assert.Equal(expected is null ? null : (Key?)KeyOf(Datum.FromString(expected)), await FindAsync(storage));
         Assert.InRange(storage.Moves, 1, Rows / 10);
     }
+
+    [Fact]
+    public async Task The_search_in_a_large_range_lets_other_work_run()
+    {
+        using var storage = new MemoryDisk().Open(TimeProvider.System);
+        Fill(storage, KeyShapes["squares"]);
+        var scheduler = new SerialTaskScheduler(static failure => Assert.Fail(failure.ToString()));
+        var wasWhole = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        scheduler.Post(_ => wasWhole.SetResult(FindAsync(storage).IsCompleted), null);
+        Assert.False(await wasWhole.Task);
+        await scheduler.HaltAsync();
+    }
+
+    private static Task<Key?> FindAsync(IStorageEngine storage) => MiddleKey.FindAsync(storage, TableKeys.Span(Table));
 
     private static Key KeyOf(Datum id) => TableKeys.Row(Table, TableKeys.PrimaryIndex, id);
 

@@ -20,18 +20,18 @@ public sealed class RowEstimatorTests : IDisposable
     [InlineData(60_000, 1, 0, 5)]
     [InlineData(20_000, 4, 0, 5)]
     [InlineData(60_000, 1, 30_000, 50)]
-    public void Old_versions_and_deleted_rows_do_not_count(int rows, int versions, int deleted, int errorPercent)
+    public async Task Old_versions_and_deleted_rows_do_not_count(int rows, int versions, int deleted, int errorPercent)
     {
         using var storage = new MemoryDisk().Open(TimeProvider.System);
         Fill(storage, rows, versions, deleted);
         var (live, error) = (rows - deleted, (rows - deleted) * errorPercent / 100);
-        Assert.InRange(RowEstimator.Estimate(storage, TableKeys.Span(Table)), live - error, live + error);
+        Assert.InRange(await RowEstimator.EstimateAsync(storage, TableKeys.Span(Table)), live - error, live + error);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Estimates_of_RocksDB_are_close_in_memory_and_in_compressed_files(bool isFlushed)
+    public async Task Estimates_of_RocksDB_are_close_in_memory_and_in_compressed_files(bool isFlushed)
     {
         using var storage = RocksDbEngine.Open(Path.Combine(_folder.FullName, "data"));
         Fill(storage, 60_000, 1, 0);
@@ -40,7 +40,7 @@ public sealed class RowEstimatorTests : IDisposable
             storage.Checkpoint(Path.Combine(_folder.FullName, "copy"));
         }
 
-        Assert.InRange(RowEstimator.Estimate(storage, TableKeys.Span(Table)), 45_000, 75_000);
+        Assert.InRange(await RowEstimator.EstimateAsync(storage, TableKeys.Span(Table)), 45_000, 75_000);
     }
 
     private static void Fill(IStorageEngine storage, int rows, int versions, int deleted)

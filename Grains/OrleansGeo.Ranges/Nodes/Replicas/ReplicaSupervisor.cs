@@ -75,14 +75,14 @@ internal sealed class ReplicaSupervisor(Node node)
     public void Fail(RangeReplica replica, Exception failure) =>
         Enter(replica, failure, static (_, failure) => ExceptionDispatchInfo.Throw(failure));
 
-    /// <summary>Stops a replica when its background work violates an invariant.</summary>
+    /// <summary>Handles an exception of a replica's background work as <see cref="Enter"/> does.</summary>
     public async Task WatchAsync(RangeReplica replica, Task work)
     {
         try
         {
             await work;
         }
-        catch (InvariantViolationException broken)
+        catch (Exception broken) when (broken is not OperationCanceledException && !node.IsStopped)
         {
             Fail(replica, broken);
         }
