@@ -5,6 +5,9 @@ namespace OrleansGeo.Localities;
 /// <param name="Positions">Their positions in the request, ascending.</param>
 internal sealed record KeyPart(RangeDescriptor Range, List<int> Positions)
 {
+    /// <summary>A range has found the stored rows of this request too large, so the keys were divided.</summary>
+    public bool IsHeavy { get; init; }
+
     /// <summary>Returns the items at these positions.</summary>
     public ImmutableArray<T> Of<T>(IReadOnlyList<T> all)
     {
@@ -71,6 +74,7 @@ internal static class KeysByRange
         List<IEnumerable<int>> open = keys.Count == 0 ? [] : [Enumerable.Range(0, keys.Count)];
         GeoError? failed = null;
         HashSet<int>? mayBeWritten = null;
+        var isHeavy = false;
         while (open.Count > 0 && failed is null)
         {
             // Groups are only divided, never joined, even if their ranges were merged. A range recognises a repeated write of intents by
@@ -87,6 +91,7 @@ internal static class KeysByRange
                 parts.AddRange(large is null ? divided : divided.SelectMany(large.Divide));
             }
 
+            parts = isHeavy ? parts.ConvertAll(static part => part with { IsHeavy = true }) : parts;
             open.Clear();
             var scopes = new RequestState[Math.Min(parts.Count, large?.CallsAtOnce(parts.Count) ?? int.MaxValue)];
             var calls = new Task<CallEnd>[parts.Count];
@@ -103,14 +108,15 @@ internal static class KeysByRange
                 // An open attempt stays open when its keys are sent again in other groups.
                 var end = await calls[i];
                 end = end with { IsOpen = end.IsOpen || mayBeWritten?.Contains(parts[i].Positions[0]) == true };
-                if (end.Outcome is RangeOutcome.Moved && !scope.IsOver)
+                if (end.Outcome is RangeOutcome.Moved or RangeOutcome.TooHeavy && !scope.IsOver)
                 {
                     if (end.IsOpen && !PlantedBug.Is(BugForgetsOpenAttempt))
                     {
                         (mayBeWritten ??= []).UnionWith(parts[i].Positions);
                     }
 
-                    open.Add(parts[i].Positions);
+                    isHeavy |= end.Outcome is RangeOutcome.TooHeavy;
+                    open.AddRange(Regroup(parts[i].Positions, end.Outcome));
                     continue;
                 }
 
@@ -124,13 +130,16 @@ internal static class KeysByRange
         return failed;
     }
 
+    private static IEnumerable<IEnumerable<int>> Regroup(List<int> positions, RangeOutcome outcome) =>
+        outcome is RangeOutcome.TooHeavy heavy ? positions.Chunk(Math.Clamp(positions.Count / 2, 1, heavy.Keys)) : [positions];
+
     // After one part has failed, the attempt cannot commit. So the parts that are left end without an outcome and without an error.
     private static async Task<CallEnd> AskAfterAsync(
         Task<CallEnd>[] calls, int before, GatewayServices core, RequestState scope, Key route, RangeOperation operation)
     {
         await calls[before];
-        var hasFailed = Array.Exists(calls, static call =>
-            call is { IsCompletedSuccessfully: true, Result.Outcome: not (RangeOutcome.IntentsWritten or RangeOutcome.Moved) });
+        var hasFailed = Array.Exists(calls, static call => call.IsCompletedSuccessfully
+            && call.Result.Outcome is not (RangeOutcome.IntentsWritten or RangeOutcome.Moved or RangeOutcome.TooHeavy));
         return hasFailed ? default : await core.AskAsync(scope, route, operation);
     }
 

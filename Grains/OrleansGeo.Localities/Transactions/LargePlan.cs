@@ -12,6 +12,10 @@ internal sealed class LargePlan
     // A transaction of up to so many parts is not divided, because intents double what is written to the disk.
     private const int WholeParts = 4;
 
+    // In a large store, a range takes 40 to 100 microseconds to evaluate a key.
+    private const int PartKeys = 100;
+    private const int WholeKeys = 2 * PartKeys;
+
     // More parts would only wait at their range, until they are sent again.
     private const int FullPartsAtOnce = 8;
 
@@ -22,7 +26,9 @@ internal sealed class LargePlan
 
     /// <summary>Returns null if the plan is small enough to be written whole.</summary>
     public static LargePlan? Of(WritePlan plan, long partBytes) =>
-        plan.Bytes > WholeParts * partBytes && plan.Writes.Length > 1 && !PlantedBug.Is(BugWritesWhole) ? new(plan, partBytes) : null;
+        ((plan.Bytes > WholeParts * partBytes && plan.Writes.Length > 1) || plan.KeyCount > WholeKeys) && !PlantedBug.Is(BugWritesWhole)
+            ? new(plan, partBytes)
+            : null;
 
     /// <summary>Divides the writes of one range. A write above the size of a part is a part of its own.</summary>
     public IEnumerable<KeyPart> Divide(KeyPart whole)
@@ -31,7 +37,7 @@ internal sealed class LargePlan
         foreach (var position in whole.Positions)
         {
             var size = _plan.Writes[position].Bytes;
-            if (part.Positions.Count > 0 && bytes + size > _partBytes)
+            if (part.Positions.Count == PartKeys || (part.Positions.Count > 0 && bytes + size > _partBytes))
             {
                 yield return part;
                 (part, bytes) = (whole with { Positions = [] }, 0);
@@ -45,5 +51,5 @@ internal sealed class LargePlan
     }
 
     /// <summary>Returns how many of the parts are sent at a time: more if they are small.</summary>
-    public int CallsAtOnce(int parts) => (int)Math.Max(FullPartsAtOnce, FullPartsAtOnce * _partBytes * parts / _plan.Bytes);
+    public int CallsAtOnce(int parts) => (int)Math.Max(FullPartsAtOnce, FullPartsAtOnce * _partBytes * parts / Math.Max(1, _plan.Bytes));
 }

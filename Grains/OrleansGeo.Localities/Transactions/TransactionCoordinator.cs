@@ -12,7 +12,7 @@ namespace OrleansGeo.Localities;
 /// of the anchor stages the record with them. If every intent is at or below the staged timestamp, the transaction is committed and the
 /// client gets its answer; the record and the intents are finished afterwards. If an intent is above it, the reads are refreshed to that
 /// timestamp and the record is committed explicitly, one round later. See <see cref="RecordRules"/>. A <b>large transaction</b> takes this
-/// way even in one range, and writes its intents in parts.
+/// way even in one range, and writes its intents in parts. So does one whose stored rows the range finds too large.
 /// </para>
 /// <para>
 /// <b>Locks instead of reads.</b> Rows may change between the read and the writes, and again at every retry. So after two such conflicts,
@@ -51,6 +51,7 @@ internal sealed class TransactionCoordinator(
     private HlcTimestamp _priority = scope.Began;
     private HlcTimestamp _atLeast;
     private bool _wasTriedInOneRange;
+    private bool _isHeavy;
 
     // Identifies the request in transactions over several ranges.
     private RequestName Request => isNamed || _wasTriedInOneRange ? name : RequestName.None;
@@ -92,7 +93,8 @@ internal sealed class TransactionCoordinator(
     // Null when another attempt is needed.
     private async Task<GeoResult<TransactionResult>?> AttemptAsync()
     {
-        if (!body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
+        if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty
+            || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
         {
             return await WriteOverRangesAsync();
         }
@@ -113,12 +115,13 @@ internal sealed class TransactionCoordinator(
             Checks = body.Plan.Checks,
             ChecksAreGuards = isNamed && body.ChecksAreGuards,
             Before = ExpiresAt,
+            IsDivisible = true,
         };
         var end = await core.AskAsync(scope, Anchor, write);
 
-        // An earlier message may still be executed if this range does not have all keys, or if only a guard has failed.
-        scope.HasOpenWrite |= end.IsOpen
-            && (end.Outcome is RangeOutcome.Moved || (write.ChecksAreGuards && end.Outcome is RangeOutcome.Refused { IsRecorded: false }));
+        // An earlier message may still be executed if this range has not evaluated all keys, or if only a guard has failed.
+        scope.HasOpenWrite |= end.IsOpen && (end.Outcome is RangeOutcome.Moved or RangeOutcome.TooHeavy
+            || (write.ChecksAreGuards && end.Outcome is RangeOutcome.Refused { IsRecorded: false }));
         switch (end.Outcome)
         {
             case RangeOutcome.Written { Replayed: false } written:
@@ -136,6 +139,9 @@ internal sealed class TransactionCoordinator(
                 return Refused(refused);
             case RangeOutcome.Moved:
                 return null;
+            case RangeOutcome.TooHeavy:
+                _isHeavy = true;
+                return await WriteOverRangesAsync();
             default:
                 return await AnswerFromOutcomeAsync(end);
         }
@@ -343,7 +349,7 @@ internal sealed class TransactionCoordinator(
                 return null;
             case RangeOutcome.Refused refused:
                 return Refused(refused);
-            case RangeOutcome.Moved:
+            case RangeOutcome.Moved or RangeOutcome.TooHeavy:
                 return null;
             default:
                 return Fail(end.Error ?? CatalogReader.Unexpected(end.Outcome));

@@ -28,6 +28,12 @@ internal sealed class WritePlan
 
             positions.Add(i);
         }
+
+        KeyCount = _checksOf.Count;
+        foreach (var key in Keys)
+        {
+            KeyCount += _checksOf.ContainsKey(key) ? 0 : 1;
+        }
     }
 
     /// <summary>All writes.</summary>
@@ -38,6 +44,9 @@ internal sealed class WritePlan
 
     /// <summary>Every key that is written, in the order given.</summary>
     public ImmutableArray<Key> Keys { get; }
+
+    /// <summary>The number of keys that are written or checked.</summary>
+    public int KeyCount { get; }
 
     /// <summary>The size of the keys and values of all writes.</summary>
     public long Bytes { get; }

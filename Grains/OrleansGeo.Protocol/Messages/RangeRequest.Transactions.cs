@@ -68,7 +68,12 @@ internal abstract partial record RangeOperation
     [Encoded(12)]
     public sealed record WriteIntents(
         TransactionTag Transaction, HlcTimestamp At, ImmutableArray<KeyWrite> Writes, ImmutableArray<KeyCheck> Checks, Staging? Stage)
-        : RangeOperation;
+        : RangeOperation
+    {
+        /// <summary>The keys are a part of some that were <see cref="RangeOutcome.TooHeavy"/>, so they count as a large write.</summary>
+        [Since(2)]
+        internal bool IsHeavy { get; init; }
+    }
 
     /// <summary>
     /// Reads the newest versions of keys, at the given timestamp or above it: high enough to see everything in the log of this range.
@@ -163,6 +168,14 @@ internal abstract partial record RangeOperation
 
 internal abstract partial record RangeOutcome
 {
+    /// <summary>
+    /// This copy of a write was not executed, because the stored rows of its keys are too large to evaluate at once. From
+    /// <see cref="ClusterVersion.TaggedFields"/>.
+    /// </summary>
+    /// <param name="Keys">About so many keys fit into one part; at least one.</param>
+    [Encoded(91)]
+    public sealed record TooHeavy(int Keys) : RangeOutcome;
+
     /// <summary>The intents are written.</summary>
     /// <param name="Timestamp">The keys are locked from this timestamp on.</param>
     /// <param name="Keys">The effects of the writes.</param>

@@ -128,6 +128,10 @@ internal abstract partial record RangeOperation
 
         /// <summary>If set, the writes are a run, which is not atomic. It is answered with <see cref="RangeOutcome.RunDecided"/>.</summary>
         internal RunRules? Run { get; init; }
+
+        /// <summary>The sender can write the keys in parts, so the range may answer <see cref="RangeOutcome.TooHeavy"/>.</summary>
+        [Since(2)]
+        internal bool IsDivisible { get; init; }
     }
 
     /// <summary>An operation of a caller that uses a certain schema version of the range's table.</summary>

@@ -12,6 +12,9 @@ internal sealed record Evaluation(
     /// <summary>The result before anything was evaluated.</summary>
     public static Evaluation Nothing { get; } = new(null, [], [], [], HlcTimestamp.Zero);
 
+    /// <summary>If set, the evaluation has ended early, and says nothing about the keys.</summary>
+    public RangeOutcome.TooHeavy? TooHeavy { get; init; }
+
     /// <summary>The answer for each write.</summary>
     public ImmutableArray<KeyWritten> Written()
     {

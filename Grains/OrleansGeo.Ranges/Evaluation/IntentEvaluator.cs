@@ -22,6 +22,9 @@ internal sealed class IntentEvaluator(
     /// <summary>Test builds only: a record is staged although the rows that the transaction has read may have changed.</summary>
     public const string BugStagesMoved = "transactions.stages-moved";
 
+    /// <summary>Test builds only: a copy that has waited for a lock does not look whether its keys were committed meanwhile.</summary>
+    public const string BugTrustsWaiting = "transactions.trusts-waiting-copy";
+
     public NextStep Evaluate(PendingIntentWrite pending)
     {
         var operation = pending.Operation;
@@ -85,12 +88,16 @@ internal sealed class IntentEvaluator(
         // Each intent is logged with the key of its transaction's record. The limit of the size also counts its other parts.
         var existing = data.Intents.Find(operation.Writes[0].Key, operation.Transaction.Id);
         pending.Result = rows.Evaluate(
-            operation.Writes, operation.Checks, extraBytesEach: operation.Transaction.Anchor.Length,
+            operation.Writes, operation.Checks, isDivisible: true, extraBytesEach: operation.Transaction.Anchor.Length,
             bytes: existing is null ? data.Intents.BytesOf(operation.Transaction.Id) : 0);
+        if (pending.Result.TooHeavy is { } heavy)
+        {
+            return new NextStep.Answer(heavy);
+        }
 
         // The versions of an earlier copy lie at or above the timestamp that it asked for. After a refusal not all keys were checked, so
-        // search then, too.
-        var mayBeMade = existing is null && !pending.HasWaited
+        // search then, too. While a copy has waited, the parts into which it was divided may have been committed.
+        var mayBeMade = existing is null && !(pending.HasWaited && PlantedBug.Is(BugTrustsWaiting))
             && (pending.Result.Refusal is not null || pending.Result.Newest >= operation.At);
         if (mayBeMade && MadeBy(operation) is { } made)
         {

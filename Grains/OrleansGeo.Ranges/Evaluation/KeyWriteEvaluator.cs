@@ -5,6 +5,9 @@ namespace OrleansGeo.Ranges;
 /// <summary>The steps that the evaluations of writes and of intents share.</summary>
 internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData data)
 {
+    /// <summary>Test builds only: a write reads any amount of stored rows in one piece.</summary>
+    public const string BugReadsAll = "transactions.reads-all-rows";
+
     private const long FarAheadMs = 300_000;
 
     /// <summary>The next step if this replica must not evaluate the writes; null if it may.</summary>
@@ -12,21 +15,27 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
         OutOfRange(writes, checks) is { } moved ? new(moved) : lease.MayServe() ? null : new(lease.NotLeaseholder());
 
     // The new value of each key, or the reason why the write is refused. If there is only one key, its row can be given as missing.
-    // The given bytes count toward the limit of the size.
+    // The given bytes count toward the limit of the size. A write that is divisible ends early if its stored rows are too large.
     public Evaluation Evaluate(
-        ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks, FoundValue? missing = null, int extraBytesEach = 0,
-        long bytes = 0)
+        ImmutableArray<KeyWrite> writes, ImmutableArray<KeyCheck> checks, bool isDivisible, FoundValue? missing = null,
+        int extraBytesEach = 0, long bytes = 0)
     {
-        var newest = HlcTimestamp.Zero;
-        var last = missing;
+        var bytesMax = isDivisible && view.Version >= ClusterVersion.TaggedFields && !PlantedBug.Is(BugReadsAll)
+            ? data.Rows.Limits.StoredBytes
+            : long.MaxValue;
+        var stored = new NewestRows(data.Rows, bytesMax, missing);
         var found = ImmutableArray.CreateBuilder<FoundValue>(checks.Length);
         for (var i = 0; i < checks.Length; i++)
         {
             var check = checks[i];
-            var (_, version, row) = ReadNewest(check.Key, ref last, ref newest);
+            if (stored.Read(check.Key) is not var (_, version, row))
+            {
+                return stored.TooHeavy;
+            }
+
             if (!WriteRules.Holds(check, version, row))
             {
-                return Evaluation.Nothing with { Refusal = new(i, RefusalReason.Check, version), Newest = newest };
+                return Evaluation.Nothing with { Refusal = new(i, RefusalReason.Check, version), Newest = stored.Newest };
             }
 
             found.Add(new(check.Key, version, check.IsWanted ? row : null));
@@ -37,7 +46,11 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
         for (var i = 0; i < writes.Length; i++)
         {
             var write = writes[i];
-            var (_, version, row) = ReadNewest(write.Key, ref last, ref newest);
+            if (stored.Read(write.Key) is not var (_, version, row))
+            {
+                return stored.TooHeavy;
+            }
+
             var reason = WriteRules.Refuses(write, row is not null, version);
             if (reason is null)
             {
@@ -47,17 +60,17 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
 
             if (reason is { } refused)
             {
-                return Evaluation.Nothing with { Refusal = new(i, refused, version), Newest = newest };
+                return Evaluation.Nothing with { Refusal = new(i, refused, version), Newest = stored.Newest };
             }
 
             bytes += write.Key.Length + (values[i]?.Length ?? 0) + extraBytesEach;
             if (LogEntryLimit.IsExceeded(bytes))
             {
-                return Evaluation.Nothing with { Refusal = LogEntryLimit.Refusal(view.Version), Newest = newest };
+                return Evaluation.Nothing with { Refusal = LogEntryLimit.Refusal(view.Version), Newest = stored.Newest };
             }
         }
 
-        return new(null, values, created, found.MoveToImmutable(), newest);
+        return new(null, values, created, found.MoveToImmutable(), stored.Newest);
     }
 
     public HlcTimestamp NewestRead(ImmutableArray<KeyWrite> writes)
@@ -97,23 +110,40 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
         return null;
     }
 
-    // Reads the newest version of a key, and includes its timestamp in the newest of all keys, even if it is a deletion. A key is mostly
-    // written right after it was checked, and then not read again.
-    private FoundValue ReadNewest(Key key, ref FoundValue? last, ref HlcTimestamp newest)
+    // Reads the newest versions of keys. A key is mostly written right after it was checked, and then not read again.
+    private struct NewestRows(RowStorage rows, long bytesMax, FoundValue? known)
     {
-        if (last is { } known && known.Key == key)
-        {
-            return known;
-        }
+        private FoundValue? _last = known;
+        private long _bytes;
+        private int _keys;
 
-        var row = new FoundValue(key, HlcTimestamp.Zero, null);
-        if (data.Rows.Newest.TryGet(key, HlcTimestamp.Max, out var current))
-        {
-            newest = HlcTimestamp.Later(newest, current.Timestamp);
-            row = current.IsTombstone ? row : new(key, current.Timestamp, current.Bytes);
-        }
+        // Of all keys, including deletions.
+        public HlcTimestamp Newest { get; private set; }
 
-        last = row;
-        return row;
+        public readonly Evaluation TooHeavy => Evaluation.Nothing with { TooHeavy = new(Math.Max(1, _keys / 2)) };
+
+        // Null if too much was read before.
+        public FoundValue? Read(Key key)
+        {
+            if (_last?.Key == key)
+            {
+                return _last;
+            }
+
+            if (_bytes > bytesMax)
+            {
+                return null;
+            }
+
+            _last = new(key, HlcTimestamp.Zero, null);
+            if (rows.Newest.TryGet(key, HlcTimestamp.Max, out var current))
+            {
+                Newest = HlcTimestamp.Later(Newest, current.Timestamp);
+                _last = current.IsTombstone ? _last : new(key, current.Timestamp, current.Bytes);
+            }
+
+            (_bytes, _keys) = (_bytes + (_last.Value?.Length ?? 0), _keys + 1);
+            return _last;
+        }
     }
 }

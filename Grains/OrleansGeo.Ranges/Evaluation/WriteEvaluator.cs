@@ -38,7 +38,12 @@ internal sealed class WriteEvaluator(
             return EvaluateRun(pending);
         }
 
-        pending.Result = rows.Evaluate(write.Writes, write.Checks);
+        pending.Result = rows.Evaluate(write.Writes, write.Checks, write.IsDivisible);
+        if (pending.Result.TooHeavy is { } heavy)
+        {
+            return new NextStep.Answer(heavy);
+        }
+
         _lastWrite = pending.Timestamp = WriteTimestamps.Choose(pending.Result.Newest, rows.NewestRead(write.Writes), Floor, clock.Now());
         if ((write.Expiry is not null || write.Before != HlcTimestamp.Max) && !TryApplyExpiry(pending))
         {
@@ -111,7 +116,7 @@ internal sealed class WriteEvaluator(
             return true;
         }
 
-        pending.Result = rows.Evaluate(write.Writes, write.Checks, missing: new(key, HlcTimestamp.Zero, null));
+        pending.Result = rows.Evaluate(write.Writes, write.Checks, isDivisible: false, missing: new(key, HlcTimestamp.Zero, null));
         if (pending.Result.Refusal is null)
         {
             return true;

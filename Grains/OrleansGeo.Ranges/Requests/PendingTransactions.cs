@@ -12,6 +12,9 @@ internal sealed class PendingIntentWrite(Caller caller, RangeOperation.WriteInte
         var writer = new CodecWriter(64);
         Operation.Transaction.Id.Write(writer);
         writer.WriteKey(Operation.Writes[0].Key);
+
+        // A late copy of keys that were divided since is another request.
+        writer.WriteInt32(Operation.Writes.Length);
         return new(writer.ToArray());
     }
 

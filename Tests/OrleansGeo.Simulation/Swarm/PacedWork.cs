@@ -17,6 +17,21 @@ internal sealed class DividedTransactions : SwarmFeature
         options with { WorkLimits = options.WorkLimits with { TransactionPartBytes = _partBytes } };
 }
 
+/// <summary>Ranges find nearly all stored rows too large, and send writes of several keys back to be divided.</summary>
+internal sealed class HeavyRows : SwarmFeature
+{
+    private long _storedBytes;
+
+    public override SimRunOptions Configure(SimRunOptions options)
+    {
+        _storedBytes = Prng.Between(0, 40);
+        return options;
+    }
+
+    public override NodeOptions Tune(NodeOptions options) =>
+        options with { WorkLimits = options.WorkLimits with { StoredBytes = _storedBytes } };
+}
+
 /// <summary>The logs of a node are above their common limit, so each is halved from time to time.</summary>
 internal sealed class HalvedLogs : SwarmFeature
 {

@@ -25,6 +25,23 @@ public sealed class DividedTransactionTests
 
     // The second part arrives after a read of its row, so it lies above the staged timestamp. Its first answer is lost.
     [Fact]
+    [ShowsPlantedBug(Ranges.IntentEvaluator.BugTrustsWaiting, "Expected: typeof(OrleansGeo.Protocol.RangeOutcome+CurrentRecord)")]
+    public void A_late_copy_that_has_waited_does_not_write_what_its_parts_have_committed()
+    {
+        var range = new RangeCalls(_story.Host, ScenarioHost.Zonal);
+        var (first, second) = (range.KeyOf("a"), range.KeyOf("b"));
+        var (other, tag) = (range.Begin(second), range.Begin(first));
+        var whole = range.IntentsOf(tag, first, second);
+        var part = Assert.IsType<RangeOutcome.IntentsWritten>(range.Call(whole with { Writes = [whole.Writes[0]] }));
+        Assert.IsType<RangeOutcome.IntentsWritten>(range.Call(range.IntentsOf(other, second)));
+        var late = range.Send(whole);
+        _story.Host.RunFor(5);
+        range.Call(RangeOperation.Finish.Resolve(tag.Id, [first], part.Timestamp));
+        range.Call(RangeOperation.Finish.Resolve(other.Id, [second], null));
+        Assert.IsType<RangeOutcome.CurrentRecord>(late());
+    }
+
+    [Fact]
     [ShowsPlantedBug(RecordRules.BugAnyPartIsStaged, "the acknowledged transaction is lost")]
     public void A_repeated_part_above_the_staged_timestamp_needs_an_explicit_commit()
     {

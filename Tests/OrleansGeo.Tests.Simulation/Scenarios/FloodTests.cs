@@ -108,22 +108,47 @@ public sealed class FloodTests
     public void A_large_transaction_is_stored_in_small_pieces()
     {
         const int Large = 300;
-        var counters = ScenarioHost.NodesOf(ScenarioHost.Home).Select(node => _host.NodeOf(node).Counters).ToList();
-        var (last, most) = (counters.Sum(static one => one.StorageBytesWritten), 0L);
-        Flood(_leader, 1, static (store, _) => WriteAsync(store, 0, Large, 16_000));
-        _host.World.RunUntil(
-            () =>
-            {
-                var written = counters.Sum(static one => one.StorageBytesWritten);
-                (most, last) = (Math.Max(most, written - last), written);
-                return false;
-            },
-            _host.World.NowMicros + 2_000_000);
+        var most = MostStoredInOnePiece(static (store, _) => WriteAsync(store, 0, Large, 16_000));
         Assert.True(most < 2_000_000, $"a node stored {most} bytes in one piece");
         var data = _host.NodeOf(_leader).Replicas[_host.RangeOf(s_table).Id].Data;
         Assert.Equal((0, 0, 0), (_running, data.Intents.Count, data.Records.Count));
         var count = Ok(_host.Ask(1, store => store.CountRowsAsync(s_table, s_all, ReadBound.Strong, s_other, default)));
         Assert.Equal(Large, count.Rows);
+    }
+
+    [Fact]
+    public void A_transaction_of_many_small_rows_is_evaluated_in_parts()
+    {
+        var before = _host.LogEndOf(s_table);
+        var written = Ok(_host.Ask(1, store => WriteAsync(store, 0)));
+        Assert.InRange(_host.LogEndOf(s_table).Value - before.Value, 10, 12);
+        var rows = Ok(_host.Ask(1, store => store.ScanAsync(s_table, s_all, ReadBound.Strong, s_other, default))).Rows;
+        Assert.Equal(Rows, rows.Count(row => row.Version == written.CommitTimestamp));
+    }
+
+    [Fact]
+    [ShowsPlantedBug(KeyWriteEvaluator.BugReadsAll, "bytes in one piece")]
+    public void Small_patches_of_large_rows_are_stored_in_small_pieces()
+    {
+        const int Large = 60;
+        var table = s_table with { Table = "wide" };
+        ImmutableArray<ColumnSpec> columns = [new("k", DatumType.String), new("v", DatumType.String), new("n", DatumType.Int64)];
+        var spec = new TableSpec(table.Table, columns, ["k"], new TableLocality.Regional());
+        Ok(_host.Ask(1, store => store.CreateTableAsync("geo", spec, s_other, default)));
+        var patches = new List<TransactionWrite>();
+        for (var key = 0; key < Large; key++)
+        {
+            Ok(_host.Write(1, table, $"{key}", new('v', 200_000)));
+            RowWrite patch = new(WriteKind.Merge, ScenarioHost.Key($"{key}"), [new("n", Datum.FromInt64(1))], Precondition.None);
+            patches.Add(new(table.Table, patch));
+        }
+
+        var most = MostStoredInOnePiece((store, _) =>
+            store.TransactAsync("geo", new(TransactionIsolation.Serializable, [], [], [.. patches]), s_flood, default));
+        Assert.True(most < 5_000_000, $"a node stored {most} bytes in one piece");
+        var rows = Enumerable.Range(0, Large).Select(key => Ok(_host.Read(1, table, $"{key}"))).ToList();
+        Assert.All(rows, row => Assert.Equal(
+            (1, 200_000, rows[0].Version), (row.Row["n"].AsInt64(), row.Row["v"].AsString().Length, row.Version)));
     }
 
     [Fact]
@@ -171,6 +196,22 @@ public sealed class FloodTests
             Ok(await send(_host.StoreOf(node)!, i));
             _running--;
         })));
+    }
+
+    private long MostStoredInOnePiece(Func<IGeoStore, int, Task<GeoResult<TransactionResult>>> send)
+    {
+        var counters = ScenarioHost.NodesOf(ScenarioHost.Home).Select(node => _host.NodeOf(node).Counters).ToList();
+        var (last, most) = (counters.Sum(static one => one.StorageBytesWritten), 0L);
+        Flood(_leader, 1, send);
+        _host.World.RunUntil(
+            () =>
+            {
+                var written = counters.Sum(static one => one.StorageBytesWritten);
+                (most, last) = (Math.Max(most, written - last), written);
+                return false;
+            },
+            _host.World.NowMicros + 2_000_000);
+        return most;
     }
 
     private double SlowestPutMs()

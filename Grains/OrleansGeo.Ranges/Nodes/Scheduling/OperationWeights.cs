@@ -21,7 +21,7 @@ internal static class OperationWeights
         RangeOperation.TransactionalScan scan => ScanStart + Math.Min(scan.RowsMax, LightMax),
         RangeOperation.Refresh refresh => refresh.Keys.Length + (refresh.Spans.Length * ScanStart),
         RangeOperation.Write write => Of(write.Writes) + write.Checks.Length,
-        RangeOperation.WriteIntents intents => Of(intents.Writes) + intents.Checks.Length,
+        RangeOperation.WriteIntents intents => Of(intents.Writes) + intents.Checks.Length + (intents.IsHeavy ? LightMax : 0),
         RangeOperation.LatestTimestamp => 1,
         RangeOperation.LatestTimestamps latest => latest.Parts.Length,
         _ => 0,

@@ -17,4 +17,7 @@ internal sealed record WorkLimits(int FirstWork = 256, int PieceWork = 8_192, in
 
     /// <inheritdoc cref="IGatewayHost.TransactionPartBytes"/>
     public long TransactionPartBytes { get; init; } = 256 << 10;
+
+    /// <summary>A write that has read so many bytes of stored rows, and has further keys, is sent back to be divided.</summary>
+    public long StoredBytes { get; init; } = 2 << 20;
 }
