@@ -51,6 +51,8 @@ internal static class BackupBench
             ("restore", () => store.RestoreBackupAsync(new(s_first, "restored"), s_patient, default)),
             ("copy of the table", () => store.CopyTableAsync(table, "copy", null, s_patient, default)),
             ("index build", () => store.WorkOnIndexAsync(table, new IndexWork.Add(new("byN", ["n"])), s_patient, default)),
+            ("unique index build", () => store.WorkOnIndexAsync(
+                table with { Table = "copy" }, new IndexWork.Add(new("byN", ["n"], Unique: true)), s_patient, default)),
         ];
         Console.WriteLine();
         Console.WriteLine("| one run each | seconds | MB per second | rows per second | CPU us a row |");
@@ -184,7 +186,9 @@ internal static class BackupBench
             {
                 var value = new byte[options.ValueBytes];
                 prng.Fill(value);
-                return new(WriteKind.Put, [Datum.FromInt64(key)], [new("v", Datum.FromBytes(value))], Precondition.None);
+
+                // An odd factor gives each row another number for the indexes, and not in the order of the keys.
+                return KvBench.PutOf(key, value, unchecked((uint)key * 2_654_435_761));
             }
         });
 

@@ -24,10 +24,13 @@ internal readonly record struct IncompleteEntryChange(
 /// <summary>
 /// Changes of entries in unique indexes that are not complete. A row may lack its entry there. An entry with its values may belong to
 /// another row: then the rows violate the index, and only the backfill may report that. So every entry is read first, and a write removes
-/// only the entry of its own row. Pure.
+/// only the entry of its own row. It also deletes an entry that is absent, so that no run of the backfill writes it later. Pure.
 /// </summary>
 internal sealed class IncompleteIndexEntries
 {
+    /// <summary>Test builds only: a write leaves no deletion where the old entry of its row is absent.</summary>
+    public const string BugSkipsAbsent = "indexes.skips-absent-entry";
+
     private readonly List<IncompleteEntryChange> _all = [];
 
     /// <summary>The keys that have to be read, each with its row.</summary>
@@ -53,7 +56,8 @@ internal sealed class IncompleteIndexEntries
         foreach (var one in _all.Where(one => one.OldEntry is { } oldEntry && one.NewEntry?.Key != oldEntry.Key))
         {
             var oldEntry = one.OldEntry!.Value;
-            if (!oldEntry.IsSole || IsOwn(one, oldEntry.Key, found))
+            var isAbsent = found.GetValueOrDefault(oldEntry.Key) is { Value: null } && !PlantedBug.Is(BugSkipsAbsent);
+            if (!oldEntry.IsSole || isAbsent || IsOwn(one, oldEntry.Key, found))
             {
                 released.Add(oldEntry.Key);
                 writes.TryAdd(oldEntry.Key, new(one.Row.Table, one.Row.Key, null));

@@ -43,10 +43,14 @@ internal static class SortedRuns
     public static ImmutableArray<KeyWrite> FirstRun(GatewayServices core, ReadOnlySpan<KeyWrite> rows) =>
         [.. rows[..RunRules.CountFitting(rows, core.Router.Find(core.View, rows[0].Key)?.Span.End ?? Key.Max)]];
 
-    /// <summary>Returns the puts of index entries, in the order of their keys. Pure.</summary>
-    public static KeyWrite[] PutsOf(IEnumerable<IndexEntry> entries)
+    /// <summary>Returns the writes of index entries, in the order of their keys. Sole entries may be inserts. Pure.</summary>
+    public static KeyWrite[] PutsOf(IEnumerable<IndexEntry> entries, bool insertsSole = false)
     {
-        KeyWrite[] puts = [.. entries.Select(static entry => new KeyWrite(WriteKind.Put, entry.Key, entry.Value, Precondition.None))];
+        KeyWrite[] puts =
+        [
+            .. entries.Select(entry =>
+                new KeyWrite(insertsSole && entry.IsSole ? WriteKind.Insert : WriteKind.Put, entry.Key, entry.Value, Precondition.None)),
+        ];
         Array.Sort(puts, static (a, b) => a.Key.CompareTo(b.Key));
         return puts;
     }
@@ -56,8 +60,9 @@ internal static class SortedRuns
     /// <param name="scope">The state of the request.</param>
     /// <param name="rows">The puts, in the order of their keys.</param>
     /// <param name="rules">The rules. Only plain ones are possible before <see cref="ClusterVersion.TaggedFields"/>.</param>
+    /// <param name="kept">Receives the keys that the rules have kept from being written.</param>
     public static async Task<(HlcTimestamp Version, CallEnd? Failure)> PutAsync(
-        GatewayServices core, RequestState scope, ReadOnlyMemory<KeyWrite> rows, RunRules rules)
+        GatewayServices core, RequestState scope, ReadOnlyMemory<KeyWrite> rows, RunRules rules, HashSet<Key>? kept = null)
     {
         var (newest, failure) = (HlcTimestamp.Zero, (CallEnd?)null);
         var run = core.View.Version >= ClusterVersion.TaggedFields ? rules : null;
@@ -78,6 +83,7 @@ internal static class SortedRuns
                 if (taken > 0)
                 {
                     newest = HlcTimestamp.Later(newest, version);
+                    kept?.UnionWith((end.Outcome as RangeOutcome.RunDecided)?.Result.Kept.Select(row => writes[row.Position].Key) ?? []);
                     return taken;
                 }
 

@@ -90,14 +90,12 @@ public sealed class ImportStoryTests
     public void Range_takes_only_its_own_rows_of_a_run()
     {
         Create();
-        var (range, leader) = (_host.RangeOf(s_table), _host.LeaseholderOf(s_table));
+        var range = new RangeCalls(_host, s_table);
         Split(4);
         ImmutableArray<byte> id = [.. new byte[16]];
-        var keys = Enumerable.Range(0, 9).Select(key => TableKeys.Row(range.PartitionId, TableKeys.PrimaryIndex, [.. Put(key).Key]));
-        var run = new RangeOperation.Write([.. keys.Select(KeyWrite.Nothing)], id, id, 1_000, false) { Run = RunRules.Plain };
-        var answer = _host.World.RunTask(
-            _host.Cluster.Driver, () => _host.Cluster.CallAsync(leader, range.Id, run, TimeSpan.FromSeconds(2)), 5_000_000);
-        Assert.Equal(4, Assert.IsType<RangeOutcome.RunDecided>(answer.Outcome).Result.Rows);
+        ImmutableArray<KeyWrite> writes = [.. Enumerable.Range(0, 9).Select(key => KeyWrite.Nothing(range.KeyOf(KeyOf(key))))];
+        var run = new RangeOperation.Write(writes, id, id, 1_000, false) { Run = RunRules.Plain };
+        Assert.Equal(4, Assert.IsType<RangeOutcome.RunDecided>(range.Call(run)).Result.Rows);
     }
 
     [Fact]
@@ -196,18 +194,21 @@ public sealed class ImportStoryTests
         Assert.Equal((1, first.Version), (again.Written, again.Version));
     }
 
-    [Fact]
-    [ShowsPlantedBug(IndexBackfill.BugOverwrites, "Expected: 0")]
-    public void Late_run_of_an_index_leaves_out_rows_that_have_changed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [ShowsPlantedBug(IndexBackfill.BugOverwrites, "Expected: 0", false)]
+    [ShowsPlantedBug(IncompleteIndexEntries.BugSkipsAbsent, "Expected: 0", true)]
+    public void Late_run_of_an_index_leaves_out_rows_that_have_changed(bool isUnique)
     {
         var worker = _host.Nodes.First(node => _host.NodeOf(node).LocalReplica(SystemKeys.RangeId) is { HasLease: true });
         Create();
         var other = ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != worker);
         Ok(_host.Ask(1, store => store.TransferLeaderAsync(_host.RangeOf(s_table).Id.Value, $"{other}", s_patient, default)));
-        Ok(Import(1, Puts(10)));
+        Ok(Import(1, DistinctPuts(0, 10)));
         var lost = 0;
         _host.Cluster.Net.Loses = (_, message) => IsRun(message) && ++lost > 0;
-        var adding = _host.Ask(1, store => store.WorkOnIndexAsync(s_table, new IndexWork.Add(s_byValue), s_patient, default));
+        var adding = Begin(new IndexWork.Add(s_byValue with { Unique = isUnique }));
         _host.RunUntil(() => lost > 0, 20_000, "the index is not filled by runs");
         Ok(_host.Write(1, s_table, KeyOf(3), "changed"));
         Ok(_host.Ask(1, store => store.WriteRowAsync(s_table, Put(5) with { Kind = WriteKind.Delete, Values = [] }, s_patient, default)));
@@ -217,6 +218,25 @@ public sealed class ImportStoryTests
         Assert.Equal(0, verified.Faults);
         Assert.Equal(2 * 9, verified.Examined);
     }
+
+    // The two rows are in different pages of the backfill.
+    [Fact]
+    [ShowsPlantedBug(IndexBackfill.BugIgnoresKept, "Expected: Failed")]
+    public void Runs_of_a_unique_index_find_two_rows_with_one_value()
+    {
+        Create();
+        for (var from = 0; from < 3_000; from += 1_000)
+        {
+            Ok(Import(1, DistinctPuts(from, 1_000), $"from-{from}"));
+        }
+
+        Ok(_host.Write(1, s_table, KeyOf(2_900), "v5"));
+        var failed = Await(Begin(new IndexWork.Add(s_byValue with { Unique = true })), OperationState.Failed);
+        Assert.Contains("the rows k0005 and k2900 have the same v", failed.Failure, StringComparison.Ordinal);
+    }
+
+    private static ImmutableArray<RowWrite> DistinctPuts(int from, int count) =>
+        [.. Enumerable.Range(from, count).Select(static key => ScenarioHost.Put(KeyOf(key), $"v{key}"))];
 
     private static bool IsRun(NodeMessage message) =>
         message is RangeRequest { Operation.Unwrapped: RangeOperation.Write { Run: not null } };
@@ -258,15 +278,18 @@ public sealed class ImportStoryTests
         _host.RunFor(1_000);
     }
 
-    private OperationInfo Work(IndexWork work) => Await(_host.Ask(1, store => store.WorkOnIndexAsync(s_table, work, s_patient, default)));
+    private OperationInfo Work(IndexWork work) => Await(Begin(work));
 
-    private OperationInfo Await(GeoResult<OperationInfo> begun)
+    private GeoResult<OperationInfo> Begin(IndexWork work) =>
+        _host.Ask(1, store => store.WorkOnIndexAsync(s_table, work, s_patient, default));
+
+    private OperationInfo Await(GeoResult<OperationInfo> begun, OperationState expected = OperationState.Done)
     {
         var operation = Ok(begun);
         _host.RunUntil(
             () => (operation = Ok(_host.Ask(1, store => store.GetOperationAsync(operation.Id, s_patient, default)))).Ended is not null,
             60_000, "the operation does not end");
-        Assert.Equal(OperationState.Done, operation.State);
+        Assert.Equal(expected, operation.State);
         return operation;
     }
 }

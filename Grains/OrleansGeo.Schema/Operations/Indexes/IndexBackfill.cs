@@ -10,15 +10,19 @@ namespace OrleansGeo.Schema.Operations;
 /// row and writes no row, and repeating a step does no harm.
 /// </para>
 /// <para>
-/// An index that is not unique is written in runs, without a look at the rows. A request that changes the entry of a row writes or deletes
-/// the old key, even if nothing is stored there. So a run leaves out the keys that have a version above the timestamp of the read. A
-/// request that comes after the run writes above it. In a unique index the old key may belong to another row, so it needs transactions.
+/// Entries are written in runs, without a look at the rows. A request that changes the entry of a row writes or deletes the old key, even
+/// if nothing is stored there. So a run leaves out the keys that have a version above the timestamp of the read. A request that comes after
+/// the run writes above it. In a unique index the key may belong to another row. So a run also leaves out the keys that exist, and a
+/// transaction then examines the rows of all that it has left out. Values that must be unique in several regions always need transactions.
 /// </para>
 /// </summary>
 internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads, IntentResolver resolver)
 {
     /// <summary>Test builds only: an entry is written although its row has changed since it was read.</summary>
     public const string BugOverwrites = "indexes.fill-overwrites";
+
+    /// <summary>Test builds only: the rows whose entries a run has left out of a unique index are not examined.</summary>
+    public const string BugIgnoresKept = "indexes.fill-ignores-kept";
 
     private const int RowsPerStep = 200;
     private const int RowsPerStepOfRuns = 2 * RunRules.RowsMax;
@@ -27,7 +31,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
 
     /// <summary>Fills a part of an index. Returns null when that is not possible now.</summary>
     public Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job) =>
-        index.Spec.Unique || core.View.Version < ClusterVersion.TaggedFields
+        index is { Spec.Unique: true, IsUniqueInPartition: false } || core.View.Version < ClusterVersion.TaggedFields
             ? ScanAsync(
                 scope, IndexSpans.Rows(table, job.Next), RowsPerStep, job,
                 (job, page) => WriteEntriesAsync(scope, table, index, job, [.. page.Rows], page.ReadAt))
@@ -84,27 +88,30 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
     private async Task<IndexJobState?> WriteRunsAsync(
         RequestState scope, TableInfo table, RowIndex index, IndexJobState job, RangeOutcome.Scanned page)
     {
-        var (puts, fault) = await core.Host.RunBesideAsync(() =>
+        List<FoundValue> rows = [.. page.Rows];
+        var (entries, puts, fault) = await core.Host.RunBesideAsync(() =>
         {
-            List<FoundValue> rows = [.. page.Rows];
             var entries = rows.ConvertAll(index.EntryOf);
-            return (SortedRuns.PutsOf(entries), FindFault(table, index, rows, entries, ImmutableDictionary<Key, FoundValue>.Empty));
+            var fault = FindFault(table, index, rows, entries, ImmutableDictionary<Key, FoundValue>.Empty);
+            return (entries, SortedRuns.PutsOf(entries, insertsSole: true), fault);
         });
-        if (fault is not null)
-        {
-            // The row may be expired, and then counts for nothing.
-            IndexJobState? next = job;
-            foreach (var rows in page.Rows.Chunk(RowsPerStep))
-            {
-                next = next is { Failure: null } ? await WriteEntriesAsync(scope, table, index, next, [.. rows], page.ReadAt) : next;
-            }
 
-            return next;
+        // The row with a fault may be expired, and then counts for nothing. So transactions examine the whole page.
+        IndexJobState? next = job;
+        if (fault is null)
+        {
+            var (rules, kept) = (PlantedBug.Is(BugOverwrites) ? RunRules.Plain : new(KeepsAbove: page.ReadAt), new HashSet<Key>());
+            var (version, failure) = await SortedRuns.PutAsync(core, scope, puts, rules, PlantedBug.Is(BugIgnoresKept) ? null : kept);
+            next = failure is null ? job with { At = HlcTimestamp.Later(job.At, version) } : null;
+            rows = [.. rows.Where((_, i) => entries[i].IsSole && kept.Contains(entries[i].Key))];
         }
 
-        var rules = PlantedBug.Is(BugOverwrites) ? RunRules.Plain : new(KeepsAbove: page.ReadAt);
-        var (version, failure) = await SortedRuns.PutAsync(core, scope, puts, rules);
-        return failure is null ? job with { At = HlcTimestamp.Later(job.At, version) } : null;
+        foreach (var some in rows.Chunk(RowsPerStep))
+        {
+            next = next is { Failure: null } ? await WriteEntriesAsync(scope, table, index, next, [.. some], page.ReadAt) : next;
+        }
+
+        return next;
     }
 
     // Returns the job after all rows got their entries, or with the reason why one cannot have an entry; null when it was not possible now.
@@ -132,7 +139,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
                 }
 
                 found = now;
-                rows = [.. rows.Where(row => NeedsEntry(index, row, now)).Select(row => now[row.Key])];
+                rows = [.. rows.Where(row => NeedsEntry(index, row, now) && !HasEntry(index, row, now)).Select(row => now[row.Key])];
                 entries = rows.ConvertAll(index.EntryOf);
             }
 
@@ -199,6 +206,11 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
             && (there.Value is null || !index.KeyOf(place, there.Value).AsSpan().SequenceEqual(RowMapper.KeyOf(row.Key).AsSpan()));
     }
 
+    // So a repeated step only reads what an earlier one has written. An entry in one region says nothing about the others.
+    private static bool HasEntry(RowIndex index, FoundValue read, Dictionary<Key, FoundValue> now) =>
+        index.IsUniqueInPartition && index.EntryOf(now[read.Key]) is var entry
+        && now.GetValueOrDefault(entry.Key)?.Value is { } stored && stored.AsSpan().SequenceEqual(entry.Value);
+
     private static RegionalByRowPlan PlanOf(
         RowIndex index, List<FoundValue> rows, List<IndexEntry> entries, IReadOnlyDictionary<Key, FoundValue> found)
     {
@@ -241,7 +253,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
 
             var name = RowLayout.Of(table).Regions?.NameOf(entries[i].Key) ?? entries[i].Key;
             var other = taken.TryGetValue(name, out var earlier) ? earlier
-                : index.PlacesOf(entries[i]).Where(place => found[place].Value is not null)
+                : index.PlacesOf(entries[i]).Where(place => found.GetValueOrDefault(place)?.Value is not null)
                     .Select(place => index.KeyOf(place, found[place].Value))
                     .FirstOrDefault(owner => !owner.AsSpan().SequenceEqual(key.AsSpan()));
             taken[name] = key;
