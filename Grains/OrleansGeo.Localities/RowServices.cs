@@ -58,13 +58,14 @@ internal sealed class RowServices
         var lookup = new IdempotencyLookup(core, byRow);
         var writes = new RowWrites(core, Catalog, idempotency, byRow, new(core, byRow, Reads.Regional, Reads.Regional.Rehoming), lookup);
         var transactions = new RowTransactions(core, Catalog, idempotency, TransactionReads, Resolver, byRow, lookup);
+        var groups = new GroupedWrites(core, byRow, idempotency);
         var open = new OpenTransactions(core, new(core, Catalog, Reads, Scans, FixedReads, TransactionReads, Resolver));
         handlers.Add("write-row", (RequestState scope, WriteRow request) =>
             writes.WriteAsync(scope, request.Table, request.Write, scope.IdempotencyKey));
         handlers.Add("write-rows", (RequestState scope, WriteRows request) => WriteManyAsync(writes, scope, request));
         handlers.Add("import-rows", (RequestState scope, ImportRows request) => RefuseBatch(request.Writes) is { } error
             ? Task.FromResult(scope.Fail<ImportedRows>(error))
-            : new RowImport(core, Catalog, writes, request, scope.IdempotencyKey ?? Convert.ToHexString([.. core.RandomId()]))
+            : new RowImport(core, Catalog, groups, writes, request, scope.IdempotencyKey ?? Convert.ToHexString([.. core.RandomId()]))
                 .RunAsync(scope));
         handlers.Add("transact", (RequestState scope, Transact request) => transactions.RunAsync(scope, request));
         handlers.Add("begin-transaction", (RequestState scope, BeginTransaction request) =>

@@ -9,7 +9,7 @@ using OrleansGeo.Tables;
 
 namespace OrleansGeo.Benchmarks.Peers;
 
-/// <summary>Imports one CSV file into an empty table with a primary key: by <c>rows:import</c>, and by PostgreSQL's <c>COPY</c>.</summary>
+/// <summary>Imports one CSV file into empty tables: by <c>rows:import</c>, and by PostgreSQL's <c>COPY</c>.</summary>
 internal sealed class ImportBench(int rows)
 {
     /// <summary>The word of <c>--only</c> for this load.</summary>
@@ -17,7 +17,13 @@ internal sealed class ImportBench(int rows)
 
     private const int WarmupRowsMax = 500_000;
 
-    private readonly List<(string System, string Order, double Seconds, double CpuSeconds)> _results = [];
+    // Tables whose rows need transactions get a tenth of the rows.
+    private static readonly Shape[] s_shapes =
+    [
+        new("warmup"), new("sorted"), new("shuffled", IsShuffled: true), new("indexed", HasIndex: true), new("by-row", IsByRow: true),
+    ];
+
+    private readonly List<(string System, string Table, int Rows, double Seconds, double CpuSeconds)> _results = [];
     private int _fileBytes;
 
     /// <summary>True if an interface takes files.</summary>
@@ -27,22 +33,23 @@ internal sealed class ImportBench(int rows)
     public async Task MeasureAsync(PeerInterface one, PeerServers servers, CancellationToken cancellation)
     {
         var (address, cpu) = (servers.AddressesOf(one)[0], new ProcessTimes(servers.Processes));
-        foreach (var order in (string[])["warmup", "sorted", "shuffled"])
+        foreach (var table in s_shapes.Where(table => !table.IsByRow || one.System == PeerInterface.OrleansGeo))
         {
-            var count = order == "warmup" ? Math.Min(rows, WarmupRowsMax) : rows;
-            var file = CreateFile(count, isShuffled: order == "shuffled");
-            await using ITarget target = one.System == PeerInterface.OrleansGeo ? new Geo(address, order) : new Postgres(address, order);
+            var isWarmup = table == s_shapes[0];
+            var count = isWarmup ? Math.Min(rows, WarmupRowsMax) : table.HasIndex || table.IsByRow ? Math.Max(1, rows / 10) : rows;
+            var file = CreateFile(count, table.IsShuffled);
+            await using ITarget target = one.System == PeerInterface.OrleansGeo ? new Geo(address, table) : new Postgres(address, table);
             await target.CreateAsync(cancellation);
             var (began, cpuBefore) = (Stopwatch.GetTimestamp(), cpu.Total());
             await target.ImportAsync(file, cancellation);
-            var result = (one.System, order, Stopwatch.GetElapsedTime(began).TotalSeconds, (cpu.Total() - cpuBefore).TotalSeconds);
+            var (seconds, cpuSeconds) = (Stopwatch.GetElapsedTime(began).TotalSeconds, (cpu.Total() - cpuBefore).TotalSeconds);
             if (await target.CountAsync(cancellation) is var found && found != count)
             {
                 throw new BenchFailedException($"{one.System} has {found} rows after an import of {count}");
             }
 
-            _results.AddRange(order == "warmup" ? [] : [result]);
-            _fileBytes = file.Length;
+            _results.AddRange(isWarmup ? [] : [(one.System, table.Name, count, seconds, cpuSeconds)]);
+            _fileBytes = Math.Max(_fileBytes, file.Length);
         }
     }
 
@@ -57,16 +64,16 @@ internal sealed class ImportBench(int rows)
         output.WriteLine();
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"| import of {rows:N0} rows, {_fileBytes / 1e6:N0} MB of CSV | keys | rows per second | min–max | server CPU us each |"));
-        output.WriteLine("|---|---|---:|---:|---:|");
-        foreach (var rounds in _results.GroupBy(static one => (one.System, one.Order)))
+            $"| import of up to {_fileBytes / 1e6:N0} MB of CSV | table | rows | rows per second | min–max | server CPU us each |"));
+        output.WriteLine("|---|---|---:|---:|---:|---:|");
+        foreach (var rounds in _results.GroupBy(static one => (one.System, one.Table, one.Rows)))
         {
-            double[] speeds = [.. rounds.Select(one => rows / one.Seconds).Order()];
-            var micros = rounds.Select(one => one.CpuSeconds * 1e6 / rows).Order().ElementAt(speeds.Length / 2);
+            double[] speeds = [.. rounds.Select(static one => one.Rows / one.Seconds).Order()];
+            var micros = rounds.Select(static one => one.CpuSeconds * 1e6 / one.Rows).Order().ElementAt(speeds.Length / 2);
             output.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"| {rounds.Key.System} | {rounds.Key.Order} | {speeds[speeds.Length / 2]:N0} | {speeds[0]:N0}–{speeds[^1]:N0} "
-                + $"| {micros:F1} |"));
+                $"| {rounds.Key.System} | {rounds.Key.Table} | {rounds.Key.Rows:N0} | {speeds[speeds.Length / 2]:N0} "
+                + $"| {speeds[0]:N0}–{speeds[^1]:N0} | {micros:F1} |"));
         }
     }
 
@@ -91,6 +98,8 @@ internal sealed class ImportBench(int rows)
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
+    private sealed record Shape(string Name, bool IsShuffled = false, bool HasIndex = false, bool IsByRow = false);
+
     /// <summary>A table of one system.</summary>
     private interface ITarget : IAsyncDisposable
     {
@@ -101,7 +110,7 @@ internal sealed class ImportBench(int rows)
         Task<long> CountAsync(CancellationToken cancellation);
     }
 
-    private sealed class Geo(string url, string table) : ITarget
+    private sealed class Geo(string url, Shape table) : ITarget
     {
         private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(60));
 
@@ -114,8 +123,9 @@ internal sealed class ImportBench(int rows)
                 new("id", DatumType.Int64), new("name", DatumType.String), new("email", DatumType.String),
                 new("amount", DatumType.Decimal), new("since", DatumType.Date),
             ];
-            KvBench.Check(await _client.Store.CreateTableAsync(
-                BenchCluster.Database, new(table, columns, ["id"], new TableLocality.Regional()), s_patient, cancellation));
+            TableLocality locality = table.IsByRow ? new TableLocality.RegionalByRow("region") : new TableLocality.Regional();
+            var spec = new TableSpec(table.Name, columns, ["id"], locality) { Indexes = table.HasIndex ? [new("by-name", ["name"])] : [] };
+            KvBench.Check(await _client.Store.CreateTableAsync(BenchCluster.Database, spec, s_patient, cancellation));
         }
 
         public async Task ImportAsync(byte[] file, CancellationToken cancellation)
@@ -123,7 +133,7 @@ internal sealed class ImportBench(int rows)
             using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
             using var content = new ByteArrayContent(file);
             using var answer = await http.PostAsync(
-                new Uri($"{url}/v1/databases/{BenchCluster.Database}/tables/{table}/rows:import"), content, cancellation);
+                new Uri($"{url}/v1/databases/{BenchCluster.Database}/tables/{table.Name}/rows:import"), content, cancellation);
             var report = await answer.Content.ReadAsStringAsync(cancellation);
             if (!answer.IsSuccessStatusCode || JsonElement.Parse(report).GetProperty("failed").GetInt64() > 0)
             {
@@ -136,7 +146,7 @@ internal sealed class ImportBench(int rows)
             for (var scan = new ScanRequest([], null, null, [], false, GeoLimits.PageRowsMax, null); ;)
             {
                 var count = await _client.Store.CountRowsAsync(
-                    new(BenchCluster.Database, table), scan, ReadBound.Strong, s_patient, cancellation);
+                    new(BenchCluster.Database, table.Name), scan, ReadBound.Strong, s_patient, cancellation);
                 KvBench.Check(count);
                 if (count.Value!.Next is null)
                 {
@@ -154,22 +164,24 @@ internal sealed class ImportBench(int rows)
         }
     }
 
-    private sealed class Postgres(string connection, string table) : ITarget
+    private sealed class Postgres(string connection, Shape table) : ITarget
     {
         private readonly NpgsqlDataSource _source = NpgsqlDataSource.Create($"{connection};Command Timeout=0");
 
-        public Task CreateAsync(CancellationToken cancellation) =>
-            RunAsync($"CREATE TABLE {table} (id bigint PRIMARY KEY, name text, email text, amount numeric, since date)", cancellation);
+        public Task CreateAsync(CancellationToken cancellation) => RunAsync(
+            $"CREATE TABLE {table.Name} (id bigint PRIMARY KEY, name text, email text, amount numeric, since date);"
+                + (table.HasIndex ? $"CREATE INDEX ON {table.Name} (name)" : ""),
+            cancellation);
 
         public async Task ImportAsync(byte[] file, CancellationToken cancellation)
         {
             await using var open = await _source.OpenConnectionAsync(cancellation);
-            await using var copy = await open.BeginTextImportAsync($"COPY {table} FROM STDIN (FORMAT csv, HEADER)", cancellation);
+            await using var copy = await open.BeginTextImportAsync($"COPY {table.Name} FROM STDIN (FORMAT csv, HEADER)", cancellation);
             await ((StreamWriter)copy).BaseStream.WriteAsync(file, cancellation);
         }
 
         public async Task<long> CountAsync(CancellationToken cancellation) =>
-            (long)(await RunAsync($"SELECT count(*) FROM {table}", cancellation))!;
+            (long)(await RunAsync($"SELECT count(*) FROM {table.Name}", cancellation))!;
 
         public ValueTask DisposeAsync() => _source.DisposeAsync();
 

@@ -7,7 +7,7 @@ internal sealed record PeerOptions(BenchOptions Bench)
     private const string Usage = """
         usage: bench peers [options]
           puts, strong gets, a mix of both, and transfers on OrleansGeo, etcd and PostgreSQL, each with three servers on this machine;
-          then the import of a CSV file, sorted and shuffled, beside PostgreSQL's COPY
+          then the import of a CSV file, sorted, shuffled, with an index and regional by row, beside PostgreSQL's COPY
           --seconds N          length of each measurement after the warm-up (5)
           --warmup N           seconds before it (2)
           --clients A,B,...    closed-loop clients (1,64,1000)

@@ -18,6 +18,11 @@ internal sealed class RowWrites(
     /// <summary>Makes a random request id, for a request without an idempotency key.</summary>
     public static RequestName Unnamed(GatewayServices core) => new(core.RandomId(), EmptyBodyHash, RequestName.UnnamedRetainMs);
 
+    /// <summary>Names a write with an idempotency key. The position is that in its batch.</summary>
+    public static RequestName NameOf(TableRef name, TableInfo table, RowWrite write, string idempotencyKey, int position) => new(
+        RequestIds.FromKey(name.Database, idempotencyKey, position), RequestIds.BodyHash(table.Id, write),
+        (long)IdempotencyTable.Kept.TotalMilliseconds);
+
     public async Task<GeoResult<WriteResult>> WriteAsync(
         RequestState scope, TableRef name, RowWrite write, string? idempotencyKey, int position = 0)
     {
@@ -37,9 +42,8 @@ internal sealed class RowWrites(
             return await WriteFirstAsync(scope, name, table.Info, write, Unnamed(core), isNamed: false);
         }
 
-        var request = RequestIds.FromKey(name.Database, idempotencyKey, position);
-        var body = RequestIds.BodyHash(table.Info.Id, write);
-        var key = new Key([.. request]);
+        var named = NameOf(name, table.Info, write, idempotencyKey, position);
+        var (key, body) = (new Key([.. named.Id]), named.BodyHash);
         if (idempotency.Begin(key, body) is { } refused)
         {
             return scope.Fail<WriteResult>(refused);
@@ -48,7 +52,6 @@ internal sealed class RowWrites(
         var (isRepeated, mayHaveBeenExecuted) = (idempotency.Remembers(key), true);
         try
         {
-            var named = new RequestName(request, body, (long)IdempotencyTable.Kept.TotalMilliseconds);
             var result = await (isRepeated
                 ? WriteAsync(scope, table.Info, write, named, mayRepeat: true, isRepeated)
                 : WriteFirstAsync(scope, name, table.Info, write, named, isNamed: true));

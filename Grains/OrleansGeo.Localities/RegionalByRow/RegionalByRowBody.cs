@@ -24,7 +24,7 @@ internal sealed class RegionalByRowBody : ITransactionBody
         HlcTimestamp foundAt, long freshMs)
     {
         (_transactionReads, _found, _foundAt, _freshMs) = (transactionReads, found, foundAt, freshMs);
-        Plan = new(Anchored(plan, anchor), [.. plan.Checks]);
+        Plan = new(Anchored(plan, anchor), [.. plan.Checks]) { Requests = plan.Requests };
         ReadOnlyKeys = [.. plan.Checks.Select(check => check.Key).Except(Plan.Keys)];
     }
 

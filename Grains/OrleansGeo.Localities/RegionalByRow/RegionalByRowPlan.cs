@@ -1,3 +1,5 @@
+using OrleansGeo.Transactions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>A row after a write.</summary>
@@ -32,6 +34,9 @@ internal sealed class RegionalByRowPlan
     /// <summary>The writes on stored keys. A row that moves is deleted in one partition and put into another.</summary>
     public List<KeyWrite> Writes { get; } = [];
 
+    /// <inheritdoc cref="WritePlan.Requests"/>
+    public IReadOnlyDictionary<Key, RequestName>? Requests { get; private set; }
+
     /// <summary>The conditions that must hold when the plan is written.</summary>
     public List<KeyCheck> Checks { get; } = [];
 
@@ -40,4 +45,14 @@ internal sealed class RegionalByRowPlan
 
     /// <summary>The changes of index entries. They are added to the writes and checks once all of them are known.</summary>
     public IndexChanges Entries { get; } = new();
+
+    /// <summary>Lets the writes of the anchors carry their requests. If no row is written at an anchor, it is written as empty.</summary>
+    /// <returns>All keys that are written.</returns>
+    public IEnumerable<Key> Carry(IReadOnlyDictionary<Key, RequestName> requests)
+    {
+        var keys = Writes.Select(static write => write.Key);
+        Requests = requests;
+        Writes.AddRange([.. requests.Keys.Except(keys).Order().Select(KeyWrite.Nothing)]);
+        return keys;
+    }
 }

@@ -15,7 +15,7 @@ internal sealed class RegionalByRowRequest
     private readonly IReadOnlyDictionary<string, TableInfo> _tables;
     private readonly RegionalWrite?[] _regional;
     private readonly Dictionary<Key, RowLocations> _rows = [];
-    private readonly HashSet<Key> _written;
+    private readonly Dictionary<Key, int> _written = [];
     private readonly bool _hasIndexes;
 
     /// <summary>Maps a transaction. Returns null, or an error whose field names the invalid step.</summary>
@@ -108,7 +108,6 @@ internal sealed class RegionalByRowRequest
         TransactionRequest request, MappedTransaction mapped, IReadOnlyDictionary<string, TableInfo> tables, RegionalWrite?[] regional)
     {
         (_request, _mapped, _tables, _regional) = (request, mapped, tables, regional);
-        _written = [.. mapped.Writes.Select(static write => write.Key)];
         _hasIndexes = request.Writes.Any(write => !tables[write.Table].Spec.Indexes.IsEmpty);
         for (var i = 0; i < mapped.Reads.Length; i++)
         {
@@ -123,6 +122,7 @@ internal sealed class RegionalByRowRequest
         for (var i = 0; i < mapped.Writes.Length; i++)
         {
             Add(request.Writes[i].Table, mapped.WriteKeys[i], mapped.Writes[i].Key);
+            _written[mapped.Writes[i].Key] = i;
         }
     }
 
@@ -139,6 +139,9 @@ internal sealed class RegionalByRowRequest
 
     /// <summary>The tables of the request.</summary>
     public IEnumerable<TableInfo> Tables => _tables.Values;
+
+    /// <summary>It has so many rows that it is planned beside the node's thread.</summary>
+    public bool IsLarge => _rows.Count > 32;
 
     /// <summary>It writes nothing.</summary>
     public bool IsRead => _mapped.Writes.IsEmpty;
@@ -202,7 +205,7 @@ internal sealed class RegionalByRowRequest
     /// <param name="isFirst">This is the first attempt.</param>
     public ImmutableArray<Key> EntriesToRead(IReadOnlyDictionary<Key, FoundValue> found, RequestOrigin origin, bool isFirst)
     {
-        if (!_hasIndexes)
+        if (!_hasIndexes || !Tables.Any(static table => table.Spec.Indexes.Any(static index => index.Unique)))
         {
             return [];
         }
@@ -256,7 +259,7 @@ internal sealed class RegionalByRowRequest
             return new() { Refusal = taken };
         }
 
-        foreach (var row in Rows.Where(row => !_written.Contains(row.Name)))
+        foreach (var row in Rows.Where(row => !_written.ContainsKey(row.Name)))
         {
             var here = row.FoundIn(found);
             if (plan.IsContended && here is not null && row.Table.Spec.Expiry is null)
@@ -302,7 +305,7 @@ internal sealed class RegionalByRowRequest
         HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> after, IReadOnlyDictionary<Key, FoundValue> before)
     {
         var reads = _request.Reads.Select((read, i) =>
-            _rows[_mapped.Reads[i]].FoundIn(_written.Contains(_mapped.Reads[i]) ? before : after) is { } row
+            _rows[_mapped.Reads[i]].FoundIn(_written.ContainsKey(_mapped.Reads[i]) ? before : after) is { } row
                 ? RowMapper.ToRow(_tables[read.Table], read.Key, row)
                 : null);
         var writes = _mapped.Writes.Select((write, i) =>
@@ -474,21 +477,14 @@ internal sealed class RegionalByRowRequest
     }
 
     // The row is written as a whole, whether it exists or not, and the request has no read or condition on it.
-    private bool IsWrittenWhole(RowLocations row)
-    {
-        var isWhole = false;
-        foreach (var write in _mapped.Writes.Where(write => write.Key == row.Name))
-        {
-            isWhole = write.Kind is WriteKind.Put or WriteKind.Insert && !write.Precondition.IfExists && write.Precondition.IfMatch.IsEmpty;
-        }
-
-        return isWhole && row.HasSeveralPlaces && !_mapped.Reads.Contains(row.Name)
-            && !_mapped.Conditions.Any(condition => condition.Check.Key == row.Name);
-    }
+    private bool IsWrittenWhole(RowLocations row) =>
+        row.HasSeveralPlaces && _written.TryGetValue(row.Name, out var position)
+        && _mapped.Writes[position] is { Kind: WriteKind.Put or WriteKind.Insert, Precondition: { IfExists: false, IfMatch.IsEmpty: true } }
+        && !_mapped.Reads.Contains(row.Name) && !_mapped.Conditions.Any(condition => condition.Check.Key == row.Name);
 
     /// <summary>Returns true when the row's key was newly generated, so that it exists nowhere.</summary>
     public bool IsNew(RowLocations row, RequestOrigin origin) =>
         origin.GeneratesNewValues && IsWrittenWhole(row) && WriteTo(row) is { HasGeneratedKey: true };
 
-    private RegionalWrite? WriteTo(RowLocations row) => Array.Find(_regional, write => write?.Write.Key == row.Name);
+    private RegionalWrite? WriteTo(RowLocations row) => _written.TryGetValue(row.Name, out var position) ? _regional[position] : null;
 }

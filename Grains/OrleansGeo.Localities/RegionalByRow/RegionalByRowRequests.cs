@@ -57,12 +57,7 @@ internal sealed partial class RegionalByRowRequests(
     public async Task<RegionalByRowAnswer> RunAsync(
         RequestState scope, RegionalByRowRequest request, RequestName? name, Key? rehomed = null)
     {
-        scope.ReliesOnSchema = true;
-        foreach (var table in request.Tables)
-        {
-            scope.AddTable(table);
-        }
-
+        RelyOnSchema(scope, request);
         var round = 0;
         for (; !scope.IsOver; round++)
         {
@@ -79,6 +74,32 @@ internal sealed partial class RegionalByRowRequests(
             ? "the deadline passed before the request began; nothing was written"
             : "the request conflicted with others until its deadline; nothing was written"));
     }
+
+    /// <summary>
+    /// Tries once to execute several named writes in one transaction, which leaves the record of each. Returns null if it has written
+    /// nothing because rows have changed, a write has a record, or the keys must not be stored together.
+    /// </summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="request">The writes.</param>
+    /// <param name="names">The name of each write, by its anchor.</param>
+    public Task<RegionalByRowAnswer?> TryTogetherAsync(
+        RequestState scope, RegionalByRowRequest request, IReadOnlyDictionary<Key, RequestName> names)
+    {
+        RelyOnSchema(scope, request);
+        return AttemptAsync(scope, request, null, null, isFirst: true, names);
+    }
+
+    private static void RelyOnSchema(RequestState scope, RegionalByRowRequest request)
+    {
+        scope.ReliesOnSchema = true;
+        foreach (var table in request.Tables)
+        {
+            scope.AddTable(table);
+        }
+    }
+
+    private async ValueTask<T> PlanAsync<T>(RegionalByRowRequest request, Func<T> plan) =>
+        request.IsLarge ? await core.Host.RunBesideAsync(plan) : plan();
 
     /// <summary>Returns the answer to a request that was executed before.</summary>
     private Task<RegionalByRowAnswer> ReplayAsync(RequestState scope, RegionalByRowRequest request, HlcTimestamp at) =>
@@ -127,9 +148,10 @@ internal sealed partial class RegionalByRowRequests(
 
     // Null when the request has to be tried again.
     private async Task<RegionalByRowAnswer?> AttemptAsync(
-        RequestState scope, RegionalByRowRequest request, RequestName? name, Key? rehomed, bool isFirst)
+        RequestState scope, RegionalByRowRequest request, RequestName? name, Key? rehomed, bool isFirst,
+        IReadOnlyDictionary<Key, RequestName>? carried = null)
     {
-        var origin = request.OriginOf(core.Host.Self.Region, scope.Region, name is not null);
+        var origin = request.OriginOf(core.Host.Self.Region, scope.Region, isNamed: name is not null || carried is not null);
         var (found, latest, at, error) = await FindAsync(scope, request, origin, isFirst);
         if (found is null)
         {
@@ -155,11 +177,11 @@ internal sealed partial class RegionalByRowRequests(
             return new(null, null, error ?? RowReads.NoRow(request.Tables.First()));
         }
 
-        var plan = request.Decide(found, origin, isContended: !isFirst);
+        var plan = await PlanAsync(request, () => request.Decide(found, origin, isContended: !isFirst));
         if (plan.Refusal is { Reason: RefusalReason.NotUnique })
         {
             var (now, unread) = await ReadTogetherAsync(scope, found, at);
-            if (now is null || request.Decide(now, origin) is not { Refusal: not null } again)
+            if (now is null || await PlanAsync(request, () => request.Decide(now, origin)) is not { Refusal: not null } again)
             {
                 return unread is null ? null : new(null, null, unread);
             }
@@ -181,12 +203,23 @@ internal sealed partial class RegionalByRowRequests(
             return new(request.Result(plan, at), [], null);
         }
 
+        if (carried is not null && !Domicile.IsOne(core, plan.Carry(carried)))
+        {
+            return null;
+        }
+
         var anchor = origin.Anchor is not null && PlantedBug.Is(BugAnchorFollowsRow) ? plan.Writes[0].Key : origin.Anchor;
         var body = new RegionalByRowBody(transactionReads, plan, anchor, latest, at, core.Host.ClosedTargetMs / 2)
         {
             IsStrict = request.IsStrict,
             ExpiresAt = hasExpiry ? FirstExpiry(scope.Tables!, found) : HlcTimestamp.Max,
         };
+        return await WriteAsync(scope, request, name, plan, body);
+    }
+
+    private async Task<RegionalByRowAnswer?> WriteAsync(
+        RequestState scope, RegionalByRowRequest request, RequestName? name, RegionalByRowPlan plan, RegionalByRowBody body)
+    {
         var made = await new TransactionCoordinator(
             core, resolver, transactionReads, scope, body, name ?? RowWrites.Unnamed(core), name is not null).RunAsync();
         return body.CommittedAt is { } earlier ? await ReplayAsync(scope, request, earlier)
@@ -245,13 +278,13 @@ internal sealed partial class RegionalByRowRequests(
             (found, readAt, from) = (there, at, HlcTimestamp.Later(core.Host.Clock, at.Next));
         }
 
-        var others = request.KeysToRead(found, origin, isFirst);
         var latest = found;
 
         // A request that only reads needs one timestamp for everything. A request that writes gets one when it writes.
-        Key[] keys = request.IsRead && !others.IsEmpty
+        var keys = await PlanAsync<Key[]>(request, () => request.KeysToRead(found, origin, isFirst) is var others
+            && request.IsRead && !others.IsEmpty
             ? [.. request.Rows.SelectMany(row => row.Places)]
-            : [.. others.Union(request.EntriesToRead(found, origin, isFirst))];
+            : [.. others.Union(request.EntriesToRead(found, origin, isFirst))]);
         while (keys.Length > 0)
         {
             (var rest, readAt, var unread) = await transactionReads.ReadAsync(scope, keys, from, isStrict);
@@ -269,7 +302,7 @@ internal sealed partial class RegionalByRowRequests(
 
             // The index entries of a row may be known only once the row was read.
             from = HlcTimestamp.Later(core.Host.Clock, readAt.Next);
-            keys = [.. request.EntriesToRead(found, origin, isFirst)];
+            keys = [.. await PlanAsync(request, () => request.EntriesToRead(found, origin, isFirst))];
         }
 
         return new(found, latest, readAt, null);

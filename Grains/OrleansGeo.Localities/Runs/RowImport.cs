@@ -4,13 +4,14 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Localities;
 
 /// <summary>
-/// Executes one batch of an import: in runs where that is possible, and otherwise as single writes.
+/// Executes one batch of an import: in runs where that is possible, and otherwise as single writes, which may go in groups.
 /// <para>
 /// The two ways keep different records, and a change of the table can change the way between two attempts. So rows are written one by one
 /// only after the place of their run has recorded that it is declined. If a run was written there before, its record is the answer.
 /// </para>
 /// </summary>
-internal sealed class RowImport(GatewayServices core, CatalogReader catalog, RowWrites singles, ImportRows request, string idempotencyKey)
+internal sealed class RowImport(
+    GatewayServices core, CatalogReader catalog, GroupedWrites groups, RowWrites singles, ImportRows request, string idempotencyKey)
 {
     /// <summary>Test builds only: a node that has not learned of an upgrade writes a repeated batch row by row.</summary>
     public const string BugTrustsOldVersion = "runs.trusts-old-version";
@@ -56,7 +57,7 @@ internal sealed class RowImport(GatewayServices core, CatalogReader catalog, Row
                 : null;
         }
 
-        await WriteOthersAsync(scope);
+        await WriteSinglesAsync(scope, await WriteGroupsAsync(scope));
         ImmutableArray<FailedWrite> failures =
             [.. _errors.Index().Where(static one => one.Item is not null).Select(static one => new FailedWrite(one.Index, one.Item!))];
         return scope.Ok(new ImportedRows(_errors.Length - failures.Length, _created, _version, failures));
@@ -175,19 +176,54 @@ internal sealed class RowImport(GatewayServices core, CatalogReader catalog, Row
         scope.AddTimestamp(_version);
     }
 
-    private async Task WriteOthersAsync(RequestState scope)
+    private int[] Undecided() => [.. Enumerable.Range(0, _errors.Length).Where(one => !_isDecided[one] && _errors[one] is null)];
+
+    // Returns the positions of the rows whose groups have an unknown outcome.
+    private async Task<HashSet<int>> WriteGroupsAsync(RequestState scope)
     {
-        int[] others = [.. Enumerable.Range(0, _errors.Length).Where(position => !_isDecided[position] && _errors[position] is null)];
+        var (table, others, open) = (Table, Undecided(), new HashSet<int>());
+        if (others.Length < 2 || core.View.Version < ClusterVersion.TaggedFields || (!IsByRow(table) && table.Spec.Indexes.IsEmpty))
+        {
+            return open;
+        }
+
+        var formed = await core.Host.RunBesideAsync(() => RowGroup.Of(table, request, others, idempotencyKey, scope.Region));
+        foreach (var (position, written) in await groups.WriteAsync(scope, formed))
+        {
+            if (written is null)
+            {
+                open.Add(position);
+            }
+            else
+            {
+                CountRow(position, written.Version, written.Created);
+            }
+        }
+
+        return open;
+    }
+
+    // Only an outcome that a range has recorded ends what a group has left open.
+    private async Task WriteSinglesAsync(RequestState scope, HashSet<int> open)
+    {
+        var others = Undecided();
         ImmutableArray<RowWrite> writes = [.. others.Select(position => request.Writes[position])];
         var batch = new RowBatch(
             core, scope, request.Table, writes, (part, i) => singles.WriteAsync(part, request.Table, writes[i], idempotencyKey, others[i]));
         foreach (var (position, result) in others.Zip(await batch.RunAsync()))
         {
-            _errors[position] = result.Error;
             if (result.IsOk)
             {
-                (_created, _version) = (_created + (result.Value.Created ? 1 : 0), HlcTimestamp.Later(_version, result.Value.Version));
+                CountRow(position, result.Value.Version, result.Value.Created);
+            }
+            else
+            {
+                var isFinal = !open.Contains(position) || result.Error.Kind is GeoErrorKind.AlreadyExists or GeoErrorKind.OutcomeUnknown;
+                _errors[position] = isFinal ? result.Error : RequestState.UnknownOutcome;
             }
         }
     }
+
+    private void CountRow(int position, HlcTimestamp version, bool isCreated) =>
+        (_isDecided[position], _created, _version) = (true, _created + (isCreated ? 1 : 0), HlcTimestamp.Later(_version, version));
 }

@@ -54,7 +54,8 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
         return !isSorted && rows.Skip(1).Where((row, i) => row.Key == rows[i].Key).Any() ? Empty : new(rows, positions, name);
     }
 
-    private static bool IsPlain(RowWrite write) => write is
+    /// <summary>True for a put or an insert without a precondition.</summary>
+    public static bool IsPlain(RowWrite write) => write is
     {
         Kind: WriteKind.Put or WriteKind.Insert,
         Precondition: { IfExists: false, IfAbsent: false, IfMatch.IsEmpty: true, IfNoneMatch.IsEmpty: true },

@@ -61,7 +61,11 @@ internal sealed class TransactionAttempt(
         RangeOperation Ask(KeyPart part)
         {
             var stage = stages && part.Positions.Contains(0) ? new Staging(plan.Keys, mayMove, request) : null;
-            return new RangeOperation.WriteIntents(tag, at, part.Of(plan.Writes), plan.ChecksOf(part), stage) { IsHeavy = part.IsHeavy };
+            return new RangeOperation.WriteIntents(tag, at, part.Of(plan.Writes), plan.ChecksOf(part), stage)
+            {
+                IsHeavy = part.IsHeavy,
+                Requests = plan.RequestsOf(part),
+            };
         }
     }
 

@@ -93,7 +93,7 @@ internal sealed class TransactionCoordinator(
     // Null when another attempt is needed.
     private async Task<GeoResult<TransactionResult>?> AttemptAsync()
     {
-        if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty
+        if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || body.Plan.Requests is not null
             || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
         {
             return await WriteOverRangesAsync();

@@ -1,3 +1,5 @@
+using OrleansGeo.Transactions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>
@@ -51,9 +53,12 @@ internal sealed class WritePlan
     /// <summary>The size of the keys and values of all writes.</summary>
     public long Bytes { get; }
 
+    /// <summary>The requests that the intents of some keys carry; see <see cref="Intent.Request"/>. Null for none.</summary>
+    public IReadOnlyDictionary<Key, RequestName>? Requests { get; init; }
+
     /// <summary>Returns the same plan with shared locks on keys that are read and not written. The locks come last.</summary>
     public WritePlan WithSharedLocks(ImmutableArray<Key> keys) =>
-        keys.IsEmpty ? this : new([.. Writes, .. keys.Select(KeyWrite.SharedLock)], Checks);
+        keys.IsEmpty ? this : new([.. Writes, .. keys.Select(KeyWrite.SharedLock)], Checks) { Requests = Requests };
 
     /// <summary>Returns a plan of shared locks on keys that must be unchanged since they were read.</summary>
     public static WritePlan LockUnchanged(IEnumerable<FoundValue> found) => new(
@@ -62,6 +67,10 @@ internal sealed class WritePlan
 
     /// <summary>Returns the checks of the keys that one range writes.</summary>
     public ImmutableArray<KeyCheck> ChecksOf(KeyPart part) => [.. PositionsOf(part).Select(position => Checks[position])];
+
+    /// <summary>Returns the request of each key that one range writes; none if the plan carries none.</summary>
+    public ImmutableArray<RequestName> RequestsOf(KeyPart part) =>
+        Requests is null ? [] : [.. part.Positions.Select(position => Requests.GetValueOrDefault(Keys[position], RequestName.None))];
 
     /// <summary>Returns the first check that the rows do not meet, among those on rows that were read; null when all hold.</summary>
     public RangeOutcome.Refused? FirstFailed(IReadOnlyDictionary<Key, FoundValue> found)

@@ -73,6 +73,12 @@ internal abstract partial record RangeOperation
         /// <summary>The keys are a part of some that were <see cref="RangeOutcome.TooHeavy"/>, so they count as a large write.</summary>
         [Since(2)]
         internal bool IsHeavy { get; init; }
+
+        /// <summary>
+        /// Empty, or the <see cref="Intent.Request"/> of each write. The intents are refused if one of these requests has a record.
+        /// </summary>
+        [Since(2)]
+        internal ImmutableArray<RequestName> Requests { get => field.IsDefault ? [] : field; init; }
     }
 
     /// <summary>

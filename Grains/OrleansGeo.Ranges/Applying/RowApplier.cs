@@ -5,6 +5,9 @@ namespace OrleansGeo.Ranges;
 /// <summary>Applies the commands that write versions, intents, transaction records and request records.</summary>
 internal sealed class RowApplier(Node node, RangeReplica replica)
 {
+    /// <summary>Test builds only: an intent leaves no record of the request that it carries.</summary>
+    public const string BugDropsCarried = "transactions.drops-carried";
+
     public void ApplyWrite(ReadOnlySpan<byte> command, GroupCommitBatch turn)
     {
         var reader = new CodecReader(command);
@@ -85,10 +88,15 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
 
         foreach (var request in command.Requests)
         {
-            replica.Garbage.NoteRequestRecord(request.KeepUntil);
-            EncodeRecord(request, turn);
-            turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
+            PutRecord(request, turn);
         }
+    }
+
+    private void PutRecord(in RequestStamp request, GroupCommitBatch turn)
+    {
+        replica.Garbage.NoteRequestRecord(request.KeepUntil);
+        EncodeRecord(request, turn);
+        turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
     }
 
     private void ApplyResolution(Resolution resolution, GroupCommitBatch turn)
@@ -111,6 +119,10 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
             MvccValue.Encode(turn.Buffer, resolution.Id, intent.Value);
             turn.Batch.Put(turn.Key.Written, turn.Buffer.Written);
             replica.Data.BytesWritten += resolution.Key.Length + (intent.Value?.Length ?? 0) + 40;
+            if (intent.Request.IsSome && !PlantedBug.Is(BugDropsCarried))
+            {
+                PutRecord(RecordedRequests.StampOf(intent.Key, intent.Request, at, new RecordedOutcome.Made(at, [])), turn);
+            }
         }
 
         replica.Sequencer.NoteResolved(intent, resolution.Commit);

@@ -22,6 +22,9 @@ internal sealed class IntentEvaluator(
     /// <summary>Test builds only: a record is staged although the rows that the transaction has read may have changed.</summary>
     public const string BugStagesMoved = "transactions.stages-moved";
 
+    /// <summary>Test builds only: intents carry requests that were decided before.</summary>
+    public const string BugCarriesDecided = "transactions.carries-decided";
+
     /// <summary>Test builds only: a copy that has waited for a lock does not look whether its keys were committed meanwhile.</summary>
     public const string BugTrustsWaiting = "transactions.trusts-waiting-copy";
 
@@ -95,6 +98,11 @@ internal sealed class IntentEvaluator(
             return new NextStep.Answer(heavy);
         }
 
+        if (existing is null && FindDecided(operation) is { } decided)
+        {
+            pending.Result = pending.Result with { Refusal = decided };
+        }
+
         // The versions of an earlier copy lie at or above the timestamp that it asked for. After a refusal not all keys were checked, so
         // search then, too. While a copy has waited, the parts into which it was divided may have been committed.
         var mayBeMade = existing is null && !(pending.HasWaited && PlantedBug.Is(BugTrustsWaiting))
@@ -125,14 +133,29 @@ internal sealed class IntentEvaluator(
             : new NextStep.Propose(CommandOf(pending).Encode(data.Rows.Scratch));
     }
 
+    private RangeOutcome.Refused? FindDecided(RangeOperation.WriteIntents operation)
+    {
+        for (var i = 0; i < operation.Requests.Length && !PlantedBug.Is(BugCarriesDecided); i++)
+        {
+            if (recorded.OutcomeOf(operation.Writes[i].Key, operation.Requests[i], operation.Transaction.Id) is not null)
+            {
+                return new(i, RefusalReason.Exists, HlcTimestamp.Zero);
+            }
+        }
+
+        return null;
+    }
+
     private TransactCommand CommandOf(PendingIntentWrite pending)
     {
         var (operation, command) = (pending.Operation, data.Rows.ScratchCommand.Clear());
         for (var i = 0; i < operation.Writes.Length; i++)
         {
             var write = operation.Writes[i];
-            command.Intents.Add(
-                new(write.Key, operation.Transaction, pending.Timestamp, pending.Result.Values[i], write.IsSharedLock));
+            command.Intents.Add(new(write.Key, operation.Transaction, pending.Timestamp, pending.Result.Values[i], write.IsSharedLock)
+            {
+                Request = operation.Requests.IsEmpty ? RequestName.None : operation.Requests[i],
+            });
         }
 
         if (pending.Staged)

@@ -264,7 +264,8 @@ internal sealed class RecordEvaluator(
             return new NextStep.Redirect(view.MovedFrom(refuse.Anchor));
         }
 
-        if (recorded.OutcomeOf(refuse.Anchor, refuse.Request, default) is { } settled)
+        if ((recorded.OutcomeOf(refuse.Anchor, refuse.Request, default) ?? recorded.CarrierOf(refuse.Anchor, refuse.Request))
+            is { } settled)
         {
             return new NextStep.Answer(settled);
         }

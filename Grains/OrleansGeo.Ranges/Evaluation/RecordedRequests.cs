@@ -8,6 +8,9 @@ internal sealed class RecordedRequests(IRangeView view, RangeData data)
     /// <summary>Test builds only: a late copy of a transaction's write is executed again.</summary>
     public const string BugLaysTwice = "transactions.lays-twice";
 
+    /// <summary>Test builds only: a request is refused while an intent carries it.</summary>
+    public const string BugRefusesCarried = "transactions.refuses-carried";
+
     public static void Stage(TransactCommand command, TransactionRecord staged)
     {
         command.Records.Add(new(staged.Tag.Anchor, staged.Tag.Id, staged));
@@ -18,9 +21,19 @@ internal sealed class RecordedRequests(IRangeView view, RangeData data)
     {
         if (request.IsSome)
         {
-            command.Requests.Add(new(anchor, request.Id, request.BodyHash, at.AddMillis(request.RetainMs), outcome.Encode()));
+            command.Requests.Add(StampOf(anchor, request, at, outcome));
         }
     }
+
+    public static RequestStamp StampOf(Key anchor, RequestName request, HlcTimestamp at, RecordedOutcome outcome) =>
+        new(anchor, request.Id, request.BodyHash, at.AddMillis(request.RetainMs), outcome.Encode());
+
+    /// <summary>The answer if the intent on an anchor carries a request, so that its outcome is open; null if it does not.</summary>
+    public RangeOutcome? CarrierOf(Key anchor, RequestName request) =>
+        data.Intents.TryGet(anchor, out var intent) && intent.Request.Id.AsSpan().SequenceEqual(request.Id.AsSpan())
+            && !PlantedBug.Is(BugRefusesCarried)
+            ? new RangeOutcome.Claimed(intent.By)
+            : null;
 
     /// <summary>The answer to a write that was decided before; null if it was not.</summary>
     public RangeOutcome? OutcomeOf(RangeOperation.Write write) =>

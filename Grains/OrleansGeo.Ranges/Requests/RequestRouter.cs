@@ -211,6 +211,11 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case NextStep.Propose propose:
                 replica.Proposals.TryPropose(request, propose.Command, propose.Further.AsSpan());
                 break;
+            case NextStep.Answer { Outcome: RangeOutcome.Claimed claimed } when request is PendingDecision:
+                // The claim may be an intent, which only this range can resolve.
+                replica.Transactions.Watch(claimed.By, mustEnd: false);
+                sequencer.Finish(request, IfLeased(claimed));
+                break;
             case NextStep.Answer answer:
                 sequencer.Finish(request, IfLeased(answer.Outcome));
                 break;

@@ -19,23 +19,39 @@ internal sealed record Intent(Key Key, TransactionTag By, HlcTimestamp Timestamp
 {
     private const byte WriteVersion = 1;
     private const byte SharedLockVersion = 2;
+    private const byte RequestVersion = 3;
+
+    /// <summary>
+    /// A request that the transaction executes for another sender, and whose record belongs beside this key. The record is written together
+    /// with the version. Until then, the lock keeps other attempts of the request from deciding it. A shared lock carries none.
+    /// </summary>
+    public RequestName Request { get; init => field = value.IsSome && !IsSharedLock ? value : RequestName.None; } = RequestName.None;
 
     /// <summary>Appends the stored form, including the key.</summary>
     public void Write(CodecWriter writer)
     {
-        writer.WriteByte(IsSharedLock ? SharedLockVersion : WriteVersion);
+        writer.WriteByte(IsSharedLock ? SharedLockVersion : Request.IsSome ? RequestVersion : WriteVersion);
         writer.WriteKey(Key);
         By.Write(writer);
         writer.WriteTimestamp(Timestamp);
         writer.WriteOptional(Value);
+        if (Request.IsSome)
+        {
+            Request.Write(writer);
+        }
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     /// <exception cref="CodecException">The version is unknown or the bytes are not an intent's.</exception>
     public static Intent Read(ref CodecReader reader)
     {
-        var isSharedLock = reader.ReadVersion("an intent", SharedLockVersion) == SharedLockVersion;
-        return new(reader.ReadKey(), TransactionTag.Read(ref reader), reader.ReadTimestamp(), reader.ReadOptionalBytes(), isSharedLock);
+        var version = reader.ReadVersion("an intent", RequestVersion);
+        return new(
+            reader.ReadKey(), TransactionTag.Read(ref reader), reader.ReadTimestamp(), reader.ReadOptionalBytes(),
+            version == SharedLockVersion)
+        {
+            Request = version == RequestVersion ? RequestName.Read(ref reader) : RequestName.None,
+        };
     }
 
     /// <summary>Reads the stored form.</summary>

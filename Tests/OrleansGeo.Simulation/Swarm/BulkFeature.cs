@@ -9,10 +9,13 @@ internal abstract class BulkFeature : SwarmFeature
     /// <summary>The indexes of the table.</summary>
     protected virtual ImmutableArray<IndexSpec> Indexes => [];
 
+    /// <summary>Chooses the locality of the table.</summary>
+    protected virtual TableLocality DrawLocality() => new TableLocality.Regional();
+
     public override async Task SetUpAsync()
     {
         var (region, text) = (Run.Regions[0], DatumType.String);
-        var spec = new TableSpec(Table.Table, [new("k", text), new("v", text), new("n", text)], ["k"], new TableLocality.Regional())
+        var spec = new TableSpec(Table.Table, [new("k", text), new("v", text), new("n", text)], ["k"], DrawLocality())
         {
             Indexes = Indexes,
         };

@@ -2,7 +2,8 @@ namespace OrleansGeo.Simulation.Swarm;
 
 /// <summary>
 /// One client imports batches into a table of its own, repeats earlier ones with their idempotency keys, and compares the table with what
-/// it has written. Meanwhile the table is split, and gets and loses an index, which moves its imports between runs and single writes.
+/// it has written. Meanwhile the table is split, and gets and loses an index, which moves its imports between runs and groups of
+/// single writes. Some tables are regional by row.
 /// </summary>
 internal sealed class Imports : BulkFeature
 {
@@ -29,6 +30,8 @@ internal sealed class Imports : BulkFeature
 
         await CompareAsync();
     }
+
+    protected override TableLocality DrawLocality() => Prng.Chance(0.3) ? new TableLocality.RegionalByRow("region") : base.DrawLocality();
 
     private async Task ImportAsync()
     {

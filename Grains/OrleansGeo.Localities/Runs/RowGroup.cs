@@ -1,0 +1,85 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>A write of a batch, mapped and named as when it is executed alone.</summary>
+/// <param name="Position">Its position in the batch.</param>
+/// <param name="Write">The write as the user sent it.</param>
+/// <param name="Key">The key of its row, with defaults filled in.</param>
+/// <param name="Mapped">The write on the encoded key.</param>
+/// <param name="Regional">The write with its region; null unless the table is regional by row.</param>
+/// <param name="Name">Its request id and body hash.</param>
+/// <param name="Anchor">The key beside which its record is stored.</param>
+internal sealed record GroupedRow(
+    int Position, RowWrite Write, ImmutableArray<Datum> Key, KeyWrite Mapped, RegionalWrite? Regional, RequestName Name, Key Anchor)
+{
+    /// <summary>Its request id, as <see cref="IdempotencyTable"/> takes it.</summary>
+    public Key Id { get; } = new([.. Name.Id]);
+}
+
+/// <summary>Writes of an import that one transaction can execute, in the order of their anchors. Pure.</summary>
+internal sealed record RowGroup(TableInfo Table, GroupedRow[] Rows)
+{
+    private const int RowsMax = 200;
+    private const int BytesMax = 128 << 10;
+
+    /// <summary>
+    /// Forms groups of the writes at some positions of a batch. It leaves out writes that are not plain or not valid, that share their row
+    /// with another, or whose record may be in several places.
+    /// </summary>
+    /// <param name="table">The table.</param>
+    /// <param name="batch">The batch.</param>
+    /// <param name="positions">The positions.</param>
+    /// <param name="idempotencyKey">The idempotency key of the batch.</param>
+    /// <param name="region">The home region that the client named; null without one.</param>
+    public static List<RowGroup> Of(TableInfo table, Requests.ImportRows batch, int[] positions, string idempotencyKey, string? region)
+    {
+        var rows = positions.Select(position => Map(table, batch, position, idempotencyKey, region)).OfType<GroupedRow>()
+            .GroupBy(static row => row.Mapped.Key).Where(static same => same.Count() == 1).Select(static same => same.First())
+            .Where(row => SortedBatch.IsPlain(row.Write) && EarlierRequest.Of(table, row.Write, row.Name.Id, region).Count == 0)
+            .OrderBy(static row => row.Anchor);
+        var (groups, group, bytes) = (new List<RowGroup>(), new List<GroupedRow>(), 0);
+        foreach (var row in rows)
+        {
+            if (group is [var first, ..] && (group.Count == RowsMax || bytes >= BytesMax || PartitionOf(first) != PartitionOf(row)))
+            {
+                groups.Add(new(table, [.. group]));
+                (group, bytes) = ([], 0);
+            }
+
+            group.Add(row);
+            bytes += row.Mapped.Bytes;
+        }
+
+        groups.Add(new(table, [.. group]));
+        return groups.FindAll(static group => group.Rows.Length > 1);
+    }
+
+    /// <summary>Returns its writes as one transaction, and their names by their anchors.</summary>
+    public (RegionalByRowRequest Request, Dictionary<Key, RequestName> Names) ToTransaction() => (
+        new(
+            new(TransactionIsolation.Serializable, [], [], [.. Rows.Select(row => new TransactionWrite(Table.Spec.Name, row.Write))]),
+            new([], [], [.. Rows.Select(static row => row.Mapped)], [.. Rows.Select(static row => row.Key)]),
+            ImmutableDictionary<string, TableInfo>.Empty.Add(Table.Spec.Name, Table), [.. Rows.Select(static row => row.Regional)]),
+        Rows.ToDictionary(static row => row.Anchor, static row => row.Name));
+
+    private static long PartitionOf(GroupedRow row) => TableKeys.TableOf(row.Anchor.Span);
+
+    private static GroupedRow? Map(TableInfo table, Requests.ImportRows batch, int position, string idempotencyKey, string? region)
+    {
+        var write = batch.Writes[position];
+        var name = RowWrites.NameOf(batch.Table, table, write, idempotencyKey, position);
+        if (table.Spec.Locality is not TableLocality.RegionalByRow)
+        {
+            return RowMapper.TryMap(table, write, name.Id.AsSpan(), out var key, out var mapped) is null
+                ? new(position, write, key, mapped, null, name, mapped.Key)
+                : null;
+        }
+
+        return SingleRegionFastPath.TryPlan(table, write, name.Id.AsSpan(), (string.Empty, region), isNamed: true, out var first) is null
+            ? new(
+                position, write, first.Write.Key, first.Write.Write, first.Write, name,
+                RegionalByRowRequest.Of(table, write, first.Write).AnchorIn(region))
+            : null;
+    }
+}
