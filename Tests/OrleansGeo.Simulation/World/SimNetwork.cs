@@ -157,6 +157,7 @@ internal sealed class SimNetwork
             FromIncarnation = envelope.FromIncarnation,
             ToIncarnation = envelope.ToIncarnation,
             Sequence = envelope.Sequence,
+            Version = envelope.Version,
             Consensus = consensus,
             Liveness = liveness,
             Messages = messages,
