@@ -65,7 +65,7 @@ internal abstract partial record RangeOperation
     /// <param name="Writes">At least one; no key twice.</param>
     /// <param name="Checks">Conditions on keys that are written here.</param>
     /// <param name="Stage">The record to stage together with the writes, if this is the anchor's range; else null.</param>
-    [Encoded(12)]
+    [Encoded(12, 91)]
     public sealed record WriteIntents(
         TransactionTag Transaction, HlcTimestamp At, ImmutableArray<KeyWrite> Writes, ImmutableArray<KeyCheck> Checks, Staging? Stage)
         : RangeOperation
@@ -75,10 +75,11 @@ internal abstract partial record RangeOperation
         internal bool IsHeavy { get; init; }
 
         /// <summary>
-        /// Empty, or the <see cref="Intent.Request"/> of each write. The intents are refused if one of these requests has a record.
+        /// Empty, or the <see cref="Intent.Request"/> of each write. The intents are refused if one of these requests has a record. From
+        /// <see cref="ClusterVersion.TaggedFields"/>. A node that passes the operation on may not know that version yet, and must not leave
+        /// them out. So they have a number of their own, instead of a version.
         /// </summary>
-        [Since(2)]
-        internal ImmutableArray<RequestName> Requests { get => field.IsDefault ? [] : field; init; }
+        internal ImmutableArray<RequestName> Requests { get; init; } = [];
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using OrleansGeo.Transactions;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Protocol;
@@ -17,6 +18,8 @@ internal static partial class ProtocolCodec
     private const byte WriteWithGuards = 30;
     private const byte WriteWithExpiry = 72;
     private const byte WriteOfRun = 90;
+    private const byte PlainIntents = 12;
+    private const byte IntentsWithRequests = 91;
 
     private const byte PlainWritten = 3;
     private const byte WrittenWithChecked = 16;
@@ -125,6 +128,20 @@ internal static partial class ProtocolCodec
         WriteWithChecks => ReadRangeOperationWrite(ref reader) with { Checks = reader.ReadList(ReadKeyCheck) },
         _ => ReadRangeOperationWrite(ref reader) with { Checks = reader.ReadList(ReadKeyCheck), ChecksAreGuards = true },
     };
+
+    private static void WriteCase(CodecWriter writer, RangeOperation.WriteIntents intents)
+    {
+        writer.WriteByte(intents.Requests.IsEmpty ? PlainIntents : IntentsWithRequests);
+        WriteFields(writer, intents);
+        if (!intents.Requests.IsEmpty)
+        {
+            writer.WriteList(intents.Requests, static (writer, request) => request.Write(writer));
+        }
+    }
+
+    private static RangeOperation.WriteIntents ReadRangeOperationWriteIntents(ref CodecReader reader, byte number) => number == PlainIntents
+        ? ReadRangeOperationWriteIntents(ref reader)
+        : ReadRangeOperationWriteIntents(ref reader) with { Requests = reader.ReadList(RequestName.Read) };
 
     private static void WriteCase(CodecWriter writer, RangeOutcome.Written written)
     {

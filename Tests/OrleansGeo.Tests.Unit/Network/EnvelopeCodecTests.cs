@@ -33,6 +33,16 @@ public sealed partial class EnvelopeCodecTests
     }
 
     [Fact]
+    public void The_requests_of_intents_travel_in_an_envelope_of_the_first_version()
+    {
+        var prng = new Prng(1);
+        var intents = (RangeOperation.WriteIntents)AnyValue.Make(typeof(RangeOperation.WriteIntents), prng);
+        var sent = Of(messages: [Request(intents with { Requests = [new([1], [2], 3)] }, prng)]);
+        var received = (RangeOperation.WriteIntents)((RangeRequest)s_codec.Clone(sent).Messages[0]).Operation;
+        Assert.Equal(3, Assert.Single(received.Requests).RetainMs);
+    }
+
+    [Fact]
     public void A_cloned_envelope_shares_no_mutable_state()
     {
         var path = WanPath.Add(null, new(1), new(2));
