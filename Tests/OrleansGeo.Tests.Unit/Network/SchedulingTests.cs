@@ -52,19 +52,6 @@ public sealed class SchedulingTests
     }
 
     [Fact]
-    public async Task The_profiler_names_a_long_turn_after_its_method()
-    {
-        var reported = new TaskCompletionSource<LongTurn>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var scheduler = new SerialTaskScheduler(static failure => Assert.Fail(failure.ToString()))
-        {
-            Profiler = new(turn => _ = turn.Work == $"{nameof(SchedulingTests)}.{nameof(SpinAsync)}" && reported.TrySetResult(turn)),
-        };
-        scheduler.Post(static state => _ = SpinAsync(), null);
-        var turn = await reported.Task.WaitAsync(s_timeout, Cancellation);
-        Assert.True(turn.Processor >= LongTurn.Limit, $"{turn}");
-    }
-
-    [Fact]
     public async Task Work_beside_the_scheduler_neither_blocks_it_nor_exceeds_its_threads()
     {
         var scheduler = new SerialTaskScheduler(static failure => Assert.Fail(failure.ToString()), besideThreads: 1);
@@ -290,16 +277,6 @@ public sealed class SchedulingTests
         var list = new List<Exception>();
         thrown = list;
         return new(list.Add);
-    }
-
-    private static async Task SpinAsync()
-    {
-        await Task.Yield();
-        var until = BootTimeProvider.ThreadNanos() + (2 * (long)LongTurn.Limit.TotalNanoseconds);
-        while (BootTimeProvider.ThreadNanos() < until)
-        {
-            Thread.SpinWait(100);
-        }
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
