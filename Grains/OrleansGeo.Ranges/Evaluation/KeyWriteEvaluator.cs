@@ -117,12 +117,12 @@ internal sealed class KeyWriteEvaluator(IRangeView view, ILease lease, RangeData
         private long _bytes;
         private int _keys;
 
-        // Of all keys, including deletions.
+        // The highest timestamp among the versions that Read has found. Deletions count too.
         public HlcTimestamp Newest { get; private set; }
 
         public readonly Evaluation TooHeavy => Evaluation.Nothing with { TooHeavy = new(Math.Max(1, _keys / 2)) };
 
-        // Null if too much was read before.
+        // Returns null if earlier calls have read more than bytesMax.
         public FoundValue? Read(Key key)
         {
             if (_last?.Key == key)

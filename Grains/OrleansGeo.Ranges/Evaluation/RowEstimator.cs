@@ -9,7 +9,7 @@ namespace OrleansGeo.Ranges;
 /// </summary>
 internal static class RowEstimator
 {
-    // A sample is one piece of work. But a much smaller sample would be below the resolution of the estimates of storage.
+    // A sample holds the node's thread. But a much smaller one would be below the resolution of the estimates of storage.
     private const int SampleVersionsMax = 4_096;
     private const int SampleBytesMax = 1 << 20;
 

@@ -13,7 +13,7 @@ internal sealed class PendingIntentWrite(Caller caller, RangeOperation.WriteInte
         Operation.Transaction.Id.Write(writer);
         writer.WriteKey(Operation.Writes[0].Key);
 
-        // A late copy of keys that were divided since is another request.
+        // A late copy of a whole write has the same first key as its first part. The count keeps the two apart.
         writer.WriteInt32(Operation.Writes.Length);
         return new(writer.ToArray());
     }

@@ -96,7 +96,7 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
         }
     }
 
-    // A replica that is removed meanwhile takes its rows with it.
+    // If the node removes the replica meanwhile, it deletes the rows, and the estimate is too low.
     private async Task EstimateAsync(Caller caller, KeySpan span)
     {
         var rows = await RowEstimator.EstimateAsync(node.Storage, span);
