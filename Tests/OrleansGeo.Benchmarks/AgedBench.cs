@@ -9,6 +9,7 @@ internal static class AgedBench
     private const int RangeRows = 250_000;
     private const int Kinds = 10;
     private const int Repeats = 200;
+    private const int SlowMs = 100;
     private static readonly RequestOptions s_patient = new(TimeSpan.FromMinutes(1));
     private static readonly ScanRequest s_first = new([], null, null, [], false, 1, null);
     private static readonly TableRef s_other = BenchCluster.Table with { Table = "other" };
@@ -28,11 +29,15 @@ internal static class AgedBench
         var (from, to) = (options.Rows / 4, options.Rows / 4 * 3);
         var (forward, backward) =
             (s_first with { From = [Datum.FromInt64(from)] }, s_first with { To = [Datum.FromInt64(to)], Descending = true });
-        Report.Figure("first row, before any was deleted, p50", await MedianMsAsync(cluster, forward, from), "ms");
+        Report.Figure("first row, before any was deleted, p50", Median(await RepeatAsync(cluster, forward, from)), "ms");
         await WriteAsync(cluster, from, to, static key => new(WriteKind.Delete, [Datum.FromInt64(key)], [], Precondition.None));
-        Report.Figure($"first row after {to - from:N0} deleted ones, first scan", await TimeMsAsync(cluster, forward, to), "ms");
-        Report.Figure("the same, p50", await MedianMsAsync(cluster, forward, to), "ms");
-        Report.Figure("the same in descending order, p50", await MedianMsAsync(cluster, backward, from - 1), "ms");
+
+        // Each replica steps over the deleted rows once. A long scan changes from the leaseholders to local replicas on its way.
+        var times = await RepeatAsync(cluster, forward, to);
+        Report.Figure($"first row after {to - from:N0} deleted ones, first scan", times[0], "ms");
+        Report.Figure($"scans of {Repeats} that took more than {SlowMs} ms", times.Count(static ms => ms > SlowMs), "");
+        Report.Figure("the same row, p50", Median(times), "ms");
+        Report.Figure("the same in descending order, p50", Median(await RepeatAsync(cluster, backward, from - 1)), "ms");
         cluster.ThrowIfFailed();
     }
 
@@ -48,7 +53,7 @@ internal static class AgedBench
             counts.Add(await Task.Run(() => CountMsAsync(cluster, options.Rows / Kinds)));
         }
         while (!puts.IsCompleted);
-        Report.Figure("count with a condition, p50", counts.Order().ElementAt(counts.Count / 2), "ms");
+        Report.Figure("count with a condition, p50", Median(counts), "ms");
         Report.Figure("put to another table beside the counts, p99", (await puts).Micros(0.99) / 1000, "ms");
         Report.Figure("failed puts", failed, "");
         Report.Figure("elections", await cluster.TermsAsync() - terms, "");
@@ -75,15 +80,17 @@ internal static class AgedBench
             : throw new BenchFailedException($"{count.Rows} rows were counted instead of {expected}");
     }
 
-    private static async Task<double> MedianMsAsync(BenchCluster cluster, ScanRequest scan, long expected)
+    private static double Median(List<double> times) => times.Order().ElementAt(times.Count / 2);
+
+    private static async Task<List<double>> RepeatAsync(BenchCluster cluster, ScanRequest scan, long expected)
     {
         var times = new List<double>();
-        while (times.Count < Repeats && times.Sum() < 3_000)
+        while (times.Count < Repeats)
         {
             times.Add(await TimeMsAsync(cluster, scan, expected));
         }
 
-        return times.Order().ElementAt(times.Count / 2);
+        return times;
     }
 
     private static async Task<double> TimeMsAsync(BenchCluster cluster, ScanRequest scan, long expected)
