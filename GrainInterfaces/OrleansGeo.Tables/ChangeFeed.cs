@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using OrleansGeo.Tables.Mapping;
 
 namespace OrleansGeo.Tables;
 
@@ -11,7 +12,12 @@ namespace OrleansGeo.Tables;
 /// <param name="Before">The row before the change, if there was one and the feed asked for it.</param>
 /// <param name="Cursor">The position after this change. Store it to continue with <see cref="ChangeStart.After"/>.</param>
 public sealed record RowChange<TRow>(ChangeKind Kind, RowKey Key, HlcTimestamp Version, TRow? Value, TRow? Before, string Cursor)
-    where TRow : class;
+    where TRow : class
+{
+    internal static RowChange<TRow> Of(CommittedChange change) => new(
+        change.Kind, RowKey.OfValues(change.Key), change.Version, change.Row is { } row ? RowMap<TRow>.Instance.Read(row) : null,
+        change.Before is { } before ? RowMap<TRow>.Instance.Read(before) : null, change.Cursor);
+}
 
 /// <summary>A page of a change feed.</summary>
 /// <typeparam name="TRow">The type of the rows.</typeparam>
@@ -57,7 +63,7 @@ public sealed class ChangeFeed<TRow> : IAsyncEnumerable<RowChange<TRow>>
         while (true)
         {
             var (page, meta) = await ReadAsync(request, cancellation);
-            yield return new([.. page.Changes.Select(_table.ToChange)], page.Resolved, page.Cursor, meta);
+            yield return new([.. page.Changes.Select(RowChange<TRow>.Of)], page.Resolved, page.Cursor, meta);
             request = request with { Start = new ChangeStart.After(page.Cursor) };
         }
     }

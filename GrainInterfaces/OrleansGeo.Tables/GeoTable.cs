@@ -1,3 +1,4 @@
+using System.Linq.Expressions;
 using OrleansGeo.Tables.Mapping;
 
 namespace OrleansGeo.Tables;
@@ -108,6 +109,10 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
     public TableScan<TRow> Scan(ScanQuery<TRow>? query = null, ReadBound? bound = null) =>
         new(this, query ?? new(), bound ?? ReadBound.Strong);
 
+    /// <summary>Returns the rows that satisfy a predicate, which the nodes evaluate. No request is sent before they are read.</summary>
+    /// <exception cref="GeoMappingException">The nodes cannot evaluate a part of the predicate. The message names it.</exception>
+    public TableQuery<TRow> Where(Expression<Func<TRow, bool>> predicate) => new(this, new ScanQuery<TRow>().Where(predicate));
+
     /// <summary>Returns the change feed of the table. No request is sent before it is enumerated.</summary>
     /// <param name="start">Where the feed begins; null for the moment of its enumeration.</param>
     /// <param name="withBefore">Whether changes also have the row as it was before.</param>
@@ -142,10 +147,6 @@ public sealed partial class GeoTable<TRow> : ITransactionTable
 
     internal RowRead<TRow> ToRead(VersionedRow? row, ResponseMeta meta) =>
         row is null ? new(null, HlcTimestamp.Zero, meta) : new(_map.Read(row.Row), row.Version, meta);
-
-    internal RowChange<TRow> ToChange(CommittedChange change) => new(
-        change.Kind, RowKey.OfValues(change.Key), change.Version, change.Row is { } row ? _map.Read(row) : null,
-        change.Before is { } before ? _map.Read(before) : null, change.Cursor);
 
     private async Task<RowWritten<TRow>> WriteAsync(
         WriteKind kind, ImmutableArray<Datum> key, ImmutableArray<KeyValuePair<string, Datum>> values, WriteOptions? options,

@@ -33,6 +33,13 @@ public readonly struct RowKey : IEquatable<RowKey>
     /// <summary>Converts a value for a column of the type datetime. Its kind is ignored.</summary>
     public static RowKey OfDateTime(DateTime value) => new([Mapping.LocalTimes.ToDatum(value)]);
 
+    /// <summary>Converts any value that can be in a key, such as a typed id, a <see cref="TimeSpan"/> or a <see cref="Uri"/>.</summary>
+    /// <exception cref="ArgumentException">The type has no column type, or is stored as JSON.</exception>
+    public static RowKey From<TValue>(TValue value)
+        where TValue : notnull => Converters<TValue>.Scalar is { Type: not DatumType.Json } converter
+        ? new([converter.ToDatum(value)])
+        : throw new ArgumentException($"a {typeof(TValue).Name} cannot be in a key", nameof(value));
+
     /// <summary>Creates a key from values of the store.</summary>
     public static RowKey OfValues(ImmutableArray<Datum> values) => new(values);
 
@@ -89,4 +96,10 @@ public readonly struct RowKey : IEquatable<RowKey>
 
     /// <inheritdoc />
     public override string ToString() => string.Join("/", Values);
+
+    private static class Converters<TValue>
+    {
+        public static Mapping.ValueConverter<TValue>? Scalar { get; } =
+            (Mapping.ValueConverter<TValue>?)Mapping.ValueConverters.FindScalar(typeof(TValue));
+    }
 }

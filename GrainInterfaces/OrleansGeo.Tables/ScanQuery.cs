@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using OrleansGeo.Tables.Predicates;
 
 namespace OrleansGeo.Tables;
 
@@ -33,6 +34,19 @@ public sealed record ScanQuery<TRow>
 
     internal ImmutableArray<ScanCondition> Conditions { get; init; } = [];
 
+    /// <summary>The columns that the nodes send; empty for all.</summary>
+    internal ImmutableArray<string> Columns { get; init; } = [];
+
+    /// <summary>
+    /// Adds a predicate, which the nodes evaluate: <c>order => order.Total > 5 &amp;&amp; order.PaidAt == null</c>. Null behaves as in C#.
+    /// </summary>
+    /// <exception cref="GeoMappingException">The nodes cannot evaluate a part of the predicate. The message names it.</exception>
+    public ScanQuery<TRow> Where(Expression<Func<TRow, bool>> predicate)
+    {
+        var condition = PredicateTranslator<TRow>.Translate(predicate);
+        return this with { Conditions = Conditions.AddRange(condition.Operator == ScanOperator.And ? condition.Operands : [condition]) };
+    }
+
     /// <summary>Adds a condition, which the nodes that store the rows evaluate. A null column satisfies no comparison.</summary>
     /// <exception cref="GeoMappingException">The lambda does not name a column, or the literal does not have its type.</exception>
     public ScanQuery<TRow> Where<TValue>(Expression<Func<TRow, TValue>> property, ScanOperator comparison, TValue literal) =>
@@ -50,5 +64,6 @@ public sealed record ScanQuery<TRow>
         Prefix.Values, From?.Values, To?.Values, Conditions, Descending, (int)Math.Min(PageRows, left), page)
     {
         Index = Index,
+        Columns = Columns,
     };
 }

@@ -1,5 +1,6 @@
 using System.Linq.Expressions;
 using OrleansGeo.Tables.Mapping;
+using OrleansGeo.Tables.Predicates;
 
 namespace OrleansGeo.Tables;
 
@@ -52,6 +53,15 @@ public sealed class TransactionSteps
     /// <exception cref="GeoMappingException">A lambda does not name a column, or a literal does not have its type.</exception>
     public TransactionSteps Require<TRow>(GeoTable<TRow> table, RowKey key, Func<ConditionBuilder<TRow>, ScanCondition> condition)
         where TRow : class => Add(new TransactionCondition.Field(NameOf(table), key.Values, condition(new())));
+
+    /// <summary>Requires that the row exists and satisfies a predicate: <c>order => order.Total >= 5</c>.</summary>
+    /// <exception cref="GeoMappingException">The nodes cannot evaluate a part of the predicate. The message names it.</exception>
+    public TransactionSteps Require<TRow>(GeoTable<TRow> table, RowKey key, Expression<Func<TRow, bool>> predicate)
+        where TRow : class =>
+        Add(new TransactionCondition.Field(NameOf(table), key.Values, PredicateTranslator<TRow>.Translate(predicate)));
+
+    /// <summary>Requires that no other program has taken a lock of this database, so that a former holder cannot write.</summary>
+    public TransactionSteps RequireLock(GeoLock held) => held.Require(this);
 
     /// <summary>Requires that the row exists.</summary>
     public TransactionSteps RequireExists<TRow>(GeoTable<TRow> table, RowKey key)

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations.Schema;
+using System.Text.Json.Serialization;
 using OrleansGeo.Tables;
 using OrleansGeo.Tables.Mapping;
 
@@ -35,8 +36,16 @@ public sealed class MappingTests
     public void Error_of_an_invalid_row_type_names_the_type()
     {
         Refused<HasUlong>("int64 cannot store all values of ulong", nameof(HasUlong.Count), "count");
-        Refused<HasDuration>("use DateTimeOffset, long or string", nameof(HasDuration.Took), "took");
-        Refused<HasInner>("[Column(TypeName = \"json\")]", nameof(HasInner.Inner), "inner");
+        Refused<Has<char>>("[Column(TypeName = \"json\")]", "Part", "part");
+        Refused<Has<object>>("no column type matches", "Part", "part");
+        Refused<Has<(int, int)>>("JSON does not keep the value", "Part", "part");
+        Refused<Has<List<object>>>("read as a JsonElement", "Part", "part");
+        Refused<Has<Stack<int>>>("opposite order", "Part", "part");
+        Refused<Has<Stream>>("JSON cannot create a Stream", "Part", "part");
+        Refused<Has<TwoWays[]>>("JSON cannot create a TwoWays", "Part", "part");
+        Refused<Has<Has<ReadOnlyList>>>("JSON would lose ReadOnlyList.Items", "Part", "part");
+        Refused<Has<HiddenList>>("JSON would lose HiddenList._items", "Part", "part");
+        Refused<Has<System.Collections.ObjectModel.ReadOnlyCollection<int>>>("no form in JSON", "Part", "part");
         Refused<HasComputed>("cannot be set", nameof(HasComputed.Twice), "twice");
         Refused<SharesColumn>("has the same column as the property A", nameof(SharesColumn.B), "a");
         Refused<AsksForText>("only json can be set", nameof(AsksForText.A), "a");
@@ -87,6 +96,30 @@ public sealed class MappingTests
         var local = Assert.Throws<GeoMappingException>(
             () => RowMap<HasDate>.Instance.Write(new(1, new(2026, 1, 1, 0, 0, 0, DateTimeKind.Local)), 1));
         Assert.Contains("must be Utc, not Local", local.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Common_types_are_stored_without_an_attribute()
+    {
+        Stored(TimeSpan.FromSeconds(-1), DatumType.Int64, "-10000000");
+        Stored<TimeOnly?>(new TimeOnly(0, 0, 1), DatumType.Int64, "10000000");
+        Stored(new Uri("https://Example.org/a%20b"), DatumType.String, "https://Example.org/a%20b");
+        Stored(new OrderId(Guid.AllBitsSet), DatumType.Uuid, $"{Guid.AllBitsSet}");
+        Stored(new Name("ann"), DatumType.String, "ann");
+        Stored(new Street("High"), DatumType.Json, """{"name":"High"}""");
+        Stored(new HasComputed("a"), DatumType.Json, """{"id":"a","twice":"aa"}""");
+        Stored<IReadOnlyList<Street>>([new("High")], DatumType.Json, """[{"name":"High"}]""");
+        Stored(new Dictionary<string, int[]> { ["a"] = [1] }, DatumType.Json, """{"a":[1]}""");
+        Stored<Payment>(new Cash(1), DatumType.Json, """{"amount":1,"kind":"cash"}""");
+        Assert.Throws<GeoMappingException>(static () => RowMap<Has<Animal[]>>.Instance.Write(new("1", [new Dog("Rex", 1)]), 1));
+        Assert.Throws<ArgumentException>(static () => RowKey.From(new Street("High")));
+
+        static void Stored<T>(T value, DatumType type, string text)
+        {
+            var stored = RowMap<Has<T>>.Instance.Write(new("1", value), 1);
+            Assert.Equal((type, text), (stored.Type, stored.ToString()));
+            Assert.Equal(value, RowMap<Has<T>>.Instance.Read(new([new("id", Datum.FromString("1")), new("part", stored)])).Part);
+        }
     }
 
     [Fact]
@@ -169,9 +202,35 @@ public sealed class MappingTests
 
     private sealed record HasUlong(string Id, ulong Count);
 
-    private sealed record HasDuration(string Id, TimeSpan? Took);
+    private sealed record Has<T>(string Id, T Part);
 
-    private sealed record HasInner(string Id, City Inner);
+    private sealed record ReadOnlyList
+    {
+        public List<int> Items { get; } = [];
+    }
+
+    private sealed class HiddenList
+    {
+        private readonly List<int> _items = [];
+
+        public IReadOnlyList<int> Items => _items;
+    }
+
+    [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
+    [JsonDerivedType(typeof(Cash), "cash")]
+    private abstract record Payment;
+
+    private sealed record Cash(int Amount) : Payment;
+
+    private record Animal(string Name);
+
+    private sealed record Dog(string Name, int Tricks) : Animal(Name);
+
+    private readonly record struct OrderId(Guid Value);
+
+    private sealed record Name(string Value);
+
+    private sealed record Street(string Name);
 
     private sealed record HasDate(long Id, DateTime At);
 

@@ -15,6 +15,9 @@ internal abstract class ColumnMap(PropertyInfo property, string column, DatumTyp
     /// <summary>False if the property must have a value: it has a value type, or is declared as not nullable.</summary>
     public bool AcceptsNull { get; } = acceptsNull;
 
+    /// <summary>Converts a boxed value of the property to that of the column.</summary>
+    public abstract Datum WriteObject(object value);
+
     public GeoMappingException Wrong(string what, Exception? inner = null) => Wrong(Property, Column, what, inner);
 
     /// <summary>Creates the exception for a property without a map.</summary>
@@ -49,11 +52,15 @@ internal sealed class ColumnMap<TValue>(PropertyInfo property, string column, Va
         {
             return converter.FromDatum(datum);
         }
-        catch (Exception failure) when (failure is OverflowException or FormatException or JsonException or ArgumentException)
+        catch (Exception failure)
+            when (failure is OverflowException or FormatException or JsonException or ArgumentException or NotSupportedException)
         {
             throw Wrong($"cannot be set to {DatumText.Quote(datum.ToString())}: {failure.Message}", failure);
         }
     }
+
+    public override Datum WriteObject(object value) =>
+        value is TValue typed ? Write(typed) : throw Wrong($"cannot be compared with a value of the type {value.GetType().Name}");
 
     /// <summary>
     /// Converts the value of the property to that of the column. Throws <see cref="GeoMappingException"/> if that is not possible.

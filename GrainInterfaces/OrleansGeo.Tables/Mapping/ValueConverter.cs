@@ -37,6 +37,10 @@ internal static class ValueConverters
         [typeof(DateTime)] = new ValueConverter<DateTime>(
             DatumType.Timestamp, Instants.ToDatum, datum => Instants.FromDatum(datum).UtcDateTime),
         [typeof(DateOnly)] = new ValueConverter<DateOnly>(DatumType.Date, Datum.FromDate, datum => datum.AsDate()),
+        [typeof(TimeSpan)] = Whole(value => value.Ticks, TimeSpan.FromTicks),
+        [typeof(TimeOnly)] = Whole(value => value.Ticks, ticks => new TimeOnly(ticks)),
+        [typeof(Uri)] = new ValueConverter<Uri>(
+            DatumType.String, uri => Datum.FromString(uri.OriginalString), datum => new(datum.AsString(), UriKind.RelativeOrAbsolute)),
         [typeof(byte[])] = new ValueConverter<byte[]>(DatumType.Bytes, Datum.FromBytes, datum => datum.AsBytes()),
         [typeof(JsonElement)] = new ValueConverter<JsonElement>(DatumType.Json, ElementToDatum, datum => JsonElement.Parse(datum.AsJson())),
         [typeof(JsonNode)] = new ValueConverter<JsonNode>(
@@ -50,23 +54,26 @@ internal static class ValueConverters
     /// <param name="chosen">The column type that an attribute sets; null if it follows from the C# type.</param>
     public static object? Find(Type type, DatumType? chosen) => chosen switch
     {
-        DatumType.Json => Generic(nameof(Json), type),
+        DatumType.Json => Generic(nameof(Json), type, JsonShapes.Options),
         DatumType.DateTime => new ValueConverter<DateTime>(DatumType.DateTime, LocalTimes.ToDatum, LocalTimes.FromDatum),
-        _ => s_simple.GetValueOrDefault(type) ?? (type.IsEnum ? Generic(nameof(Enum), type) : null),
+        _ => FindScalar(type) ?? (JsonShapes.FindObstacle(type) is null ? Generic(nameof(Json), type, JsonShapes.StrictOptions) : null),
     };
+
+    /// <summary>Returns the converter of a type that is stored as one value, and not as a document; null if there is none.</summary>
+    public static object? FindScalar(Type type) => s_simple.GetValueOrDefault(type)
+        ?? (type.IsEnum ? Generic(nameof(Enum), type)
+            : TypedIds.ValueOf(type)?.PropertyType is { } inner && s_simple.TryGetValue(inner, out var converter)
+                ? typeof(TypedIds).GetMethod(nameof(TypedIds.ConverterOf))!.MakeGenericMethod(type, inner).Invoke(null, [converter])
+                : null);
 
     /// <summary>Returns advice for a type that cannot be stored in a column.</summary>
-    public static string Advice(Type type) => type switch
-    {
-        _ when type == typeof(ulong) => "int64 cannot store all values of ulong: use long or decimal",
-        _ when type == typeof(TimeOnly) || type == typeof(TimeSpan) =>
-            "no column type matches: use DateTimeOffset, long or string",
-        _ => "no column type matches: mark it with [NotMapped], or store it as JSON with [Column(TypeName = \"json\")]",
-    };
+    public static string Advice(Type type) => type == typeof(ulong)
+        ? "int64 cannot store all values of ulong: use long or decimal"
+        : $"{JsonShapes.FindObstacle(type)}: mark it with [NotMapped], or store it as JSON anyway with [Column(TypeName = \"json\")]";
 
-    private static object Generic(string method, Type type) =>
+    private static object Generic(string method, Type type, params object[] arguments) =>
         typeof(ValueConverters).GetMethod(method, System.Reflection.BindingFlags.NonPublic | System.Reflection.BindingFlags.Static)!
-            .MakeGenericMethod(type).Invoke(null, null)!;
+            .MakeGenericMethod(type).Invoke(null, arguments)!;
 
     private static ValueConverter<TValue> Whole<TValue>(Func<TValue, long> widen, Func<long, TValue> narrow) =>
         new(DatumType.Int64, value => Datum.FromInt64(widen(value)), datum => narrow(datum.AsInt64()));
@@ -74,10 +81,10 @@ internal static class ValueConverters
     private static ValueConverter<TEnum> Enum<TEnum>()
         where TEnum : struct, Enum => new(DatumType.String, EnumNames<TEnum>.ToDatum, EnumNames<TEnum>.FromDatum);
 
-    private static ValueConverter<TValue> Json<TValue>() => new(
+    private static ValueConverter<TValue> Json<TValue>(JsonSerializerOptions options) => new(
         DatumType.Json,
-        value => ElementToDatum(JsonSerializer.SerializeToElement(value, JsonSerializerOptions.Web)),
-        datum => JsonSerializer.Deserialize<TValue>(datum.AsJson(), JsonSerializerOptions.Web)!);
+        value => ElementToDatum(JsonSerializer.SerializeToElement(value, options)),
+        datum => JsonSerializer.Deserialize<TValue>(datum.AsJson(), options)!);
 
     // A JSON null is stored as a null column.
     private static Datum ElementToDatum(JsonElement element) => element.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null

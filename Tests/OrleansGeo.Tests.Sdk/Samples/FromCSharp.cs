@@ -32,7 +32,7 @@ internal static class FromCSharp
         TransactionDone split = await shop.TransactAsync(
             t => t
                 .Read(orders, "a-1")
-                .Require(orders, "a-1", order => order.Total, ScanOperator.GreaterOrEqual, 2.50m)
+                .Require(orders, "a-1", order => order.Total >= 2.50m)
                 .Increment(orders, "a-1", order => order.Total, -2.50m)
                 .Insert(orders, new("a-2", "bob", 2.50m, OrderState.Open)),
             cancellation: cancellation);
@@ -49,8 +49,8 @@ internal static class FromCSharp
 
         // All pages and ranges show the same timestamp.
         var customers = new List<string>();
-        var query = new ScanQuery<Order>().Where(order => order.State, ScanOperator.Equal, OrderState.Paid);
-        await foreach (Order order in orders.Scan(query).WithCancellation(cancellation))
+        var paidOrders = orders.Where(order => order.State == OrderState.Paid && order.Total > 5);
+        await foreach (Order order in paidOrders.WithCancellation(cancellation))
         {
             customers.Add(order.Customer);
         }

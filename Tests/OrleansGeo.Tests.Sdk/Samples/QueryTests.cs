@@ -1,4 +1,3 @@
-using System.ComponentModel.DataAnnotations.Schema;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Tests.Sdk.Samples;
@@ -18,8 +17,7 @@ public sealed class QueryTests(EmbeddedFixture cluster) : IClassFixture<Embedded
         await members.PutAsync(new("c", null, null), cancellation: Cancellation);
         var cancellation = Cancellation;
 
-        var query = new ScanQuery<Member>().Where(c =>
-            c.IsNull(member => member.Email).Or(c.Compare(member => member.Address, ["city"], ScanOperator.Equal, "Oslo")));
+        var query = new ScanQuery<Member>().Where(member => member.Email == null || member.Address!.City == "Oslo");
         var exactly = await members.CountAsync(query, cancellation: cancellation);
         var about = await members.EstimateCountAsync(cancellation: cancellation);
         await database.EnsureIndexAsync("members", new("byEmail", [IndexSpec.Lower("email")], Unique: true), cancellation);
@@ -50,5 +48,5 @@ public sealed class QueryTests(EmbeddedFixture cluster) : IClassFixture<Embedded
 
     private sealed record Address(string City, int Number);
 
-    private sealed record Member(string Id, string? Email, [property: Column(TypeName = "json")] Address? Address);
+    private sealed record Member(string Id, string? Email, Address? Address);
 }
