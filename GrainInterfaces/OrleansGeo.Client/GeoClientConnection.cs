@@ -14,6 +14,16 @@ public static class GeoClientConnection
         public static GeoClient Connect(string address, string? apiKey = null) =>
             GeoClient.Connect(new HttpGeoStoreOptions { Endpoints = { new(address) }, ApiKey = apiKey });
 
+        /// <summary>Creates a client from a connection string. Dispose it to close its connections. Sends no request.</summary>
+        /// <param name="connectionString"><c>Endpoints=https://a:7100,https://b:7100;Region=europe-west1;ApiKey=...</c></param>
+        /// <exception cref="ArgumentException">The connection string is invalid.</exception>
+        public static GeoClient FromConnectionString(string connectionString)
+        {
+            var nodes = new HttpGeoStoreOptions();
+            GeoConnectionString.Parse(connectionString).CopyTo(nodes);
+            return GeoClient.Connect(nodes);
+        }
+
         /// <summary>Creates a client of the nodes at several addresses. Dispose it to close its connections. Sends no request.</summary>
         /// <param name="nodes">The addresses, the region of the client and the API key.</param>
         /// <param name="calls">The timeouts and retries of calls.</param>

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -47,7 +48,36 @@ public static class GeoClientServices
     }
 
     /// <summary>
-    /// Adds a check that a node answers and is ready. It uses the client of <see cref="AddOrleansGeoClient"/>, and needs no API key.
+    /// Registers a client as the overload with options does. If the connection string names a database, it also registers that
+    /// <see cref="GeoDatabase"/>.
+    /// </summary>
+    /// <param name="services">The services of the program.</param>
+    /// <param name="connectionString"><c>Endpoints=https://a:7100,https://b:7100;Region=europe-west1;Database=shop;ApiKey=...</c></param>
+    /// <exception cref="ArgumentException">The connection string is invalid.</exception>
+    public static IHttpClientBuilder AddOrleansGeoClient(this IServiceCollection services, string connectionString)
+    {
+        var connection = GeoConnectionString.Parse(connectionString);
+        DefaultDatabase.Add(services.AddSingleton(connection), connection.Database);
+        return services.AddOrleansGeoClient(connection.CopyTo);
+    }
+
+    /// <summary>Registers an <see cref="IDistributedCache"/> in a table. It uses the <see cref="GeoClient"/> of the program.</summary>
+    public static IServiceCollection AddGeoDistributedCache(this IServiceCollection services, Action<GeoCacheOptions>? configure = null)
+    {
+        services.AddOptions<GeoCacheOptions>()
+            .Configure<IServiceProvider>(static (cache, host) => cache.Database ??= host.GetService<DefaultDatabase>()?.Name)
+            .Configure(configure ?? (static _ => { }))
+            .Validate(static cache => cache is { Database.Length: > 0, Table.Length: > 0 }, "The cache needs a Database and a Table.")
+            .ValidateOnStart();
+        return services.AddSingleton<IDistributedCache>(static host =>
+        {
+            var cache = host.GetRequiredService<IOptions<GeoCacheOptions>>().Value;
+            return new GeoDistributedCache(host.GetRequiredService<GeoClient>().Database(cache.Database!), cache);
+        });
+    }
+
+    /// <summary>
+    /// Adds a check that a node answers and is ready. It uses the client of <c>AddOrleansGeoClient</c>, and needs no API key.
     /// </summary>
     /// <param name="checks">The checks of the program.</param>
     /// <param name="name">The name of the check.</param>

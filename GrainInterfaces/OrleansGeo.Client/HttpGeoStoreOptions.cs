@@ -36,6 +36,10 @@ public sealed class HttpGeoStoreOptions
     /// <summary>How often the client checks whether a better endpoint answers again. It checks only while it is in use.</summary>
     public TimeSpan CheckPeriod { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>Returns the address in a text; null if it is not one of HTTP or HTTPS.</summary>
+    internal static Uri? ParseAddress(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri : null;
+
     /// <summary>Returns everything that is wrong with the options.</summary>
     internal IEnumerable<string> Errors()
     {
@@ -47,7 +51,7 @@ public sealed class HttpGeoStoreOptions
         for (var i = 0; i < Endpoints.Count; i++)
         {
             var address = Endpoints[i].Address;
-            if (!Uri.TryCreate(address, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https"))
+            if (ParseAddress(address) is not { } uri)
             {
                 yield return $"{nameof(Endpoints)}[{i}] is '{address}'; an address begins with http:// or https://.";
             }

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
 using Orleans.Serialization.Serializers;
@@ -20,16 +19,13 @@ public static class GeoGrainStorageExtensions
     public static ISiloBuilder AddGeoGrainStorage(this ISiloBuilder silo, string name, Action<GeoGrainStorageOptions> configure)
     {
         silo.AddOrleansGeo();
-        silo.Services.AddOptions<GeoGrainStorageOptions>(name).Configure(configure);
+        var options = ProviderOptions.Add<GeoGrainStorageOptions>(
+            silo.Services, $"grain storage {name}", name, (storage, _) => configure(storage));
         silo.Services.AddTransient<
             IPostConfigureOptions<GeoGrainStorageOptions>, DefaultStorageProviderSerializerOptionsConfigurator<GeoGrainStorageOptions>>();
-        silo.Services.AddTransient<IConfigurationValidator>(services => new ProviderOptionsValidator(
-            $"grain storage {name}", services.GetRequiredService<IOptionsMonitor<GeoGrainStorageOptions>>().Get(name)));
-        silo.Services.AddGrainStorage(name, static (services, name) => new GeoGrainStorage(
-            services.GetRequiredService<GeoClient>(),
-            services.GetRequiredService<IOptionsMonitor<GeoGrainStorageOptions>>().Get(name),
-            services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId,
-            services.GetRequiredService<IActivatorProvider>()));
+        silo.Services.AddGrainStorage(name, (host, _) => new GeoGrainStorage(
+            host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ServiceId, host.GetRequiredService<IActivatorProvider>(),
+            HomeSettings.KeyRegionsOf(host)));
         return silo;
     }
 

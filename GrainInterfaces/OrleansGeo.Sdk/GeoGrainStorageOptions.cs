@@ -6,7 +6,7 @@ namespace OrleansGeo.Sdk;
 /// <summary>The options of the grain storage.</summary>
 public sealed class GeoGrainStorageOptions : IStorageProviderSerializerOptions, IProviderTableOptions
 {
-    /// <summary>The database, which must exist. Its regions and survival goal apply to the states of grains.</summary>
+    /// <summary>The database, which must exist; by default that of the connection string.</summary>
     public string Database { get; set; } = "";
 
     /// <summary>The table. Several services and providers can share one, because the service id is part of the key.</summary>
@@ -22,6 +22,9 @@ public sealed class GeoGrainStorageOptions : IStorageProviderSerializerOptions, 
     /// difference is logged as a warning.
     /// </summary>
     public TableLocality? Locality { get; set; }
+
+    /// <summary>A locality that is used only if the cluster can meet it, and if <see cref="Locality"/> is null.</summary>
+    internal TableLocality? PreferredLocality { get; set; }
 
     /// <summary>The survival goal of a table that the provider creates; null for that of the database.</summary>
     public SurvivalGoal? Survive { get; set; }

@@ -3,13 +3,14 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.EventSourcing;
 using Orleans.GrainDirectory;
 using Orleans.Messaging;
 using Orleans.Runtime.Hosting;
+using Orleans.Storage;
 using OrleansGeo.Client;
 using OrleansGeo.GrainInterfaces;
 using OrleansGeo.Sdk.Providers;
-using OrleansGeo.Sdk.Remote;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk;
@@ -26,74 +27,98 @@ public static class GeoProviderExtensions
         + "UseMajorityClustering.";
 
     /// <summary>Keeps the membership of the cluster in a table. The nodes must be outside this Orleans cluster.</summary>
-    public static ISiloBuilder UseGeoClustering(this ISiloBuilder silo, Action<GeoProviderOptions> configure)
+    public static ISiloBuilder UseGeoClustering(this ISiloBuilder silo, Action<GeoProviderOptions>? configure = null)
     {
         var options = AddOptions(silo.AddOrleansGeo().Services, "clustering", "orleans_silos", configure);
-        silo.Services.AddSingleton<IMembershipTable>(services =>
-            services.GetService<NodeOnSilo>() is null && services.GetService<IGeoStore>() is not null
-                ? new GeoMembershipTable(services.GetRequiredService<GeoClient>(), options(services), ClusterOf(services).ClusterId)
+        silo.Services.AddSingleton<IMembershipTable>(host =>
+            host.GetService<NodeOnSilo>() is null && host.GetService<IGeoStore>() is not null
+                ? new GeoMembershipTable(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ClusterId)
                 : throw new OrleansConfigurationException(NeedsAnotherCluster));
         return silo;
     }
 
     /// <summary>Makes the client find its gateways in the table of the membership. It only reads, and never creates the table.</summary>
-    public static IClientBuilder UseGeoClustering(this IClientBuilder client, Action<GeoProviderOptions> configure)
+    public static IClientBuilder UseGeoClustering(this IClientBuilder client, Action<GeoProviderOptions>? configure = null)
     {
-        var options = AddOptions(client.Services, "clustering", "orleans_silos", table =>
+        var options = AddOptions<GeoProviderOptions>(client.Services, "clustering", "orleans_silos", table =>
         {
-            configure(table);
+            configure?.Invoke(table);
             table.CreateTable = false;
         });
-        client.Services.AddSingleton<IGatewayListProvider>(services =>
+        client.Services.AddSingleton<IGatewayListProvider>(host =>
         {
-            // The store of AddOrleansGeo() would need the gateways itself.
-            var store = services.GetService<HttpGeoStore>() ?? services.GetService<RemoteCluster>()?.Store
-                ?? throw new OrleansConfigurationException(NeedsAnotherCluster);
+            var store = HostConnection.FindOutsideStore(host) ?? throw new OrleansConfigurationException(NeedsAnotherCluster);
             return new GeoGatewayListProvider(
-                new(HostedClient.Create(services, store), options(services), ClusterOf(services).ClusterId),
-                services.GetRequiredService<IOptions<GatewayOptions>>().Value.GatewayListRefreshPeriod);
+                new(HostedClient.Create(host, store), options(host), host.Cluster().ClusterId),
+                host.GetRequiredService<IOptions<GatewayOptions>>().Value.GatewayListRefreshPeriod);
         });
         return client;
     }
 
-    /// <summary>Keeps reminders in a table. Each Orleans cluster with the same service id fires all of them.</summary>
-    public static ISiloBuilder UseGeoReminders(this ISiloBuilder silo, Action<GeoProviderOptions> configure)
+    /// <summary>
+    /// Keeps reminders in a table. Each tick is delivered once, also among several clusters with the same service id. If no silo was there
+    /// for the latest tick, that tick is delivered late.
+    /// </summary>
+    public static ISiloBuilder UseGeoReminders(this ISiloBuilder silo, Action<GeoReminderOptions>? configure = null)
     {
         var options = AddOptions(silo.AddOrleansGeo().AddReminders().Services, "reminder service", "orleans_reminders", configure);
-        silo.Services.AddSingleton<IReminderTable>(services =>
-            new GeoReminderTable(services.GetRequiredService<GeoClient>(), options(services), ClusterOf(services).ServiceId));
+        silo.AddOutgoingGrainCallFilter<TickFilter>().Services.AddSingleton<IReminderTable>(host =>
+            new GeoReminderTable(host.GetRequiredService<GeoClient>(), options(host), host.Cluster().ServiceId)
+            {
+                OnOwned = (ticks, rows) => ticks.DeliverMissedAsync(
+                    rows, host.GetRequiredService<IGrainFactory>(), host.GetRequiredService<ILogger<ReminderTicks>>(),
+                    host.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping).Ignore(),
+            });
         return silo;
     }
 
     /// <summary>Adds a grain directory with a name, as in <c>[GrainDirectory("geo")]</c>.</summary>
-    public static ISiloBuilder AddGeoGrainDirectory(this ISiloBuilder silo, string name, Action<GeoProviderOptions> configure)
+    public static ISiloBuilder AddGeoGrainDirectory(this ISiloBuilder silo, string name, Action<GeoProviderOptions>? configure = null)
     {
         var options = AddOptions(silo.AddOrleansGeo().Services, $"grain directory {name}", "orleans_activations", configure);
-        return silo.AddGrainDirectory(name, (services, _) => new GeoGrainDirectory(
-            services.GetRequiredService<GeoClient>(), options(services), ClusterOf(services).ClusterId, CleanupOf(services)));
+        return silo.AddGrainDirectory(name, (host, _) => new GeoGrainDirectory(
+            new(host.GetRequiredService<GeoClient>(), options(host), HomeSettings.KeyRegionsOf(host)), host.Cluster().ClusterId,
+            CleanupOf(host)));
     }
 
     /// <summary>Adds the grain directory of all grains that name none.</summary>
-    public static ISiloBuilder UseGeoGrainDirectoryAsDefault(this ISiloBuilder silo, Action<GeoProviderOptions> configure) =>
+    public static ISiloBuilder UseGeoGrainDirectoryAsDefault(this ISiloBuilder silo, Action<GeoProviderOptions>? configure = null) =>
         silo.AddGeoGrainDirectory(GrainDirectoryAttribute.DEFAULT_GRAIN_DIRECTORY, configure);
 
-    private static Func<IServiceProvider, GeoProviderOptions> AddOptions(
-        IServiceCollection services, string provider, string table, Action<GeoProviderOptions> configure)
+    /// <summary>
+    /// Adds storage with a row for each event of a <c>JournaledGrain</c>, as in <c>[LogConsistencyProvider(ProviderName = "geo")]</c>.
+    /// </summary>
+    public static ISiloBuilder AddGeoEventStorage(this ISiloBuilder silo, string name, Action<GeoEventStorageOptions>? configure = null)
     {
-        services.AddOptions<GeoProviderOptions>(provider)
-            .Configure(options => options.Table = options.Table.Length > 0 ? options.Table : table)
-            .Configure(configure);
-        services.AddTransient<IConfigurationValidator>(host => new ProviderOptionsValidator(provider, Get(host)));
-        return Get;
+        var options = ProviderOptions.Add<GeoEventStorageOptions>(
+            silo.AddOrleansGeo().Services, $"event storage {name}", name, (events, _) => Configure(events, "orleans_events", configure));
 
-        GeoProviderOptions Get(IServiceProvider host) => host.GetRequiredService<IOptionsMonitor<GeoProviderOptions>>().Get(provider);
+        // Only Orleans' own providers can register the services that all adaptors need. The factory below replaces that of this one.
+        silo.AddCustomStorageBasedLogConsistencyProvider(name).Services
+            .AddTransient<
+                IPostConfigureOptions<GeoEventStorageOptions>,
+                DefaultStorageProviderSerializerOptionsConfigurator<GeoEventStorageOptions>>()
+            .AddKeyedSingleton<ILogViewAdaptorFactory>(name, (host, _) => new GeoEventStorage(
+                new(host.GetRequiredService<GeoClient>(), options(host), HomeSettings.KeyRegionsOf(host)), options(host),
+                host.Cluster().ServiceId));
+        return silo;
     }
 
-    private static ClusterOptions ClusterOf(IServiceProvider services) => services.GetRequiredService<IOptions<ClusterOptions>>().Value;
+    private static Func<IServiceProvider, TOptions> AddOptions<TOptions>(
+        IServiceCollection services, string provider, string table, Action<TOptions>? configure)
+        where TOptions : GeoProviderOptions =>
+        ProviderOptions.Add<TOptions>(services, provider, provider, (options, _) => Configure(options, table, configure));
 
-    private static DeadSiloCleanup CleanupOf(IServiceProvider services) => new(
-        services.GetRequiredService<ILocalSiloDetails>().SiloAddress,
-        () => services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot,
-        services.GetRequiredService<ILogger<GeoGrainDirectory>>(),
-        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+    private static void Configure<TOptions>(TOptions options, string table, Action<TOptions>? configure)
+        where TOptions : GeoProviderOptions
+    {
+        options.Table = options.Table.Length > 0 ? options.Table : table;
+        configure?.Invoke(options);
+    }
+
+    private static DeadSiloCleanup CleanupOf(IServiceProvider host) => new(
+        host.GetRequiredService<ILocalSiloDetails>().SiloAddress,
+        () => host.GetRequiredService<IClusterMembershipService>().CurrentSnapshot,
+        host.GetRequiredService<ILogger<GeoGrainDirectory>>(),
+        host.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
 }

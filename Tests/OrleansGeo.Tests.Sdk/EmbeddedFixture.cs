@@ -5,19 +5,12 @@ using OrleansGeo.Tests.Engine;
 namespace OrleansGeo.Tests.Sdk;
 
 /// <summary>Three nodes in the home region and one in another region, in virtual time, with a database in both regions.</summary>
-public sealed class EmbeddedFixture : IAsyncLifetime
+public class EmbeddedFixture : IAsyncLifetime
 {
     public const string Home = "us-east1";
     public const string Away = "europe-west1";
 
     private static readonly RequestOptions s_options = new(TimeSpan.FromSeconds(30));
-
-    private static readonly WanTopology s_topology = new(
-        [
-            new(new(1), Home, $"{Home}-a"), new(new(2), Home, $"{Home}-b"), new(new(3), Home, $"{Home}-c"),
-            new(new(4), Away, $"{Away}-a"),
-        ],
-        []);
 
     private VirtualCluster _cluster = null!;
 
@@ -30,11 +23,17 @@ public sealed class EmbeddedFixture : IAsyncLifetime
     /// <summary>The options of a client in virtual time.</summary>
     public GeoClientOptions Options => new() { Timeout = TimeSpan.FromSeconds(60), Time = new ClientTime(_cluster) };
 
+    /// <summary>A letter for each zone of the other region.</summary>
+    protected virtual string AwayZones => "a";
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await VirtualCluster.StartAsync(s_topology);
+        var places = "abc".Select(static zone => (Region: Home, Zone: zone))
+            .Concat(AwayZones.Select(static zone => (Region: Away, Zone: zone)));
+        _cluster = await VirtualCluster.StartAsync(
+            new([.. places.Select(static (place, i) => new WanNode(new(i + 1), place.Region, $"{place.Region}-{place.Zone}"))], []));
         var made = await HomeStore.CreateDatabaseAsync(new("geo", Home, [Home, Away]), s_options, Cancellation);
         Assert.True(made.IsOk, made.Error?.Detail);
     }
@@ -62,8 +61,18 @@ public sealed class EmbeddedFixture : IAsyncLifetime
     public ValueTask DisposeAsync()
     {
         _cluster.Dispose();
+        GC.SuppressFinalize(this);
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>Lets virtual time pass.</summary>
+    public Task PauseAsync(TimeSpan time) => _cluster.PauseAsync(time);
+
     public Task UntilAsync(string what, Func<Task<bool>> holds) => Eventually.HoldsAsync(what, holds, _cluster);
+}
+
+/// <summary>The same with three zones in both regions, as a table needs that is regional by row.</summary>
+public sealed class TwoRegionsFixture : EmbeddedFixture
+{
+    protected override string AwayZones => "abc";
 }

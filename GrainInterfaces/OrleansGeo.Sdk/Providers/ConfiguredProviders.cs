@@ -8,6 +8,8 @@ using OrleansGeo.Sdk.Providers;
 [assembly: RegisterProvider("OrleansGeo", "Reminders", "Silo", typeof(ConfiguredReminders))]
 [assembly: RegisterProvider("OrleansGeo", "GrainDirectory", "Silo", typeof(ConfiguredGrainDirectory))]
 [assembly: RegisterProvider("OrleansGeo", "GrainStorage", "Silo", typeof(ConfiguredGrainStorage))]
+[assembly: RegisterProvider("OrleansGeo", "Streaming", "Silo", typeof(ConfiguredStreaming))]
+[assembly: RegisterProvider("OrleansGeo", "Streaming", "Client", typeof(ConfiguredStreaming))]
 
 namespace OrleansGeo.Sdk.Providers;
 
@@ -38,6 +40,40 @@ internal sealed class ConfiguredGrainStorage : IProviderBuilder<ISiloBuilder>
         builder.AddGeoGrainStorage(name!, ProviderSection.Read(configurationSection, builder.Configuration, builder.Services));
 }
 
+internal sealed class ConfiguredStreaming : IProviderBuilder<ISiloBuilder>, IProviderBuilder<IClientBuilder>
+{
+    private const string Queues = nameof(GeoStreamOptions.Queues);
+    private const string ChangesOf = nameof(ChangesOf);
+
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
+        _ = configurationSection[ChangesOf] is { } table
+            ? builder.AddGeoTableChanges(
+                name!, table, ProviderSection.Read(configurationSection, builder.Configuration, builder.Services, ChangesOf))
+            : builder.AddGeoStreams(name!, Read(configurationSection, builder.Configuration, builder.Services));
+
+    public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection)
+    {
+        if (configurationSection[ChangesOf] is null)
+        {
+            builder.AddGeoStreams(name!, Read(configurationSection, builder.Configuration, builder.Services));
+        }
+        else
+        {
+            builder.AddGeoTableChanges(name!);
+        }
+    }
+
+    private static Action<GeoStreamOptions> Read(IConfigurationSection section, IConfiguration root, IServiceCollection services)
+    {
+        var table = ProviderSection.Read(section, root, services, Queues);
+        return options =>
+        {
+            table(options);
+            options.Queues = section.GetValue(Queues, options.Queues);
+        };
+    }
+}
+
 /// <summary>Reads the section of a provider with <c>ProviderType: OrleansGeo</c>.</summary>
 internal static class ProviderSection
 {
@@ -45,11 +81,13 @@ internal static class ProviderSection
 
     /// <summary>Registers the connection that the section names, and returns its other settings.</summary>
     /// <exception cref="OrleansConfigurationException">The section is invalid.</exception>
-    public static Action<IProviderTableOptions> Read(IConfigurationSection section, IConfiguration root, IServiceCollection services)
+    public static Action<IProviderTableOptions> Read(
+        IConfigurationSection section, IConfiguration root, IServiceCollection services, params string[] ownKeys)
     {
-        if (section.GetChildren().FirstOrDefault(static one => !s_keys.Contains(one.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)
+        string[] keys = [.. s_keys, .. ownKeys];
+        if (section.GetChildren().FirstOrDefault(one => !keys.Contains(one.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)
         {
-            throw new OrleansConfigurationException($"{unknown.Path} is unknown. The settings are {string.Join(", ", s_keys)}.");
+            throw new OrleansConfigurationException($"{unknown.Path} is unknown. The settings are {string.Join(", ", keys)}.");
         }
 
         var text = (section["ConnectionString"], section["ServiceKey"]) switch
@@ -59,8 +97,7 @@ internal static class ProviderSection
                 ?? throw new OrleansConfigurationException($"{section.Path} needs ConnectionStrings:{key}, which is missing."),
             _ => throw new OrleansConfigurationException($"{section.Path} has a ConnectionString and a ServiceKey; remove one."),
         };
-        var connection = text is null ? null : GeoConnectionString.Parse(text);
-        connection?.AddClient(services);
+        var connection = text is null ? null : HostConnection.Add(services, text);
         var creates = section.GetValue("CreateTable", defaultValue: true);
         return options =>
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk.Providers;
 
@@ -14,6 +15,9 @@ internal static class GrainKeyText
     public static string Of(IdSpan key) => Decode(key) is var text && text.Contains(Replacement, StringComparison.Ordinal)
         ? Mark + Convert.ToHexString(key.AsSpan())
         : text;
+
+    /// <summary>Returns the first key values of the rows of a grain, which belong to a service or a cluster.</summary>
+    public static RowKey RowKeyOf(string owner, GrainId grain) => RowKey.Of(owner, grain.Type.ToString()!, Of(grain.Key));
 
     public static IdSpan Parse(string text) =>
         new(text.StartsWith(Mark, StringComparison.Ordinal) ? Convert.FromHexString(text[Mark.Length..]) : Encoding.UTF8.GetBytes(text));

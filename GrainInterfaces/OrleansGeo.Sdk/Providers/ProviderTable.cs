@@ -3,42 +3,15 @@ using OrleansGeo.Tables;
 
 namespace OrleansGeo.Sdk.Providers;
 
-/// <summary>The options that say which table a provider uses.</summary>
-internal interface IProviderTableOptions
-{
-    string Database { get; set; }
-
-    string Table { get; set; }
-
-    bool CreateTable { get; set; }
-
-    TableLocality? Locality { get; }
-
-    SurvivalGoal? Survive { get; }
-}
-
 /// <summary>The table of a provider. Its first use opens or creates it, because a node starts after the providers of its silo.</summary>
 internal sealed class ProviderTable<TRow>(GeoClient client, IProviderTableOptions options)
     where TRow : class
 {
-    private readonly Lock _lock = new();
-    private Task<GeoTable<TRow>>? _table;
+    private readonly LazyTable<TRow> _table = new(() => FindOrCreateAsync(client, options));
 
     public GeoDatabase Database => client.Database(options.Database);
 
-    public Task<GeoTable<TRow>> OpenAsync(CancellationToken cancellation)
-    {
-        lock (_lock)
-        {
-            if (_table is null or { IsFaulted: true } or { IsCanceled: true })
-            {
-                // All callers wait for this, so it must not run on the scheduler of the first grain, or end with its token.
-                _table = Task.Run(FindOrCreateAsync, CancellationToken.None);
-            }
-
-            return _table.WaitAsync(cancellation);
-        }
-    }
+    public Task<GeoTable<TRow>> OpenAsync(CancellationToken cancellation) => _table.OpenAsync(cancellation);
 
     /// <summary>Deletes a row if it has a version. Returns false if it has another one, or does not exist.</summary>
     public async Task<bool> TryDeleteAsync(RowKey key, HlcTimestamp version, CancellationToken cancellation)
@@ -69,14 +42,28 @@ internal sealed class ProviderTable<TRow>(GeoClient client, IProviderTableOption
         }
     }
 
-    private async Task<GeoTable<TRow>> FindOrCreateAsync()
+    private static async Task<GeoTable<TRow>> FindOrCreateAsync(GeoClient client, IProviderTableOptions options)
     {
-        if (options.CreateTable)
+        var database = client.Database(options.Database);
+        if (options is GeoGrainStorageOptions { CreateTable: true, Locality: null, PreferredLocality: { } preferred })
         {
-            return await Database.EnsureTableAsync<TRow>(options.Table, options.Locality, options.Survive);
+            try
+            {
+                return await database.EnsureTableAsync<TRow>(options.Table, preferred, options.Survive);
+            }
+            catch (GeoRequestException refused) when (refused.Error.Code == "goal-cannot-be-met")
+            {
+                var actual = $"regional, because {refused.Message}";
+                client.Report([new(options.Database, options.Table, "locality", "regional by row", actual)]);
+            }
         }
 
-        var table = Database.Table<TRow>(options.Table);
+        if (options.CreateTable)
+        {
+            return await database.EnsureTableAsync<TRow>(options.Table, options.Locality, options.Survive);
+        }
+
+        var table = database.Table<TRow>(options.Table);
         client.Report(Mismatches.Of(options.Locality, options.Survive, (await table.FitAsync(CancellationToken.None)).Table));
         return table;
     }

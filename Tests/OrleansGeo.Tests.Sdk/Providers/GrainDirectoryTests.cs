@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Runtime;
+using OrleansGeo.Sdk;
 using OrleansGeo.Sdk.Providers;
 
 namespace OrleansGeo.Tests.Sdk.Providers;
@@ -68,5 +69,7 @@ public sealed class GrainDirectoryTests(EmbeddedFixture cluster) : IClassFixture
     }
 
     private GeoGrainDirectory Directory(string id) =>
-        new(cluster.Client(cluster.HomeStore), new() { Database = "geo", Table = "activations" }, id, Cleanup(1, SiloStatus.Active));
+        new(
+            new(cluster.Client(cluster.HomeStore), new GeoProviderOptions { Database = "geo", Table = "activations" }, null), id,
+            Cleanup(1, SiloStatus.Active));
 }

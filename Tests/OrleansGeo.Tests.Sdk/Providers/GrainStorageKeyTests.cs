@@ -6,6 +6,7 @@ using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 using OrleansGeo.Sdk;
+using OrleansGeo.Sdk.Providers;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Tests.Sdk.Providers;
@@ -70,6 +71,16 @@ public sealed class GrainStorageKeyTests(EmbeddedFixture cluster) : IClassFixtur
         await ReadAsync(Storage(), GrainId.Create("any", "a"));
         await ReadAsync(Storage(new TableLocality.Global(), creates), GrainId.Create("any", "a"));
         Assert.Equal([new("geo", "grain_state", "locality", "global", "regional in the primary region")], _reported);
+    }
+
+    [Fact]
+    public async Task Preferred_locality_gives_way_to_a_region_with_too_few_zones()
+    {
+        var options = new GeoGrainStorageOptions { Database = "geo", Table = "preferred", CreateTable = true };
+        options.PreferredLocality = new TableLocality.RegionalByRow("region");
+        await new ProviderTable<GrainStateRow>(new(cluster.HomeStore, cluster.Options with { OnMismatch = _reported.Add }), options)
+            .OpenAsync(Cancellation);
+        Assert.Contains("needs 3 zones in europe-west1", Assert.Single(_reported).ToString(), StringComparison.Ordinal);
     }
 
     private static GrainId Grain(string type, byte[] key) => GrainId.Create(GrainType.Create(type), new IdSpan(key));

@@ -7,6 +7,7 @@ using Orleans.GrainDirectory;
 using Orleans.Hosting;
 using Orleans.Messaging;
 using Orleans.Runtime;
+using Orleans.Streams;
 using OrleansGeo.Client;
 using OrleansGeo.GrainInterfaces;
 using OrleansGeo.Sdk;
@@ -23,7 +24,7 @@ public sealed class ProviderSettingsTests
     public void Connection_string_sets_endpoints_region_and_key()
     {
         var services = new ServiceCollection();
-        GeoConnectionString.Parse(" endpoints = http://127.0.0.1:1, https://127.0.0.1:2 ;REGION=eu;ApiKey=a=b==;").AddClient(services);
+        services.AddOrleansGeoClient(" endpoints = http://127.0.0.1:1, https://127.0.0.1:2 ;REGION=eu;ApiKey=a=b==;");
         using var host = services.BuildServiceProvider();
         var nodes = host.GetRequiredService<IOptions<HttpGeoStoreOptions>>().Value;
         Assert.Equal([new("http://127.0.0.1:1"), new("https://127.0.0.1:2")], nodes.Endpoints);
@@ -42,7 +43,7 @@ public sealed class ProviderSettingsTests
     [InlineData(Valid + ";ApiKey='secret'", "without quotes")]
     public void Invalid_connection_string_is_refused_without_its_values(string text, string why)
     {
-        var refused = Assert.Throws<OrleansConfigurationException>(() => Builder().UseOrleans(silo => silo.UseOrleansGeo(text)));
+        var refused = Assert.Throws<ArgumentException>(() => Builder().UseOrleans(silo => silo.UseOrleansGeo(text)));
         Assert.Contains(why, refused.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", refused.Message, StringComparison.Ordinal);
     }
@@ -50,10 +51,11 @@ public sealed class ProviderSettingsTests
     [Fact]
     public void Configuration_selects_each_provider_of_a_silo()
     {
-        string[] sections = ["Clustering", "Reminders", "GrainDirectory:geo", "GrainStorage:Default"];
+        string[] sections = ["Clustering", "Reminders", "GrainDirectory:geo", "GrainStorage:Default", "Streaming:a", "Streaming:b"];
         var builder = Builder(
         [
-            $"ConnectionStrings:geo={Valid}", "Orleans:GrainStorage:Default:Table=states",
+            $"ConnectionStrings:geo={Valid}", "Orleans:GrainStorage:Default:Table=states", "Orleans:Streaming:a:Queues=2",
+            "Orleans:Streaming:b:ChangesOf=orders",
             .. sections.SelectMany(static name => new[] { $"Orleans:{name}:ProviderType=OrleansGeo", $"Orleans:{name}:ServiceKey=geo" }),
         ]);
         using var host = builder.UseOrleans(static _ => { }).Build();
@@ -62,6 +64,8 @@ public sealed class ProviderSettingsTests
         Assert.IsType<GeoGrainDirectory>(host.Services.GetKeyedService<IGrainDirectory>("geo"));
         var storage = host.Services.GetRequiredService<IOptionsMonitor<GeoGrainStorageOptions>>().Get("Default");
         Assert.Equal(("shop", "states", true), (storage.Database, storage.Table, storage.CreateTable));
+        Assert.Equal(2, host.Services.GetRequiredKeyedService<IQueueAdapterFactory>("a").GetStreamQueueMapper().GetAllQueues().Count());
+        Assert.Equal("shop", host.Services.GetRequiredService<IOptionsMonitor<GeoTableChangeOptions>>().Get("b").Database);
     }
 
     [Fact]
@@ -90,6 +94,20 @@ public sealed class ProviderSettingsTests
         var refused = Assert.Throws<OrleansConfigurationException>(host.Services.GetService<IMembershipTable>);
         Assert.Contains("UseMajorityClustering", refused.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Cluster_for_each_region_needs_a_region() => Assert.Contains(
+        "needs a Region",
+        Assert.Throws<ArgumentException>(
+            static () => Builder().UseOrleans(static silo => silo.UseOrleansGeo(Valid, GeoTopology.ClusterPerRegion))).Message,
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(typeof(IGrainWithIntegerKey), 0)]
+    [InlineData(typeof(IGrainWithStringKey), 1)]
+    public void Region_in_the_key_needs_a_string_key_and_cannot_follow(Type grain, int followAfter) =>
+        Assert.Throws<OrleansConfigurationException>(
+            () => new HomeRegionAttribute { InKey = true, FollowAfter = followAfter }.Populate(null!, grain, default, []));
 
     private static HostApplicationBuilder Builder(params string[] settings)
     {

@@ -18,16 +18,13 @@ internal sealed record ActivationRow(
 /// The grain directory of an Orleans cluster in a table. Unlike Orleans' own directory, no part of it is lost with a silo. Rows never
 /// expire, because an activation does not renew its row.
 /// </summary>
-internal sealed class GeoGrainDirectory(GeoClient client, GeoProviderOptions options, string clusterId, DeadSiloCleanup cleanup)
-    : IGrainDirectory
+internal sealed class GeoGrainDirectory(HomeTables<ActivationRow> tables, string clusterId, DeadSiloCleanup cleanup) : IGrainDirectory
 {
     private const int DeletesAtOnce = 16;
 
-    private readonly ProviderTable<ActivationRow> _table = new(client, options);
-
     public async Task<GrainAddress?> Register(GrainAddress address, GrainAddress? previousAddress, CancellationToken cancellationToken)
     {
-        var (table, grain) = (await _table.OpenAsync(cancellationToken), address.GrainId);
+        var (table, grain) = (await OpenAsync(address.GrainId, cancellationToken), address.GrainId);
         var row = new ActivationRow(
             clusterId, grain.Type.ToString()!, GrainKeyText.Of(grain.Key), address.SiloAddress!.ToParsableString(),
             address.ActivationId.ToParsableString(), address.MembershipVersion.Value);
@@ -60,15 +57,16 @@ internal sealed class GeoGrainDirectory(GeoClient client, GeoProviderOptions opt
 
     public async Task<GrainAddress?> Lookup(GrainId grainId, CancellationToken cancellationToken)
     {
-        var table = await _table.OpenAsync(cancellationToken);
+        var table = await OpenAsync(grainId, cancellationToken);
         var read = await table.GetAsync(KeyOf(grainId), ReadBound.Strong, cancellationToken);
         return read.Found ? AddressOf(grainId, read.Value) : null;
     }
 
     public async Task Unregister(GrainAddress address, CancellationToken cancellationToken)
     {
-        var (table, key) = (await _table.OpenAsync(cancellationToken), KeyOf(address.GrainId));
-        await _table.TryTransactAsync(
+        var activations = await tables.FindAsync(address.GrainId, cancellationToken);
+        var (table, key) = (await activations.OpenAsync(cancellationToken), KeyOf(address.GrainId));
+        await activations.TryTransactAsync(
             steps => steps
                 .Require(table, key, static row => row.Activation, ScanOperator.Equal, address.ActivationId.ToParsableString())
                 .Require(table, key, static row => row.Silo, ScanOperator.Equal, address.SiloAddress!.ToParsableString())
@@ -85,13 +83,15 @@ internal sealed class GeoGrainDirectory(GeoClient client, GeoProviderOptions opt
     /// <summary>Removes the rows of a silo. A row that another silo has taken since the scan stays.</summary>
     public async Task RemoveRowsAsync(SiloAddress silo, CancellationToken cancellation)
     {
-        var table = await _table.OpenAsync(cancellation);
-        var query = new ScanQuery<ActivationRow> { Prefix = clusterId }
-            .Where(static row => row.Silo, ScanOperator.Equal, silo.ToParsableString());
-        await foreach (var reads in table.Scan(query).WithVersions(cancellation).Chunk(DeletesAtOnce))
+        var query = new ScanQuery<ActivationRow> { Prefix = clusterId }.Where(row => row.Silo == silo.ToParsableString());
+        foreach (var activations in tables.InUse)
         {
-            await Task.WhenAll(reads.Select(read =>
-                _table.TryDeleteAsync(RowKey.Of(clusterId, read.Value!.GrainType, read.Value.GrainKey), read.Version, cancellation)));
+            var table = await activations.OpenAsync(cancellation);
+            await foreach (var reads in table.Scan(query).WithVersions(cancellation).Chunk(DeletesAtOnce))
+            {
+                await Task.WhenAll(reads.Select(read => activations.TryDeleteAsync(
+                    RowKey.Of(clusterId, read.Value!.GrainType, read.Value.GrainKey), read.Version, cancellation)));
+            }
         }
     }
 
@@ -111,5 +111,8 @@ internal sealed class GeoGrainDirectory(GeoClient client, GeoProviderOptions opt
         MembershipVersion = new(row.MembershipVersion),
     };
 
-    private RowKey KeyOf(GrainId grain) => RowKey.Of(clusterId, grain.Type.ToString()!, GrainKeyText.Of(grain.Key));
+    private RowKey KeyOf(GrainId grain) => GrainKeyText.RowKeyOf(clusterId, grain);
+
+    private async Task<GeoTable<ActivationRow>> OpenAsync(GrainId grain, CancellationToken cancellation) =>
+        await (await tables.FindAsync(grain, cancellation)).OpenAsync(cancellation);
 }

@@ -1,0 +1,96 @@
+using System.ComponentModel.DataAnnotations;
+using Microsoft.Extensions.Caching.Distributed;
+using OrleansGeo.Tables;
+
+namespace OrleansGeo.Client;
+
+/// <summary>The row of an entry of the cache.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value.</param>
+/// <param name="ExpiresAt">When the row expires unless it is used; null for never.</param>
+/// <param name="Sliding">How long a use keeps the entry; null if a use changes nothing.</param>
+/// <param name="Until">The time beyond which no use keeps it; null if there is none.</param>
+internal sealed record CacheRow(
+    [property: Key] string Key, byte[] Value, DateTimeOffset? ExpiresAt, TimeSpan? Sliding, DateTimeOffset? Until);
+
+/// <summary>A cache in a table whose rows expire. Reads are strong, so no region sees an entry after its removal.</summary>
+internal sealed class GeoDistributedCache(GeoDatabase database, GeoCacheOptions settings) : IDistributedCache
+{
+    // Most reads of a sliding entry write nothing. In return, it may expire a tenth of its window early.
+    private const int RefreshesPerWindow = 10;
+
+    private static readonly TableExpiry s_expiry = TableExpiry.At("expiresAt");
+
+    private readonly LazyTable<CacheRow> _table = new(async () =>
+    {
+        var table = await database.EnsureTableAsync<CacheRow>(settings.Table, settings.Locality);
+        if (await database.GetExpiryAsync(settings.Table) != s_expiry)
+        {
+            await database.SetExpiryAsync(settings.Table, s_expiry);
+        }
+
+        return table;
+    });
+
+    private DateTimeOffset Now => database.Client.Options.Time.GetUtcNow();
+
+    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        var table = await _table.OpenAsync(token);
+        var read = await table.GetAsync(key, ReadBound.Strong, token);
+        if (read.Value is { Sliding: { } sliding } row && EndOf(sliding, row.Until) is var end
+            && (end - row.ExpiresAt >= sliding / RefreshesPerWindow || (end == row.Until && end != row.ExpiresAt)))
+        {
+            var patch = new Patch<CacheRow>().Set(static one => one.ExpiresAt, end);
+            await WriteUnlessChangedAsync(table.PatchAsync(key, patch, Precondition.VersionIs(read.Version), token));
+        }
+
+        return read.Value?.Value;
+    }
+
+    public async Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        ArgumentNullException.ThrowIfNull(value);
+        var until = options.AbsoluteExpirationRelativeToNow is { } life ? EndOf(life, null) : options.AbsoluteExpiration;
+        var end = options.SlidingExpiration is { } sliding ? EndOf(sliding, until) : until;
+        await (await _table.OpenAsync(token)).PutAsync(new(key, value, end, options.SlidingExpiration, until), cancellation: token);
+    }
+
+    public Task RefreshAsync(string key, CancellationToken token = default) => GetAsync(key, token);
+
+    public async Task RemoveAsync(string key, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        await WriteUnlessChangedAsync((await _table.OpenAsync(token)).DeleteAsync(key, cancellation: token));
+    }
+
+    // The thread pool keeps the continuations away from the scheduler of the caller, which is blocked.
+    public byte[]? Get(string key) => Task.Run(() => GetAsync(key)).GetAwaiter().GetResult();
+
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
+        Task.Run(() => SetAsync(key, value, options)).GetAwaiter().GetResult();
+
+    public void Refresh(string key) => Get(key);
+
+    public void Remove(string key) => Task.Run(() => RemoveAsync(key)).GetAwaiter().GetResult();
+
+    private static async Task WriteUnlessChangedAsync(Task write)
+    {
+        try
+        {
+            await write;
+        }
+        catch (GeoConditionException)
+        {
+            // The entry was replaced or removed meanwhile.
+        }
+    }
+
+    private DateTimeOffset EndOf(TimeSpan life, DateTimeOffset? until)
+    {
+        var (now, limit) = (Now, until ?? DateTimeOffset.MaxValue);
+        return life < limit - now ? now + life : limit;
+    }
+}

@@ -1,0 +1,61 @@
+namespace OrleansGeo.Client;
+
+/// <summary>A connection string, such as <c>Endpoints=https://a:7100,https://b:7100;Region=europe-west1;Database=shop</c>.</summary>
+/// <param name="Endpoints">The addresses, separated by commas.</param>
+/// <param name="Region">The region of the program; null if none is named.</param>
+/// <param name="ApiKey">The API key; null if none is named.</param>
+/// <param name="Database">The database; null if none is named.</param>
+internal sealed record GeoConnectionString(string Endpoints, string? Region, string? ApiKey, string? Database)
+{
+    private static readonly string[] s_keys = ["Endpoints", "Region", "Database", "ApiKey"];
+
+    private string[] Addresses => Endpoints.Split(',', StringSplitOptions.TrimEntries);
+
+    /// <summary>Parses a connection string. No message repeats a value, because any part may be a misplaced secret.</summary>
+    /// <exception cref="ArgumentException">The text is invalid.</exception>
+    public static GeoConnectionString Parse(string? text)
+    {
+        var values = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (i, part) in (text ?? "").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Index())
+        {
+            if (part.Split('=', 2, StringSplitOptions.TrimEntries) is not [var name, var value]
+                || Array.Find(s_keys, known => known.Equals(name, StringComparison.OrdinalIgnoreCase)) is not { } key)
+            {
+                throw Wrong($"part {i + 1} must begin with one of {string.Join("=, ", s_keys)}=");
+            }
+
+            if (value.Length == 0 || value.AsSpan().ContainsAny('"', '\''))
+            {
+                throw Wrong($"{key} needs a value, without quotes");
+            }
+
+            if (!values.TryAdd(key, value))
+            {
+                throw Wrong($"{key} is given twice");
+            }
+        }
+
+        var parsed = new GeoConnectionString(
+            values.GetValueOrDefault("Endpoints") ?? throw Wrong("Endpoints is missing"), values.GetValueOrDefault("Region"),
+            values.GetValueOrDefault("ApiKey"), values.GetValueOrDefault("Database"));
+        return parsed.Addresses.All(static address => HttpGeoStoreOptions.ParseAddress(address) is not null)
+            ? parsed
+            : throw Wrong("Endpoints must be addresses that begin with http:// or https://, separated by commas");
+    }
+
+    public static ArgumentException Wrong(string why, string parameter = "connectionString") =>
+        new($"The connection string of OrleansGeo is invalid: {why}.", parameter);
+
+    /// <summary>Copies the endpoints, the region and the key to options.</summary>
+    public void CopyTo(HttpGeoStoreOptions options)
+    {
+        (options.Region, options.ApiKey) = (Region, ApiKey);
+        foreach (var address in Addresses)
+        {
+            options.Endpoints.Add(new(address));
+        }
+    }
+
+    // The generated text would show the key.
+    public override string ToString() => Endpoints;
+}

@@ -1,0 +1,62 @@
+using Microsoft.Extensions.DependencyInjection;
+using OrleansGeo.Client;
+using OrleansGeo.GrainInterfaces;
+using OrleansGeo.Sdk.Remote;
+using OrleansGeo.Tables;
+
+namespace OrleansGeo.Sdk.Providers;
+
+/// <summary>A store that the program has given to <c>UseOrleansGeo</c>.</summary>
+internal sealed record GivenStore(IGeoStore Store);
+
+/// <summary>Registers the one store that all providers of a host share.</summary>
+internal static class HostConnection
+{
+    private const string OtherStore = "The host already has a node, or a client of OrleansGeo with other Endpoints, Region or ApiKey.";
+
+    /// <summary>Registers the client of a connection string, unless the host has the same one.</summary>
+    /// <exception cref="ArgumentException">The connection string is invalid.</exception>
+    /// <exception cref="OrleansConfigurationException">The host already has another store.</exception>
+    public static GeoConnectionString Add(IServiceCollection services, string connectionString)
+    {
+        var connection = GeoConnectionString.Parse(connectionString);
+        var known = services.FirstOrDefault(static service => service.ServiceType == typeof(GeoConnectionString))?.ImplementationInstance;
+        if (known is not GeoConnectionString first || first with { Database = connection.Database } != connection)
+        {
+            RequireOnlyStore(services).AddOrleansGeoClient(connectionString);
+        }
+
+        DefaultDatabase.Add(services, connection.Database);
+        return connection;
+    }
+
+    /// <summary>Registers a store of the program, and a client for it.</summary>
+    /// <exception cref="OrleansConfigurationException">The host already has another store.</exception>
+    public static void Add(IServiceCollection services, IGeoStore store, string database, string? region)
+    {
+        RequireOnlyStore(services).AddSingleton(store).AddSingleton(new GivenStore(store))
+            .AddGeoClient(options => options.Region ??= region);
+        DefaultDatabase.Add(services, database);
+    }
+
+    /// <summary>Returns the store of a client, if it needs no gateway of the client's own cluster.</summary>
+    public static IGeoStore? FindOutsideStore(IServiceProvider services) =>
+        services.GetService<GivenStore>()?.Store ?? services.GetService<HttpGeoStore>() ?? services.GetService<RemoteCluster>()?.Store;
+
+    private static IServiceCollection RequireOnlyStore(IServiceCollection services) =>
+        services.Any(static service => service.ServiceType == typeof(IGeoStore))
+            ? throw new OrleansConfigurationException(OtherStore)
+            : services.AddTransient<IConfigurationValidator, OnlyStore>();
+
+    // A store that is registered later would be ignored.
+    private sealed class OnlyStore(IServiceProvider services) : IConfigurationValidator
+    {
+        public void ValidateConfiguration()
+        {
+            if (services.GetService<NodeOnSilo>() is not null || services.GetService<RemoteCluster>() is not null)
+            {
+                throw new OrleansConfigurationException(OtherStore);
+            }
+        }
+    }
+}

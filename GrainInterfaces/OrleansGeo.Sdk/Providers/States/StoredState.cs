@@ -1,0 +1,137 @@
+using System.ComponentModel.DataAnnotations;
+using System.ComponentModel.DataAnnotations.Schema;
+using System.Globalization;
+using OrleansGeo.Tables;
+
+namespace OrleansGeo.Sdk.Providers;
+
+/// <summary>The row that stores a state of a grain, or a part of a large one.</summary>
+internal sealed record GrainStateRow(
+    [property: Key, Column("service", Order = 1)] string Service,
+    [property: Key, Column("grainType", Order = 2)] string GrainType,
+    [property: Key, Column("grainKey", Order = 3)] string GrainKey,
+    [property: Key, Column("state", Order = 4)] string State,
+    byte[] Data);
+
+/// <summary>
+/// Reads and writes the bytes of one state. A state that does not fit into its row is stored in further rows, and its own row has a mark
+/// and their number. All rows are written in one transaction, and read at one timestamp.
+/// </summary>
+internal sealed class StoredState(ProviderTable<GrainStateRow> states, string service, GrainId grain, string name)
+{
+    public const int BytesMax = 15 << 20;
+
+    // The rest of a row is for its key and its region.
+    private const int PartBytes = GeoLimits.RowBytesMax - (2 * GeoLimits.KeyBytesMax);
+
+    private static ReadOnlySpan<byte> Mark => "\0OrleansGeo: a state in parts\0"u8;
+
+    private RowKey Key => KeyOf(name);
+
+    /// <summary>Returns the state; null if there is none.</summary>
+    public async Task<(byte[] Data, StateTag Tag)?> ReadAsync(CancellationToken cancellation)
+    {
+        var table = await states.OpenAsync(cancellation);
+        ImmutableArray<RowRead<GrainStateRow>> rows = [await ReadOwnRowAsync(table, cancellation)];
+        while (rows[0].Value is { } own && CountParts(own) is var parts && parts != rows.Length - 1)
+        {
+            rows = await table.GetManyAsync([Key, .. PartNames(0, parts).Select(KeyOf)], ReadBound.Strong, cancellation);
+        }
+
+        if (rows[0].Value is not { } first)
+        {
+            return null;
+        }
+
+        using var joined = new MemoryStream();
+        foreach (var part in rows.Skip(1))
+        {
+            joined.Write(part.Value?.Data ?? throw new OrleansException($"A row of the state {name} of grain {grain} was deleted."));
+        }
+
+        return (rows.Length == 1 ? first.Data : joined.ToArray(), new(rows[0].Version, rows.Length - 1));
+    }
+
+    /// <summary>Replaces the state, and returns its new tag.</summary>
+    /// <exception cref="GeoConditionException">The state does not have the expected tag; null stands for no state.</exception>
+    public async Task<StateTag> WriteAsync(byte[] data, StateTag? expected, CancellationToken cancellation)
+    {
+        var table = await states.OpenAsync(cancellation);
+        var parts = data.Length > PartBytes || data.AsSpan().StartsWith(Mark) ? data.Chunk(PartBytes).ToList() : [];
+        var own = RowOf(name, parts.Count == 0 ? data : [.. Mark, (byte)parts.Count]);
+        if (parts.Count == 0 && expected is null or { Parts: 0 })
+        {
+            var condition = expected is { } only ? Precondition.VersionIs(only.Version) : Precondition.Absent;
+            return new((await table.PutAsync(own, condition, cancellation)).Version, 0);
+        }
+
+        var done = await states.Database.TransactAsync(
+            steps =>
+            {
+                (expected is { } tag ? steps.RequireVersion(table, Key, tag.Version) : steps.RequireAbsent(table, Key)).Put(table, own);
+                foreach (var (partName, part) in PartNames(0, parts.Count).Zip(parts))
+                {
+                    steps.Put(table, RowOf(partName, part));
+                }
+
+                DeleteParts(steps, table, parts.Count, expected?.Parts ?? 0);
+            },
+            cancellation: cancellation);
+        return new(done.CommitTimestamp, parts.Count);
+    }
+
+    /// <summary>Deletes all rows of the state.</summary>
+    /// <exception cref="GeoConditionException">The state does not have the expected tag.</exception>
+    public async Task DeleteAsync(StateTag expected, CancellationToken cancellation)
+    {
+        var table = await states.OpenAsync(cancellation);
+        await (expected.Parts == 0
+            ? (Task)table.DeleteAsync(Key, Precondition.VersionIs(expected.Version), cancellation)
+            : states.Database.TransactAsync(
+                steps => DeleteParts(steps.RequireVersion(table, Key, expected.Version).Delete(table, Key), table, 0, expected.Parts),
+                cancellation: cancellation));
+    }
+
+    private static int CountParts(GrainStateRow own) =>
+        own.Data.Length == Mark.Length + 1 && own.Data.AsSpan().StartsWith(Mark) ? own.Data[^1] : 0;
+
+    // No name that a program gives to a state has the replacement character.
+    private IEnumerable<string> PartNames(int from, int to) => Enumerable.Range(from, Math.Max(0, to - from))
+        .Select(part => string.Create(CultureInfo.InvariantCulture, $"{name}\uFFFD{part:D2}"));
+
+    private void DeleteParts(TransactionSteps steps, GeoTable<GrainStateRow> table, int from, int to)
+    {
+        foreach (var part in PartNames(from, to))
+        {
+            steps.Delete(table, KeyOf(part));
+        }
+    }
+
+    private RowKey KeyOf(string state) => RowKey.Of(GrainKeyText.RowKeyOf(service, grain), state);
+
+    private GrainStateRow RowOf(string state, byte[] data) => new(service, grain.Type.ToString()!, GrainKeyText.Of(grain.Key), state, data);
+
+    // 0.1.0 stored all keys that differ only in invalid UTF-8 under one text. The first grain that reads such a row takes it.
+    private async Task<RowRead<GrainStateRow>> ReadOwnRowAsync(GeoTable<GrainStateRow> table, CancellationToken cancellation)
+    {
+        if (GrainKeyText.FormerOf(grain.Key) is not { } text)
+        {
+            return await table.GetAsync(Key, ReadBound.Strong, cancellation);
+        }
+
+        var formerKey = RowKey.Of(service, grain.Type.ToString()!, text, name);
+        while (true)
+        {
+            var rows = await table.GetManyAsync([Key, formerKey], ReadBound.Strong, cancellation);
+            if (rows is not [{ Found: false }, { Found: true } former])
+            {
+                return rows[0];
+            }
+
+            await states.TryTransactAsync(
+                steps => steps.RequireVersion(table, formerKey, former.Version).Delete(table, formerKey)
+                    .Insert(table, RowOf(name, former.Value.Data)),
+                cancellation);
+        }
+    }
+}

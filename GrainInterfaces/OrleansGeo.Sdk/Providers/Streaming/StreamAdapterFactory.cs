@@ -1,0 +1,20 @@
+using Orleans.Streams;
+
+namespace OrleansGeo.Sdk.Providers;
+
+/// <summary>Gives Orleans the parts of a stream provider.</summary>
+internal sealed class StreamAdapterFactory(IQueueAdapter adapter, int queues) : IQueueAdapterFactory, IQueueAdapterCache
+{
+    public static HashRingBasedStreamQueueMapper MapperOf(string provider, int queues) => new(new() { TotalQueueCount = queues }, provider);
+
+    public Task<IQueueAdapter> CreateAdapter() => Task.FromResult(adapter);
+
+    public IQueueAdapterCache GetQueueAdapterCache() => this;
+
+    public IStreamQueueMapper GetStreamQueueMapper() => MapperOf(adapter.Name, queues);
+
+    public Task<IStreamFailureHandler> GetDeliveryFailureHandler(QueueId queueId) =>
+        Task.FromResult<IStreamFailureHandler>(new NoOpStreamDeliveryFailureHandler());
+
+    public IQueueCache CreateQueueCache(QueueId queueId) => new BatchCache();
+}
