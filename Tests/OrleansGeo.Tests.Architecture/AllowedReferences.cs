@@ -66,6 +66,7 @@ public static class AllowedReferences
         ["Files"] = ["Primitives"],
         ["Api"] = ["Primitives", "Abstractions", "Security", "Files"],
         ["WebConsole"] = ["Primitives", "Abstractions", "Api"],
+        ["Aspire"] = ["Abstractions", "Grains", "Api", "WebConsole"],
         ["Membership"] = ["Primitives"],
         ["Client"] = ["Primitives", "Abstractions", "Tables"],
         ["Cli"] = ["Primitives", "Abstractions", "Client", "Files"],
@@ -87,14 +88,14 @@ public static class AllowedReferences
         ],
         ["Samples.Client"] = ["Abstractions", "Tables", "Client"],
         ["Samples.Shop"] = ["Primitives", "Abstractions", "Tables", "Client"],
-        ["Samples.Guestbook"] = ["Abstractions", "Tables", "Client"],
-        ["Samples.AppHost"] = ["Silo", "Samples.Guestbook"],
+        ["Samples.Walks"] = ["Tables", "Sdk"],
+        ["Samples.AppHost"] = ["Aspire", "Samples.Walks"],
         ["Samples.OwnSilo"] = ["Abstractions", "Tables", "Sdk", "Grains", "Clustering", "Api", "WebConsole"],
     };
 
-    // All other projects must run without Orleans.
+    // All other projects must run without Orleans. Those for Aspire get its code generator from Grains.
     private static readonly string[] s_mayUseOrleans =
-        ["GrainInterfaces", "Sdk", "Grains", "Clustering", "Demo", "Silo", "Samples.OwnSilo"];
+        ["GrainInterfaces", "Sdk", "Grains", "Clustering", "Demo", "Silo", "Aspire", "Samples.AppHost", "Samples.OwnSilo", "Samples.Walks"];
 
     /// <summary>True for the packages and assemblies of Orleans itself.</summary>
     public static bool IsOrleans(string name) =>

@@ -4,6 +4,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
+using OrleansGeo.Client;
+using OrleansGeo.Tables;
+using OrleansGeo.Tests.Api.Demo;
 using OrleansGeo.Tests.Deployment.Kubernetes;
 
 namespace OrleansGeo.Tests.Deployment.Packages;
@@ -18,7 +21,10 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
     private static readonly string[] s_programs = ["OrleansGeo.Demo", "OrleansGeo.Silo"];
 
     private static readonly string[] s_packages =
-        ["Abstractions", "Api", "Cli", "Client", "Clustering", "GrainInterfaces", "Grains", "Sdk", "Security", "Tables", "WebConsole"];
+    [
+        "Abstractions", "Api", "Aspire", "Cli", "Client", "Clustering", "GrainInterfaces", "Grains", "Sdk", "Security", "Tables",
+        "WebConsole",
+    ];
 
     // The other packages of version 0.1.0.
     private static readonly string[] s_formerPackages =
@@ -114,7 +120,7 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
         var program = Path.Combine(folder, "bin/Debug/net10.0/silo.dll");
         using var silo = new SiloProcess(packed.StartOf(folder, "dotnet", program, "--urls", url, "--first-start", "true"));
         using var http = new HttpClient { BaseAddress = new(url) };
-        await silo.UntilAsync("a grain has written its state", () => IsWrittenAsync(http));
+        await silo.UntilAsync("a grain has written its state", () => IsWrittenAsync(http, "/visits/ann"));
         Assert.Contains("\"ann\"", await http.GetStringAsync(
             "/v1/databases/shop/tables/grain_state/rows", TestContext.Current.CancellationToken), StringComparison.Ordinal);
 
@@ -125,11 +131,35 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
             StringComparison.Ordinal);
     }
 
-    private static async Task<bool> IsWrittenAsync(HttpClient http)
+    [Fact]
+    public async Task Installed_packages_run_the_application_of_the_sample()
+    {
+        var folder = Project("walks", ["OrleansGeo.Sdk", "Microsoft.Orleans.Server"], Read("samples/walks/Program.cs"));
+        File.WriteAllText(Path.Combine(folder, "Walker.cs"), Read("samples/walks/Walker.cs"));
+        File.WriteAllText(Path.Combine(folder, "Board.cs"), Read("samples/walks/Board.cs"));
+        packed.Run(folder, "dotnet", "build");
+        await using var demo = new DemoFixture();
+        await demo.InitializeAsync();
+        using var admin = GeoClient.Connect($"{demo.At("/")}");
+        await admin.EnsureDatabaseAsync(
+            new("app", "us-east1", ["us-east1", "us-west1", "europe-west1"], SurvivalGoal.Region), TestContext.Current.CancellationToken);
+
+        var url = $"http://127.0.0.1:{FreePorts.Next()}";
+        using var silo = new SiloProcess(packed.StartOf(
+            folder, "dotnet", "bin/Debug/net10.0/walks.dll", $"--urls={url}", "--Orleans:Endpoints:AdvertisedIPAddress=127.0.0.1",
+            $"--Orleans:Endpoints:SiloPort={FreePorts.Next()}", "--Orleans:Endpoints:GatewayPort=0",
+            $"--ConnectionStrings:geo=Endpoints={demo.At("n7", "/")};Region=europe-west1;Database=app"));
+        using var http = new HttpClient { BaseAddress = new(url) };
+        await silo.UntilAsync("a grain has written its state", () => IsWrittenAsync(http, "/walkers/ann?steps=1"));
+        await silo.UntilAsync("the event has arrived", async () =>
+            (await http.GetStringAsync("/board", TestContext.Current.CancellationToken)).Contains("ann", StringComparison.Ordinal));
+    }
+
+    private static async Task<bool> IsWrittenAsync(HttpClient http, string path)
     {
         try
         {
-            using var answer = await http.PostAsync("/visits/ann", content: null, TestContext.Current.CancellationToken);
+            using var answer = await http.PostAsync(path, content: null, TestContext.Current.CancellationToken);
             return answer.IsSuccessStatusCode;
         }
         catch (HttpRequestException)

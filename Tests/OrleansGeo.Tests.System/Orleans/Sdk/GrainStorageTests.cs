@@ -54,11 +54,11 @@ public sealed class GeoGrainStorageTests(StorageFixture fixture) : GrainStorageC
     }
 
     [Fact]
-    public async Task State_over_the_row_limit_is_refused_and_the_old_one_stays()
+    public async Task State_over_the_limit_is_refused_and_the_old_one_stays()
     {
         var state = await WrittenAsync("ann");
         var etag = state.ETag;
-        state.State!.Owner = new('x', GeoLimits.RowBytesMax);
+        state.State!.Owner = new('x', GeoLimits.TransactionBytesMax);
         var refused = await Assert.ThrowsAsync<GeoRequestException>(() => WriteAsync(state));
         Assert.Equal(GeoErrorKind.TooLarge, refused.Error.Kind);
         Assert.Equal(etag, state.ETag);

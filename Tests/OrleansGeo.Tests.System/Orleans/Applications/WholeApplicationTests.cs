@@ -12,7 +12,7 @@ using OrleansGeo.Tables;
 using OrleansGeo.Tests.Api.Demo;
 using OrleansGeo.Tests.Orleans.Samples;
 
-namespace OrleansGeo.Tests.Orleans.Sdk;
+namespace OrleansGeo.Tests.Orleans.Applications;
 
 [Alias("geo.test.IAlarmGrain")]
 public interface IAlarmGrain : IGrainWithStringKey
@@ -35,7 +35,7 @@ public sealed class AlarmGrain([PersistentState("ticks")] IPersistentState<int> 
 
     public Task<(int Ticks, SiloAddress Silo)> GetAsync() => Task.FromResult((ticks.State, silo.SiloAddress));
 
-    public Task FailAsync() => geo.Database("app").Table<Counter>("missing").CheckAsync();
+    public Task FailAsync() => geo.Database("app").Table<Parcel>("missing").CheckAsync();
 
     public Task ReceiveReminder(string reminderName, TickStatus status)
     {

@@ -1,0 +1,73 @@
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace OrleansGeo.Aspire;
+
+/// <summary>Adds OrleansGeo to an Aspire app host.</summary>
+public static partial class OrleansGeoHosting
+{
+    /// <summary>
+    /// Adds a database. While you develop, the app host runs a cluster in its own memory, with the console, and the data ends with it. If
+    /// the app host has a connection string with this name, or publishes the application, the programs use an existing cluster instead.
+    /// </summary>
+    /// <param name="builder">The app host.</param>
+    /// <param name="name">The name of the resource and of its connection string.</param>
+    /// <param name="database">The database of the cluster in memory.</param>
+    /// <param name="port">Its port on loopback; 0 for any free one.</param>
+    /// <param name="regions">Its regions; by default one, <c>local</c>. The connection string names the first.</param>
+    public static IResourceBuilder<OrleansGeoResource> AddOrleansGeo(
+        this IDistributedApplicationBuilder builder, [ResourceName] string name, string database = "app", int port = 0,
+        params ImmutableArray<string> regions)
+    {
+        var given = builder.Configuration.GetConnectionString(name);
+        if (given is not null || builder.ExecutionContext.IsPublishMode)
+        {
+            var secret = given is null
+                ? builder.AddParameter($"{name}-connection", secret: true)
+                : builder.AddParameter($"{name}-connection", given, secret: true);
+            return Add(builder, name, ReferenceExpression.Create($"{secret.Resource}"), static (_, _) => Task.FromResult<string?>(null));
+        }
+
+        regions = regions.IsDefaultOrEmpty ? ["local"] : regions;
+        var server = new MemoryServer(database, port, regions);
+
+        // The container disposes the services that a function has returned.
+        builder.Services.AddKeyedSingleton(name, (_, _) => server);
+        return Add(
+            builder, name, ReferenceExpression.Create($"Endpoints={server};Region={regions[0]};Database={database}"),
+            async (services, cancellation) => await services.GetRequiredKeyedService<MemoryServer>(name).StartAsync(cancellation));
+    }
+
+    // The function starts the resource, and returns the address of its console if it has one.
+    private static IResourceBuilder<OrleansGeoResource> Add(
+        IDistributedApplicationBuilder builder, string name, ReferenceExpression connectionString,
+        Func<IServiceProvider, CancellationToken, Task<string?>> start) => builder
+        .AddResource(new OrleansGeoResource(name, connectionString))
+        .WithInitialState(new() { ResourceType = "OrleansGeo", State = KnownResourceStates.Starting, Properties = [] })
+        .OnInitializeResource(async (resource, initialize, cancellation) =>
+        {
+            try
+            {
+                await initialize.Eventing.PublishAsync(new BeforeResourceStartedEvent(resource, initialize.Services), cancellation);
+                var console = await start(initialize.Services, cancellation);
+                await initialize.Eventing.PublishAsync(new ConnectionStringAvailableEvent(resource, initialize.Services), cancellation);
+                await initialize.Notifications.PublishUpdateAsync(resource, state => state with
+                {
+                    State = KnownResourceStates.Running,
+                    Urls = console is null ? [] : [new("console", console, IsInternal: false)],
+                });
+            }
+            catch (Exception failure) when (failure is IOException or ArgumentException)
+            {
+                LogFailure(initialize.Logger, failure);
+                await initialize.Notifications.PublishUpdateAsync(
+                    resource, static state => state with { State = KnownResourceStates.FailedToStart });
+            }
+        });
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "OrleansGeo has not started.")]
+    private static partial void LogFailure(ILogger log, Exception failure);
+}
