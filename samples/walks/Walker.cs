@@ -42,7 +42,7 @@ internal sealed class Walker([PersistentState("walker")] IPersistentState<Walker
         }
 
         walker.State.Steps += steps;
-        await walker.WriteStateAsync();
+        await SaveAsync();
         await this.GetStreamProvider("walks").GetStream<Walk>(StreamId.Create("walks", Board.World))
             .OnNextAsync(new(this.GetPrimaryKeyString(), walker.State.Steps));
         return await GetAsync();
@@ -53,6 +53,19 @@ internal sealed class Walker([PersistentState("walker")] IPersistentState<Walker
     public Task ReceiveReminder(string reminderName, TickStatus status)
     {
         walker.State.Days = [.. walker.State.Days.TakeLast(9), 1 + (long)((status.CurrentTickTime - status.FirstTickTime) / Day)];
-        return walker.WriteStateAsync();
+        return SaveAsync();
+    }
+
+    private async Task SaveAsync()
+    {
+        try
+        {
+            await walker.WriteStateAsync();
+        }
+        catch
+        {
+            DeactivateOnIdle(); // The next activation reads what is stored.
+            throw;
+        }
     }
 }

@@ -13,9 +13,15 @@ silos=()
 
 nodes_of() { seq $((demo + 3 * $1 + 1)) $((demo + 3 * $1 + 3)); }
 
+# A region is up if one of its nodes answers, and the demo has not cut it off.
 is_up() {
-  local port
-  for port in $(nodes_of "$1"); do answers "$port/readyz" 1 && return; done
+  local port faults
+  for port in $(nodes_of "$1"); do
+    if faults=$(curl --noproxy '*' -s -f -m 1 "http://127.0.0.1:$port/v1/demo/faults") && answers "$port/readyz" 1; then
+      [[ $faults != *\"${REGIONS[$1]}\"* ]]
+      return
+    fi
+  done
   return 1
 }
 

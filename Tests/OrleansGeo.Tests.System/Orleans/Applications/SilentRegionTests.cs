@@ -57,8 +57,12 @@ public sealed class SilentRegionTests : IAsyncLifetime
         var silent = Stopwatch.StartNew();
         const string Cut = """{"partition": {"regions": ["us-east1"], "direction": "both"}}""";
         (await _demo.FaultAsync(Cut, _demo.At("n7", FaultInjector.Path))).EnsureSuccessStatusCode();
-        var times = await Task.WhenAll(SlowestAsync(["new-1", "new-2", "new-3"]), SlowestAsync(names[..WalkersPerRegion]));
-        TestContext.Current.SendDiagnosticMessage($"new grains: {times[0]:F1} s; grains of the silent region: {times[1]:F1} s");
+        var times = await Task.WhenAll(
+            SlowestAsync(Enumerable.Range(0, 9).Select(i => ActivateAsync(europe, $"new-{i}"))),
+            SlowestAsync(Enumerable.Range(0, 9).Select(i => WalkAsync(europe, $"reminded-{i}"))),
+            SlowestAsync(names[..WalkersPerRegion].Select(name => WalkAsync(europe, name))));
+        TestContext.Current.SendDiagnosticMessage(
+            $"new grains: {times[0]:F1} s; new ones that set a reminder: {times[1]:F1} s; those of the silent region: {times[2]:F1} s");
 
         var walkers = await UntilDaysAsync(names, (await UntilDaysAsync(names, 0)).Max(static one => one.Days[^1]) + 2);
         await stop.CancelAsync();
@@ -74,12 +78,16 @@ public sealed class SilentRegionTests : IAsyncLifetime
             "the board has every acknowledged walk", () => europe.TryAsync<Board>(HttpMethod.Get, "/board"),
             board => board?.Walks >= _acknowledged.Values.Sum());
 
-        async Task<double> SlowestAsync(IEnumerable<string> some)
+        async Task<double> SlowestAsync(IEnumerable<Task> calls)
         {
-            await Task.WhenAll(some.Select(name => WalkAsync(europe, name)));
+            await Task.WhenAll(calls);
             return silent.Elapsed.TotalSeconds;
         }
     }
+
+    private static Task<Walker?> ActivateAsync(WalksSilo silo, string name) =>
+        Eventually.GetAsync(
+            $"{name} answers", () => silo.TryAsync<Walker>(HttpMethod.Get, $"/walkers/{name}"), static one => one is not null);
 
     private async Task StartAsync()
     {
