@@ -82,9 +82,15 @@ public static class GeoApplicationExtensions
             membership.ProbeTimeout = membership.MinProbeTimeout = membership.MaxProbeTimeout = s_probeTimeout;
             membership.TableRefreshTimeout = s_tableRefresh;
         });
-        _ = own is null
-            ? silo.UseGeoGrainDirectoryAsDefault()
-            : silo.Configure<ReminderOptions>(static reminders => reminders.RefreshReminderListPeriod = s_reminderRefresh);
+        if (own is null)
+        {
+            silo.UseGeoGrainDirectoryAsDefault();
+        }
+        else
+        {
+            silo.Configure<ReminderOptions>(static reminders => reminders.RefreshReminderListPeriod = s_reminderRefresh);
+        }
+
         return silo.AddHomeRegions(region).UseGeoClustering(silos => PlaceMembership(silos, own))
             .UseGeoReminders(reminders => reminders.Owner = own).AddGeoEventStorage(EventStorage)
             .AddGeoGrainStorageAsDefault(

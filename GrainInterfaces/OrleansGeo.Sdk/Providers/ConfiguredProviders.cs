@@ -45,11 +45,18 @@ internal sealed class ConfiguredStreaming : IProviderBuilder<ISiloBuilder>, IPro
     private const string Queues = nameof(GeoStreamOptions.Queues);
     private const string ChangesOf = nameof(ChangesOf);
 
-    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        _ = configurationSection[ChangesOf] is { } table
-            ? builder.AddGeoTableChanges(
-                name!, table, ProviderSection.Read(configurationSection, builder.Configuration, builder.Services, ChangesOf))
-            : builder.AddGeoStreams(name!, Read(configurationSection, builder.Configuration, builder.Services));
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
+    {
+        if (configurationSection[ChangesOf] is { } table)
+        {
+            builder.AddGeoTableChanges(
+                name!, table, ProviderSection.Read(configurationSection, builder.Configuration, builder.Services, ChangesOf));
+        }
+        else
+        {
+            builder.AddGeoStreams(name!, Read(configurationSection, builder.Configuration, builder.Services));
+        }
+    }
 
     public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection)
     {

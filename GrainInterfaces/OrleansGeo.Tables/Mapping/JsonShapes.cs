@@ -43,8 +43,14 @@ internal static class JsonShapes
     {
         if (info is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, Type.IsSealed: false })
         {
-            info.OnSerializing += value => _ = value.GetType() == info.Type ? value : throw new NotSupportedException(
-                $"JSON would store a {value.GetType().Name} as a {info.Type.Name}; add [JsonDerivedType] to {info.Type.Name}");
+            info.OnSerializing += value =>
+            {
+                if (value.GetType() != info.Type)
+                {
+                    throw new NotSupportedException(
+                        $"JSON would store a {value.GetType().Name} as a {info.Type.Name}; add [JsonDerivedType] to {info.Type.Name}");
+                }
+            };
         }
     }
 

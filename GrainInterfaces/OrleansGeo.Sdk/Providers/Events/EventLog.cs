@@ -50,7 +50,11 @@ internal sealed class EventLog(HomeTables<EventRow> tables, string service, Grai
         return await events.TryTransactAsync(
             steps =>
             {
-                _ = end.Sequence == 0 ? steps : steps.Require(table, KeyOf(end.Sequence), static row => row.Id, ScanOperator.Equal, end.Id);
+                if (end.Sequence > 0)
+                {
+                    steps.Require(table, KeyOf(end.Sequence), static row => row.Id, ScanOperator.Equal, end.Id);
+                }
+
                 foreach (var (i, row) in rows.Index())
                 {
                     steps.Insert(table, row with { Sequence = checked(end.Sequence + 1 + i) });

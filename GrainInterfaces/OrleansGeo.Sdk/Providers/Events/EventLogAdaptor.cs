@@ -35,6 +35,7 @@ internal sealed class EventLogAdaptor<TView, TEvent>(
         _failure?.Throw();
     }
 
+    // Orleans names the second parameter length, but passes the last version.
     public override async Task<IReadOnlyList<TEvent>> RetrieveLogSegment(int fromVersion, int length) =>
         fromVersion == length ? [] : await log.ReadAsync(fromVersion + 1, last: length).Select(Decode).ToListAsync();
 

@@ -13,6 +13,7 @@ internal sealed class RaisedEvent<TEvent>(EventRow row, bool beginsGroup) : Subm
     // Orleans marks an event without a condition in this way.
     private const int Unconditional = -1;
 
+    // A transaction can have 16 MiB, which includes the rest of each row.
     private const int AppendBytesMax = 12 << 20;
 
     public EventRow Row => row;

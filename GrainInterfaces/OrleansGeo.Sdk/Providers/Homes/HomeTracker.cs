@@ -42,6 +42,7 @@ internal sealed partial class HomeTracker(IServiceProvider host, HomeSettings se
 
         if (_home is null or { IsFaulted: true })
         {
+            // After a failure, the next attempt waits again.
             _checkedAt = _home is null ? _checkedAt : _time.GetTimestamp();
             _home = HomeRegionDirector.FindHomeAsync(host, settings, grain.GrainId);
             _home.Ignore();
@@ -56,14 +57,18 @@ internal sealed partial class HomeTracker(IServiceProvider host, HomeSettings se
     // This runs after the last write of the activation, and before the next activation reads. So no ETag that is in use becomes invalid.
     public async Task OnStop(CancellationToken cancellationToken = default)
     {
+        if (_destination is null)
+        {
+            return;
+        }
+
         try
         {
-            await (_destination is null ? Task.CompletedTask
-                : HomeRegionDirector.HomesOf(host, settings)!.MoveAsync(grain.GrainId, _destination, cancellationToken));
+            await HomeRegionDirector.HomesOf(host, settings)!.MoveAsync(grain.GrainId, _destination, cancellationToken);
         }
         catch (GeoException failure)
         {
-            LogNotMoved(host.GetRequiredService<ILogger<HomeTracker>>(), grain.GrainId, _destination!, failure);
+            LogNotMoved(host.GetRequiredService<ILogger<HomeTracker>>(), grain.GrainId, _destination, failure);
         }
     }
 

@@ -105,8 +105,14 @@ internal sealed class BatchCache : IQueueCache
                 _current = _cache._batches[_next++] is var batch && batch.StreamId == _stream ? batch : null;
             }
 
-            _ = _current is null ? _cache._busy.Remove(this) : _cache._busy.Add(this);
-            return _current is not null;
+            if (_current is null)
+            {
+                _cache._busy.Remove(this);
+                return false;
+            }
+
+            _cache._busy.Add(this);
+            return true;
         }
 
         // The agent calls this with the first new batch of the stream, so the batches before it belong to other streams.

@@ -91,13 +91,19 @@ internal sealed class EventReceiver(
             Columns = ["service", "provider", "queue", "id", "size"],
             PageRows = GeoLimits.PageRowsMax,
         };
+
+        // The queue gives up its newest entry first.
         var oldest = new PriorityQueue<Entry, (HlcTimestamp, Guid)>(Comparer<(HlcTimestamp, Guid)>.Create(static (a, b) => b.CompareTo(a)));
         await foreach (var (row, version, _) in table.Scan(query).WithVersions(cancellation))
         {
             if (!_held.ContainsKey(row!.Id))
             {
                 oldest.Enqueue(new(version, row.Id, row.Queue, row.Size), (version, row.Id));
-                _ = oldest.Count > DueMax && oldest.TryDequeue(out _, out _);
+            }
+
+            if (oldest.Count > DueMax)
+            {
+                oldest.Dequeue();
             }
         }
 
