@@ -24,8 +24,13 @@ public sealed class HomeRegionTests : IAsyncDisposable
         var (east, europe) = await StartAsync();
         Assert.Equal((1, Europe), await europe.Grain<IHomeVisitor>("ann").AddAsync(1));
         var ann = east.Grain<IHomeVisitor>("ann");
-        await UntilStoredInAsync(Europe);
-        await ann.DeactivateAsync();
+        await UntilSettledAsync();
+        for (var i = 0; i < 100; i++)
+        {
+            await ann.DeactivateAsync();
+            Assert.Equal((1, Europe), await ann.AddAsync(0));
+        }
+
         Assert.Equal((2, Europe), await ann.AddAsync(1));
 
         await _app.KillAsync(europe);
@@ -135,6 +140,13 @@ public sealed class HomeRegionTests : IAsyncDisposable
         async () => await _app.DatabaseIn(reader).Table<Placed>("grain_state").Scan(null, ReadBound.BoundedStaleness(TimeSpan.FromHours(1)))
             .Select(static row => row.Region).ToListAsync(Cancellation),
         regions => regions.SequenceEqual([region]))));
+
+    // Each replica learns of a write at its own time, so one stale read of a new row says nothing about the next one.
+    private async Task UntilSettledAsync() => await Task.WhenAll(new[] { East, Europe }.Select(reader => Eventually.GetAsync(
+        $"the replicas of {reader} are two seconds beyond the row",
+        async () => await _app.DatabaseIn(reader).Table<Placed>("grain_state").Scan(null, ReadBound.BoundedStaleness(TimeSpan.FromHours(1)))
+            .WithVersions(Cancellation).ToListAsync(Cancellation),
+        static rows => rows is [var row] && row.ReadTimestamp >= row.Version.AddMillis(2_000))));
 
     private sealed record Placed(string Service, string GrainType, string GrainKey, string State, string Region);
 }
