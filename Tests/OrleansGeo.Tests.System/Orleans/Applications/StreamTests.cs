@@ -18,7 +18,7 @@ public interface IListener : IGrainWithStringKey
     [Alias("Get")]
     Task<List<string>> GetAsync();
 
-    /// <summary>Subscribes to a stream, publishes to it, and stays busy until its agent has let go of the event.</summary>
+    /// <summary>Subscribes to a stream, publishes to it, and stays busy until the agent has deleted the row of the event.</summary>
     [Alias("SubscribeAndPublish")]
     Task SubscribeAndPublishAsync();
 }
