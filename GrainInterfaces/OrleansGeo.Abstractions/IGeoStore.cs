@@ -54,6 +54,14 @@ public partial interface IGeoStore
         string node, NodeWish wish, bool isWanted, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(new ChangeNode(node, (NodeLifecycleAction)wish, isWanted), options, cancellation);
 
+    /// <summary>
+    /// Gives the one restart permit of the cluster to a node, or takes it back. It is refused with <c>restart-not-safe</c> while another
+    /// node holds it, or a range would lack a second voter. It ends when the node has restarted, or after ten minutes.
+    /// </summary>
+    Task<GeoResult<NodeInfo>> ChangeRestartPermitAsync(
+        string node, bool isWanted, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new ChangeRestartPermit(node, isWanted), options, cancellation);
+
     /// <summary>Creates a database. Returns it when every live node knows it.</summary>
     Task<GeoResult<DatabaseInfo>> CreateDatabaseAsync(DatabaseSpec spec, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(new CreateDatabase(spec), options, cancellation);

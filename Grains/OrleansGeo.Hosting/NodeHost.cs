@@ -11,13 +11,16 @@ namespace OrleansGeo.Hosting;
 /// <summary>The settings and services of a <see cref="NodeHost"/>.</summary>
 internal sealed record NodeHostSettings
 {
-    /// <summary>The options of the node. Its peers find it by its name.</summary>
+    /// <summary>The options of the node, with the name of its silo. Its peers find it by that name.</summary>
     public required NodeOptions Node { get; init; }
 
-    /// <summary>The seed of the cluster. A node that the seed names initialises its empty storage from it.</summary>
+    /// <summary>The seed of the cluster.</summary>
     public ClusterSeed? Seed { get; init; }
 
-    /// <summary>How a node that the seed does not name joins a running cluster; null if it is a member already.</summary>
+    /// <summary>Whether a node that the seed names may initialise its empty storage from it. If not, it joins as a new node.</summary>
+    public bool MayStartAsSeed { get; init; } = true;
+
+    /// <summary>How a node that does not start as a seed joins a running cluster; null if it is a member already.</summary>
     public JoinSettings? Join { get; init; }
 
     public required Func<IStorageEngine> OpenStorage { get; init; }
@@ -273,16 +276,7 @@ internal sealed class NodeHost : IDisposable
         var storage = settings.OpenStorage();
         try
         {
-            var members = ImmutableArray<NodeRecord>.Empty;
-            if (settings.Seed is { } seed && seed.Nodes.FirstOrDefault(node => node.Name == settings.Node.Name) is { } record)
-            {
-                await seed.InitialiseAsync(storage, record, DrawNumber());
-            }
-            else if (settings.Join is { } join)
-            {
-                members = await NodeJoining.RunAsync(storage, settings.Node, join, settings.Time, cancellation);
-            }
-
+            var members = await NodeInitialisation.RunAsync(storage, settings, DrawNumber(), cancellation);
             Node? node = null;
             var transport = new PeerTransport(settings.Node.Region, Find, settings.Carrier, settings.Limits, settings.Metrics);
             node = await Node.StartAsync(
@@ -358,13 +352,18 @@ internal sealed class NodeHost : IDisposable
             // Counted below.
         }
 
-        if (envelope is null || envelope.To != _node.Id || envelope.Lane != lane)
+        if (envelope is not null && envelope.To == _node.Id && envelope.Lane == lane)
         {
-            _node.Metrics?.Unread(lane);
-            envelope = null;
+            return true;
         }
 
-        return envelope is not null;
+        // Until a replaced node is removed, its envelopes arrive at the silo that now runs this node.
+        if (envelope is null || envelope.To == _node.Id || !NodeNames.HaveSameSilo(_node.System.NameOf(envelope.To), _node.Identity.Name))
+        {
+            _node.Metrics?.Unread(lane);
+        }
+
+        return false;
     }
 
     // An envelope from a peer. It is decoded outside the node's scheduler, then processed on it.

@@ -19,8 +19,11 @@ internal static class ControlDatabases
     private const string Script = "geo-control.sql";
 
     /// <summary>Writes the cluster file to every database. Can be repeated safely.</summary>
+    /// <param name="cluster">The cluster file.</param>
+    /// <param name="databases">The databases.</param>
+    /// <param name="isNew">True if a database without the file also records that the seeds have not started yet.</param>
     /// <exception cref="SiloRefusedException">A database could not be used, or has a different file for this cluster.</exception>
-    public static async Task WriteAsync(ClusterFile cluster, IReadOnlyList<MembershipDatabase> databases)
+    public static async Task WriteAsync(ClusterFile cluster, IReadOnlyList<MembershipDatabase> databases, bool isNew = false)
     {
         var text = cluster.ToText();
         foreach (var database in databases)
@@ -32,9 +35,13 @@ internal static class ControlDatabases
                 async (source, stop) =>
                 {
                     await using var write = source.CreateCommand(
-                        "INSERT INTO geo_control (cluster_id, document) VALUES ($1, $2) ON CONFLICT DO NOTHING");
+                        """
+                        WITH created AS (INSERT INTO geo_control (cluster_id, document) VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING 1)
+                        INSERT INTO geo_first_starts (cluster_id, seed) SELECT $1, unnest($3) FROM created ON CONFLICT DO NOTHING
+                        """);
                     write.Parameters.AddWithValue(cluster.ClusterId);
                     write.Parameters.AddWithValue(text);
+                    write.Parameters.AddWithValue(isNew ? cluster.Seeds.Select(static seed => seed.Name).ToArray() : []);
                     await write.ExecuteNonQueryAsync(stop);
                     return await DocumentsAsync(source, stop);
                 });
@@ -72,7 +79,8 @@ internal static class ControlDatabases
         if (known.Count == 0)
         {
             throw answers.All(answer => answer.Failure is not null) && answers.Length > 0
-                ? new ControlUnavailableException(answers.Select(answer => $"{Called(answer.Database)}: {answer.Failure}"))
+                ? new ControlUnavailableException(
+                    "No database returned the cluster file", answers.Select(answer => $"{Called(answer.Database)}: {answer.Failure}"))
                 : new SiloRefusedException(
                     "No database of --clustering has a cluster file: write it with 'geo-silo init', or give it with --cluster-file.");
         }
@@ -123,12 +131,12 @@ internal static class ControlDatabases
         return documents;
     }
 
-    private static string Called(MembershipDatabase database) =>
+    public static string Called(MembershipDatabase database) =>
         database.Name.Length > 0 ? $"the membership database {database.Name}" : "the PostgreSQL of --clustering";
 
     private sealed record Answer(MembershipDatabase Database, List<(string ClusterId, string Text)> Documents, string? Failure);
 }
 
-/// <summary>No membership database that could return the cluster file answers now.</summary>
-internal sealed class ControlUnavailableException(IEnumerable<string> answers)
-    : Exception($"No database returned the cluster file: {string.Join("; ", answers)}.");
+/// <summary>The membership databases cannot say now what a node needs for its start. Trying again later may help.</summary>
+internal sealed class ControlUnavailableException(string problem, IEnumerable<string> answers)
+    : Exception($"{problem}: {string.Join("; ", answers)}.");

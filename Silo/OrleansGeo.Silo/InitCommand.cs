@@ -51,6 +51,11 @@ internal static class InitCommand
         }
 
         var cluster = seeds.Length > 0 ? New(path, id, seeds) : Existing(path, id, clustering.Length + storages.Length);
+        if (seeds.Length > 0 && clustering.Length == 0)
+        {
+            FirstStartFolder.Create(path, cluster);
+        }
+
         while (true)
         {
             try
@@ -87,7 +92,7 @@ internal static class InitCommand
 
         if (clustering.Length > 0)
         {
-            await ControlDatabases.WriteAsync(cluster, ClusterDatabases.All(clustering));
+            await ControlDatabases.WriteAsync(cluster, ClusterDatabases.All(clustering), isNew: true);
             Console.WriteLine("the databases also have the cluster file: a silo with --clustering needs no file");
         }
 

@@ -14,13 +14,13 @@ namespace OrleansGeo.Silo;
 /// </summary>
 internal static class Preflight
 {
-    /// <summary>Runs all checks.</summary>
+    /// <summary>Runs all checks. Sets <see cref="GeoNodeSettings.FirstStart"/> for a seed that has never started.</summary>
     /// <exception cref="NodeRefusedException">The node cannot start with these settings.</exception>
     /// <exception cref="MembershipUnavailableException">
     /// Too few of the membership databases answer now. Trying again later may help.
     /// </exception>
     /// <exception cref="ControlUnavailableException">
-    /// No database that could return the cluster file answers now. Trying again later may help.
+    /// The databases do not return the cluster file, or do not say whether a seed has started. Trying again later may help.
     /// </exception>
     public static async Task<ClusterSeed> CheckAsync(SiloSettings settings, TimeProvider? time = null)
     {
@@ -65,6 +65,11 @@ internal static class Preflight
         }
 
         await GrainStorages.CheckAsync(settings.GrainStorage);
+        if (settings is { IsFolderEmpty: true, FirstStart: false, Join: false } && seed.Nodes.Any(node => node.Name == settings.Name))
+        {
+            settings.FirstStart = await IFirstStart.Of(settings, seed.ClusterId).ExistsAsync();
+        }
+
         return seed;
     }
 

@@ -20,13 +20,14 @@ internal static class RunCommand
 
     private static SettingOption[] NodeOptions(SiloSettings defaults) =>
     [
-        Text("--name", "stable name of the node").Sets(static (settings, name) => settings with { Name = name }),
+        Text("--name", "stable name of the silo; a node that replaces a lost one gets this name with ~2, ~3 and so on")
+            .Sets(static (settings, name) => settings with { Name = name }),
         Text("--region", "region label").Sets(static (settings, region) => settings with { Region = region }),
         Text("--zone", "zone label").Sets(static (settings, zone) => settings with { Zone = zone }),
         Text("--data", "directory of the node's data").Sets(static (settings, folder) => settings with { Data = folder }),
-        Flag("--first-start", "allows a seed node to start with an empty data directory. The other seeds refuse one that lost its data")
+        Flag("--first-start", "lets a seed with an empty data directory begin the cluster, also without the record of 'geo-silo init'")
             .Sets(static (settings, isSet) => settings with { FirstStart = isSet }),
-        Flag("--join", "for a node that is not in the cluster file: if its data directory is empty, it asks the running cluster to join")
+        Flag("--join", "makes an empty data directory join the running cluster as a new node, even at the first start of a seed")
             .Sets(static (settings, isSet) => settings with { Join = isSet }),
         Text("--advertise-http", "for a node that joins: address of its REST interface for others, as http://HOST:PORT")
             .Sets(static (settings, url) => settings with { AdvertiseHttp = url }),
@@ -44,6 +45,8 @@ internal static class RunCommand
             .Sets(static (settings, port) => settings with { HttpPort = port!.Value }),
         Number("--drain-seconds", "seconds for which a stopping node still answers, so that load balancers notice that it is not ready", 0)
             .Sets(static (settings, seconds) => settings with { DrainSeconds = seconds!.Value }),
+        Number("--restart-wait-seconds", "seconds for which a node serves after SIGTERM, until no other node is restarting or missing", 0)
+            .Sets(static (settings, seconds) => settings with { RestartWaitSeconds = seconds!.Value }),
     ];
 
     private static SettingOption[] OperationOptions(SiloSettings defaults) =>

@@ -32,6 +32,7 @@ internal static class SiloProcess
                 (NodeRefusedException refused, _) => (ExitCodes.Usage, ExitCodes.LinesOf(refused)),
                 (MembershipUnavailableException none, _) =>
                     (ExitCodes.Failed, $"geo-silo: {none.Message} For a new cluster, prepare the databases with 'geo-silo init'."),
+                (ControlUnavailableException unknown, _) => (ExitCodes.Failed, $"geo-silo: {unknown.Message}"),
                 (_, JoinRefusedException refused) => (ExitCodes.Usage, $"geo-silo: The cluster rejected this node: {refused.Message}."),
                 (_, UnusableFileException unusable) => (ExitCodes.Usage, $"geo-silo: {unusable.Message}"),
 
@@ -61,6 +62,10 @@ internal static class SiloProcess
         builder.Services.AddRoutingCore();
         var hasStarted = SiloLogging.Add(builder.Logging, settings);
         SiloTelemetry.Add(builder, settings);
+        if (settings.RestartWaitSeconds > 0)
+        {
+            builder.Services.AddSingleton<IHostLifetime>(services => ActivatorUtilities.CreateInstance<RestartWait>(services, settings));
+        }
 
         // The silo is registered before the web server. So it is active before the first request and stops after the last response. The
         // node hands over its leases before either stops.
@@ -119,5 +124,10 @@ internal static class SiloProcess
         }
 
         silo.AddGeoNode(settings, () => seed);
+        if (seed.Nodes.Any(node => node.Name == settings.Name))
+        {
+            silo.Services.AddSingleton(IFirstStart.Of(settings, seed.ClusterId));
+            silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, FirstStartRemoval>();
+        }
     }
 }

@@ -8,6 +8,7 @@ namespace OrleansGeo.Silo;
 internal sealed record SiloSettings : GeoNodeSettings
 {
     private const int PortMax = 65_535;
+    private const int RestartWaitSecondsMax = 86_400;
 
     /// <summary>The address at which other silos reach this one, and on which it listens.</summary>
     public string Address { get; init; } = "127.0.0.1";
@@ -23,6 +24,9 @@ internal sealed record SiloSettings : GeoNodeSettings
 
     /// <summary>Port of the REST interface.</summary>
     public int HttpPort { get; init; } = 7_100;
+
+    /// <summary>Seconds for which a node waits for the restart permit after SIGTERM (<see cref="RestartWait"/>); 0 for none.</summary>
+    public int RestartWaitSeconds { get; init; }
 
     /// <summary>The log format: a constant of <see cref="SiloLogging"/>.</summary>
     public string LogFormat { get; init; } = SiloLogging.Text;
@@ -58,7 +62,7 @@ internal sealed record SiloSettings : GeoNodeSettings
     public IEnumerable<string> Wrong() =>
     [
         .. WrongNode(), .. WrongCluster(), .. WrongEndpoints(), .. SiloLogging.Wrong(this), .. WrongClustering(),
-        .. GrainStorages.Wrong(GrainStorage), .. Security.Wrong(this),
+        .. GrainStorages.Wrong(GrainStorage), .. Security.Wrong(this), .. WrongRestartWait(),
     ];
 
     internal override string NameOf(string setting) => "--" + JsonNamingPolicy.KebabCaseLower.ConvertName(setting);
@@ -68,6 +72,10 @@ internal sealed record SiloSettings : GeoNodeSettings
         string.IsNullOrWhiteSpace(ClusterFile) && Clustering.Count == 0
             ? ["--cluster-file is required without --clustering."]
             : [];
+
+    private IEnumerable<string> WrongRestartWait() => RestartWaitSeconds is < 0 or > RestartWaitSecondsMax
+        ? [$"--restart-wait-seconds is {RestartWaitSeconds}; it must be between 0 and {RestartWaitSecondsMax}."]
+        : [];
 
     private IEnumerable<string> WrongEndpoints()
     {

@@ -65,7 +65,7 @@ internal sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEn
 
         if (_nodes.TryGetValue(answer.Value.Node, out var known))
         {
-            Invariant.Holds(known.Record.Name == join.Name);
+            Invariant.Holds(NodeNames.SiloOf(known.Record.Name) == join.Name);
         }
         else
         {
@@ -120,7 +120,7 @@ internal sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEn
         environment.CrashStorage(id);
     }
 
-    /// <summary>Deletes the data of a node that is not running. It cannot return under its id; see <c>docs/operations.md</c>.</summary>
+    /// <summary>Deletes the data of a node that is not running. It cannot return under its id; see <c>docs/adr/0035</c>.</summary>
     public void LoseDisk(NodeId id)
     {
         Invariant.Holds(!_nodes[id].IsRunning);

@@ -195,6 +195,22 @@ public sealed class ResourceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Cluster_health_does_not_wait_for_a_node_that_has_left()
+    {
+        _api.Store.HasLostNodeLeft = true;
+        Assert.Equal("""{"ready":true,"reasons":[]}""", (await _api.SendAsync("GET", "/v1/cluster/health")).Is(200).Text);
+    }
+
+    [Fact]
+    public async Task Restart_permit_is_refused_with_409_and_can_be_returned()
+    {
+        var refused = (await _api.SendAsync("POST", "/v1/nodes/n1/restart-permit")).Is(409);
+        Assert.Equal("restart-not-safe", refused.Json.GetProperty("code").GetString());
+        Assert.Equal("n3", (await _api.SendAsync("POST", "/v1/nodes/n3/restart-permit")).Is(200).Json.GetProperty("name").GetString());
+        (await _api.SendAsync("DELETE", "/v1/nodes/n1/restart-permit")).Is(200);
+    }
+
+    [Fact]
     public async Task Metrics_count_requests_by_route_and_never_by_key()
     {
         // A host that is used again has counted the requests of earlier tests.

@@ -190,8 +190,8 @@ public sealed class SiloSettingsTests : IDisposable
     {
         ClusterFile.New("c", [new(1, "n1", "r1", "r1-a", null)]).Write(ClusterPath);
         await RefusedAsync(Good with { Zone = "r1-b" }, "not in r1, r1-b");
-        await RefusedAsync(Good with { Name = "n2" }, "Start a new node of a running cluster with --join");
-        await RefusedAsync(Good with { Join = true }, "use --first-start, not --join");
+        await RefusedAsync(Good with { Name = "n1~2" }, "--name must be 1 to 63 letters");
+        await RefusedAsync(Good with { RestartWaitSeconds = -1 }, "--restart-wait-seconds is -1; it must be between 0 and 86400");
         await RefusedAsync(Good with { AdvertiseHttp = "n2:7100" }, "--advertise-http is n2:7100");
         await RefusedAsync(Good with { KeepVersionsHours = 0 }, "--keep-versions-hours is 0; it must be between 1 and 8760");
         await RefusedAsync(
@@ -216,12 +216,26 @@ public sealed class SiloSettingsTests : IDisposable
     }
 
     [Fact]
-    public async Task Empty_data_directory_is_refused_except_on_the_first_start()
+    public async Task Empty_data_directory_starts_as_a_seed_only_once_after_init()
     {
-        ClusterFile.New("c", [new(1, "n1", "r1", "r1-a", null)]).Write(ClusterPath);
+        var init = InitCommand.Make().Parse(["--cluster-file", ClusterPath, "--seed", "n1=r1/r1-a", "--seed", "n3=r1/r1-a"]);
+        Assert.Equal(ExitCodes.Done, await init.InvokeAsync(cancellationToken: TestContext.Current.CancellationToken));
         var settings = Good with { SiloPort = FreePorts.Next(), HttpPort = FreePorts.Next() };
-        await RefusedAsync(settings, "--first-start");
-        await Preflight.CheckAsync(settings with { FirstStart = true });
+        Assert.True(await StartsAsSeedAsync(settings));
+        Assert.False(await StartsAsSeedAsync(settings with { Name = "n2" }));
+        Assert.False(await StartsAsSeedAsync(settings with { Join = true }));
+
+        Assert.Null(await IFirstStart.Of(settings, "any").RemoveAsync());
+        Assert.False(await StartsAsSeedAsync(settings));
+        Assert.True(await StartsAsSeedAsync(settings with { FirstStart = true }));
+        Assert.True(await StartsAsSeedAsync(settings with { Name = "n3" }));
+
+        static async Task<bool> StartsAsSeedAsync(SiloSettings settings)
+        {
+            var copy = settings with { };
+            await Preflight.CheckAsync(copy);
+            return copy.FirstStart;
+        }
     }
 
     private static async Task RefusedAsync(SiloSettings settings, string words) =>

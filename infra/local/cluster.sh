@@ -38,13 +38,12 @@ databases() {
 
 # Runs a silo, and restarts it when it ends by itself.
 supervise() {
-  local node=$1 home="$dir/n$1" code first=()
+  local node=$1 home="$dir/n$1" code
   mkdir -p "$home"
   while [[ ! -e $home/stop ]]; do
-    [[ -d $home/data ]] && first=() || first=(--first-start)
     code=0
     GEO_CLUSTERING="$(databases)" "${silo[@]}" run --name "n$node" --region "$(region_of "$node")" --zone "$(zone_of "$node")" \
-      --data "$home/data" --cluster-file "$dir/cluster.json" "${first[@]}" \
+      --data "$home/data" --cluster-file "$dir/cluster.json" \
       --silo-port $((http + 100 + node)) --gateway-port $((http + 200 + node)) --http-port $((http + node)) >>"$home/log" 2>&1 &
     printf '%d\n' $! >"$home/pid"
     wait $! || code=$?

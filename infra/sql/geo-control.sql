@@ -12,3 +12,14 @@ CREATE TABLE IF NOT EXISTS geo_control
 
 COMMENT ON TABLE geo_control IS
     'Cluster files of OrleansGeo clusters. Written by geo-silo init; see docs/membership.md.';
+
+-- The seeds that have never started. Only these may begin the cluster with an empty disk; any other empty disk joins as a new node.
+-- geo-silo init creates the rows together with the cluster file, and each seed deletes its own. The role of the silos needs SELECT and
+-- DELETE on this table.
+
+CREATE TABLE IF NOT EXISTS geo_first_starts
+(
+    cluster_id  text NOT NULL,
+    seed        text NOT NULL,
+    PRIMARY KEY (cluster_id, seed)
+);

@@ -59,20 +59,26 @@ internal static class HealthChecks
 
         var answering = nodes.Value.Items.Where(static node => node.Live).Select(static node => node.Name)
             .ToHashSet(StringComparer.Ordinal);
+
+        // A node that has left follows the system range until its record is removed, but no range needs it.
+        var left = nodes.Value.Items.Where(static node => node.Standing == "left").Select(static node => node.Name)
+            .ToHashSet(StringComparer.Ordinal);
         string[] reasons =
         [
             .. leaseholders.Value.Reasons,
-            .. ranges.Value.Items.Where(static range => range.Replicas.Any(static replica => !replica.Live)).Select(range =>
-                $"range {range.Id} of {range.Table} is under-replicated: {DescribeMissing(range, answering)}"),
+            .. ranges.Value.Items.Where(range => Missing(range).Any()).Select(range =>
+                $"range {range.Id} of {range.Table} is under-replicated: {DescribeMissing(Missing(range), answering)}"),
         ];
         return new(
             leaseholders.Value.Ready && reasons.Length == 0,
             reasons.Length <= ReasonsMax ? [.. reasons] : [.. reasons[..ReasonsMax], $"and {reasons.Length - ReasonsMax} more"]);
+
+        IEnumerable<string> Missing(RangeInfo range) =>
+            range.Replicas.Where(replica => !replica.Live && !left.Contains(replica.Node)).Select(static replica => replica.Node);
     }
 
-    private static string DescribeMissing(RangeInfo range, HashSet<string> answering) => string.Join("; ", range.Replicas
-        .Where(static replica => !replica.Live).Select(static replica => replica.Node).GroupBy(answering.Contains)
-        .Select(static nodes =>
+    private static string DescribeMissing(IEnumerable<string> missing, HashSet<string> answering) => string.Join("; ", missing
+        .GroupBy(answering.Contains).Select(static nodes =>
             $"{string.Join(", ", nodes)} {(nodes.Key ? "is behind, has failed or lacks disk space" : "does not answer")}"));
 
     private static Readiness No(string reason) => new(false, [reason]);

@@ -41,6 +41,16 @@ internal static class ClusterEndpoints
         group.MapDelete("/nodes/{node}/decommission", Change(NodeLifecycleAction.Leave, isWanted: false))
             .Describe("recommissionNode", "Cancels the decommissioning of a node", RequestShape.Write)
             .Needs(EndpointRight.AdminAll).Produces<NodeInfo>();
+        group.MapPost("/nodes/{node}/restart-permit", ChangeRestartPermit(isWanted: true))
+            .Describe(
+                "takeRestartPermit",
+                "Lets one node stop. Returns 409 while another node has the permit, or another voter of its ranges is missing. The permit "
+                + "ends when the node has restarted, or after ten minutes",
+                RequestShape.Write)
+            .Needs(EndpointRight.AdminAll).Produces<NodeInfo>();
+        group.MapDelete("/nodes/{node}/restart-permit", ChangeRestartPermit(isWanted: false))
+            .Describe("returnRestartPermit", "Ends the restart permit of a node, so that another node can get it", RequestShape.Write)
+            .Needs(EndpointRight.AdminAll).Produces<NodeInfo>();
         group.MapGet("/latencies", ListLatencies)
             .Describe("listLatencies", "Lists the measured round-trip times from the called node", RequestShape.Plain)
             .Needs(EndpointRight.Observe).Produces<LatenciesView>();
@@ -62,6 +72,9 @@ internal static class ClusterEndpoints
 
     private static Delegate Change(NodeLifecycleAction action, bool isWanted) => async (string node, HttpContext http, IGeoStore store) =>
         Answer.Of(await store.ChangeNodeAsync(node, action, isWanted, http.Options(), http.RequestAborted), static info => info);
+
+    private static Delegate ChangeRestartPermit(bool isWanted) => async (string node, HttpContext http, IGeoStore store) =>
+        Answer.Of(await store.ChangeRestartPermitAsync(node, isWanted, http.Options(), http.RequestAborted), static info => info);
 
     private static async Task<IResult> ListLatencies(HttpContext http, IGeoStore store) =>
         Answer.Of(await store.ListLatenciesAsync(http.Options(), http.RequestAborted), LatenciesView.Of);

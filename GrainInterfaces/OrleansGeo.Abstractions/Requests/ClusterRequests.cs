@@ -42,3 +42,9 @@ internal sealed partial record ChangeNode(string Node, NodeLifecycleAction Actio
         ? new(IsWanted ? "drainNode" : "undrainNode", Node)
         : new(IsWanted ? "decommissionNode" : "recommissionNode", Node);
 }
+
+[StoreOperation(84, StoreArea.Cluster, RightLevel.Admin)]
+internal sealed partial record ChangeRestartPermit(string Node, bool IsWanted) : StoreRequest<NodeInfo>
+{
+    protected override AuditName Audit => new(IsWanted ? "takeRestartPermit" : "returnRestartPermit", Node);
+}

@@ -81,7 +81,8 @@ internal sealed partial class ClusterJoinClient(SiloDirectory silos, PeerService
         }
     }
 
-    [LoggerMessage(1, LogLevel.Information, "This node is not yet a member of the cluster and tries again: {Reason}.")]
+    [LoggerMessage(1, LogLevel.Information, "This node is not yet a member of the cluster and tries again: {Reason}. If it should have "
+        + "data, check its data directory. A seed of a cluster that has never run needs the option for the first start.")]
     private partial void LogWaits(string reason);
 
     [LoggerMessage(3, LogLevel.Debug, "Silo {Silo} did not return the id of its cluster: {Failure}")]

@@ -25,6 +25,9 @@ public sealed record GeoNodeOptions
     /// <summary>True if the data directory of the node is empty, so that nothing is lost if the node does not start.</summary>
     internal bool IsFirstStart { get; init; }
 
+    /// <inheritdoc cref="NodeHostSettings.MayStartAsSeed"/>
+    internal bool MayStartAsSeed { get; init; } = true;
+
     /// <summary>True if the first start creates a new cluster of this node alone.</summary>
     internal bool MakesCluster { get; init; }
 

@@ -20,7 +20,7 @@ public record GeoNodeSettings
     // No request takes longer.
     private const int SlowRequestMsMax = 60_000;
 
-    /// <summary>The name of the node, and of its silo. It never changes.</summary>
+    /// <summary>The name of the silo. Its first node has this name too; nodes with later disks add <c>~2</c> and so on.</summary>
     public string? Name { get; set; }
 
     /// <summary>The region of the node.</summary>
@@ -38,14 +38,12 @@ public record GeoNodeSettings
     public string? ClusterFile { get; set; }
 
     /// <summary>
-    /// Allows the node to start with an empty data directory. Set it for the very first start only: a node that lost its data has forgotten
-    /// its votes. The other seeds refuse such a node, but a node that is the only seed would begin an empty cluster.
+    /// Allows a seed with an empty data directory to begin the cluster. Without it, an empty directory joins as a new node. Set it for the
+    /// very first start only: the other seeds refuse a seed that lost its data, but the only seed would begin an empty cluster.
     /// </summary>
     public bool FirstStart { get; set; }
 
-    /// <summary>
-    /// True for a node that is not in the cluster file. If its data directory is empty, it asks the running cluster to join.
-    /// </summary>
+    /// <summary>True if an empty data directory must join the running cluster as a new node, and never start as a seed.</summary>
     public bool Join { get; set; }
 
     /// <summary>For a node that joins: the address at which others reach its REST interface, as <c>http://HOST:PORT</c>.</summary>

@@ -57,12 +57,15 @@ internal sealed partial class NodeLifecycle(
                 $"the node {options.Node.Name} cannot run on the silo {silo.Name}: they must have the same name");
         }
 
-        await CheckClusterAsync(cancellation);
+        var member = await CheckClusterAsync(cancellation);
         var host = await NodeHost.StartAsync(
             new()
             {
                 Node = options.Node,
                 Seed = options.Seed,
+
+                // No other seed can refuse the only one. But other nodes can only have joined while it ran.
+                MayStartAsSeed = options.MayStartAsSeed && (member is null || options.Seed?.Nodes is not [_]),
                 Join = options.Seed is { } seed ? JoinTo(seed) : null,
                 OpenStorage = options.OpenStorage,
                 Carrier = carrier,
@@ -76,28 +79,20 @@ internal sealed partial class NodeLifecycle(
             },
             cancellation);
         node.Begin(host);
-        LogStarted(options.Node.Name, options.Node.Region, options.Node.Zone, host.Node.Incarnation.Value);
+        LogStarted(host.Node.Identity.Name, options.Node.Region, options.Node.Zone, host.Node.Incarnation.Value);
     }
 
     // If the silos of one Orleans cluster belonged to two OrleansGeo clusters, each would have only some of the grains' states. Only a
     // first start is rejected, because it is not known which cluster existed first. A node with data must not be locked out by another one
-    // that was started by mistake.
-    private async Task CheckClusterAsync(CancellationToken cancellation)
+    // that was started by mistake. Returns a silo whose node belongs to the same cluster, if there is one.
+    private async Task<SiloAddress?> CheckClusterAsync(CancellationToken cancellation)
     {
         if (options.Seed?.ClusterId is not { } own)
         {
-            return;
+            return null;
         }
 
         var found = await members.FindClustersAsync(silo.SiloAddress, own, cancellation);
-        if (found.Own is { } member && options is { IsFirstStart: true, Seed.Nodes: [var only] } && only.Name == options.Node.Name)
-        {
-            // No other seed can refuse this one. But other nodes can only have joined while it ran.
-            throw new NodeRefusedException(
-                $"Node {only.Name} is the only seed of cluster {own} and has no data, but the node on silo {member} already belongs to "
-                + "that cluster. Start it with its data, or replace it by a node with a new name.");
-        }
-
         if (found.Other is (var at, var other))
         {
             if (options.IsFirstStart)
@@ -117,6 +112,8 @@ internal sealed partial class NodeLifecycle(
                 + "have the data of an existing one. Start that silo first. If it is gone permanently, remove it from the "
                 + "membership table.");
         }
+
+        return found.Own;
     }
 
     private JoinSettings JoinTo(ClusterSeed seed) => new()

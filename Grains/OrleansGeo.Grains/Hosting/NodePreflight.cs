@@ -39,13 +39,6 @@ internal static class NodePreflight
             return;
         }
 
-        if (settings.Join)
-        {
-            throw new NodeRefusedException(
-                $"Node {settings.Name} is a seed of cluster {seed.ClusterId}: use {settings.NameOf(nameof(settings.FirstStart))}, not "
-                + $"{settings.NameOf(nameof(settings.Join))}.");
-        }
-
         if (record.Region != settings.Region || record.Zone != settings.Zone)
         {
             throw new NodeRefusedException(
@@ -54,39 +47,26 @@ internal static class NodePreflight
         }
     }
 
-    /// <summary>Checks that the data directory has the data of this node and cluster, or may be empty.</summary>
+    /// <summary>Checks that the data directory has the data of this silo and cluster, or is empty.</summary>
     /// <exception cref="NodeRefusedException">The node cannot start with this directory.</exception>
     public static void CheckData(GeoNodeSettings settings, ClusterSeed seed)
     {
-        var isSeed = seed.Nodes.Any(node => node.Name == settings.Name);
-        var identity = ReadIdentity(settings);
-        if (identity is not null && identity.ClusterId != seed.ClusterId)
+        if (ReadIdentity(settings) is { } identity && identity.ClusterId != seed.ClusterId)
         {
             throw new NodeRefusedException(
                 $"The data in {settings.Data} belongs to cluster {identity.ClusterId}, not to {seed.ClusterId} of the cluster file.");
         }
-
-        if (identity is null && !isSeed && !settings.Join)
-        {
-            throw new NodeRefusedException(
-                $"Node {settings.Name} is not among the seeds of cluster {seed.ClusterId}, and its data directory {settings.Data} is "
-                + $"empty. Start a new node of a running cluster with {settings.NameOf(nameof(settings.Join))}.");
-        }
-
-        if (identity is null && isSeed)
-        {
-            CheckFirstStart(settings);
-        }
     }
 
+    // Without a cluster file there is no cluster to join.
     private static void CheckFirstStart(GeoNodeSettings settings)
     {
         if (!settings.FirstStart)
         {
             throw new NodeRefusedException(
                 $"The data directory {settings.Data} is empty. The very first start of a node needs "
-                + $"{settings.NameOf(nameof(settings.FirstStart))}. A node that ran before needs its data; if that is lost, replace "
-                + "it by a node with a new name.");
+                + $"{settings.NameOf(nameof(settings.FirstStart))}. A node that ran before needs its data; if that is lost, restore a "
+                + "backup into a new cluster.");
         }
     }
 

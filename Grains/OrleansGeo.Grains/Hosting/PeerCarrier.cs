@@ -83,7 +83,7 @@ internal sealed class PeerCarrier(
     {
         if (!known.TryGetValue((range, node), out var grain))
         {
-            known.Add((range, node), grain = grains.GetGrain<T>(RangeGrainKey.Of(range, node)));
+            known.Add((range, node), grain = grains.GetGrain<T>(RangeGrainKey.Of(range, NodeNames.SiloOf(node))));
         }
 
         return grain;

@@ -3,8 +3,8 @@ using Orleans.Runtime;
 namespace OrleansGeo.Grains;
 
 /// <summary>
-/// Finds the current address of a silo by its name. The name of a node is the name of its silo and never changes. The address changes with
-/// every start. The membership may be outdated: a silo that is called by mistake rejects the call.
+/// Finds the current address of a silo by its name, or by that of its node (<see cref="NodeNames"/>). The address changes with every start.
+/// The membership may be outdated: a silo that is called by mistake rejects the call.
 /// </summary>
 internal sealed class SiloDirectory(IClusterMembershipService membership)
 {
@@ -20,7 +20,7 @@ internal sealed class SiloDirectory(IClusterMembershipService membership)
             _cached = cached = Read(snapshot);
         }
 
-        return cached.Silos.GetValueOrDefault(node);
+        return cached.Silos.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(NodeNames.SiloSpanOf(node), out var silo) ? silo : null;
     }
 
     /// <summary>Returns the silos of all names but one.</summary>

@@ -170,7 +170,7 @@ internal sealed class PeerStreams : IPeerCarrier, IDisposable
         {
             using var timeout = new CancellationTokenSource(s_openTimeout);
             peer.Stream = await OutgoingStream.OpenAsync(
-                _dialer, silo.Endpoint, new(_clusterId, node, (byte)channel), timeout.Token);
+                _dialer, silo.Endpoint, new(_clusterId, NodeNames.SiloOf(node), (byte)channel), timeout.Token);
             peer.IsOpening = false;
         }
         catch (IOException)

@@ -5,7 +5,7 @@ using OrleansGeo.Storage;
 
 namespace OrleansGeo.Hosting;
 
-/// <summary>How a node that is not a seed node joins its cluster.</summary>
+/// <summary>How a node that does not start as a seed joins its cluster.</summary>
 internal sealed record JoinSettings
 {
     public required string ClusterId { get; init; }
@@ -56,8 +56,8 @@ internal static class NodeJoining
             reply = reply.IsRefused ? await AskAsync(settings, request with { Newest = ClusterVersion.Initial }, cancellation) : reply;
             if (reply.Answer is { } answer)
             {
-                await NodeStore.InitialiseJoinedAsync(
-                    storage, new(settings.ClusterId, answer.Node, node.Name, answer.TokenSecret.AsMemory()));
+                var name = answer.Nodes.First(member => member.Id == answer.Node).Name;
+                await NodeStore.InitialiseJoinedAsync(storage, new(settings.ClusterId, answer.Node, name, answer.TokenSecret.AsMemory()));
                 return answer.Nodes;
             }
 

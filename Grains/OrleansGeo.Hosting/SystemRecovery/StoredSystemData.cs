@@ -34,7 +34,7 @@ internal sealed class StoredSystemData
         }
 
         Report = new(
-            identity.ClusterId, identity.Node, name,
+            identity.ClusterId, identity.Node, identity.Name,
             system.Log is [.., var last] ? (last.Term, last.Index) : (state.TruncatedTerm, state.Truncated),
             configuration, [.. View.Nodes.Values],
             lastNode is null ? View.Nodes.Keys.Max() : new((int)SystemRecords.DecodeNextId(lastNode)),

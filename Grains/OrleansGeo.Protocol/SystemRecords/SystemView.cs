@@ -108,6 +108,9 @@ internal sealed record SystemView(
     /// <summary>The name of a node; its id if this view does not have the node.</summary>
     public string NameOf(NodeId node) => Nodes.TryGetValue(node, out var record) ? record.Name : node.ToString();
 
+    /// <summary>Returns the node with the latest disk on the silo that has this name, or that runs this node; null if none.</summary>
+    public NodeRecord? NewestNodeOf(string name) => Nodes.Values.LastOrDefault(node => NodeNames.HaveSameSilo(node.Name, name));
+
     /// <summary>The view before anything was applied.</summary>
     public static SystemView Empty { get; } = new(
         default,
@@ -136,7 +139,7 @@ internal sealed record SystemView(
 /// 'l' the highest node id assigned by a join · 'x' id of a lost range: its recovery · 'y' id of a lost range, node id: the writes that the
 /// node still has of it · 'z' table id: a dropped table · 'v' the last recovery of the system range.
 /// 'a' database name 0x00 former name of a table: the id of the table · 'b' name: a schedule of backups · 'e' the cluster version ·
-/// 'u' the instance id · 'g' table id: the trace of a removed table.
+/// 'u' the instance id · 'g' table id: the trace of a removed table · 'p' the restart permit.
 /// </summary>
 internal static class SystemKeys
 {
@@ -169,6 +172,15 @@ internal static class SystemKeys
 
     /// <summary>The node that joined under a name: its id, and the token that proves that it is the same node.</summary>
     public static Key NodeName(string name) => WithText('m', name);
+
+    /// <summary>The records of <see cref="NodeName"/> for all names that begin with a text.</summary>
+    public static KeySpan NodeNamesFrom(string prefix) => new(NodeName(prefix), NodeName(prefix).PrefixEnd);
+
+    /// <summary>The name in a key of <see cref="NodeName"/>.</summary>
+    public static string NameOf(Key key) => global::System.Text.Encoding.UTF8.GetString(key.Span[2..]);
+
+    /// <summary>The permit of the one node that may restart now.</summary>
+    public static Key RestartPermit { get; } = new([0x10, (byte)'p']);
 
     /// <summary>The highest node id ever assigned by a join. Ids are never reused.</summary>
     public static Key LastNode { get; } = new([0x10, (byte)'l']);

@@ -10,6 +10,9 @@ namespace OrleansGeo.Ranges;
 /// nodes are down. Older builds recorded no disks; a node that has ever given support to the seed refuses it, too.
 /// </para>
 /// <para>
+/// A seed that is refused records this and stops. At its next start, its disk joins as a new node.
+/// </para>
+/// <para>
 /// If most seeds lose their disks together, they admit each other. Such a seed stops at the first heartbeat of a node that still
 /// has its support, before it answers.
 /// </para>
@@ -29,6 +32,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
     private ulong? _disk = PlantedBug.Is(BugStartsUnasked) ? null : NodeStore.ReadDisk(node.Storage, LocalKeys.PendingDisk);
     private MonoTime _reportAt = node.Clock.Mono().AddMicros(FirstReportMicros);
     private bool _isGranted;
+    private bool _isRefused;
 
     /// <summary>True while this node waits to be admitted.</summary>
     public bool IsPending => _disk is not null;
@@ -56,7 +60,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
         }
         else if (message.Disk == _disk && message.Kind == SeedAdmissionKind.Refused)
         {
-            throw LostDisk(from);
+            StopAsRefused(from);
         }
         else if (message.Disk == _disk)
         {
@@ -73,7 +77,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
         {
             if (node.Liveness.ShowsLostDisk(message) && !PlantedBug.Is(BugStartsUnasked))
             {
-                throw LostDisk(message.From);
+                StopAsRefused(message.From);
             }
         }
     }
@@ -82,7 +86,7 @@ internal sealed class SeedAdmission(Node node, Action admitted)
     public void EndIfGranted()
     {
         var needed = PlantedBug.Is(BugCountsItself) ? (node.Peers.Count + 1) / 2 : (node.Peers.Count / 2) + 1;
-        if (IsPending && !_isGranted && _granted.Count >= needed && node.Clock.Wall.IsMeasured)
+        if (IsPending && !_isGranted && !_isRefused && _granted.Count >= needed && node.Clock.Wall.IsMeasured)
         {
             // Durably: after a crash it must not ask a node that knows it only from its heartbeats.
             _isGranted = true;
@@ -151,8 +155,26 @@ internal sealed class SeedAdmission(Node node, Action admitted)
     private void Send(NodeId to, SeedAdmissionKind kind, ulong disk) =>
         node.Messages.SendAlone(to, new SeedAdmissionMessage { Kind = kind, Disk = disk });
 
-    private NodeExcludedException LostDisk(NodeId witness) => new(
+    private void StopAsRefused(NodeId witness)
+    {
+        // An admitted node may have acknowledged writes, so only an operator may delete its data.
+        if (!IsPending || _isGranted)
+        {
+            throw LostDisk(witness, "Start it with its data, or with an empty disk and without the option for the first start");
+        }
+
+        if (!_isRefused)
+        {
+            _isRefused = true;
+            var batch = new WriteBatch();
+            batch.Put(LocalKeys.NoSeed, []);
+            var reason = LostDisk(witness, "Start it with its data, or start it again as it is: it then joins as a new node");
+            node.Turns.WriteDurably(batch, () => node.Fail(reason));
+        }
+    }
+
+    private NodeExcludedException LostDisk(NodeId witness, string advice) => new(
         $"Node {node.Identity.Name} has run before with other data, as node {node.System.NameOf(witness)} knows. Without that data it "
-        + "would forget its votes, and acknowledged writes could be lost. Start it with its data, or replace it by a node with a new name "
-        + "and an empty disk. To begin a new cluster, stop all nodes of the old one and delete their data.");
+        + $"would forget its votes, and acknowledged writes could be lost. {advice}. To begin a new cluster, stop all nodes of the old one "
+        + "and delete their data.");
 }

@@ -89,7 +89,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     public SystemView System => SystemRange.View;
 
     public NodeRecord Self =>
-        System.Nodes.TryGetValue(Id, out var record) ? record : new(Id, Options.Name, Options.Region, Options.Zone, null);
+        System.Nodes.TryGetValue(Id, out var record) ? record : new(Id, Identity.Name, Options.Region, Options.Zone, null);
 
     public TimeSpan SupportDuration => TimeSpan.FromMicroseconds(Options.SupportMicros);
 

@@ -28,6 +28,7 @@ internal sealed class RangeRebalancer(Node node)
     private readonly RegionDistances _distances = new(node);
     private readonly RangeAvailability _availability = new(node);
     private readonly DecommissionedNodeCleanup _nodeCleanup = new(node);
+    private readonly ReplacedNodes _replacedNodes = new(node);
     private readonly LeaseRebalancer _leases = new(node);
 
     // Moves for balance or space that were started. No other node knows of them: a later leader would undo half a move.
@@ -55,6 +56,7 @@ internal sealed class RangeRebalancer(Node node)
     public void Run()
     {
         NodeStatuses.Run();
+        _replacedNodes.Run();
         _nodeCleanup.Run();
         _leases.Run();
         _distances.From(node.Self.Region);

@@ -2,7 +2,7 @@ namespace OrleansGeo.Schema.Cluster;
 
 /// <summary>A node's request to join a cluster.</summary>
 /// <param name="ClusterId">The cluster to join.</param>
-/// <param name="Name">Its name. No other node may ever have had it.</param>
+/// <param name="Name">The name of its silo, from which it gets its own (see <see cref="NodeNames"/>).</param>
 /// <param name="Region">Its region.</param>
 /// <param name="Zone">Its zone.</param>
 /// <param name="HttpAddress">The address of its REST interface, or null.</param>
@@ -23,12 +23,18 @@ internal sealed record JoinRequest(
 internal sealed record JoinAnswer(NodeId Node, ImmutableArray<byte> TokenSecret, ImmutableArray<NodeRecord> Nodes);
 
 /// <summary>
-/// Adds nodes to a running cluster. One conditional write creates the record of the node, reserves its name and advances the id counter, so
+/// Adds nodes to a running cluster. One conditional write advances the id counter, reserves the name of the node and creates its record, so
 /// two nodes never get the same id or name. The leaseholder of the system range then makes the node a follower of that range (see
 /// <see cref="PlacementCheck"/>), from which the node learns everything else.
+/// <para>
+/// A silo that has lost its disk joins in the same way, as a node with a new id. So no disk ever has to remember the votes of another.
+/// </para>
 /// </summary>
 internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
 {
+    /// <summary>Test builds only: a second silo with the name of a running one is accepted as its successor.</summary>
+    public const string BugReplacesRunningNode = "joins.replace-running-node";
+
     private const int TokenBytesMin = 16;
     private readonly CatalogCommit _commit = new(core);
 
@@ -39,69 +45,127 @@ internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
             return scope.Fail<JoinAnswer>(invalid);
         }
 
-        var anchor = SystemKeys.NodeName(join.Name);
-        var nodes = ImmutableArray<NodeRecord>.Empty;
-        var known = NodeId.None;
-        var secret = ImmutableArray<byte>.Empty;
-        var end = await _commit.RunAsync(scope, new(string.Empty, anchor, null, RequestIds.Hash("join " + join.Name)), async () =>
+        var decision = default(Decision);
+        var end = await _commit.RunAsync(
+            scope,
+            new(string.Empty, SystemKeys.LastNode, null, RequestIds.Hash("join " + join.Name)),
+            [SystemKeys.LastNode, SystemKeys.Cluster, SystemKeys.Version],
+            async found =>
+            {
+                decision = await DecideAsync(scope, join, found);
+                return (decision.Plan, decision.Error);
+            });
+        return end.Error is null || decision is { Plan: null, Answer: not null }
+            ? scope.Ok(decision.Answer!)
+            : scope.Fail<JoinAnswer>(end.Error);
+    }
+
+    private async Task<Decision> DecideAsync(RequestState scope, JoinRequest join, ImmutableArray<FoundValue> found)
+    {
+        var cluster = SystemRecords.DecodeCluster(found[1].Value);
+        if (cluster.ClusterId != join.ClusterId)
         {
-            var (found, error) = await catalog.ReadAsync(scope, anchor, SystemKeys.LastNode, SystemKeys.Cluster, SystemKeys.Version);
-            var (rows, unread) = found is null ? ([], error) : await catalog.ScanAsync(scope, SystemKeys.Nodes);
-            if ((error ?? unread) is { } failed)
-            {
-                return (null, failed);
-            }
-
-            nodes = [.. rows.Select(row => SystemRecords.DecodeNode(row.Value!))];
-            var cluster = SystemRecords.DecodeCluster(found!.Values[2].Value);
-            secret = cluster.TokenSecret;
-            if (cluster.ClusterId != join.ClusterId)
-            {
-                return (null, Error("wrong-cluster", $"this is cluster {cluster.ClusterId}, not {join.ClusterId}", "clusterId"));
-            }
-
-            if (found.Values[0].Value is { } taken && SystemRecords.DecodeJoin(taken) is var (node, token))
-            {
-                known = token.AsSpan().SequenceEqual(join.Token.AsSpan()) ? node : NodeId.None;
-                return (null, NameTaken(join, nodes));
-            }
-
-            var version = SystemRecords.DecodeVersion(found.Values[3].Value);
-            return nodes.Any(node => node.Name == join.Name) ? (null, NameTaken(join, nodes))
-                : join.Newest < version ? (null, BuildTooOld(join, version))
-                : (Plan(join, anchor, nodes, found), null);
-        });
-        if (end.Error is { } refused)
-        {
-            return known.IsSome ? scope.Ok(new JoinAnswer(known, secret, nodes)) : scope.Fail<JoinAnswer>(refused);
+            return new(Error("wrong-cluster", $"this is cluster {cluster.ClusterId}, not {join.ClusterId}", "clusterId"));
         }
 
-        var id = SystemRecords.DecodeJoin(end.Record).Node;
-        return scope.Ok(new JoinAnswer(id, secret, [.. nodes.Where(node => node.Id != id), Record(id, join)]));
+        var (nodeRows, error) = await catalog.ScanAsync(scope, SystemKeys.Nodes);
+        var (nameRows, unread) = error is null ? await catalog.ScanAsync(scope, SystemKeys.NodeNamesFrom(join.Name)) : ([], error);
+        if (unread is not null)
+        {
+            return new(unread);
+        }
+
+        ImmutableArray<NodeRecord> nodes = [.. nodeRows.Select(static row => SystemRecords.DecodeNode(row.Value!))];
+        NodeRecord[] earlier = [.. nodes.Where(node => NodeNames.HaveSameSilo(node.Name, join.Name))];
+        var joinedBefore = nameRows.Select(static row => SystemRecords.DecodeJoin(row.Value))
+            .FirstOrDefault(record => record.Token.AsSpan().SequenceEqual(join.Token.AsSpan())).Node;
+        if (earlier.FirstOrDefault(node => node.Id == joinedBefore) is { } same)
+        {
+            return new(NameTaken(same, "has joined already"), null, new(same.Id, cluster.TokenSecret, nodes));
+        }
+
+        var version = SystemRecords.DecodeVersion(found[2].Value);
+        var refused = await CheckSuccessionAsync(scope, join, earlier) ?? (join.Newest < version ? BuildTooOld(join, version) : null);
+        if (refused is not null)
+        {
+            return new(refused);
+        }
+
+        var generation = 1 + nameRows.Select(static row => SystemKeys.NameOf(row.Key)).Concat(earlier.Select(static node => node.Name))
+            .Where(name => NodeNames.HaveSameSilo(name, join.Name)).Select(NodeNames.GenerationOf).DefaultIfEmpty().Max();
+        var highest = found[0].Value is { } last ? (int)SystemRecords.DecodeNextId(last) : nodes.Max(static node => node.Id.Value);
+        var record = new NodeRecord(new(highest + 1), NodeNames.Of(join.Name, generation), join.Region, join.Zone, join.HttpAddress);
+        return generation > 1 && CheckBuilds(join) is { } older
+            ? new(older)
+            : new(null, Plan(record, join.Token, found[0], found[2]), new(record.Id, cluster.TokenSecret, nodes.Add(record)));
     }
 
-    private static CatalogPlan Plan(JoinRequest join, Key anchor, ImmutableArray<NodeRecord> nodes, RangeOutcome.Found found)
+    // A second silo that was given the same name by mistake must not take the place of a node.
+    private async Task<GeoError?> CheckSuccessionAsync(RequestState scope, JoinRequest join, NodeRecord[] earlier)
     {
-        var last = found.Values[1];
-        var highest = last.Value is null ? nodes.Max(node => node.Id.Value) : (int)SystemRecords.DecodeNextId(last.Value);
-        var id = new NodeId(highest + 1);
-        var version = found.Values[3];
+        foreach (var node in earlier)
+        {
+            if (!core.View.IsLeaving(node.Id) && (node.Region != join.Region || node.Zone != join.Zone))
+            {
+                return NameTaken(node, $"is not in {join.Region}, {join.Zone}; use another name, or decommission that node first");
+            }
+
+            if (await IsRunningAsync(scope, node.Id) && !PlantedBug.Is(BugReplacesRunningNode))
+            {
+                return NameTaken(node, "is running; stop it, or use another name");
+            }
+        }
+
+        return null;
+    }
+
+    // A node that has just stopped still counts as live. So wait for its next heartbeat, or until it does not.
+    private async Task<bool> IsRunningAsync(RequestState scope, NodeId node)
+    {
+        var began = core.Host.Time.GetTimestamp();
+        for (var round = 0; core.Host.IsLive(node) && !scope.IsOver; round++)
+        {
+            if (core.Host.LastHeardMicros(node) < core.Host.Time.GetElapsedTime(began).TotalMicroseconds)
+            {
+                return true;
+            }
+
+            await core.BackOffAsync(scope, round);
+        }
+
+        return false;
+    }
+
+    // Builds of the first version look for a silo with the whole name of a node. Nodes that are down do not count: the lost node is one.
+    private GeoError? CheckBuilds(JoinRequest join)
+    {
+        if (join.Newest == ClusterVersion.Initial)
+        {
+            return Error("build-too-old", $"the name {join.Name} was used before; use a newer build, or another name", "name");
+        }
+
+        ImmutableArray<string> older = [.. core.Host.OlderNodes().Where(
+            name => core.View.Nodes.Values.Any(node => node.Name == name && core.Host.IsLive(node.Id)))];
+        return older.IsEmpty
+            ? null
+            : ClusterVersions.Refusal($"{join.Name} replaces a node", older, "name") with { Kind = GeoErrorKind.Conflict };
+    }
+
+    private static CatalogPlan Plan(NodeRecord node, ImmutableArray<byte> token, FoundValue lastNode, FoundValue version)
+    {
+        var isRacing = PlantedBug.Is("gateway.joins-race");
         return new(
         [
-            new(WriteKind.Put, anchor, SystemRecords.EncodeJoin(id, join.Token.AsSpan()), Precondition.Absent),
-            new(WriteKind.Put, SystemKeys.LastNode, SystemRecords.EncodeNextId(id.Value),
-                PlantedBug.Is("gateway.joins-race") ? Precondition.None
-                    : last.Value is null ? Precondition.Absent : Precondition.VersionIs(last.Version)),
-            new(WriteKind.Put, SystemKeys.Node(id), SystemRecords.Encode(Record(id, join)),
-                PlantedBug.Is("gateway.joins-race") ? Precondition.None : Precondition.Absent),
+            new(WriteKind.Put, lastNode.Key, SystemRecords.EncodeNextId(node.Id.Value), Unchanged(lastNode)),
+            new(WriteKind.Put, SystemKeys.NodeName(node.Name), SystemRecords.EncodeJoin(node.Id, token.AsSpan()), Precondition.Absent),
+            new(WriteKind.Put, SystemKeys.Node(node.Id), SystemRecords.Encode(node), isRacing ? Precondition.None : Precondition.Absent),
 
             // Written unchanged, so that the join fails if the version was raised meanwhile.
-            new(WriteKind.Put, version.Key, SystemRecords.Encode(SystemRecords.DecodeVersion(version.Value)),
-                PlantedBug.Is("gateway.joins-race") ? Precondition.None : KeyCheck.AsFound(version.Key, version.Version).Precondition),
+            new(WriteKind.Put, version.Key, SystemRecords.Encode(SystemRecords.DecodeVersion(version.Value)), Unchanged(version)),
         ]);
-    }
 
-    private static NodeRecord Record(NodeId id, JoinRequest join) => new(id, join.Name, join.Region, join.Zone, join.HttpAddress);
+        Precondition Unchanged(FoundValue value) => isRacing ? Precondition.None : KeyCheck.AsFound(value.Key, value.Version).Precondition;
+    }
 
     private static GeoError? Check(JoinRequest join) =>
         CheckLabel(join.Name, "name") ?? CheckLabel(join.Region, "region") ?? CheckLabel(join.Zone, "zone")
@@ -111,16 +175,8 @@ internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
     private static GeoError? CheckLabel(string label, string field) =>
         NodeRecord.IsLabel(label) ? null : Error("bad-label", $"a node's {field} must have {NodeRecord.LabelRule}: \"{label}\"", field);
 
-    private static GeoError NameTaken(JoinRequest join, ImmutableArray<NodeRecord> nodes)
-    {
-        var other = nodes.FirstOrDefault(node => node.Name == join.Name);
-        return new(
-            GeoErrorKind.AlreadyExists,
-            "node-name-taken",
-            $"the name {join.Name} belongs to node {other?.Id.ToString() ?? "?"} in {other?.Region ?? "?"}, which has other data; "
-                + "a node that lost its data must join under a new name",
-            "name");
-    }
+    private static GeoError NameTaken(NodeRecord other, string reason) =>
+        new(GeoErrorKind.AlreadyExists, "node-name-taken", $"node {other.Name} in {other.Region}, {other.Zone} {reason}", "name");
 
     private static GeoError BuildTooOld(JoinRequest join, ClusterVersion version) => Error(
         "build-too-old",
@@ -128,4 +184,7 @@ internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
         "name");
 
     private static GeoError Error(string code, string detail, string field) => new(GeoErrorKind.Unprocessable, code, detail, field);
+
+    /// <summary>A refusal or a plan, with the answer if the node is a member already or will be one through the plan.</summary>
+    private readonly record struct Decision(GeoError? Error, CatalogPlan? Plan = null, JoinAnswer? Answer = null);
 }

@@ -12,6 +12,15 @@ internal sealed class NodeLifecycleChanges(GatewayServices core, CatalogReader c
     private const int RoundsMax = 16;
     private readonly CatalogCommit _commit = new(core);
 
+    /// <summary>Ends a decision that has nothing to write.</summary>
+    public static GeoError Unchanged { get; } = new(GeoErrorKind.AlreadyExists, "wish-known", "the node is in this state already");
+
+    public static GeoError NotFound(string name, NodeRecord? newest = null) => new(
+        GeoErrorKind.NotFound,
+        "node-not-found",
+        newest is null ? $"there is no node {name}" : $"there is no node {name}; its silo runs {newest.Name}",
+        "node");
+
     public async Task<GeoResult<NodeInfo>> ChangeAsync(RequestState scope, string name, NodeLifecycleAction action, bool isWanted)
     {
         if (Find(name) is null && await core.RefreshSystemAsync(scope) is { } late)
@@ -21,7 +30,7 @@ internal sealed class NodeLifecycleChanges(GatewayServices core, CatalogReader c
 
         if (Find(name) is not { } node)
         {
-            return scope.Fail<NodeInfo>(new(GeoErrorKind.NotFound, "node-not-found", $"there is no node {name}", "node"));
+            return scope.Fail<NodeInfo>(NotFound(name, core.View.NewestNodeOf(name)));
         }
 
         if (isWanted && Refusal(node, action) is { } refused)
@@ -43,9 +52,7 @@ internal sealed class NodeLifecycleChanges(GatewayServices core, CatalogReader c
 
             NodeLifecycleRecord? known = found.Values[0].Value is { } bytes ? SystemRecords.DecodeNodeLifecycle(bytes) : null;
             isUnchanged = isWanted ? known == wanted : known?.Action != action;
-            return isUnchanged
-                ? (null, new(GeoErrorKind.AlreadyExists, "wish-known", "the node is in this state already"))
-                : (Plan(anchor, wanted, isWanted, found), null);
+            return isUnchanged ? (null, Unchanged) : (Plan(anchor, wanted, isWanted, found), null);
         });
         if (end.Error is { } failed && !isUnchanged)
         {
@@ -73,6 +80,7 @@ internal sealed class NodeLifecycleChanges(GatewayServices core, CatalogReader c
             : new(WriteKind.Delete, anchor, ReadOnlyMemory<byte>.Empty, condition)]);
     }
 
+    // The name of a silo does not stand for its newest node here: a repeated request for a lost node would take out its successor.
     private NodeRecord? Find(string name) =>
         core.View.Nodes.Values.FirstOrDefault(node => string.Equals(node.Name, name, StringComparison.Ordinal));
 

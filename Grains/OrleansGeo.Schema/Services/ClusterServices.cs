@@ -29,6 +29,9 @@ internal sealed class ClusterServices
             cluster.TransferAsync(scope, request.Range, request.Node));
         handlers.Add("change-node", (RequestState scope, ChangeNode request) =>
             nodes.ChangeAsync(scope, request.Node, request.Action, request.IsWanted));
+        var restarts = new RestartPermits(core, cluster);
+        handlers.Add("restart-permit", (RequestState scope, ChangeRestartPermit request) =>
+            restarts.ChangeAsync(scope, request.Node, request.IsWanted));
         handlers.Add("explain", (RequestState scope, Requests.Explain request) =>
             explanations.ExplainAsync(scope, request.Request, scope.IdempotencyKey is not null));
     }

@@ -1,5 +1,6 @@
 using OrleansGeo.Embedded;
 using OrleansGeo.Hosting;
+using OrleansGeo.Protocol;
 using OrleansGeo.Schema.Cluster;
 
 namespace OrleansGeo.Simulation;
@@ -25,15 +26,16 @@ internal sealed class NodeJoiner(SimRun run, int number)
     }
 
     /// <summary>Joins in a zone.</summary>
-    public async Task JoinAsync(string region, string zone)
+    public Task JoinAsync(string region, string zone) => JoinAsync($"joined{number}", region, zone, isReplacement: false);
+
+    /// <summary>Joins on the silo of a node that lost its disk. It is refused while delayed heartbeats of that node arrive.</summary>
+    public Task ReplaceAsync(NodeRecord lost) => JoinAsync(NodeNames.SiloOf(lost.Name), lost.Region, lost.Zone, isReplacement: true);
+
+    private async Task JoinAsync(string name, string region, string zone, bool isReplacement)
     {
         var token = new byte[16];
         _prng.Fill(token);
-        await JoinAsync(new("sim", $"joined{number}", region, zone, null, [.. token]));
-    }
-
-    private async Task JoinAsync(JoinRequest join)
-    {
+        var join = new JoinRequest("sim", name, region, zone, null, [.. token]);
         while (true)
         {
             ImmutableArray<EmbeddedNode> members = [.. run.Cluster.Cluster.Nodes.Values.Where(node => node.Store is not null)];
@@ -46,7 +48,7 @@ internal sealed class NodeJoiner(SimRun run, int number)
                     return;
                 }
 
-                if (answer.Error.Kind is GeoErrorKind.AlreadyExists or GeoErrorKind.Unprocessable)
+                if (answer.Error.Kind == GeoErrorKind.Unprocessable || (answer.Error.Kind == GeoErrorKind.AlreadyExists && !isReplacement))
                 {
                     run.World.Fail($"{join.Name} was rejected: {answer.Error}");
                 }

@@ -15,7 +15,8 @@ internal static class SwarmFeatures
         new CarriedRequests(), new OvertakenMessages(), new LostLargeMessages(), new FailingReplicas(), new MissedSplits(),
         new WrongClock(), new DiskFullOfOtherFiles(), new DiskFullOfRows(), new DeadNodes(), new JoiningNodes(), new LeavingNode(),
         new LostDisk(), new DroppingTables(), new ComputedRegions(), new RaisedRetention(), new LongScansAndCounts(), new SlowedWriters(),
-        new PastReads(), new Imports(), new DividedTransactions(), new HeavyRows(), new HalvedLogs(), new Floods(), new Settling(),
+        new PastReads(), new Imports(), new DividedTransactions(), new HeavyRows(), new HalvedLogs(), new Floods(),
+        new RestartPermitRaces(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>

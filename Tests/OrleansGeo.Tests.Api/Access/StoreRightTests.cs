@@ -31,6 +31,7 @@ public sealed class StoreRightTests : IDisposable
         Of(new SplitRange(1, null), "splitRange"),
         Of(new TransferLeader(1, "n1"), "transferLeader"),
         Of(new ChangeNode("n1", NodeLifecycleAction.Drain, true), "drainNode"),
+        Of(new ChangeRestartPermit("n1", true), "takeRestartPermit"),
         Of(new GetSurvival(), "getSurvival"),
         Of(new BackUp(new(new("l", "b"), new(Database))), "createBackup"),
         Of(new ListBackups("l"), "listBackups"),

@@ -72,14 +72,14 @@ public sealed class NodeJoiningTests
     }
 
     [Fact]
-    public async Task A_join_with_a_used_name_is_rejected()
+    public async Task A_join_with_the_name_of_a_running_node_is_rejected()
     {
         await using var cluster = await HostedCluster.StartAsync();
-        await cluster.JoinAsync(s_joiner, _disk, Asking(cluster), Cancellation);
+        await IsMemberAsync(await cluster.JoinAsync(s_joiner, _disk, Asking(cluster), Cancellation));
         var other = new MemoryDisk();
         var refused = await Assert.ThrowsAsync<JoinRefusedException>(
             () => cluster.JoinAsync(s_joiner, other, Asking(cluster), Cancellation));
-        Assert.Contains("a node that lost its data must join under a new name", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("node n6 in r3, r3-b is running", refused.Message, StringComparison.Ordinal);
         using var storage = other.Open(TimeProvider.System);
         Assert.False(NodeStore.IsInitialised(storage));
     }

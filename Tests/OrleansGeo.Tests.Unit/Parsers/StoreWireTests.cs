@@ -71,7 +71,8 @@ public sealed class StoreWireTests
             StoreSamples.ErrorWithoutAnswer(operation, new(1)).Kind == GeoErrorKind.OutcomeUnknown);
         Assert.Equal(
             [
-                "AlterTable", "BackUp", "ChangeDatabase", "ChangeNode", "ChangeTable", "CopyTable", "CreateDatabase", "CreateTable",
+                "AlterTable", "BackUp", "ChangeDatabase", "ChangeNode", "ChangeRestartPermit",
+                "ChangeTable", "CopyTable", "CreateDatabase", "CreateTable",
                 "DeleteBackup", "DeleteRows", "DropBackupSchedule", "DropDatabase", "DropTable", "ForbidNull", "ImportRows",
                 "MoveTable", "PurgeTable",
                 "RestoreBackup", "SetBackupSchedule", "SetExpiry", "SplitRange", "SteerOperation", "Transact", "TransferLeader",

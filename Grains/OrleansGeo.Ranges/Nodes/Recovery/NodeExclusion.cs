@@ -33,7 +33,7 @@ internal sealed class NodeExclusion(Node node)
         {
             throw new NodeExcludedException(
                 $"The system data of the cluster was recovered without node {node.Identity.Name}. If the node's report was used, run "
-                + "'geo-silo recover' on it with the same reports. Otherwise replace it by a node with a new name and an empty disk.");
+                + "'geo-silo recover' on it with the same reports. Otherwise start it with an empty disk, as a new node.");
         }
     }
 }

@@ -37,6 +37,9 @@ internal static class LocalKeys
     /// <summary>The id of the disk of a seed node that is not admitted yet; see <see cref="SeedAdmission"/>.</summary>
     public static ReadOnlySpan<byte> PendingDisk => [0x01, (byte)'a'];
 
+    /// <summary>Exists if this disk must join as a new node, although its silo has the name of a seed.</summary>
+    public static ReadOnlySpan<byte> NoSeed => [0x01, (byte)'r'];
+
     public static ReadOnlySpan<byte> Incarnation => [0x01, (byte)'n'];
 
     public static ReadOnlySpan<byte> ClockLimit => [0x01, (byte)'h'];

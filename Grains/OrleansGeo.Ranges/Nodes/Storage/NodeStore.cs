@@ -99,8 +99,26 @@ internal static class NodeStore
     /// <summary>True if the store already belongs to a node.</summary>
     public static bool IsInitialised(IStorageEngine storage) => storage.TryGet(LocalKeys.Identity, out _);
 
-    /// <summary>True if the node has asked to join its cluster and is not a member yet.</summary>
-    internal static bool IsJoining(IStorageEngine storage) => storage.TryGet(LocalKeys.JoinToken, out _) && !IsInitialised(storage);
+    /// <summary>True if the node wants to join its cluster and is not a member yet.</summary>
+    internal static bool IsJoining(IStorageEngine storage) =>
+        (storage.TryGet(LocalKeys.JoinToken, out _) || IsSeedStartForbidden(storage)) && !IsInitialised(storage);
+
+    /// <summary>True if the store must join as a new node, whatever the settings are.</summary>
+    internal static bool IsSeedStartForbidden(IStorageEngine storage) => storage.TryGet(LocalKeys.NoSeed, out _);
+
+    /// <summary>
+    /// Makes a store join as a new node from now on. It must be empty, or belong to a seed that was never admitted; its data is deleted.
+    /// Durable when completed.
+    /// </summary>
+    internal static async Task ForbidSeedStartAsync(IStorageEngine storage)
+    {
+        Invariant.Holds(!IsInitialised(storage) || storage.TryGet(LocalKeys.PendingDisk, out _));
+        var batch = new WriteBatch();
+        batch.DeleteRange([0x00], [0xff]);
+        batch.Put(LocalKeys.NoSeed, []);
+        storage.Write(batch);
+        await storage.SyncAsync();
+    }
 
     internal static void PutIdentity(
         WriteBatch batch, NodeIdentity identity, CodecWriter buffer, ClusterVersion version = ClusterVersion.Initial)
@@ -114,7 +132,7 @@ internal static class NodeStore
         batch.Put(LocalKeys.Identity, buffer.Written);
     }
 
-    /// <summary>Reads the identity of the node that the store belongs to.</summary>
+    /// <summary>Reads the identity of the node that the store belongs to. The name is that of the node or of its silo.</summary>
     /// <exception cref="StorageUnavailableException">The store was never initialised, or has another name or a newer format.</exception>
     public static NodeIdentity ReadIdentity(IStorageEngine storage, string name)
     {
@@ -133,7 +151,7 @@ internal static class NodeStore
         var reader = new CodecReader(bytes);
         reader.ReadByte();
         var identity = new NodeIdentity(reader.ReadString(), new(reader.ReadInt32()), reader.ReadString(), reader.ReadBytes().ToArray());
-        return identity.Name == name
+        return NodeNames.HaveSameSilo(identity.Name, name)
             ? identity
             : throw new StorageUnavailableException(
                 $"The data belongs to node {identity.Name}, not to {name}; give each node its own directory.");

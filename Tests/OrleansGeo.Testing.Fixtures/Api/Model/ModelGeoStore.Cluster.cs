@@ -11,11 +11,15 @@ public sealed partial class ModelGeoStore
 
     private readonly SortedDictionary<long, RangeInfo> _ranges = [];
 
+    /// <summary>Whether the node that is down, n3, has left the cluster.</summary>
+    public bool HasLostNodeLeft { get; set; }
+
     public Task<GeoResult<ClusterInfo>> GetClusterAsync(RequestOptions options, CancellationToken cancellation) =>
         Do(options, () => Given(new ClusterInfo("c-1", "n1", "us-east1", "us-east1-a", 2, 3, s_regions, "0.1.0")));
 
     public Task<GeoResult<Listing<NodeInfo>>> ListNodesAsync(RequestOptions options, CancellationToken cancellation) =>
-        Do(options, () => Given(new Listing<NodeInfo>(s_nodes)));
+        Do(options, () => Given(new Listing<NodeInfo>(
+            HasLostNodeLeft ? s_nodes.SetItem(2, s_nodes[2] with { Standing = "left" }) : s_nodes)));
 
     public Task<GeoResult<Listing<RangeInfo>>> ListRangesAsync(TableRef? table, RequestOptions options, CancellationToken cancellation) =>
         Do(options, () => table is { } one
@@ -76,6 +80,13 @@ public sealed partial class ModelGeoStore
                 ? Refused<NodeInfo>(new(GeoErrorKind.Unprocessable, "node-needed", "The other nodes cannot take what it has.", "node"))
                 : Given(found with { Draining = isWanted, Standing = isWanted ? "draining" : "live" });
         });
+
+    public Task<GeoResult<NodeInfo>> ChangeRestartPermitAsync(
+        string node, bool isWanted, RequestOptions options, CancellationToken cancellation) =>
+        Do(options, () => s_nodes.FirstOrDefault(one => one.Name == node) is not { } found
+            ? Refused<NodeInfo>(new(GeoErrorKind.NotFound, "node-not-found", $"There is no node {node}.", "node"))
+            : isWanted && found.Live ? Refused<NodeInfo>(new(GeoErrorKind.Conflict, "restart-not-safe", "n3 does not answer.", "node"))
+            : Given(found));
 
     private void AddFirstRange(TableInfo table)
     {

@@ -56,6 +56,33 @@ public sealed class ControlDatabaseTests(PostgresFixture fixture) : IAsyncLifeti
     }
 
     [Fact]
+    public async Task Seed_may_start_once_when_a_majority_has_its_record()
+    {
+        var (first, second) = (FirstStartOf("n1"), FirstStartOf("n2"));
+
+        // 'init' has not reached a majority yet.
+        await ControlDatabases.WriteAsync(_cluster, [Databases[0]], isNew: true);
+        var unknown = await Assert.ThrowsAsync<ControlUnavailableException>(first.ExistsAsync);
+        Assert.Contains("lacks the cluster file", unknown.Message, StringComparison.Ordinal);
+        await ControlDatabases.WriteAsync(_cluster, Databases, isNew: true);
+        Assert.True(await first.ExistsAsync());
+
+        // Another 'init' brings the record back only in a database that was emptied.
+        Assert.Null(await first.RemoveAsync());
+        await PostgresDatabases.ForgetClustersAsync([.. fixture.Servers.Skip(1)]);
+        await ControlDatabases.WriteAsync(_cluster, Databases, isNew: true);
+        Assert.False(await first.ExistsAsync());
+        Assert.True(await second.ExistsAsync());
+
+        // The databases of 0.1.0 lack the table.
+        await PostgresDatabases.ExecuteAsync(fixture.Servers[0], "DROP TABLE geo_first_starts");
+        Assert.False(await second.ExistsAsync());
+        Assert.Null(await second.RemoveAsync());
+
+        FirstStartRows FirstStartOf(string seed) => new(Databases, _cluster.ClusterId, seed);
+    }
+
+    [Fact]
     public async Task Different_copies_of_the_cluster_file_are_refused_with_one_line()
     {
         await ControlDatabases.WriteAsync(_cluster, Databases);

@@ -32,7 +32,7 @@ internal sealed class PostgresDatabases(IReadOnlyList<PostgresServer> servers) :
     {
         foreach (var server in servers)
         {
-            await ExecuteAsync(server, "DROP TABLE IF EXISTS geo_control");
+            await ExecuteAsync(server, "DROP TABLE IF EXISTS geo_control, geo_first_starts");
         }
     }
 
