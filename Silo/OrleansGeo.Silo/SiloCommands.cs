@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Silo.Deploy;
+using OrleansGeo.Silo.Hooks;
 
 namespace OrleansGeo.Silo;
 
@@ -11,7 +12,7 @@ internal static class SiloCommands
     /// <summary>Creates all commands with their options.</summary>
     public static Command Make() => new("geo-silo", "a node of an OrleansGeo cluster")
     {
-        CertificateCommand.Make(),
+        CertificateCommand.Make(), HookCommands.MakeRoll(), HookCommands.MakeShrink(),
         DeployCommand.Make(), InitCommand.Make(), KeyCommand.Make(), ReadmitCommand.Make(), RecoveryCommands.MakeRecover(),
         RecoveryCommands.MakeReport(), RunCommand.Make(), new HelpOption(), new VersionOption(),
     };

@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Deployment;
 /// <summary>Checks that the commands, options, files and paths in the documentation for operators exist.</summary>
 public sealed partial class CommandTests
 {
-    private static readonly string[] s_withSilo = ["docs/install.md", "docs/operations.md", "docs/recovery.md"];
+    private static readonly string[] s_withSilo = ["docs/install.md", "docs/operations.md", "docs/recovery.md", "docs/deploy.md"];
 
     public static TheoryData<string> Pages =>
         [.. s_withSilo, "docs/geo-silo.md", "docs/security.md", "docs/membership.md", "docs/metrics.md", "docs/orleans.md"];
@@ -64,21 +64,8 @@ public sealed partial class CommandTests
     [MemberData(nameof(PagesWithoutCommands))]
     public void Every_documented_file_of_infra_exists(string page) =>
         Assert.All(
-            InfraPath().Matches(Read(page)).Select(static match => match.Value.Replace("REGION", "us-east1").TrimEnd('.')),
+            InfraPath().Matches(Read(page)).Select(static match => match.Value.TrimEnd('.')),
             static path => Assert.True(Path.Exists(Path.Combine(SourceTree.Root, path)), path));
-
-    [Fact]
-    public void Every_required_secret_is_created_with_its_keys()
-    {
-        var made = Secret().Matches(Read("docs/install.md")).GroupBy(static match => match.Groups[1].Value).ToDictionary(
-            static group => group.Key,
-            static group => FromFile().Matches(group.First().Value).Select(static match => match.Groups[1].Value)
-                .Order(StringComparer.Ordinal));
-        var wanted = Manifests.Parse(Manifests.Read("secrets-example/secrets.yaml")).ToDictionary(
-            static secret => secret.Name(), static secret => secret.Map("stringData").Keys.Order(StringComparer.Ordinal));
-        Assert.Equal(wanted.Keys.Order(StringComparer.Ordinal), made.Keys.Order(StringComparer.Ordinal));
-        Assert.All(wanted, secret => Assert.Equal(secret.Value, made[secret.Key]));
-    }
 
     [Fact]
     public void Every_REST_path_in_the_operator_documentation_exists()
@@ -109,12 +96,6 @@ public sealed partial class CommandTests
 
     [GeneratedRegex("(?<=[ `@(/])infra/[A-Za-z0-9_./-]+")]
     private static partial Regex InfraPath();
-
-    [GeneratedRegex("create secret generic (geo-[a-z-]+)[^\n]*")]
-    private static partial Regex Secret();
-
-    [GeneratedRegex("--from-file=(?:\\S+/)?(\\S+)")]
-    private static partial Regex FromFile();
 
     [GeneratedRegex("/v1/[a-z]+|/readyz|/livez|/metrics")]
     private static partial Regex RestPath();

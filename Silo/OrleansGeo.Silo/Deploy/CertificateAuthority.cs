@@ -13,6 +13,9 @@ internal sealed class CertificateAuthority(X509Certificate2 root) : IDisposable
     /// <summary>The certificate of the authority, in PEM.</summary>
     public string Certificate => root.ExportCertificatePem();
 
+    /// <summary>The start of the validity of the authority.</summary>
+    public DateTimeOffset Start => new(root.NotBefore);
+
     /// <summary>The end of the validity of the authority.</summary>
     public DateTimeOffset End => new(root.NotAfter);
 

@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using OrleansGeo.Api.Access;
+using OrleansGeo.Security;
+using YamlDotNet.RepresentationModel;
 
 namespace OrleansGeo.Silo.Deploy;
 
-/// <summary>Issues a certificate with limited rights, from the authority that <see cref="DeployCommand"/> created.</summary>
+/// <summary>Issues a certificate with limited rights, from the authority of the Helm chart or of <see cref="DeployCommand"/>.</summary>
 internal static class CertificateCommand
 {
     /// <summary>Creates the command with its options.</summary>
@@ -19,7 +22,8 @@ internal static class CertificateCommand
         };
         var secrets = new Option<string>("--secrets")
         {
-            Description = "the folder 'secrets' of 'geo-silo deploy'. The files are written to clients/NAME in it",
+            Description = "the file with the secrets of the Helm chart, or the folder 'secrets' of 'geo-silo deploy'. "
+                + "The certificate is written to clients/NAME, beside the file or in the folder",
             Required = true,
         };
         var days = new Option<int>("--days")
@@ -53,7 +57,7 @@ internal static class CertificateCommand
 
         try
         {
-            var (folder, end) = new ClusterSecrets(new(secrets), TimeProvider.System).IssueLimited(name, grants, days);
+            var (folder, end) = Issue(name, grants, secrets, days);
             return string.Create(CultureInfo.InvariantCulture, $"{folder} has tls.crt, tls.key and ca.crt: {grants}, valid until {end:u}");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException
@@ -61,5 +65,53 @@ internal static class CertificateCommand
         {
             throw new SiloRefusedException($"No certificate can be issued in {secrets}: {failure.Message}");
         }
+    }
+
+    private static (string Folder, DateTimeOffset End) Issue(string name, string grants, string secrets, int days)
+    {
+        var isFile = File.Exists(secrets);
+        var (authority, authorityKey, trusted) = isFile ? AuthorityInFile(secrets) : AuthorityInFolder(secrets);
+        var folder = new SecretFolder(Path.Combine(isFile ? Path.GetDirectoryName(secrets)! : secrets, "clients", name));
+        if (File.Exists(folder["tls.crt"]))
+        {
+            throw new SiloRefusedException($"{folder["tls.crt"]} exists: delete this file to issue a new one, or choose another name.");
+        }
+
+        using var issuer = new CertificateAuthority(X509Certificate2.CreateFromPem(authority, authorityKey));
+        var now = TimeProvider.System.GetUtcNow();
+        var daysMax = (issuer.End - now).Days;
+        if (days < 1 || days > daysMax)
+        {
+            throw new SiloRefusedException($"--days {days} is invalid; it must be 1 to {daysMax}, because the authority expires then.");
+        }
+
+        // An authority of the chart is valid only from the moment of its creation.
+        var (start, end) = (issuer.Start > now.AddHours(-1) ? issuer.Start : now.AddHours(-1), now.AddDays(days));
+        using var key = folder.ReplaceKey("tls.key");
+        File.Delete(folder["ca.crt"]);
+        folder.Create("ca.crt", () => trusted);
+        folder.Create(
+            "tls.crt", () => issuer.Issue(name, key, CertificateUses.Client, [], start, end, CertificateGrants.CreateExtension(grants)));
+        return (folder[""], end);
+    }
+
+    private static (string Certificate, string Key, string Trusted) AuthorityInFolder(string secrets)
+    {
+        var path = Path.Combine(secrets, "authorities", "silos.crt");
+        return File.Exists(path)
+            ? (File.ReadAllText(path), File.ReadAllText(Path.ChangeExtension(path, "key")), File.ReadAllText(path))
+            : throw new SiloRefusedException(
+                $"{path} does not exist: --secrets must be the secrets of the Helm chart, or the folder 'secrets' of 'geo-silo deploy'.");
+    }
+
+    private static (string Certificate, string Key, string Trusted) AuthorityInFile(string secrets)
+    {
+        var silos = Child(Child(Child(new YamlSource(secrets).Load(), "secrets"), "authorities"), "silos");
+        return (Child(silos, "certificate"), Child(silos, "key")) is (YamlScalarNode { Value: { } own }, YamlScalarNode { Value: { } key })
+            ? (own, key, $"{own.Trim()}\n{Child(silos, "alsoTrusted")}")
+            : throw new SiloRefusedException($"{secrets} has no secrets.authorities.silos with a certificate and a key.");
+
+        static YamlNode? Child(YamlNode? node, string name) =>
+            node is YamlMappingNode map && map.Children.TryGetValue(new YamlScalarNode(name), out var child) ? child : null;
     }
 }

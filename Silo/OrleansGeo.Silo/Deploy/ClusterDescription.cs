@@ -77,7 +77,7 @@ internal sealed record BackupDescription(string Name, string Endpoint, string Bu
 /// </param>
 internal sealed record PostgresDescription(string Host, int Port, string Database, string User, string? Authority)
 {
-    /// <summary>The port of PostgreSQL, which the base manifests open.</summary>
+    /// <summary>The usual port of PostgreSQL.</summary>
     public const int DefaultPort = 5432;
 
     /// <summary>The folder of the pods that has the passwords and the certificates of the authorities.</summary>

@@ -96,37 +96,43 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
         files.Add($"{path}/kubernetes/kustomization.yaml", Kustomization, isSecret: true);
     }
 
-    /// <summary>Issues a client's certificate with limited rights. Returns its folder and the end of its validity.</summary>
-    /// <exception cref="SiloRefusedException">The certificate exists, or the authority cannot issue it.</exception>
-    public (string Folder, DateTimeOffset End) IssueLimited(string name, string grants, int days)
+    /// <summary>Returns the same secrets as values of the Helm chart.</summary>
+    /// <exception cref="SiloRefusedException">A key that the chart needs is not valid any more.</exception>
+    public object ChartValues(ClusterDescription description)
     {
-        var (path, authority) = ($"clients/{name}", folder["authorities/silos.crt"]);
-        var certificate = $"{path}/tls.crt";
-        if (!File.Exists(authority))
+        var (admin, metrics) = (ValidKey("keys/admin"), ValidKey("kubernetes/geo-metrics/key"));
+        return new
         {
-            throw new SiloRefusedException($"{authority} does not exist: --secrets must be the folder 'secrets' of 'geo-silo deploy'.");
-        }
+            secrets = new
+            {
+                clusterFile = Read(ClusterPath),
+                adminKey = admin,
+                metricsKey = metrics,
+                clientPassword = PasswordOf(ClientPasswordsPath, description.Databases.First().Database.ForClients()),
+                passwords = description.Databases.ToDictionary(
+                    static one => one.Region.Name,
+                    one => PasswordOf(PasswordsPath, one.Database).Replace(@"\:", ":").Replace(@"\\", @"\"),
+                    StringComparer.Ordinal),
+                authorities = new { silos = Of("silos", "geo-tls"), rest = Of("rest", "geo-metrics") },
+            },
+            apiKeys = Read(KeysPath).Split('\n').Select(static line => ApiKey.Parse(line.Split('#')[0], out _)).OfType<ApiKey>()
+                .Where(key => !key.Matches(admin) && !key.Matches(metrics)).Select(static key => key.ToString()).ToList(),
+        };
 
-        if (File.Exists(folder[certificate]))
+        object Of(string name, string secret)
         {
-            throw new SiloRefusedException($"{folder[certificate]} exists: delete this file to issue a new one, or choose another name.");
+            var (certificate, trusted) = (Read($"authorities/{name}.crt"), Read($"kubernetes/{secret}/ca.crt"));
+            return new { certificate, key = Read($"authorities/{name}.key"), alsoTrusted = trusted == certificate ? null : trusted };
         }
-
-        using var issuer = Authority("silos");
-        var now = time.GetUtcNow();
-        var daysMax = (issuer.End - now).Days;
-        if (days < 1 || days > daysMax)
-        {
-            throw new SiloRefusedException($"--days {days} is invalid; it must be 1 to {daysMax}, because the authority expires then.");
-        }
-
-        using var key = Key($"{path}/tls.key");
-        var end = now.AddDays(days);
-        folder.Create($"{path}/ca.crt", () => File.ReadAllText(authority));
-        folder.Create(certificate, () =>
-            issuer.Issue(name, key, CertificateUses.Client, [], now.AddHours(-1), end, CertificateGrants.CreateExtension(grants)));
-        return (folder[path], end);
     }
+
+    private string Read(string path) => File.Exists(folder[path])
+        ? File.ReadAllText(folder[path]).Trim()
+        : throw new SiloRefusedException($"{folder[path]} is needed for the values of the chart: put it back and run the command again.");
+
+    private string ValidKey(string path) => ApiKeyFile.Read(folder[KeysPath]).Find(Read(path)) is not null
+        ? Read(path)
+        : throw new SiloRefusedException($"The key in {folder[path]} is not in {folder[KeysPath]}: replace it by a key that is.");
 
     private string PasswordOf(string path, PostgresDescription database) => File.ReadLines(folder[path])
         .First(line => line.StartsWith(database.PassfileKey, StringComparison.Ordinal))[database.PassfileKey.Length..];
@@ -148,11 +154,11 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
 
     private void Issue(string authority, string path, string name, CertificateUses uses, string[] hosts)
     {
-        var (certificate, key) = ($"{path}/tls.crt", $"{path}/tls.key");
+        var certificate = $"{path}/tls.crt";
         if (!File.Exists(folder[certificate]))
         {
             using var issuer = Authority(authority);
-            using var own = Key(key);
+            using var own = folder.ReplaceKey($"{path}/tls.key");
             var now = time.GetUtcNow();
             folder.Create(certificate, () => issuer.Issue(name, own, uses, hosts, now.AddHours(-1), now + s_certificateLife));
         }
@@ -168,18 +174,6 @@ internal sealed class ClusterSecrets(SecretFolder folder, TimeProvider time)
         {
             Warn(certificate, $"is not for the host name {hosts[0]}");
         }
-    }
-
-    private ECDsa Key(string path)
-    {
-        folder.Create(path, static () =>
-        {
-            using var made = CertificateAuthority.NewKey();
-            return made.ExportPkcs8PrivateKeyPem();
-        });
-        var key = ECDsa.Create();
-        key.ImportFromPem(File.ReadAllText(folder[path]));
-        return key;
     }
 
     private void Warn(string certificate, string wrong) =>

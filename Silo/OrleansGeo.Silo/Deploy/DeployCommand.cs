@@ -17,13 +17,14 @@ internal static class DeployCommand
             Description = "the folder to write to, outside of repositories. Existing secrets in it are kept",
             Required = true,
         };
+        var helm = new Option<bool>("--helm") { Description = "also writes the values that move the cluster to the Helm chart" };
         var command = new Command("deploy", "writes manifests, secrets, SQL and the next steps for a cluster on Kubernetes")
         {
-            file, folder,
+            file, folder, helm,
         };
         command.SetAction((parsed, _) => ExitCodes.OfAsync(() =>
         {
-            Run(parsed.GetValue(file)!, Path.GetFullPath(parsed.GetValue(folder)!), Console.Out, TimeProvider.System);
+            Run(parsed.GetValue(file)!, Path.GetFullPath(parsed.GetValue(folder)!), Console.Out, TimeProvider.System, parsed.GetValue(helm));
             return Task.CompletedTask;
         }));
         return command;
@@ -31,7 +32,7 @@ internal static class DeployCommand
 
     /// <summary>Runs the command.</summary>
     /// <exception cref="SiloRefusedException">The description is not valid, or the folder cannot be used.</exception>
-    public static void Run(string file, string folder, TextWriter output, TimeProvider time)
+    public static void Run(string file, string folder, TextWriter output, TimeProvider time, bool forChart = false)
     {
         var description = DescriptionReader.Read(file);
         var secretFolder = new SecretFolder(Path.Combine(folder, Secrets));
@@ -47,6 +48,12 @@ internal static class DeployCommand
             tree.AddFiles();
             files.Add(NextSteps.Path, NextSteps.Of(description, cluster, tree));
             secrets.AddFiles(description, files, Secrets);
+            if (forChart)
+            {
+                files.Add("helm/cluster.yaml", ChartValues.ToYaml(ChartValues.Of(description, tree)));
+                files.Add($"{Secrets}/helm.yaml", ChartValues.ToYaml(secrets.ChartValues(description)), isSecret: true);
+            }
+
             var differences = files.Write(ManifestTree.Folder);
             Report(output, cluster, isNew, secretFolder.Created, differences);
             WarnOfMissingSeeds(output, description, cluster);

@@ -4,7 +4,7 @@ using OrleansGeo.Grains;
 namespace OrleansGeo.Silo.Deploy;
 
 /// <summary>
-/// The Kustomize tree of a cluster. It consists of the base manifests of <c>infra/k8s</c>, which are resources of this assembly, and of
+/// The Kustomize tree of a cluster. It consists of the files in <c>infra/helm/manifests</c>, which are resources of this assembly, and of
 /// overlays with the values of the description.
 /// </summary>
 internal sealed class ManifestTree(ClusterDescription description, ClusterFile cluster, GeneratedFiles files)
@@ -34,13 +34,13 @@ internal sealed class ManifestTree(ClusterDescription description, ClusterFile c
     /// <summary>Adds all files of the tree.</summary>
     public void AddFiles()
     {
-        var assembly = typeof(ManifestTree).Assembly;
-        foreach (var name in assembly.GetManifestResourceNames().Where(static name => name.StartsWith(Folder, StringComparison.Ordinal)))
-        {
-            using var text = new StreamReader(assembly.GetManifestResourceStream(name)!);
-            files.Add(name.Replace('\\', '/'), text.ReadToEnd());
-        }
-
+        AddBase("base/namespace", "namespace: geo\n", "namespace.yaml", "service-account.yaml");
+        AddBase("base/region", "", "../namespace", "services.yaml", "disruption-budget.yaml", "network-policy.yaml");
+        AddBase("base/zone", "", "statefulset.yaml");
+        AddBase("init", "components:\n  - ../components/cluster\n", "../base/namespace", "job.yaml");
+        AddBase("load-balancer", "namespace: geo\n", "service.yaml");
+        AddBase("monitoring", "namespace: geo\n", "service-monitor.yaml");
+        AddJoin();
         AddCluster();
         foreach (var region in description.Regions)
         {
@@ -54,28 +54,43 @@ internal sealed class ManifestTree(ClusterDescription description, ClusterFile c
         $"{Folder}/{path}/kustomization.yaml",
         $"{Header}apiVersion: kustomize.config.k8s.io/{(kind == "Component" ? "v1alpha1" : "v1beta1")}\nkind: {kind}\n{text}");
 
+    private void AddBase(string path, string settings, params string[] resources)
+    {
+        Add(path, "Kustomization", $"resources:\n{List(resources)}{settings}");
+        foreach (var name in resources.Where(static name => name.EndsWith(".yaml", StringComparison.Ordinal)))
+        {
+            using var text = new StreamReader(typeof(ManifestTree).Assembly.GetManifestResourceStream($"manifests/{name}")!);
+            files.Add($"{Folder}/{path}/{name}", text.ReadToEnd());
+        }
+    }
+
+    // Installed clusters have their further nodes in StatefulSets of their own, and a disk belongs to the name of its pod. The labels
+    // transformer cannot add the label: it would also change the topology spread, which must cover all nodes together.
+    private void AddJoin() => Add("components/join", "Component", """
+        nameSuffix: -join
+        patches:
+          - target:
+              kind: StatefulSet
+            patch: |-
+              - op: add
+                path: /spec/selector/matchLabels/orleansgeo.dev~1joins
+                value: "true"
+              - op: add
+                path: /spec/template/metadata/labels/orleansgeo.dev~1joins
+                value: "true"
+
+        """);
+
     private void AddCluster()
     {
-        var databases = description.Databases.ToList();
         files.Add(DatabasesPath, string.Concat(DatabasesOf(description).Select(static line => line + "\n")));
         var at = description.Image.LastIndexOfAny(['@', ':']);
         var isDigest = description.Image.Contains('@', StringComparison.Ordinal);
         var (name, version) = isDigest
             ? (description.Image.Split('@')[0], $"digest: {description.Image.Split('@')[1]}")
             : (description.Image[..at], $"newTag: \"{description.Image[(at + 1)..]}\"");
-        var ports = databases.Select(static one => one.Database.Port)
-            .Union(description.Regions.SelectMany(static region => region.Backups).Select(static backup => backup.Port))
-            .Where(static port => port != PostgresDescription.DefaultPort)
-            .Select(static port => $$"""
-
-                  - op: add
-                    path: /spec/egress/1/ports/-
-                    value: {port: {{port}}}
-            """);
-        Add("components/cluster", "Component", $$"""
+        Add("components/cluster", "Component", $"""
             namespace: geo
-            resources:
-              - network-policy.yaml
             configMapGenerator:
               - name: geo-cluster
                 files:
@@ -84,27 +99,22 @@ internal sealed class ManifestTree(ClusterDescription description, ClusterFile c
                   - GEO_LOG_FORMAT=json
             images:
               - name: orleansgeo
-                newName: {{name}}
-                {{version}}
-            patches:
-              - target:
-                  kind: NetworkPolicy
-                patch: |-
-                  - op: replace
-                    path: /spec/ingress/0/from
-                    value: &silos
-                      - podSelector:
-                          matchLabels:
-                            app.kubernetes.io/name: orleansgeo{{Ranges()}}
-                  - op: replace
-                    path: /spec/egress/0/to
-                    value: *silos{{string.Concat(ports)}}
+                newName: {name}
+                {version}
 
             """);
     }
 
-    private string Ranges() => string.Concat(description.Regions.SelectMany(static region => region.Pods).Distinct().Select(
-        static range => $"\n          - ipBlock:\n              cidr: {range}"));
+    private string PatchForNetwork(RegionDescription region)
+    {
+        string[] peers = ["ingress/0/from", "ingress/1/from", "egress/0/to"];
+        var ranges = description.Regions.Where(other => other.Name != region.Name).SelectMany(static other => other.Pods).Distinct()
+            .SelectMany(_ => peers, static (range, path) => (Path: path, Value: $"{{ipBlock: {{cidr: \"{range}\"}}}}"));
+        var ports = description.Databases.Select(static one => one.Database.Port).Union(region.Backups.Select(static one => one.Port))
+            .Select(static port => (Path: "egress/1/ports", Value: $"{{port: {port}}}"));
+        return string.Concat(ranges.Concat(ports).Select(static one =>
+            $"\n      - op: add\n        path: /spec/{one.Path}/-\n        value: {one.Value}"));
+    }
 
     private void AddRegion(RegionDescription region)
     {
@@ -126,19 +136,12 @@ internal sealed class ManifestTree(ClusterDescription description, ClusterFile c
               - ../../base/region
             {List(seeds.Select(static zone => $"\"{zone.Name}\""))}components:
               - ../../components/cluster
-            {settings}
+            {settings}patches:
+              - target:
+                  kind: NetworkPolicy
+                patch: |-{PatchForNetwork(region)}
+
             """);
-        if (seeds.Count > 0)
-        {
-            Add($"first-start/{region.Name}", "Kustomization", $"""
-                resources:
-                  - ../../overlays/{region.Name}
-                components:
-                  - ../../components/first-start
-
-                """);
-        }
-
         AddDisks(region);
         var joining = JoiningNodes(region).ToList();
         if (joining.Count == 0)
@@ -173,13 +176,16 @@ internal sealed class ManifestTree(ClusterDescription description, ClusterFile c
 
         var pods = SeedZones(region).Select(static zone => $"{zone.StatefulSet}-0").Concat(JoiningNodes(region)
             .SelectMany(static one => Enumerable.Range(0, one.Count).Select(i => $"{one.Zone.StatefulSet}-join-{i}")));
+        var storageClass = region.Nodes.StorageClass is { } name ? $"\n  storageClassName: \"{name}\"" : "";
         var claims = pods.Select(pod => $$"""
             apiVersion: v1
             kind: PersistentVolumeClaim
             metadata:
               name: data-{{pod}}
+              labels:
+                app.kubernetes.io/name: orleansgeo
             spec:
-              accessModes: [ReadWriteOnce]
+              accessModes: [ReadWriteOnce]{{storageClass}}
               resources:
                 requests:
                   storage: {{size}}

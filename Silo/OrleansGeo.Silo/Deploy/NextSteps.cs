@@ -33,19 +33,15 @@ internal static class NextSteps
                 $"kubectl --context {first} apply -k k8s/init",
                 $"kubectl --context {first} -n geo wait --for=condition=Complete job/geo-init --timeout=15m",
             ])}
-            4. Start the nodes for the first time. They become ready when a majority of them runs:
+            4. Start the nodes. They become ready when a majority of them runs:
 
             {Commands(
             [
-                .. seeds.Select(static region => $"kubectl --context {region.Context} apply -k k8s/first-start/{region.Name}"),
+                .. description.Regions.Select(static region => $"kubectl --context {region.Context} apply -k k8s/overlays/{region.Name}"),
                 .. seeds.Select(static region =>
                     $"kubectl --context {region.Context} -n geo wait --for=jsonpath='{{.status.readyReplicas}}'=1 statefulset "
                     + "-l app.kubernetes.io/name=orleansgeo --timeout=15m"),
-            ])}
-            5. Remove the option for the first start. Do not skip this step: a node that lost its disk would return without its votes.
-
-            {Commands(description.Regions.Select(static region =>
-                $"kubectl --context {region.Context} apply -k k8s/overlays/{region.Name}"))}{Joining(joining)}
+            ])}{Joining(joining)}
             The file `secrets/keys/admin` has an API key with all rights, and `secrets/authorities/rest.crt` is the authority of the REST
             interface:
 
@@ -81,7 +77,7 @@ internal static class NextSteps
 
     private static string Joining(List<RegionDescription> regions) => regions.Count == 0 ? "" : $"""
 
-        6. Start the other nodes, which join the running cluster:
+        5. Start the other nodes, which join the running cluster:
 
         {Commands(regions.Select(static region => $"kubectl --context {region.Context} apply -k k8s/join/{region.Name}"))}
         """;

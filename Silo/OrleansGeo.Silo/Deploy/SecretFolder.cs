@@ -1,9 +1,10 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Security.Cryptography;
 
 namespace OrleansGeo.Silo.Deploy;
 
-/// <summary>A folder for secrets that only its owner can read. Existing files are never replaced.</summary>
+/// <summary>A folder for secrets that only its owner can read. Only the key of a new certificate replaces a file.</summary>
 internal sealed class SecretFolder(string path)
 {
     private const UnixFileMode FileAccessMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -53,6 +54,16 @@ internal sealed class SecretFolder(string path)
         using var writer = new StreamWriter(this[name], OwnerOnly(FileMode.CreateNew));
         writer.Write(text);
         Created.Add(name);
+    }
+
+    /// <summary>Writes a new private key. A renewed certificate must not keep its key, which may have been copied.</summary>
+    public ECDsa ReplaceKey(string name)
+    {
+        var key = CertificateAuthority.NewKey();
+        CreateFolderOf(name);
+        File.Delete(this[name]);
+        Create(name, key.ExportPkcs8PrivateKeyPem);
+        return key;
     }
 
     /// <summary>Creates the folder of a file, which only the owner can open.</summary>

@@ -45,12 +45,19 @@ public sealed class DeployCommandTests : DeployCommandFolder
         Assert.Throws<UnusableFileException>(() => CertificateSet.Read(files, CertificateUses.Client, now.AddDays(31)));
         var silo = Assert.Throws<UnusableFileException>(() => CertificateSet.Read(files, CertificateUses.Server, now));
         Assert.Contains("only a client can use it", silo.Message, StringComparison.Ordinal);
+
+        var key = File.ReadAllText(files.Key);
+        File.Delete(files.Certificate);
+        CertificateCommand.Run("orders", ["observe"], Secrets, 30);
+        Assert.NotEqual(key, File.ReadAllText(files.Key));
+        CertificateSet.Read(files, CertificateUses.Client, DateTimeOffset.UtcNow);
     }
 
     [Theory]
     [InlineData("../a", "observe", "secrets", 1, "--name ../a is invalid")]
     [InlineData("a", "observe,read", "secrets", 1, "--grant read is invalid")]
     [InlineData("a", "observe", "k8s", 1, "--secrets must be")]
+    [InlineData("a", "observe", "k8s/init/job.yaml", 1, "has no secrets.authorities.silos")]
     [InlineData("a", "observe", "secrets", 0, "--days 0 is invalid")]
     [InlineData("a", "observe", "secrets", int.MaxValue, "the authority expires")]
     public void Certificate_with_an_invalid_argument_is_not_written(string name, string grant, string folder, int days, string message)
@@ -62,7 +69,7 @@ public sealed class DeployCommandTests : DeployCommandFolder
     }
 
     [Fact]
-    public void Deleted_certificate_is_issued_again_with_the_same_key()
+    public void Deleted_certificate_is_issued_again_with_a_new_key()
     {
         Deploy(DeployedTrees.Three);
         var path = Path.Combine(Secrets, "kubernetes/geo-https/tls.crt");
@@ -72,7 +79,8 @@ public sealed class DeployCommandTests : DeployCommandFolder
         File.Delete(path);
         Assert.DoesNotContain("delete this file", Deploy(other), StringComparison.Ordinal);
         using var after = X509CertificateLoader.LoadCertificateFromFile(path);
-        Assert.Equal(before.GetPublicKeyString(), after.GetPublicKeyString());
+        Assert.NotEqual(before.GetPublicKeyString(), after.GetPublicKeyString());
+        CertificateSet.Read(new(path, Path.ChangeExtension(path, "key"), null), CertificateUses.Server, DateTimeOffset.UtcNow);
         Assert.True(after.MatchesHostname("db.example"));
     }
 
@@ -117,15 +125,20 @@ public sealed class DeployCommandTests : DeployCommandFolder
     }
 
     [Fact]
-    public void Documented_commands_are_in_the_written_page()
+    public void Chart_does_not_get_a_key_that_was_revoked()
     {
-        var page = File.ReadAllText(Path.Combine(SourceTree.Root, "docs/install.md"));
-        Deploy(page.Split("<<'END'\n")[1].Split("END\n")[0].Replace("\n   ", "\n", StringComparison.Ordinal)[3..]);
+        Deploy(DeployedTrees.Three);
+        var keys = Path.Combine(Secrets, "kubernetes/geo-api-keys/keys");
+        File.WriteAllLines(keys, File.ReadAllLines(keys).Where(static line => !line.StartsWith("admin ", StringComparison.Ordinal)));
+        var refused = Assert.Throws<SiloRefusedException>(() => Deploy(DeployedTrees.Three, forChart: true));
+        Assert.Contains("keys/admin is not in", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Commands_of_the_written_page_name_written_files()
+    {
+        Deploy(DeployedTrees.Three);
         var written = File.ReadAllText(Path.Combine(Out, "README.md"));
-        var commands = page.Split('\n').Where(static line => line.Contains("kubectl --context", StringComparison.Ordinal)
-            || line.TrimStart().StartsWith("psql", StringComparison.Ordinal)).Select(static line => line.Split('#')[0].Trim()).ToList();
-        Assert.NotEmpty(commands);
-        Assert.All(commands, command => Assert.Contains($"   {command}\n", written, StringComparison.Ordinal));
         var paths = written.Split('\n').Where(static line => line.StartsWith("   ", StringComparison.Ordinal))
             .SelectMany(static line => line.Split(' ').SkipWhile(static word => word is not ("-k" or "-f")).Skip(1).Take(1)).ToList();
         Assert.NotEmpty(paths);

@@ -25,12 +25,12 @@ public abstract class DeployCommandFolder : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    protected string Deploy(string description)
+    protected string Deploy(string description, bool forChart = false)
     {
         var file = Path.Combine(Folder.FullName, "cluster.yaml");
         File.WriteAllText(file, description);
         using var output = new StringWriter();
-        DeployCommand.Run(file, Out, output, TimeProvider.System);
+        DeployCommand.Run(file, Out, output, TimeProvider.System, forChart);
         return output.ToString();
     }
 

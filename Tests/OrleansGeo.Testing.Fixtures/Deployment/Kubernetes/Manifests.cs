@@ -1,39 +1,38 @@
 using System.Collections.Concurrent;
+using System.Text;
 using YamlDotNet.RepresentationModel;
 
 namespace OrleansGeo.Tests.Deployment.Kubernetes;
 
 /// <summary>
-/// The Kubernetes resources of a folder in <c>infra/k8s</c>, or in a tree that 'geo-silo deploy' wrote, rendered by kubectl. The name of a
-/// written tree and a colon precede the folder.
+/// The Kubernetes resources of a folder in a tree that 'geo-silo deploy' wrote, as <c>TREE:FOLDER</c>, or those of a region of the chart,
+/// as <c>chart:REGION</c>.
 /// </summary>
 public static class Manifests
 {
     private static readonly ConcurrentDictionary<string, IReadOnlyList<YamlNode>> s_rendered = new(StringComparer.Ordinal);
 
-    /// <summary>The beginning of folders of each tree.</summary>
-    public static IReadOnlyList<string> Trees { get; } = ["", .. DeployedTrees.Names.Select(static name => $"{name}:")];
+    /// <summary>Returns the name of the tree of a folder.</summary>
+    public static string TreeOf(string folder) => folder.Split(':')[0];
 
-    /// <summary>Returns the regions of a tree.</summary>
-    public static IReadOnlyList<string> Regions(string tree = "") =>
-        [.. Directory.GetDirectories(PathOf($"{tree}overlays")).Select(Path.GetFileName).Order(StringComparer.Ordinal)!];
+    /// <summary>Returns the path of a written folder.</summary>
+    public static string PathOf(string folder) => Path.Combine(DeployedTrees.FolderOf(TreeOf(folder)), "k8s", folder.Split(':')[1]);
 
-    /// <summary>Returns the beginning of a folder that names its tree.</summary>
-    public static string TreeOf(string folder) => folder[..(folder.IndexOf(':', StringComparison.Ordinal) + 1)];
+    /// <summary>Renders all resources of a folder. Skips the test if kubectl or helm is not installed.</summary>
+    public static IReadOnlyList<YamlNode> Render(string folder) => s_rendered.GetOrAdd(
+        folder, static folder => TreeOf(folder) == "chart" ? Chart.Region(folder.Split(':')[1]) : Kustomize(PathOf(folder)));
 
-    /// <summary>Returns the path of a folder.</summary>
-    public static string PathOf(string folder) => TreeOf(folder) is { Length: > 0 } tree
-        ? Path.Combine(DeployedTrees.FolderOf(tree[..^1]), "k8s", folder[tree.Length..])
-        : Path.Combine(SourceTree.Root, "infra/k8s", folder);
+    /// <summary>Returns the Secrets that the pods of a folder find.</summary>
+    public static IEnumerable<YamlNode> SecretsOf(string folder) =>
+        Render(TreeOf(folder) == "chart" ? folder : $"{TreeOf(folder)}:../secrets/kubernetes").Of("Secret");
 
-    /// <summary>Renders all resources of a folder. Skips the test if kubectl is not installed.</summary>
-    public static IReadOnlyList<YamlNode> Render(string folder) => s_rendered.GetOrAdd(folder, static folder =>
+    /// <summary>Renders the folder at a path.</summary>
+    public static IReadOnlyList<YamlNode> Kustomize(string path)
     {
-        var (code, output, errors) = InstalledTool.Run(
-            "kubectl", ["kustomize", PathOf(folder)], "no Kubernetes manifest was rendered or looked at");
-        Assert.True(code == 0, $"kubectl kustomize {folder}: {errors}");
+        var (code, output, errors) = InstalledTool.Run("kubectl", ["kustomize", path], "no Kubernetes manifest was rendered or looked at");
+        Assert.True(code == 0, $"kubectl kustomize {path}: {errors}");
         return Parse(output);
-    });
+    }
 
     /// <summary>Parses YAML documents.</summary>
     public static IReadOnlyList<YamlNode> Parse(string text)
@@ -42,9 +41,6 @@ public static class Manifests
         stream.Load(new StringReader(text));
         return [.. stream.Documents.Select(static document => document.RootNode)];
     }
-
-    /// <summary>Reads a file below <c>infra/k8s</c>.</summary>
-    public static string Read(string path) => File.ReadAllText(Path.Combine(SourceTree.Root, "infra/k8s", path));
 }
 
 /// <summary>Finds YAML nodes by paths such as <c>spec.template.spec</c>.</summary>
@@ -90,4 +86,23 @@ public static class YamlPaths
 
     /// <summary>Returns the name of a resource.</summary>
     public static string Name(this YamlNode resource) => resource.Text("metadata.name")!;
+
+    /// <summary>Returns the only resource of a kind with a name.</summary>
+    public static YamlNode One(this IEnumerable<YamlNode> resources, string kind, string name) =>
+        Assert.Single(resources.Of(kind), resource => resource.Name() == name);
+
+    /// <summary>Returns the StatefulSets of nodes.</summary>
+    public static IReadOnlyList<YamlNode> NodeSets(this IEnumerable<YamlNode> resources) =>
+        [.. resources.Of("StatefulSet").Where(static set => set.Map("metadata.labels")["app.kubernetes.io/name"] == "orleansgeo")];
+
+    /// <summary>Returns the only container of a StatefulSet or a Job.</summary>
+    public static YamlNode Container(this YamlNode owner) => Assert.Single(owner.Items("spec.template.spec.containers"));
+
+    /// <summary>Returns the value of a variable of <see cref="Container"/>.</summary>
+    public static string? Variable(this YamlNode owner, string name) =>
+        owner.Container().Items("env").SingleOrDefault(variable => variable.Text("name") == name)?.Text("value");
+
+    /// <summary>Returns the text of a file in a Secret.</summary>
+    public static string FileOf(this IEnumerable<YamlNode> resources, string secret, string file) =>
+        Encoding.UTF8.GetString(Convert.FromBase64String(resources.One("Secret", secret).Map("data")[file]));
 }

@@ -120,7 +120,7 @@ public sealed class ClientRoleTests : IDisposable
         {
             var database = new PostgresDescription("127.0.0.1", _server.Port, name, "geo", null);
             Psql("dba", "postgres", DatabaseScript.Of(database, "silos"));
-            Psql("geo", name, Manifests.Read($"../sql/{tables}") + Manifests.Read("../sql/geo-control.sql"));
+            Psql("geo", name, SourceTree.Read($"infra/sql/{tables}") + SourceTree.Read("infra/sql/geo-control.sql"));
             Psql("dba", "postgres", DatabaseScript.OfClients(database, "clients", isOnly: names.Length == 1));
         }
     }

@@ -54,7 +54,7 @@ public sealed class DeployedProcessTests : IDisposable
         await job.UntilAsync("it waits for the databases", () => Task.FromResult(job.Output.Contains("Trying again.")));
         RunScripts("sql");
         Assert.True(await job.EndAsync() == 0, job.Output);
-        Start("first-start", secrets);
+        Start(secrets);
         await ReadyAsync();
         using var client = Client();
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(client, "/v1/cluster/health"));
@@ -63,7 +63,6 @@ public sealed class DeployedProcessTests : IDisposable
             "the cluster is healthy", async () => await StatusAsync(client, "/v1/cluster/health") == HttpStatusCode.OK);
         await LimitedClientIsRefusedAndAuditedAsync();
 
-        // The last step removes the option for the first start.
         foreach (var pod in _pods)
         {
             await pod.KillAsync();
@@ -71,7 +70,7 @@ public sealed class DeployedProcessTests : IDisposable
         }
 
         _pods.Clear();
-        Start("overlays", secrets);
+        Start(secrets);
         await ReadyAsync();
     }
 
@@ -143,11 +142,11 @@ public sealed class DeployedProcessTests : IDisposable
         DeployCommand.Run(file, Out, TextWriter.Null, TimeProvider.System);
     }
 
-    private void Start(string step, IReadOnlyList<YamlNode> secrets)
+    private void Start(IReadOnlyList<YamlNode> secrets)
     {
         foreach (var region in s_regions)
         {
-            var resources = Render($"k8s/{step}/{region}");
+            var resources = Render($"k8s/overlays/{region}");
             var set = Assert.Single(resources.Of("StatefulSet"));
             _pods.Add(PodProcess.Start(set, [.. resources, .. secrets], Root(region), AddressOf(_pods.Count + 1)));
         }

@@ -1,10 +1,12 @@
 using System.Globalization;
+using OrleansGeo.Grains;
 using OrleansGeo.Ranges;
+using OrleansGeo.Silo;
 using YamlDotNet.RepresentationModel;
 
 namespace OrleansGeo.Tests.Deployment.Kubernetes;
 
-/// <summary>Checks the manifests of every region without a real cluster.</summary>
+/// <summary>Checks the manifests of the chart and of 'geo-silo deploy' without a real cluster.</summary>
 public sealed class OverlayTests
 {
     private const string Selector = "app.kubernetes.io/name";
@@ -16,81 +18,96 @@ public sealed class OverlayTests
 
     public static TheoryData<string> Overlays =>
     [
-        .. Manifests.Trees.SelectMany(static tree => Manifests.Regions(tree).SelectMany(region => new[]
-        {
-            $"{tree}overlays/{region}", $"{tree}first-start/{region}", $"{tree}join/{region}",
-        })).Where(static overlay => Directory.Exists(Manifests.PathOf(overlay))),
+        "chart:us-east1", "chart:us-west1", "one:overlays/home", "two:overlays/north", "two:overlays/south", "two:overlays/witness",
+        "three:overlays/us-east1", "three:overlays/europe-west1", "three:join/europe-west1",
     ];
 
     public static TheoryData<string> Everything =>
-        [.. Overlays.Select(static row => row.Data).Concat(Manifests.Trees.Select(static tree => $"{tree}init"))];
+        [.. Overlays.Select(static row => row.Data).Concat(DeployedTrees.Names.Select(static tree => $"{tree}:init"))];
 
-    [Fact]
-    public void Three_regions_have_three_zones_and_nine_nodes_with_different_names()
+    [Theory]
+    [InlineData("chart:")]
+    [InlineData("three:overlays/")]
+    public void Seeds_are_exactly_the_first_nodes_with_their_labels(string tree)
     {
-        Assert.Equal(["europe-west1", "us-east1", "us-west1"], Manifests.Regions());
-        var nodes = Manifests.Regions().SelectMany(Nodes).ToList();
-        Assert.Equal(9, nodes.Select(static node => node.Name).Distinct(StringComparer.Ordinal).Count());
-        Assert.Equal(9, nodes.Select(static node => (node.Region, node.Zone)).Distinct().Count());
-        Assert.All(nodes.GroupBy(static node => node.Region), static region => Assert.Equal(3, region.Count()));
-    }
-
-    [Fact]
-    public void Seeds_are_exactly_the_nodes_with_their_labels()
-    {
-        var words = Manifests.Read("seeds.rsp").Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        Assert.All(words.Where(static (_, at) => at % 2 == 0), static word => Assert.Equal("--seed", word));
+        string[] regions = [$"{tree}us-east1", $"{tree}us-west1", $"{tree}europe-west1"];
+        var cluster = ClusterFile.Parse(Manifests.SecretsOf(regions[0]).FileOf("geo-cluster-file", "cluster.json"), tree);
         Assert.Equal(
-            Manifests.Regions().SelectMany(Nodes).Select(static node => $"{node.Name}={node.Region}/{node.Zone}")
-                .Order(StringComparer.Ordinal),
-            words.Where(static (_, at) => at % 2 == 1).Order(StringComparer.Ordinal));
+            regions.SelectMany(Sets, static (region, set) => $"{set.Name()}-0={Setting(region, set, "GEO_REGION")}/{ZoneOf(set)}"),
+            cluster.Seeds.Select(static seed => $"{seed.Name}={seed.Region}/{seed.Zone}"));
     }
 
     [Fact]
     public void Joining_nodes_have_unique_names_and_share_no_machine_with_seeds()
     {
-        foreach (var region in Manifests.Regions())
+        var (seeds, joining) = (Sets("three:overlays/europe-west1"), Sets("three:join/europe-west1"));
+        Assert.Empty(seeds.Select(static set => set.Name()).Intersect(joining.Select(static set => set.Name())));
+        Assert.Equal(seeds.Select(ZoneOf), joining.Select(ZoneOf));
+        foreach (var (seed, other) in seeds.Zip(joining))
         {
-            var (seeds, joining) = (Sets($"overlays/{region}"), Sets($"join/{region}"));
-            Assert.Empty(seeds.Select(static set => set.Name()).Intersect(joining.Select(static set => set.Name())));
-            Assert.Equal(seeds.Select(ZoneOf), joining.Select(ZoneOf));
-            foreach (var (seed, other) in seeds.Zip(joining))
-            {
-                var (pod, otherPod) = (seed.At("spec.template")!, other.At("spec.template")!);
-                var spread = Assert.Single(otherPod.Items("spec.topologySpreadConstraints")).At("labelSelector.matchLabels")!;
-                Assert.True(Selects(spread, pod) && Selects(spread, otherPod));
-                Assert.False(Selects(other.At("spec.selector.matchLabels")!, pod));
-                Assert.True(Selects(other.At("spec.selector.matchLabels")!, otherPod));
-            }
+            var (pod, otherPod) = (seed.At("spec.template")!, other.At("spec.template")!);
+            var spread = Assert.Single(otherPod.Items("spec.topologySpreadConstraints")).At("labelSelector.matchLabels")!;
+            Assert.True(Selects(spread, pod) && Selects(spread, otherPod));
+            Assert.False(Selects(other.At("spec.selector.matchLabels")!, pod));
+            Assert.True(Selects(other.At("spec.selector.matchLabels")!, otherPod));
         }
     }
 
     [Fact]
     public void Overlay_for_joining_nodes_does_not_change_the_region()
     {
-        foreach (var region in Manifests.Regions())
-        {
-            var there = Manifests.Render($"overlays/{region}").ToDictionary(static one => (one.Text("kind"), one.Name()));
-            var joining = Manifests.Render($"join/{region}").Where(static one => one.Text("kind") != "StatefulSet").ToList();
-            Assert.NotEmpty(joining);
-            Assert.All(joining, one => Assert.Equal(there[(one.Text("kind"), one.Name())].ToString(), one.ToString()));
-        }
+        var there = Manifests.Render("three:overlays/europe-west1");
+        var joining = Manifests.Render("three:join/europe-west1").Where(static one => one.Text("kind") != "StatefulSet").ToList();
+        Assert.NotEmpty(joining);
+        Assert.All(joining, one => Assert.Equal(there.One(one.Text("kind")!, one.Name()).ToString(), one.ToString()));
     }
 
-    [Fact]
-    public void Every_region_has_a_database_and_their_number_is_odd()
+    [Theory]
+    [MemberData(nameof(Overlays))]
+    public void Nodes_accept_the_databases_and_verify_their_certificates(string overlay)
     {
-        var each = Manifests.Regions().Select(static region => Rendered($"overlays/{region}", "ConfigMap", "geo-cluster-")).ToList();
-        var databases = Assert.Single(each.Select(static map => map.Text("data.GEO_CLUSTERING")!).Distinct(StringComparer.Ordinal))
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.True(databases.Length >= 3 && databases.Length % 2 == 1, $"{databases.Length} databases");
-        Assert.Equal(
-            Manifests.Regions(), databases.Select(static line => line.Split('=')[0]).Order(StringComparer.Ordinal));
+        var databases = Setting(overlay, Sets(overlay)[0], "GEO_CLUSTERING").Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.Equal(RegionsOf(overlay), databases.Length);
+        Assert.Empty(ClusterDatabases.Wrong(databases));
         Assert.All(databases, static line =>
         {
             Assert.DoesNotContain("Password=", line, StringComparison.OrdinalIgnoreCase);
             Assert.Contains("SSL Mode=VerifyFull", line, StringComparison.Ordinal);
         });
+    }
+
+    [Theory]
+    [MemberData(nameof(Overlays))]
+    public void Machine_can_be_drained_and_its_pods_find_another_one(string overlay)
+    {
+        Assert.DoesNotContain(
+            Owners(overlay).SelectMany(static owner => owner.Items("spec.template.spec.volumes")),
+            static volume => volume.At("emptyDir") is not null);
+        Assert.All(Sets(overlay), static set =>
+        {
+            Assert.Equal("Honor", Assert.Single(set.Items("spec.template.spec.topologySpreadConstraints")).Text("nodeTaintsPolicy"));
+            Assert.Contains(set.Container().Items("volumeMounts"), mount =>
+                mount.Text("name") == "data" && mount.Text("mountPath") == set.Variable("TMPDIR"));
+        });
+    }
+
+    [Theory]
+    [InlineData("chart:us-east1")]
+    [InlineData("three:overlays/us-east1")]
+    public void Network_policy_admits_other_regions_but_not_every_local_pod(string overlay)
+    {
+        var policy = Manifests.Render(overlay).One("NetworkPolicy", "geo");
+        const string Others = "10.2.0.0/16 10.3.0.0/16";
+        Assert.Equal(
+            [$"11111: orleansgeo {Others}", $"30000: true {Others}", "7100: "],
+            policy.Items("spec.ingress").Select(static rule => Describe(rule, "from")));
+        Assert.Equal(
+            [$"11111: orleansgeo {Others}", "53 53 4317 4318 5432: "],
+            policy.Items("spec.egress").Select(static rule => Describe(rule, "to")));
+
+        static string Describe(YamlNode rule, string peers) =>
+            string.Join(' ', rule.Items("ports").Select(static port => port.Text("port"))) + ": " + string.Join(
+                ' ', rule.Items(peers).Select(static one => one.Text("ipBlock.cidr") ?? one.Map("podSelector.matchLabels").Single().Value));
     }
 
     [Theory]
@@ -146,8 +163,9 @@ public sealed class OverlayTests
         foreach (var pod in Sets(overlay).Select(static set => set.At("spec.template")!))
         {
             var drain = Number(Variables(pod).Single(static variable => variable.Name == "GEO_DRAIN_SECONDS").Value);
-            Assert.True(drain > 0);
-            Assert.True(Number(pod.Text("spec.terminationGracePeriodSeconds")) > drain + SiloOptions.StopSeconds);
+            var wait = Number(Variables(pod).Single(static variable => variable.Name == "GEO_RESTART_WAIT_SECONDS").Value);
+            Assert.True(drain > 0 && wait > 0);
+            Assert.True(Number(pod.Text("spec.terminationGracePeriodSeconds")) > wait + drain + SiloOptions.StopSeconds);
         }
     }
 
@@ -155,15 +173,16 @@ public sealed class OverlayTests
     [MemberData(nameof(Everything))]
     public void Pods_have_no_unnecessary_permissions(string overlay)
     {
-        var pods = Pods(overlay).ToList();
+        var pods = Owners(overlay).Select(static owner => owner.At("spec.template")!).ToList();
         Assert.NotEmpty(pods);
         foreach (var pod in pods)
         {
-            Assert.Equal("false", pod.Text("spec.automountServiceAccountToken"));
+            var name = pod.Map("metadata.labels")[Selector];
+            Assert.Equal(name == "orleansgeo-roll" ? "true" : "false", pod.Text("spec.automountServiceAccountToken"));
             Assert.Equal("true", pod.Text("spec.securityContext.runAsNonRoot"));
-            Assert.Equal("1654", pod.Text("spec.securityContext.runAsUser"));
+            Assert.Equal(name == "orleansgeo-postgres" ? "999" : "1654", pod.Text("spec.securityContext.runAsUser"));
             Assert.Equal("RuntimeDefault", pod.Text("spec.securityContext.seccompProfile.type"));
-            Assert.DoesNotContain(pod.At("spec")!.Pairs().Keys, static name => name.StartsWith("host", StringComparison.Ordinal));
+            Assert.DoesNotContain(pod.At("spec")!.Pairs().Keys, static key => key.StartsWith("host", StringComparison.Ordinal));
             foreach (var container in pod.Items("spec.containers"))
             {
                 Assert.Equal("true", container.Text("securityContext.readOnlyRootFilesystem"));
@@ -178,8 +197,10 @@ public sealed class OverlayTests
 
         Assert.Contains(
             "USER 1654\n", File.ReadAllText(Path.Combine(SourceTree.Root, "infra/docker/Dockerfile")), StringComparison.Ordinal);
-        Assert.DoesNotContain(Manifests.Render(overlay), static resource =>
-            resource.Text("kind") is "Role" or "RoleBinding" or "ClusterRole" or "ClusterRoleBinding" or "Secret");
+        Assert.DoesNotContain(Manifests.Render(overlay), static resource => resource.Text("kind") is "ClusterRole" or "ClusterRoleBinding");
+        Assert.All(
+            Manifests.Render(overlay).Of("RoleBinding").SelectMany(static binding => binding.Items("subjects")),
+            static subject => Assert.Equal("geo-roll", subject.Text("name")));
     }
 
     [Theory]
@@ -187,9 +208,9 @@ public sealed class OverlayTests
     public void Every_referenced_secret_setting_and_account_exists(string overlay)
     {
         var resources = Manifests.Render(overlay);
-        var secrets = Manifests.Render("secrets-example").ToDictionary(
-            static secret => secret.Name(), static secret => secret.Map("stringData").Keys.ToHashSet(StringComparer.Ordinal));
-        foreach (var pod in Pods(overlay))
+        var secrets = Manifests.SecretsOf(overlay).ToDictionary(
+            static secret => secret.Name(), static secret => secret.Map("data").Keys.ToHashSet(StringComparer.Ordinal));
+        foreach (var pod in Owners(overlay).Select(static owner => owner.At("spec.template")!))
         {
             Assert.Contains(resources.Of("ServiceAccount"), account => account.Name() == pod.Text("spec.serviceAccountName"));
             var volumes = pod.Items("spec.volumes").ToDictionary(static volume => volume.Text("name")!);
@@ -217,10 +238,7 @@ public sealed class OverlayTests
         foreach (var pod in Pods(overlay))
         {
             var mounted = MountedFiles(pod);
-            var named = Variables(pod).Select(static variable => variable.Value ?? "")
-                .Concat(Words(pod))
-                .Concat(Rendered(overlay, "ConfigMap", "geo-cluster-").Text("data.GEO_CLUSTERING")!
-                    .Split(';', '\n').Select(static part => part.Split('=')[^1]))
+            var named = Settings(overlay, pod).Values.SelectMany(static value => value.Split(';', '\n', '=')).Concat(Words(pod))
                 .Where(static text => text.StartsWith("/etc/geo/", StringComparison.Ordinal)).ToList();
             Assert.NotEmpty(named);
             Assert.All(named, path => Assert.Contains(path, mounted));
@@ -233,16 +251,17 @@ public sealed class OverlayTests
     {
         foreach (var pod in Pods(overlay))
         {
-            var names = Names(overlay, pod);
-            Assert.All(names.Where(static name => !name.StartsWith("DOTNET_", StringComparison.Ordinal)), static name =>
+            var names = Settings(overlay, pod).Keys;
+            Assert.All(names.Where(static name => name != "TMPDIR" && !name.StartsWith("DOTNET_", StringComparison.Ordinal)), static name =>
                 Assert.Contains(name, SiloOptions.Variables));
             Assert.DoesNotContain("GEO_INSECURE", names);
             var words = Words(pod);
             Assert.Contains(words[0], SiloOptions.Commands);
             Assert.All(words.Where(static word => word.StartsWith("--", StringComparison.Ordinal)), static word =>
                 Assert.Contains(word, SiloOptions.All));
-            Assert.Equal(IsOf("first-start", overlay), words.Contains("--first-start"));
-            Assert.Equal(IsOf("join", overlay), words.Contains("--join"));
+
+            // With one of these, a pod whose disk was lost could never start again.
+            Assert.Empty(words.Intersect(["--first-start", "--join"]));
         }
     }
 
@@ -270,7 +289,7 @@ public sealed class OverlayTests
     {
         foreach (var pod in Sets(overlay).Select(static set => set.At("spec.template")!))
         {
-            var names = Names(overlay, pod);
+            var names = Settings(overlay, pod).Keys;
             foreach (var name in new[] { "NAME", "REGION", "ZONE", "DATA", "CLUSTER_FILE", "ADDRESS", "CLUSTERING", "API_KEYS" })
             {
                 Assert.Contains("GEO_" + name, names);
@@ -293,19 +312,19 @@ public sealed class OverlayTests
                 Assert.Equal(ports[name], Variables(pod).Single(one => one.Name == $"GEO_{variable}_PORT").Value);
             }
 
-            foreach (var service in resources.Of("Service"))
+            foreach (var service in resources.Of("Service").Where(static service => service.Name() != "geo-postgres"))
             {
                 Assert.True(Selects(service.At("spec.selector")!, pod));
                 Assert.All(service.Items("spec.ports"), port => Assert.Equal(ports[port.Text("targetPort")!], port.Text("port")));
             }
 
-            var policy = Assert.Single(Manifests.Render(overlay).Of("NetworkPolicy"));
+            var policy = resources.One("NetworkPolicy", "geo");
             Assert.True(Selects(policy.At("spec.podSelector.matchLabels")!, pod));
             var open = policy.Items("spec.ingress").SelectMany(static rule => rule.Items("ports")).Select(static port => port.Text("port"));
             Assert.Equal(ports.Values.Order(StringComparer.Ordinal), open.Order(StringComparer.Ordinal)!);
             var silos = policy.Items("spec.ingress").Single(rule => rule.Items("ports").Single().Text("port") == ports["silo"]);
             var ranges = silos.Items("from").Count(static from => from.At("ipBlock") is not null);
-            Assert.Equal(Manifests.Regions(Manifests.TreeOf(overlay)).Count, ranges);
+            Assert.Equal(RegionsOf(overlay) - 1, ranges);
         }
 
         var headless = resources.Of("Service").Single(static service => service.Text("spec.clusterIP") == "None");
@@ -317,38 +336,32 @@ public sealed class OverlayTests
     [MemberData(nameof(Everything))]
     public void All_resources_are_in_one_namespace(string overlay)
     {
-        var space = Assert.Single(Manifests.Render(overlay).Of("Namespace")).Name();
         Assert.All(
             Manifests.Render(overlay).Where(static resource => resource.Text("kind") != "Namespace"),
-            resource => Assert.Equal(space, resource.Text("metadata.namespace")));
+            static resource => Assert.Equal("geo", resource.Text("metadata.namespace")));
     }
 
-    private static List<YamlNode> Sets(string overlay)
+    private static IReadOnlyList<YamlNode> Sets(string overlay)
     {
-        var sets = Manifests.Render(overlay).Of("StatefulSet").ToList();
-        Assert.Equal(Manifests.TreeOf(overlay) is { Length: > 0 } tree ? DeployedTrees.ZonesOf(tree[..^1], overlay) : 3, sets.Count);
+        var sets = Manifests.Render(overlay).NodeSets();
+        Assert.Equal(DeployedTrees.ZonesOf(Manifests.TreeOf(overlay), overlay), sets.Count);
         return sets;
     }
 
-    private static bool IsOf(string kind, string overlay) =>
-        overlay[Manifests.TreeOf(overlay).Length..].StartsWith($"{kind}/", StringComparison.Ordinal);
+    private static int RegionsOf(string overlay) => Manifests.TreeOf(overlay) == "one" ? 1 : 3;
 
     // Returns all resources that exist after a folder was applied. Joining nodes need the services of their region.
-    private static IReadOnlyList<YamlNode> Present(string overlay) => Manifests.Render(
-        IsOf("join", overlay) ? overlay.Replace("join/", "overlays/", StringComparison.Ordinal) : overlay);
+    private static IReadOnlyList<YamlNode> Present(string overlay) =>
+        Manifests.Render(overlay.Replace("join/", "overlays/", StringComparison.Ordinal));
 
-    private static IEnumerable<YamlNode> Pods(string overlay) => Manifests.Render(overlay)
-        .Where(static resource => resource.Text("kind") is "StatefulSet" or "Job").Select(static resource => resource.At("spec.template")!);
+    private static IEnumerable<YamlNode> Owners(string overlay) =>
+        Manifests.Render(overlay).Where(static resource => resource.Text("kind") is "StatefulSet" or "Job");
 
-    private static IEnumerable<(string Name, string Region, string Zone)> Nodes(string overlay) =>
-        Sets($"overlays/{overlay}").Select(set => (set.Name() + "-0", RegionOf($"overlays/{overlay}"), ZoneOf(set)));
-
-    private static string RegionOf(string overlay) => Rendered(overlay, "ConfigMap", "geo-region-").Text("data.GEO_REGION")!;
+    // Returns the pods that run geo-silo.
+    private static IEnumerable<YamlNode> Pods(string overlay) =>
+        Owners(overlay).Where(static owner => owner.Name() != "geo-postgres").Select(static owner => owner.At("spec.template")!);
 
     private static string ZoneOf(YamlNode set) => set.At("spec.template.metadata.labels")!.Pairs()["orleansgeo.dev/zone"];
-
-    private static YamlNode Rendered(string overlay, string kind, string prefix) =>
-        Manifests.Render(overlay).Of(kind).Single(resource => resource.Name().StartsWith(prefix, StringComparison.Ordinal));
 
     private static List<(string Name, string? Value, string? Field)> Variables(YamlNode pod) =>
     [
@@ -356,13 +369,14 @@ public sealed class OverlayTests
             (variable.Text("name")!, variable.Text("value"), variable.Text("valueFrom.fieldRef.fieldPath"))),
     ];
 
-    // Returns the names of all variables, including those of referenced ConfigMaps.
-    private static List<string> Names(string overlay, YamlNode pod)
-    {
-        var maps = pod.Items("spec.containers").SelectMany(static container => container.Items("envFrom"))
-            .Select(from => Rendered(overlay, "ConfigMap", from.Text("configMapRef.name")!));
-        return [.. Variables(pod).Select(static variable => variable.Name), .. maps.SelectMany(static map => map.Map("data").Keys)];
-    }
+    // Returns all variables, including those of referenced ConfigMaps.
+    private static Dictionary<string, string> Settings(string overlay, YamlNode pod) => pod.Items("spec.containers")
+        .SelectMany(static container => container.Items("envFrom"))
+        .SelectMany(from => Manifests.Render(overlay).One("ConfigMap", from.Text("configMapRef.name")!).Map("data"))
+        .Concat(Variables(pod).Select(static variable => KeyValuePair.Create(variable.Name, variable.Value ?? "")))
+        .ToDictionary(StringComparer.Ordinal);
+
+    private static string Setting(string overlay, YamlNode set, string name) => Settings(overlay, set.At("spec.template")!)[name];
 
     private static List<string> Words(YamlNode pod) =>
     [

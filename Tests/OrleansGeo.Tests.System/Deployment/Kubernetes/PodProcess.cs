@@ -61,7 +61,6 @@ internal sealed class PodProcess : ProductProcess
         // The pods of one machine cannot all listen on every address.
         start.Environment["GEO_HTTP_ADDRESS"] = address.ToString();
         start.Environment["HOME"] = root;
-        start.Environment["TMPDIR"] = $"{root}/tmp";
         return new(start, container, address);
 
         string Here(string text) => text.Replace("/etc/geo/", $"{root}/etc/geo/", StringComparison.Ordinal)

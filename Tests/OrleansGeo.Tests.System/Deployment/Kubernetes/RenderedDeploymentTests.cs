@@ -11,18 +11,9 @@ public sealed class RenderedDeploymentTests : DeployCommandFolder
 {
     [Fact]
     [UnsupportedOSPlatform("windows")]
-    public void Secrets_have_the_files_that_pods_need_and_only_the_owner_can_read_them()
+    public void Only_the_owner_can_read_the_secrets()
     {
-        Deploy(DeployedTrees.Three);
-        var (code, output, errors) = InstalledTool.Run(
-            "kubectl", ["kustomize", Path.Combine(Secrets, "kubernetes")], "the secrets were not rendered");
-        Assert.True(code == 0, errors);
-        var made = Manifests.Parse(output).Of("Secret").ToDictionary(
-            static secret => secret.Name(), static secret => secret.Map("data").Keys.Order(StringComparer.Ordinal));
-        var wanted = Manifests.Render("secrets-example").ToDictionary(
-            static secret => secret.Name(), static secret => secret.Map("stringData").Keys.Order(StringComparer.Ordinal));
-        Assert.Equal(wanted.Keys.Order(StringComparer.Ordinal), made.Keys.Order(StringComparer.Ordinal));
-        Assert.All(wanted, secret => Assert.Equal(secret.Value, made[secret.Key]));
+        Deploy(DeployedTrees.Three, forChart: true);
         Assert.All(Directory.GetFiles(Secrets, "*", SearchOption.AllDirectories), static file =>
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
     }
@@ -57,21 +48,22 @@ public sealed class RenderedDeploymentTests : DeployCommandFolder
     [Fact]
     public void Claims_that_grow_disks_are_those_of_all_nodes()
     {
-        var sets = new[] { "three:overlays/europe-west1", "three:join/europe-west1" }
-            .SelectMany(static overlay => Manifests.Render(overlay).Of("StatefulSet")).ToList();
-        var claims = Manifests.Render("three:disks/europe-west1");
+        Deploy(DeployedTrees.Three + "storageClass: fast\n");
+        var sets = new[] { "overlays", "join" }.SelectMany(folder => Manifests.Kustomize($"{Out}/k8s/{folder}/europe-west1").NodeSets())
+            .ToList();
+        var claims = Manifests.Kustomize($"{Out}/k8s/disks/europe-west1");
         Assert.Equal(
             sets.Select(static set => $"data-{set.Name()}-0").Order(StringComparer.Ordinal),
             claims.Select(static claim => claim.Name()).Order(StringComparer.Ordinal));
         Assert.All(sets, set => Assert.Equal(
             claims[0].At("spec")!.ToString(), Assert.Single(set.Items("spec.volumeClaimTemplates")).At("spec")!.ToString()));
-        Assert.Equal("200Gi", claims[0].Text("spec.resources.requests.storage"));
+        Assert.Equal(("200Gi", "fast"), (claims[0].Text("spec.resources.requests.storage"), claims[0].Text("spec.storageClassName")));
     }
 
     [Theory]
-    [InlineData("first-start/us-east1", "main", "geo-backup-main")]
-    [InlineData("join/europe-west1", "main eu", "geo-backup-main store")]
-    public void Nodes_get_the_backup_locations_of_cluster_and_region(string overlay, string names, string secrets)
+    [InlineData("overlays/us-east1", "main", "geo-backup-main", "443")]
+    [InlineData("overlays/europe-west1", "main eu", "geo-backup-main store", "443 9000")]
+    public void Nodes_get_the_backup_locations_of_cluster_and_region(string overlay, string names, string secrets, string ports)
     {
         Deploy(WithBackups);
         var (code, output, errors) = InstalledTool.Run("kubectl", ["kustomize", $"{Out}/k8s/{overlay}"], "no node was rendered");
@@ -95,7 +87,7 @@ public sealed class RenderedDeploymentTests : DeployCommandFolder
         }
 
         var open = Assert.Single(resources.Of("NetworkPolicy")).Items("spec.egress")[1].Items("ports");
-        Assert.Equal(["443", "9000"], open.TakeLast(2).Select(static port => port.Text("port")));
+        Assert.EndsWith($"5432 {ports}", string.Join(' ', open.Select(static port => port.Text("port"))));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ namespace OrleansGeo.Tests.Deployment.Kubernetes;
 public sealed class SchemaTests
 {
     public static TheoryData<string> Everything =>
-        [.. OverlayTests.Everything.Select(static row => row.Data), "load-balancer", "three:disks/europe-west1"];
+        [.. OverlayTests.Everything.Select(static row => row.Data), "three:load-balancer", "three:disks/europe-west1"];
 
     [Theory]
     [MemberData(nameof(Everything))]

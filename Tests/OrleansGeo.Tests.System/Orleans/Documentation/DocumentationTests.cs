@@ -79,7 +79,8 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
     {
         ["Clients with limited rights"] = """
             echo '{image: "geo:1", host: geo, regions: [{name: r, zones: [r-a, r-b, r-c], pods: 10.1.0.0/16, postgres: {host: pg}}]}' >c.yml
-            geo-silo deploy c.yml --out geo-cluster
+            geo-silo deploy c.yml --out geo-cluster --helm
+            cp geo-cluster/secrets/helm.yaml secrets.yaml
             """,
         ["Start nodes by hand"] = "mkdir by-hand && cd by-hand",
         ["A region that will not come back"] = """
@@ -93,7 +94,7 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
             until curl localhost:7107/v1/survival | grep 'drop their region by force'; do sleep; done
             """,
         ["Back up and restore"] = """
-            geo-silo init --cluster-file cluster.json @infra/k8s/seeds.rsp
+            geo-silo init --cluster-file cluster.json --seed n1=us-east1/us-east1-a
             geo-silo init --cluster-file cluster.json --clustering 'us-east1=…' --clustering 'us-west1=…' --clustering 'europe-west1=…'
             """,
     };

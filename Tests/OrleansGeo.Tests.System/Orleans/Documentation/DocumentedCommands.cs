@@ -20,11 +20,9 @@ public static partial class DocumentedCommands
     private const string SystemTier = "OrleansGeo.Tests.System";
     private const string BenchOptions = "OrleansGeo.Benchmarks/BenchOptions.cs";
     private const string Packages = $"{SystemTier}/Deployment/Packages/PackageTests.cs";
-    private const string Deploy = "OrleansGeo.Tests.Deployment/Kubernetes/DeployCommandTests.cs";
-    private const string Rendered = $"{SystemTier}/Deployment/Kubernetes/RenderedDeploymentTests.cs";
+    private const string Chart = $"{SystemTier}/Deployment/Kubernetes/ChartTests.cs";
     private const string Written = $"{SystemTier}/Deployment/Kubernetes/DeployedProcessTests.cs";
     private const string Optional = $"{SystemTier}/Deployment/Kubernetes/OptionalManifestTests.cs";
-    private const string Overlays = $"{SystemTier}/Deployment/Kubernetes/OverlayTests.cs";
 
     /// <summary>All commands that are not run. If several match a command, the first counts.</summary>
     public static IReadOnlyList<CommandNotRun> NotRun { get; } =
@@ -48,13 +46,14 @@ public static partial class DocumentedCommands
         new("./geo packages", Installs),
         new("dotnet test", Builds),
         new("psql -h pg.", "needs the servers of a cluster", Written, "[\"-h\", \"127.0.0.1\""),
-        new("kubectl --context us-east1", NoCluster, Deploy, "Documented_commands_are_in_the_written_page"),
-        new("kubectl apply -k infra/k8s/", NoCluster, Overlays, "Manifests.Render("),
-        new("kubectl apply -k k8s/", NoCluster, Rendered, "Claims_that_grow_disks_are_those_of_all_nodes"),
+        new("helm ", NoCluster, Chart, "Documented_values_render"),
+        new("kubectl --context us-east1", NoCluster),
         new("kubectl -n geo delete statefulset -l app.kubernetes.io/name=orleansgeo --cascade=orphan", NoCluster),
-        new("kubectl apply -f -", NoCluster),
-        new("kubectl -n geo create secret generic", NoCluster, "OrleansGeo.Tests.Deployment/CommandTests.cs", "create secret generic"),
-        new("kubectl -n geo wait --for=condition=", NoCluster),
+        new("kubectl -n geo get secret", NoCluster, Chart, "FileOf(\"geo-admin\", \"key\")"),
+        new("kubectl -n geo get pvc", NoCluster),
+        new("kubectl -n geo delete pvc", NoCluster),
+        new("kubectl -n geo logs", NoCluster),
+        new("kubectl -n geo port-forward", NoCluster),
         new("kubectl -n geo exec", NoCluster, $"{SystemTier}/Orleans/Clustering/SystemRecoveryProcessTests.cs", "kubectl() {"),
         new("kubectl -n geo patch statefulset", NoCluster),
         new("kubectl -n geo delete pod", NoCluster),
@@ -92,6 +91,6 @@ public static partial class DocumentedCommands
         Command().Matches(SourceTree.Read(page).Replace("\\\n", " ")).Select(static match => match.Value);
 
     // A command begins a line, a code span or the next part of a pipe, or follows 'until' or the value of a variable.
-    [GeneratedRegex("(?m)(?<=^ *|`|\\| |until |[A-Z]=[0-9]+ )(\\./geo|psql|kubectl|docker|dotnet|promtool|java) [^\n`|#]+")]
+    [GeneratedRegex("(?m)(?<=^ *|`|\\| |until |[A-Z]=[0-9]+ )(\\./geo|psql|kubectl|helm|docker|dotnet|promtool|java) [^\n`|#]+")]
     private static partial Regex Command();
 }
