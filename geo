@@ -76,6 +76,8 @@ usage: ./geo <command>
   key [options]            create an API key for the REST interface of geo-silo
        --name N              name of the key: letters, digits, '-' and '_'
        --grant G             observe, read:DATABASE, write:DATABASE or admin:DATABASE, with * for all databases; can be repeated
+       --limit L             requests-per-second=N, bytes-per-second=SIZE or open-transactions=N; can be repeated
+       --expires WHEN        when the key ends, such as 90d or 2030-03-31; by default it never does
        --api-keys FILE       add the key to this file; by default the line for the file is printed
   packages                 install the Debian packages that the system tier and the long tier need, as "test --install" does
   verify                   check the format, and build all code with analyzers; changes no file that git tracks

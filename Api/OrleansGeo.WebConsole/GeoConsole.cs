@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Access.Tokens;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Resources;
 using OrleansGeo.Api.Watching;
@@ -77,10 +78,24 @@ public static class GeoConsole
 
     private static async Task<IResult> ShellAsync(HttpContext http)
     {
-        http.Response.Headers.ContentSecurityPolicy = Policy;
+        var services = http.RequestServices;
+        var signIn = services.GetService<IConsoleSignIn>() is { } provider ? await provider.FindAsync(http.RequestAborted) : null;
+        http.Response.Headers.ContentSecurityPolicy =
+            signIn is null ? Policy : $"{Policy}; connect-src 'self' {signIn.Token.GetLeftPart(UriPartial.Authority)}";
         http.Response.Headers.CacheControl = "no-cache";
-        var isDemo = http.RequestServices.GetService<IDemo>() is not null;
-        return Results.Text("<!doctype html>" + await HtmlAsync<Shell>(http, new() { [nameof(Shell.IsDemo)] = isDemo }), Html);
+        var parameters = new Dictionary<string, object?>
+        {
+            [nameof(Shell.IsDemo)] = services.GetService<IDemo>() is not null,
+            [nameof(Shell.TakesTokens)] = services.GetService<TokenClaims>() is not null,
+            [nameof(Shell.SignIn)] = signIn is null ? null : new Dictionary<string, object>(StringComparer.Ordinal)
+            {
+                ["data-authorization"] = signIn.Authorization.AbsoluteUri,
+                ["data-token"] = signIn.Token.AbsoluteUri,
+                ["data-client"] = signIn.Client,
+                ["data-scope"] = signIn.Scope,
+            },
+        };
+        return Results.Text("<!doctype html>" + await HtmlAsync<Shell>(http, parameters), Html);
     }
 
     private static async Task<IResult> RenderAsync<T>(HttpContext http, ClusterWatch watch, int refreshMs)

@@ -60,6 +60,12 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
         var timeout = options.Timeout < TimeSpan.Zero ? TimeSpan.Zero : options.Timeout > s_timeoutMax ? s_timeoutMax : options.Timeout;
         using var deadline = new CancellationTokenSource(timeout + s_grace, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
+        var (token, noToken) = await GetTokenAsync(either.Token);
+        if (noToken is not null)
+        {
+            return new(null, noToken, ResponseMeta.Local());
+        }
+
         var tried = new List<HttpEndpoint>();
         var failures = "";
         while (await _selector.NextAsync(tried, either.Token) is { } endpoint)
@@ -72,7 +78,7 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
             }
 
             var bytes = StoreWire.EncodeRequest(request, options with { Timeout = left });
-            var reply = await endpoint.SendAsync(request.Operation.Area, bytes, either.Token);
+            var reply = await endpoint.SendAsync(request.Operation.Area, bytes, token, either.Token);
             if (reply is { Status: 200, MediaType: StoreWire.MediaType })
             {
                 return Read(request, endpoint, reply.Content);
@@ -93,7 +99,8 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
                 _selector.Leave(endpoint);
             }
 
-            if (reply.IsSent && !request.IsRepeatable)
+            // A node that could not verify the token has not executed the request.
+            if (reply.IsSent && !request.IsRepeatable && error.Code != "issuer-unavailable")
             {
                 return request.Unanswered($"No answer from {failures}");
             }
@@ -110,6 +117,34 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         var answers = await Task.WhenAll(_endpoints.Select(endpoint => endpoint.ProbeAsync(either.Token)));
         return [.. _endpoints.Where((_, i) => answers[i] is not null).Select(static endpoint => endpoint.Address)];
+    }
+
+    // The identity provider may be down for a moment, so the error is of a kind that callers retry.
+    private async ValueTask<(string? Token, GeoError? Error)> GetTokenAsync(CancellationToken cancellation)
+    {
+        if (_options.TokenProvider is not { } provider)
+        {
+            return default;
+        }
+
+        string reason;
+        try
+        {
+            var token = await provider(cancellation).AsTask().WaitAsync(cancellation);
+            if (HttpGeoStoreOptions.IsCredential(token))
+            {
+                return (token, null);
+            }
+
+            reason = "it must return only the token, without spaces";
+        }
+        catch (Exception failure)
+        {
+            reason = failure.Message;
+        }
+
+        var detail = $"{nameof(HttpGeoStoreOptions.TokenProvider)} gave no token, so the request was not sent: {reason}";
+        return (null, new(GeoErrorKind.RegionUnavailable, "token-unavailable", detail));
     }
 
     private static GeoResult<T> Read<T>(StoreRequest<T> request, HttpEndpoint endpoint, byte[] answer)

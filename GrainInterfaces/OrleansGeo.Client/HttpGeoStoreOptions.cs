@@ -8,7 +8,7 @@ namespace OrleansGeo.Client;
 /// <param name="Region">The region of the nodes, if it is known.</param>
 public sealed record GeoEndpoint(string Address, string? Region = null);
 
-/// <summary>The nodes that a client calls over HTTP, and the API key.</summary>
+/// <summary>The nodes that a client calls over HTTP, and its API key or tokens.</summary>
 public sealed class HttpGeoStoreOptions
 {
     /// <summary>
@@ -28,6 +28,13 @@ public sealed class HttpGeoStoreOptions
     public string? ApiKey { get; set; }
 
     /// <summary>
+    /// Returns a token of the identity provider, in place of an <see cref="ApiKey"/>. It is called for each request, also concurrently. So
+    /// it should keep a token until shortly before its expiry, as the libraries of identity providers do. If it throws, the request is not
+    /// sent, and fails with the code <c>token-unavailable</c>.
+    /// </summary>
+    public Func<CancellationToken, ValueTask<string>>? TokenProvider { get; set; }
+
+    /// <summary>
     /// How long a node may be silent. A request can take longer: then the client checks whether the node still runs, and leaves it only if
     /// that check gets no answer within this time either.
     /// </summary>
@@ -39,6 +46,9 @@ public sealed class HttpGeoStoreOptions
     /// <summary>Returns the address in a text; null if it is not one of HTTP or HTTPS.</summary>
     internal static Uri? ParseAddress(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri : null;
+
+    /// <summary>Returns whether a text can be sent as a key or token.</summary>
+    internal static bool IsCredential(string? text) => text is { Length: > 0 } && !text.AsSpan().ContainsAnyExceptInRange('!', '~');
 
     /// <summary>Returns everything that is wrong with the options.</summary>
     internal IEnumerable<string> Errors()
@@ -66,9 +76,14 @@ public sealed class HttpGeoStoreOptions
             }
         }
 
-        if (ApiKey is not null && (ApiKey.Length == 0 || ApiKey.AsSpan().ContainsAnyExceptInRange('!', '~')))
+        if (ApiKey is not null && !IsCredential(ApiKey))
         {
             yield return $"{nameof(ApiKey)} must be the text that 'geo-silo key' printed, without spaces.";
+        }
+
+        if (ApiKey is not null && TokenProvider is not null)
+        {
+            yield return $"{nameof(ApiKey)} and {nameof(TokenProvider)} cannot be used together.";
         }
 
         if (AnswerTimeout <= TimeSpan.Zero || CheckPeriod <= TimeSpan.Zero)

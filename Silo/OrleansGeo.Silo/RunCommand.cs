@@ -1,4 +1,5 @@
 using System.CommandLine;
+using OrleansGeo.Silo.Tokens;
 
 namespace OrleansGeo.Silo;
 
@@ -10,7 +11,7 @@ internal static class RunCommand
     public static Command Make(Func<SiloSettings, Task<int>>? run = null)
     {
         var defaults = new SiloSettings();
-        SettingOption[] options = [.. NodeOptions(defaults), .. OperationOptions(defaults), .. SecurityOptions()];
+        SettingOption[] options = [.. NodeOptions(defaults), .. OperationOptions(defaults), .. SecurityOptions(), .. TokenOptions()];
         var command = new Command("run", "runs a node in the foreground");
         Array.ForEach(options, one => command.Add(one.Option));
         command.SetAction((parsed, _) =>
@@ -127,6 +128,29 @@ internal static class RunCommand
             .SetsSecurity(static (security, isSet) => security with { Insecure = isSet }),
     ];
 
+    private static SettingOption[] TokenOptions() =>
+    [
+        Text("--token-issuer", "address of the identity provider whose tokens REST accepts, as in their claim iss")
+            .SetsTokens(static (tokens, issuer) => tokens with { Issuer = issuer }),
+        Text("--token-audience", "the audience that tokens must have")
+            .SetsTokens(static (tokens, audience) => tokens with { Audience = audience }),
+        Text("--token-subject-claim", "the claim that names the caller in logs and limits", TokenSettings.None.SubjectClaim)
+            .SetsTokens(static (tokens, claim) => tokens with { SubjectClaim = claim! }),
+        Text("--token-grants-claim", "the claim that lists grants, such as write:shop")
+            .SetsTokens(static (tokens, claim) => tokens with { GrantsClaim = claim }),
+        Text("--token-roles-claim", "the claim that lists roles or groups", TokenSettings.None.RolesClaim)
+            .SetsTokens(static (tokens, claim) => tokens with { RolesClaim = claim! }),
+        Lines("--token-role", "the grants of a role or group: ROLE=GRANT,GRANT")
+            .SetsTokens(static (tokens, roles) => roles is [_, ..] ? tokens with { Roles = roles } : tokens),
+        Text("--token-console-client", "the client id with which the console signs users in at the identity provider")
+            .SetsTokens(static (tokens, client) => tokens with { ConsoleClient = client }),
+        Text("--token-console-scope", "the scopes that the console asks for, separated by spaces", TokenSettings.None.ConsoleScope)
+            .SetsTokens(static (tokens, scope) => tokens with { ConsoleScope = scope! }),
+    ];
+
+    private static SettingOption SetsTokens<T>(this Option<T> option, Func<TokenSettings, T?, TokenSettings> set) =>
+        option.SetsSecurity((security, value) => security with { Tokens = set(security.Tokens, value) });
+
     private static SettingOption Sets<T>(this Option<T> option, Func<SiloSettings, T?, SiloSettings> set) =>
         new(option, (settings, parsed) => set(settings, parsed.GetValue(option)));
 
@@ -168,7 +192,8 @@ internal static class RunCommand
         DefaultValueFactory = _ => Environment.GetEnvironmentVariable(Variable(name)) == "true",
     };
 
-    private static Option<int?> Number(string name, string description, int? fallback) => new(name)
+    /// <summary>Creates an option with a whole number.</summary>
+    internal static Option<int?> Number(string name, string description, int? fallback) => new(name)
     {
         Description = $"{description} [{Variable(name)}]",
         DefaultValueFactory = result =>

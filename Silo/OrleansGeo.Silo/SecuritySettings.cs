@@ -5,12 +5,13 @@ using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Sdk;
 using OrleansGeo.Security;
+using OrleansGeo.Silo.Tokens;
 
 namespace OrleansGeo.Silo;
 
 /// <summary>
-/// Settings that control access to the process: API keys and certificates. None are needed on loopback, where every user of the machine has
-/// full access unless keys or certificates are given.
+/// Settings that control access to the process: API keys, tokens and certificates. None are needed on loopback, where every user of the
+/// machine has full access unless they are given.
 /// </summary>
 internal sealed record SecuritySettings
 {
@@ -18,6 +19,9 @@ internal sealed record SecuritySettings
 
     /// <summary>The file of the API keys that REST accepts.</summary>
     public string? ApiKeys { get; init; }
+
+    /// <summary>The tokens that REST accepts.</summary>
+    public TokenSettings Tokens { get; init; } = TokenSettings.None;
 
     /// <summary>The certificate of the REST interface.</summary>
     public string? HttpsCertificate { get; init; }
@@ -56,12 +60,17 @@ internal sealed record SecuritySettings
             yield return "--tls-certificate, --tls-key and --tls-authority must be given together.";
         }
 
+        foreach (var wrong in Tokens.Wrong())
+        {
+            yield return wrong;
+        }
+
         if (Insecure)
         {
             yield break;
         }
 
-        if (ApiKeys is null && IsReachable(settings.HttpAddress))
+        if (ApiKeys is null && Tokens.Issuer is null && IsReachable(settings.HttpAddress))
         {
             yield return $"--api-keys is required because other machines can reach REST at {settings.HttpAddress}; or give --insecure.";
         }
@@ -95,15 +104,20 @@ internal sealed record SecuritySettings
         }
     }
 
-    /// <summary>Makes the web server require API keys.</summary>
+    /// <summary>Makes the web server require API keys or tokens.</summary>
     public void AddTo(IServiceCollection services)
     {
         services.AddSingleton(new HostNames(AreAny: Insecure));
+        if (Tokens.Issuer is not null)
+        {
+            TokenVerification.AddTo(services, Tokens);
+        }
+
         if (ApiKeys is not null)
         {
             services.AddGeoApiKeys(ApiKeys);
         }
-        else if (Insecure)
+        else if (Insecure && Tokens.Issuer is null)
         {
             // The proxy of a service mesh sends the requests of all callers from one address, so limits per caller would not work.
             services.AddSingleton(CallerLimits.None);

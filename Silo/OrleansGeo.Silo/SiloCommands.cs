@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using OrleansGeo.Api.Access;
+using OrleansGeo.Demo;
 using OrleansGeo.Silo.Deploy;
 using OrleansGeo.Silo.Hooks;
 
@@ -12,7 +13,7 @@ internal static class SiloCommands
     /// <summary>Creates all commands with their options.</summary>
     public static Command Make() => new("geo-silo", "a node of an OrleansGeo cluster")
     {
-        CertificateCommand.Make(), HookCommands.MakeRoll(), HookCommands.MakeShrink(),
+        CertificateCommand.Make(), DemoCommand.Make(), DevCommand.Make(), HookCommands.MakeRoll(), HookCommands.MakeShrink(),
         DeployCommand.Make(), InitCommand.Make(), KeyCommand.Make(), ReadmitCommand.Make(), RecoveryCommands.MakeRecover(),
         RecoveryCommands.MakeReport(), RunCommand.Make(), new HelpOption(), new VersionOption(),
     };

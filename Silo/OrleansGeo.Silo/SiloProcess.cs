@@ -16,12 +16,16 @@ namespace OrleansGeo.Silo;
 internal static class SiloProcess
 {
     /// <summary>Runs until a signal, or until the node stops itself.</summary>
-    public static async Task<int> RunAsync(SiloSettings settings)
+    public static Task<int> RunAsync(SiloSettings settings) => RunAsync(settings, static _ => Task.CompletedTask);
+
+    /// <summary>Does the same, and begins a task when REST listens. Its token is cancelled when the process stops.</summary>
+    public static async Task<int> RunAsync(SiloSettings settings, Func<CancellationToken, Task> started)
     {
         try
         {
             var seed = await Preflight.CheckAsync(settings);
             await using var app = Build(settings, seed);
+            app.Lifetime.ApplicationStarted.Register(() => _ = started(app.Lifetime.ApplicationStopping));
             await app.RunAsync();
             return Environment.ExitCode;
         }

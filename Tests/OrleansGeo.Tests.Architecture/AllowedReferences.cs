@@ -83,8 +83,7 @@ public static class AllowedReferences
         ["Silo"] =
         [
             "Primitives", "Abstractions", "GrainInterfaces", "Protocol", "Ranges", "Hosting", "Storage", "Grains", "Api", "WebConsole",
-            "Sdk",
-            "Membership", "Clustering", "Security",
+            "Sdk", "Membership", "Clustering", "Security", "Demo",
         ],
         ["Samples.Client"] = ["Abstractions", "Tables", "Client"],
         ["Samples.Shop"] = ["Primitives", "Abstractions", "Tables", "Client"],

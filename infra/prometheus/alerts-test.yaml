@@ -248,6 +248,23 @@ tests:
               summary: 'the certificate of n1 for https expires in 10d 0h 0m 0s'
               runbook: docs/metrics.md#alert-certificate-expires
 
+  - name: an API key expires in a month, and then another in ten days
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_api_key_remaining_seconds{instance="n1"}'
+        values: '2592000x40 864000x40'
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: GeoApiKeyExpires
+        exp_alerts: []
+      - eval_time: 18m
+        alertname: GeoApiKeyExpires
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: 'an API key expires within two weeks, or has expired'
+              runbook: docs/metrics.md#alert-api-key-expires
+
   - name: the audit log of one node cannot be written
     interval: 15s
     input_series:

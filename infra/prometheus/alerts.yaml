@@ -115,6 +115,14 @@ groups:
         annotations:
           summary: 'the certificate of {{ $labels.instance }} for {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}'
           runbook: docs/metrics.md#alert-certificate-expires
+      - alert: GeoApiKeyExpires
+        expr: 'min(orleansgeo_api_key_remaining_seconds) < 1209600'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'an API key expires within two weeks, or has expired'
+          runbook: docs/metrics.md#alert-api-key-expires
       - alert: GeoAuditLogNotWritten
         expr: 'orleansgeo_audit_waiting > 0'
         for: 5m

@@ -4,14 +4,14 @@ using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
+using OrleansGeo.Api.Access.Tokens;
 using OrleansGeo.Api.Problems;
-using OrleansGeo.Security;
 
 namespace OrleansGeo.Api.Access;
 
-/// <summary>Authenticates callers by the API key in <c>Authorization: Bearer</c> (RFC 6750).</summary>
+/// <summary>Authenticates callers by the API key or the token in <c>Authorization: Bearer</c> (RFC 6750).</summary>
 internal sealed class ApiKeyAuthentication(
-    IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory logs, UrlEncoder encoder, Reloaded<ApiKeyRing> keys)
+    IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory logs, UrlEncoder encoder, Credentials accepted)
     : AuthenticationHandler<AuthenticationSchemeOptions>(options, logs, encoder)
 {
     /// <summary>
@@ -21,85 +21,111 @@ internal sealed class ApiKeyAuthentication(
 
     private const string HttpScheme = "Bearer";
 
-    protected override Task<AuthenticateResult> HandleAuthenticateAsync() => Task.FromResult(Authenticate());
-
-    protected override Task HandleChallengeAsync(AuthenticationProperties properties)
+    protected override Task<AuthenticateResult> HandleAuthenticateAsync()
     {
-        var (challenge, code, detail) = StringValues.IsNullOrEmpty(Request.Headers.Authorization)
-            ? ("", "key-missing", "An API key is required: send Authorization: Bearer KEY.")
-            : (", error=\"invalid_token\"", "key-unknown", "The API key is unknown. Send a valid key as Authorization: Bearer KEY.");
-        Response.Headers.WWWAuthenticate = $"{HttpScheme} realm=\"OrleansGeo\"{challenge}";
-        return Problem(StatusCodes.Status401Unauthorized, code, detail).ExecuteAsync(Context);
+        if (StringValues.IsNullOrEmpty(Request.Headers.Authorization))
+        {
+            return Task.FromResult(AuthenticateResult.NoResult());
+        }
+
+        var text = BearerOf(Context);
+        if (accepted.Tokens is { } tokens && text?.StartsWith(ApiKey.Prefix, StringComparison.Ordinal) == false)
+        {
+            return AuthenticateTokenAsync(tokens);
+        }
+
+        return Task.FromResult(text is not null && accepted.Keys?.Find(text) is { } key
+            ? Accept(key)
+            : AuthenticateResult.Fail(new CredentialRefusedException(
+                "key-unknown", "The API key is unknown. Send a valid key as Authorization: Bearer KEY.")));
+    }
+
+    protected override async Task HandleChallengeAsync(AuthenticationProperties properties)
+    {
+        var given = (await HandleAuthenticateOnceAsync()).Failure as CredentialRefusedException;
+        if (given is not { IsTemporary: true })
+        {
+            Response.Headers.WWWAuthenticate = $"{HttpScheme} realm=\"OrleansGeo\"{(given is null ? "" : ", error=\"invalid_token\"")}";
+        }
+
+        var missing = accepted.Tokens is null
+            ? "An API key is required: send Authorization: Bearer KEY."
+            : $"A token{(accepted.Keys is null ? "" : " or an API key")} is required: send Authorization: Bearer TOKEN.";
+        await (given ?? new("key-missing", missing)).Problem.ExecuteAsync(Context);
     }
 
     protected override Task HandleForbiddenAsync(AuthenticationProperties properties)
     {
         var needed = Context.GetEndpoint()?.Metadata.GetMetadata<EndpointRight>();
         RefusedChanges.Log(Context, needed);
-        return Forbidden(needed, DatabaseOf(Context), (Context.User.Identity as ApiKeyIdentity)?.Key).ExecuteAsync(Context);
+        return Forbidden(needed, DatabaseOf(Context), Credential.Of(Context)).ExecuteAsync(Context);
     }
 
     /// <summary>
-    /// Returns the error for a request that needs a further right than its endpoint does. Returns null if the caller's key has the right,
-    /// or if no keys are required.
+    /// Returns the error for a request that needs a further right than its endpoint does. Returns null if the caller has the right, or if
+    /// the host requires no credentials.
     /// </summary>
     public static GeoProblem? Refusal(HttpContext http, EndpointRight needed) => Refusal(http, needed, DatabaseOf(http));
 
     /// <summary>Returns the same for a request whose path does not name the database.</summary>
     public static GeoProblem? Refusal(HttpContext http, EndpointRight needed, string? database) =>
-        http.User.Identity is ApiKeyIdentity { Key: var key } && !key.Allows(needed, database)
-            ? Forbidden(needed, database, key)
-            : null;
+        Credential.Of(http) is { } caller && !caller.Allows(needed, database) ? Forbidden(needed, database, caller) : null;
 
     /// <summary>Returns false if the key of a request that is still running was removed since, or has lost the endpoint's right.</summary>
-    public static bool IsStillAllowed(HttpContext http) => http.User.Identity is not ApiKeyIdentity
-        || (Find(http.RequestServices.GetRequiredService<Reloaded<ApiKeyRing>>(), http.Request.Headers.Authorization) is { } key
+    public static bool IsStillAllowed(HttpContext http) => Credential.Of(http) is not ApiKey
+        || (CurrentKey(http) is { } key
             && http.GetEndpoint()?.Metadata.GetMetadata<EndpointRight>() is { } needed && key.Allows(needed, DatabaseOf(http)));
 
-    private static ApiKey? Find(Reloaded<ApiKeyRing> keys, StringValues header)
+    /// <summary>Returns the error that ends a response without an end of its own, once its key or token has expired; or null.</summary>
+    public static GeoProblem? Expiry(HttpContext http)
+    {
+        var caller = Credential.Of(http);
+        return (caller is ApiKey ? CurrentKey(http) : caller)?.Expiry(http.RequestServices.GetRequiredService<TimeProvider>())?.Problem;
+    }
+
+    /// <summary>Returns the key or token that a request has sent, or null.</summary>
+    public static string? BearerOf(HttpContext http)
     {
         const string Before = HttpScheme + " ";
-        return header.Count == 1 && header[0] is { } text && text.StartsWith(Before, StringComparison.OrdinalIgnoreCase)
-            ? keys.Current.Find(text[Before.Length..].Trim())
+        return http.Request.Headers.Authorization is [{ } text] && text.StartsWith(Before, StringComparison.OrdinalIgnoreCase)
+            ? text[Before.Length..].Trim()
             : null;
     }
+
+    private static ApiKey? CurrentKey(HttpContext http) =>
+        BearerOf(http) is { } text ? http.RequestServices.GetRequiredService<Credentials>().Keys?.Find(text) : null;
 
     private static string? DatabaseOf(HttpContext http) => http.Request.RouteValues["db"] as string;
 
-    private static GeoProblem Forbidden(EndpointRight? needed, string? database, ApiKey? key)
+    private static GeoProblem Forbidden(EndpointRight? needed, string? database, Credential? caller)
     {
         var right = needed?.Describe($"the database {database}") ?? "a right that no key has";
-        return Problem(
-            StatusCodes.Status403Forbidden, RefusedChanges.Code,
-            $"This request needs {right}; the key {key?.Name} has {string.Join(", ", key?.Grants ?? [])}.");
+        var detail = $"This request needs {right}; {caller?.Description} has {caller?.DescribeGrants()}.";
+        return new(
+            ProblemKinds.OfStatus(StatusCodes.Status403Forbidden), new(GeoErrorKind.Invalid, RefusedChanges.Code, detail, "Authorization"));
     }
 
-    private AuthenticateResult Authenticate()
+    private async Task<AuthenticateResult> AuthenticateTokenAsync(TokenClaims tokens)
     {
-        var header = Request.Headers.Authorization;
-        if (StringValues.IsNullOrEmpty(header))
+        var verified = await Context.AuthenticateAsync(tokens.Scheme);
+        if (!verified.Succeeded)
         {
-            return AuthenticateResult.NoResult();
+            // The messages of other exceptions can describe the host's settings, which are not for callers.
+            return AuthenticateResult.Fail(
+                verified.Failure as CredentialRefusedException ?? CredentialRefusedException.InvalidToken("the host cannot verify it"));
         }
 
-        var key = Find(keys, header);
-        return key is null
-            ? AuthenticateResult.Fail("unknown key")
-            : AuthenticateResult.Success(new(new ClaimsPrincipal(new ApiKeyIdentity(key)), SchemeName));
+        return tokens.Read(verified.Principal, verified.Properties.ExpiresUtc, out var wrong) is { } token
+            ? Accept(token)
+            : AuthenticateResult.Fail(CredentialRefusedException.InvalidToken(wrong!));
     }
 
-    private static GeoProblem Problem(int status, string code, string detail) =>
-        new(ProblemKinds.OfStatus(status), new(GeoErrorKind.Invalid, code, detail, "Authorization"));
+    private AuthenticateResult Accept(Credential caller) => caller.Expiry(TimeProvider) is { } expired
+        ? AuthenticateResult.Fail(expired)
+        : AuthenticateResult.Success(new(new ClaimsPrincipal(new CallerIdentity(caller)), SchemeName));
 }
 
-/// <summary>A caller with an API key.</summary>
-internal sealed class ApiKeyIdentity(ApiKey key) : ClaimsIdentity(ApiKeyAuthentication.SchemeName)
-{
-    /// <summary>The key.</summary>
-    public ApiKey Key { get; } = key;
-}
-
-/// <summary>Checks whether the caller's key has the right that the endpoint needs.</summary>
+/// <summary>Checks whether the caller has the right that the endpoint needs.</summary>
 internal sealed class EndpointRightHandler : AuthorizationHandler<EndpointRight>
 {
     /// <summary>Returns whether the endpoint declares the right that it needs.</summary>
@@ -108,8 +134,8 @@ internal sealed class EndpointRightHandler : AuthorizationHandler<EndpointRight>
 
     protected override Task HandleRequirementAsync(AuthorizationHandlerContext context, EndpointRight requirement)
     {
-        if (context.User.Identity is ApiKeyIdentity { Key: var key } && context.Resource is HttpContext http
-            && key.Allows(requirement, http.Request.RouteValues["db"] as string))
+        if (context.User.Identity is CallerIdentity { Credential: var caller } && context.Resource is HttpContext http
+            && caller.Allows(requirement, http.Request.RouteValues["db"] as string))
         {
             context.Succeed(requirement);
         }

@@ -23,6 +23,9 @@ internal sealed class ApiKeyRing : IFileContent
     /// <summary>The number of keys.</summary>
     public int Count => _byName.Count;
 
+    /// <summary>The keys, in no order.</summary>
+    public ImmutableArray<ApiKey> All => _byName.Values;
+
     /// <summary>Parses the text of a file: one key per line. Empty lines and lines that begin with # are ignored.</summary>
     public static ApiKeyRing? Parse(string text, out string? wrong)
     {

@@ -1,5 +1,3 @@
-using Microsoft.AspNetCore.Authorization;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using OrleansGeo.Requests;
 using OrleansGeo.Security;
 
@@ -15,23 +13,10 @@ public static class ApiKeys
     /// </summary>
     public static IServiceCollection AddGeoApiKeys(this IServiceCollection services, string path)
     {
-        services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton(host => new Reloaded<ApiKeyRing>(
             ReadAndLog(path, host.GetService<IRequestLog>()), host.GetRequiredService<TimeProvider>(),
             host.GetRequiredService<ILogger<ApiKeyRing>>()));
-        services.AddAuthentication()
-            .AddScheme<Microsoft.AspNetCore.Authentication.AuthenticationSchemeOptions, ApiKeyAuthentication>(
-                ApiKeyAuthentication.SchemeName, static _ => { });
-        services.AddAuthorization(static options =>
-            options.FallbackPolicy = new AuthorizationPolicyBuilder().RequireAssertion(EndpointRightHandler.IsDeclared).Build());
-        services.AddSingleton<IAuthorizationHandler, EndpointRightHandler>();
-
-        // By default the framework logs each rejected request, so an unauthorized caller could fill the logs. Metrics count these requests
-        // by status.
-        services.AddLogging(static logs => logs
-            .AddFilter("Microsoft.AspNetCore.Authorization", LogLevel.Warning)
-            .AddFilter(typeof(ApiKeyAuthentication).FullName, LogLevel.Warning));
-        return services;
+        return Credentials.Require(services.AddMetrics().AddHostedService<ExpiringKeys>());
     }
 
     // Adds the changes since the last time to the audit log.

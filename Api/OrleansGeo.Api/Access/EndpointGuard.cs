@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Http.Features;
 using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
-using OrleansGeo.Security;
 
 namespace OrleansGeo.Api.Access;
 
@@ -19,8 +18,8 @@ internal sealed class EndpointGuard(CallerUsage usage, HostNames names, IService
 {
     private readonly bool _hasKeys = HasKeys(services);
 
-    /// <summary>Returns whether the host uses API keys.</summary>
-    public static bool HasKeys(IServiceProviderIsService services) => services.IsService(typeof(Reloaded<ApiKeyRing>));
+    /// <summary>Returns whether the host requires API keys or tokens.</summary>
+    public static bool HasKeys(IServiceProviderIsService services) => services.IsService(typeof(Credentials));
 
     /// <summary>
     /// Adds the guard to an endpoint unless it has it. API keys authenticate the endpoint's callers, whatever scheme is the host's default.
@@ -50,7 +49,7 @@ internal sealed class EndpointGuard(CallerUsage usage, HostNames names, IService
     {
         // The framework authenticates a request once and keeps the result, so the key is not hashed again.
         var caller = _hasKeys ? (await http.AuthenticateAsync(ApiKeyAuthentication.SchemeName)).Principal : null;
-        var key = (caller?.Identity as ApiKeyIdentity)?.Key;
+        var key = (caller?.Identity as CallerIdentity)?.Credential;
         if (needed is not null && !await IsAllowedAsync(http, needed, caller, key))
         {
             return;
@@ -90,7 +89,7 @@ internal sealed class EndpointGuard(CallerUsage usage, HostNames names, IService
     private static bool IsProbe(HttpContext http) => http.Request.Path.Value is "/livez" or "/readyz";
 
     private bool TryCount(
-        HttpContext http, ApiKey? key, [NotNullWhen(true)] out CountedRequest? counted, [NotNullWhen(false)] out GeoError? error)
+        HttpContext http, Credential? key, [NotNullWhen(true)] out CountedRequest? counted, [NotNullWhen(false)] out GeoError? error)
     {
         counted = null;
         error = http.Features.Get<CountedConnections.OneTooMany>()?.Error;
@@ -107,7 +106,7 @@ internal sealed class EndpointGuard(CallerUsage usage, HostNames names, IService
 
     // The framework's authorization passes every request if it runs before routing, as in a program that calls UseRouting but not
     // UseAuthorization.
-    private static async ValueTask<bool> IsAllowedAsync(HttpContext http, EndpointRight needed, ClaimsPrincipal? caller, ApiKey? key)
+    private static async ValueTask<bool> IsAllowedAsync(HttpContext http, EndpointRight needed, ClaimsPrincipal? caller, Credential? key)
     {
         if (key is null)
         {
@@ -116,7 +115,7 @@ internal sealed class EndpointGuard(CallerUsage usage, HostNames names, IService
         }
 
         // The endpoint itself may check further rights of http.User.
-        if (http.User.Identity is not ApiKeyIdentity)
+        if (http.User.Identity is not CallerIdentity)
         {
             http.User = caller!;
         }

@@ -21,27 +21,32 @@ internal static class KeyCommand
         {
             Description = $"limit of the key on each node: {KeyLimits.Forms}. Can be given several times",
         };
+        var expires = new Option<string?>("--expires")
+        {
+            Description = $"when the key ends: {KeyExpiry.Forms}. By default it never does",
+        };
         var file = new Option<string?>("--api-keys")
         {
             Description = "key file to add the key to; created if it does not exist. By default the line for the file is printed",
         };
         var command = new Command("key", "creates an API key and prints it once: hosts store only its hash")
         {
-            name, grants, limits, file,
+            name, grants, limits, expires, file,
         };
         command.SetAction(parsed => Run(
-            parsed.GetValue(name)!, parsed.GetValue(grants)!, parsed.GetValue(file), Console.Out, Console.Error, parsed.GetValue(limits)));
+            parsed.GetValue(name)!, parsed.GetValue(grants)!, parsed.GetValue(file), Console.Out, Console.Error, parsed.GetValue(limits),
+            parsed.GetValue(expires)));
         return command;
     }
 
     /// <summary>Creates a key.</summary>
     public static int Run(
         string name, IReadOnlyList<string> grantTexts, string? file, TextWriter output, TextWriter errors,
-        IReadOnlyList<string>? limitTexts = null)
+        IReadOnlyList<string>? limitTexts = null, string? expires = null)
     {
         try
         {
-            var (key, text) = New(name, grantTexts, limitTexts ?? []);
+            var (key, text) = New(name, grantTexts, limitTexts ?? [], expires is null ? null : EndOf(expires));
             if (file is null)
             {
                 output.WriteLine($"key:  {text}");
@@ -60,7 +65,16 @@ internal static class KeyCommand
         }
     }
 
-    private static (ApiKey Key, string Text) New(string name, IReadOnlyList<string> grantTexts, IReadOnlyList<string> limitTexts)
+    private static DateTimeOffset EndOf(string expires)
+    {
+        var now = TimeProvider.System.GetUtcNow();
+        var end = KeyExpiry.Parse(expires, now)
+            ?? throw new UnusableFileException($"--expires {expires} is invalid; it must be {KeyExpiry.Forms}.");
+        return end > now ? end : throw new UnusableFileException($"--expires {expires} is not in the future.");
+    }
+
+    private static (ApiKey Key, string Text) New(
+        string name, IReadOnlyList<string> grantTexts, IReadOnlyList<string> limitTexts, DateTimeOffset? expires)
     {
         if (!ApiKey.IsName(name))
         {
@@ -82,6 +96,6 @@ internal static class KeyCommand
                 ?? throw new UnusableFileException($"--limit {text} is invalid or repeated; it must be {KeyLimits.Forms}.");
         }
 
-        return ApiKey.New(name, grants, limits);
+        return ApiKey.New(name, grants, limits, expires);
     }
 }

@@ -91,7 +91,8 @@ internal sealed class ChangeStream(
 
             var next = stopping.IsCancellationRequested ? new(null, s_stopping, first.Meta)
                 : await store.ReadChangesAsync(feed with { Start = new ChangeStart.After(page.Cursor) }, options, http.RequestAborted);
-            var problem = !ApiKeyAuthentication.IsStillAllowed(http) ? s_revoked : next.IsOk ? null : new GeoProblem(next.Error);
+            var problem = !ApiKeyAuthentication.IsStillAllowed(http) ? s_revoked
+                : ApiKeyAuthentication.Expiry(http) ?? (next.IsOk ? null : new GeoProblem(next.Error));
             if (problem is not null)
             {
                 events.WriteProblem(http.Response.BodyWriter, problem, page.Cursor, trace);

@@ -50,9 +50,9 @@ internal static class GeoOpenApi
             {
                 Type = SecuritySchemeType.Http,
                 Scheme = "bearer",
-                Description = "An API key, if the host uses API keys. A host without API keys listens on loopback and requires none. The "
-                    + "status is 401 without a valid key, and 403 if the key does not have the right that the operation needs. Each of the "
-                    + "rights read, write and admin includes those before it. The right to read all databases includes observe.",
+                Description = "An API key, or a token of the identity provider. A host that uses neither listens on loopback and requires "
+                    + "none. The status is 401 without a valid one, and 403 if it does not have the right that the operation needs. Each "
+                    + "of the rights read, write and admin includes those before it. The right to read all databases includes observe.",
             });
             return Task.CompletedTask;
         });

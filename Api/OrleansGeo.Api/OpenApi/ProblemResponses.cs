@@ -76,7 +76,7 @@ internal static class ProblemResponses
             (422, isWrite || isScan || (body is not null && shape is not null) || inPath.Contains("key")),
             (429, right is not null),
             (500, true),
-            (503, shape is not null),
+            (503, shape is not null || right is not null),
             (504, isWrite),
             (507, isWrite),
         ];

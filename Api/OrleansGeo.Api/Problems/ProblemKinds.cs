@@ -52,8 +52,8 @@ internal static class ProblemKinds
     public static ProblemKind OfStatus(int status) => status switch
     {
         400 => Of(GeoErrorKind.Invalid),
-        401 => new(401, "unauthenticated", "A valid API key is required", false),
-        403 => new(403, "forbidden", "The API key does not allow this", false),
+        401 => new(401, "unauthenticated", "A valid API key or token is required", false),
+        403 => new(403, "forbidden", "The API key or token does not allow this", false),
         404 => new(404, "unknown-path", "The path does not exist", false),
         405 => new(405, "method-not-allowed", "The path does not support this method", false),
         406 => new(406, "not-acceptable", "The response is not available in an accepted media type", false),

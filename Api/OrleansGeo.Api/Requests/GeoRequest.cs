@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Http.Features.Authentication;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
 using OrleansGeo.Api.Access;
@@ -70,10 +69,8 @@ internal sealed class GeoRequest
     /// <summary>Returns the sender of a request, for logs. Its id is the <c>traceId</c> of errors.</summary>
     internal static RequestSource SourceOf(HttpContext http)
     {
-        // The property http.User would create a user for each request without a key.
-        var key = (http.Features.Get<IHttpAuthenticationFeature>()?.User?.Identity as ApiKeyIdentity)?.Key.Name;
         var span = Activity.Current;
-        return new(key, http.Connection.RemoteIpAddress, span, span is null ? http.TraceIdentifier : null);
+        return new(Credential.Of(http)?.Name, http.Connection.RemoteIpAddress, span, span is null ? http.TraceIdentifier : null);
     }
 
     /// <summary>Returns the error for a precondition in a request that is not about a single row.</summary>

@@ -33,17 +33,21 @@ internal static class EventEndpoints
             .Needs(EndpointRight.Observe).Produces<ClusterEvent>(contentType: "text/event-stream");
     }
 
-    // A stream must not delay the end of the process.
+    // A stream must not delay the end of the process, or outlast the key or token of its caller.
     private static ServerSentEventsResult<ClusterEvent> Stream(
         HttpContext http, ClusterWatch watch, TimeProvider time, IHostApplicationLifetime lifetime) =>
-        TypedResults.ServerSentEvents(ReadAsync(watch, time, lifetime.ApplicationStopping, http.RequestAborted));
+        TypedResults.ServerSentEvents(ReadAsync(
+            watch, time,
+            () => lifetime.ApplicationStopping.IsCancellationRequested
+                || !ApiKeyAuthentication.IsStillAllowed(http) || ApiKeyAuthentication.Expiry(http) is not null,
+            http.RequestAborted));
 
     private static async IAsyncEnumerable<SseItem<ClusterEvent>> ReadAsync(
-        ClusterWatch watch, TimeProvider time, CancellationToken stopping, [EnumeratorCancellation] CancellationToken cancellation)
+        ClusterWatch watch, TimeProvider time, Func<bool> mustEnd, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await watch.GetAsync(cancellation);
         var (seen, sentAt) = (watch.EventCount, (long?)null);
-        while (!stopping.IsCancellationRequested)
+        while (!mustEnd())
         {
             var (state, _) = await watch.GetAsync(cancellation);
             var (events, count) = watch.EventsSince(seen);

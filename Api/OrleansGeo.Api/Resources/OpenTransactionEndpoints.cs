@@ -72,7 +72,7 @@ internal static class OpenTransactionEndpoints
             : begin with
             {
                 Caller = CallerId.Of(http).ToString(),
-                CallerOpenMax = (http.User.Identity as ApiKeyIdentity)?.Key.Limits.OpenTransactions,
+                CallerOpenMax = Credential.Of(http)?.Limits.OpenTransactions,
             };
 
     private static Task<IResult> Read(string db, string id, HttpContext http, IGeoStore store) =>

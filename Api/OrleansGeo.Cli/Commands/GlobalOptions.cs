@@ -17,7 +17,7 @@ internal sealed class GlobalOptions(CliHost host)
 
     private readonly Option<string?> _key = new("--key")
     {
-        Description = "API key; by default GEO_KEY, or the key file of the profile",
+        Description = "API key or token; by default that of the profile, or GEO_KEY",
         HelpName = "KEY",
         Recursive = true,
     };
@@ -88,11 +88,13 @@ internal sealed class GlobalOptions(CliHost host)
         }
 
         var profiles = ProfileFile.Read(host);
-        return (named ?? profiles.Current) is not { } name || name == ProfileFile.NoProfile
-            ? Of([Target.DefaultNode], "", set)
-            : profiles.Find(name) is var profile && profile.KeyFile is { } file
-                ? Of(profile.Urls, $"the profile {name}", key ?? Target.ReadKey(file))
-                : Of(profile.Urls, $"the profile {name}", set);
+        if ((named ?? profiles.Current) is not { } name || name == ProfileFile.NoProfile)
+        {
+            return Of([Target.DefaultNode], "", set);
+        }
+
+        var profile = profiles.Find(name);
+        return Of(profile.Urls, $"the profile {name}", key ?? profile.GetKey() ?? set);
     }
 
     private static Target Of(IEnumerable<string> urls, string source, ApiKey? key) =>

@@ -18,7 +18,9 @@ internal static class ProfileCommands
             table.Add(file.Current is null ? "*" : "", ProfileFile.NoProfile, Target.DefaultNode, "");
             foreach (var profile in file.Profiles)
             {
-                table.Add(profile.Name == file.Current ? "*" : "", profile.Name, string.Join(", ", profile.Urls), profile.KeyFile ?? "");
+                table.Add(
+                    profile.Name == file.Current ? "*" : "", profile.Name, string.Join(", ", profile.Urls),
+                    profile.Command is { } command ? $"$({command})" : profile.KeyFile ?? "");
             }
 
             table.WriteTo(session.Output);
@@ -36,6 +38,11 @@ internal static class ProfileCommands
             Description = "file with the API key; it is read again for each command, so that the key can be replaced",
             HelpName = "FILE",
         };
+        var command = new Option<string?>("--token-command")
+        {
+            Description = "line of the shell that prints a token; it is run for each command, and again when the token has expired",
+            HelpName = "COMMAND",
+        };
         return cli.New("add", "add a profile with the addresses of --url, or replace it", session =>
         {
             var urls = session.GivenUrls;
@@ -47,15 +54,17 @@ internal static class ProfileCommands
             }
 
             var path = session.Get(keyFile) is { } file ? Path.GetFullPath(file) : null;
-            if (path is not null)
+            var profile = new Profile(session.Get(name), urls, path, session.Get(command));
+            if (profile is { KeyFile: not null, Command: not null })
             {
-                Target.ReadKey(path);
+                throw CommandFailedException.Usage("--key-file and --token-command cannot be used together");
             }
 
-            ProfileFile.Read(host).Put(new(session.Get(name), urls, path));
+            profile.GetKey();
+            ProfileFile.Read(host).Put(profile);
             session.WriteMessage($"The profile was added. To use it: geo profile use {session.Get(name)}");
             return Task.CompletedTask;
-        }, name, keyFile);
+        }, name, keyFile, command);
     }
 
     private static Command OfName(CommandFactory cli, CliHost host, string verb, string description, Action<ProfileFile, string> run)

@@ -4,8 +4,12 @@ using OrleansGeo.Cli.Requests;
 
 namespace OrleansGeo.Cli.Profiles;
 
-/// <summary>The addresses of a cluster, and the file with the API key for it.</summary>
-internal sealed record Profile(string Name, ImmutableArray<string> Urls, string? KeyFile);
+/// <summary>The addresses of a cluster, and the file with the API key for it or the command that prints a token.</summary>
+internal sealed record Profile(string Name, ImmutableArray<string> Urls, string? KeyFile, string? Command)
+{
+    /// <summary>Reads the file or runs the command; null if the profile has neither.</summary>
+    public ApiKey? GetKey() => KeyFile is not null ? Target.ReadKey(KeyFile) : Command is not null ? TokenCommand.Run(Command) : null;
+}
 
 /// <summary>The user's profiles. Only the user can read the file.</summary>
 internal sealed class ProfileFile(string path, string? current, ImmutableArray<Profile> profiles)
@@ -32,7 +36,8 @@ internal sealed class ProfileFile(string path, string? current, ImmutableArray<P
             var root = json.RootElement;
             var profiles = root.Items("profiles").Select(static profile => new Profile(
                 profile.Text("name"), [.. profile.Items("urls").Select(static url => url.GetString()!)],
-                profile.Has("keyFile") ? profile.Text("keyFile") : null));
+                profile.Has("keyFile") ? profile.Text("keyFile") : null,
+                profile.Has("tokenCommand") ? profile.Text("tokenCommand") : null));
             return new(path, root.Has("current") ? root.Text("current") : null, [.. profiles]);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or JsonException)
@@ -60,7 +65,8 @@ internal sealed class ProfileFile(string path, string? current, ImmutableArray<P
 
     private void Write(string? current, ImmutableArray<Profile> profiles)
     {
-        var listed = profiles.Select(static one => JsonText.Object(("name", one.Name), ("urls", one.Urls), ("keyFile", one.KeyFile)));
+        var listed = profiles.Select(static one => JsonText.Object(
+            ("name", one.Name), ("urls", one.Urls), ("keyFile", one.KeyFile), ("tokenCommand", one.Command)));
         string json = JsonText.Object(("current", current), ("profiles", listed));
         try
         {

@@ -40,7 +40,7 @@ internal static class Failures
             "index-not-ready" or "too-many-operations" or "operation-not-found" => "geo ops list",
             "unknown-region" or "node-not-found" or "region-unavailable" or "quorum-unavailable" => "geo nodes",
             "node-needed" or "goal-cannot-be-met" => "geo survival",
-            "key-missing" or "key-unknown" => "set GEO_KEY, or give --key KEY",
+            "key-missing" or "key-unknown" or "key-expired" or "token-expired" => "set GEO_KEY, or give --key KEY",
             _ => null,
         };
     }

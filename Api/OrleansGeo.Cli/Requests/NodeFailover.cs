@@ -9,7 +9,8 @@ internal sealed class NodeFailover : IDisposable
 
     private readonly ImmutableArray<Uri> _nodes;
     private readonly HttpClient _http;
-    private readonly RestClient _client;
+    private readonly Lock _renewing = new();
+    private volatile ApiKey? _key;
     private int _last; // The node that answered the last request.
 
     public NodeFailover(Target target)
@@ -17,7 +18,7 @@ internal sealed class NodeFailover : IDisposable
         _nodes = target.Nodes;
         _http = new(RestClient.CreateHandler(s_connectTimeout, usesProxy: _nodes.Any(static node => !node.IsLoopback)));
         _http.Timeout = Timeout.InfiniteTimeSpan;
-        _client = new(() => _http, s_connectTimeout, target.Key?.Text);
+        _key = target.Key;
     }
 
     public void Dispose() => _http.Dispose();
@@ -30,7 +31,7 @@ internal sealed class NodeFailover : IDisposable
         for (var i = 0; i < _nodes.Length && (unknown is null || request.CanRepeat); i++)
         {
             var at = (first + i) % _nodes.Length;
-            var reply = await _client.SendAsync(_nodes[at], request, cancellation);
+            var reply = await SendAsync(_nodes[at], request, cancellation);
             if (reply.Status != 0)
             {
                 // A refusal by this node does not tell whether an earlier node has executed the write.
@@ -43,5 +44,26 @@ internal sealed class NodeFailover : IDisposable
         }
 
         return unknown ?? new(_nodes[first], request, string.Join("; ", silent), isSent: false);
+    }
+
+    // A command can last longer than a token. A node does not execute a request whose token has expired, so it can be sent again.
+    private async Task<RestReply> SendAsync(Uri node, RestRequest request, CancellationToken cancellation)
+    {
+        var key = _key;
+        var reply = await ClientOf(key).SendAsync(node, request, cancellation);
+        return reply.Problem?.Code is "token-expired" or "key-expired" && key?.Renew is not null
+            ? await ClientOf(Renew(key)).SendAsync(node, request, cancellation)
+            : reply;
+    }
+
+    private RestClient ClientOf(ApiKey? key) => new(() => _http, s_connectTimeout, key?.Text);
+
+    // Concurrent requests share one renewal.
+    private ApiKey? Renew(ApiKey expired)
+    {
+        lock (_renewing)
+        {
+            return _key = ReferenceEquals(_key, expired) ? expired.Renew!() : _key;
+        }
     }
 }

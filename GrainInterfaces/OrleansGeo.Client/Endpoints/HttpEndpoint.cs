@@ -20,10 +20,11 @@ internal sealed class HttpEndpoint(Uri address, HttpGeoStoreOptions options, Fun
     /// <summary>Returns the address with a slash at its end, so that paths can be appended.</summary>
     public static Uri AddressOf(Uri given) => given.AbsolutePath.EndsWith('/') ? given : new(given.AbsoluteUri + "/");
 
-    /// <summary>Sends a request. Never throws.</summary>
-    public async Task<RestReply> SendAsync(StoreArea area, byte[] body, CancellationToken cancellation)
+    /// <summary>Sends a request, with a token or else with the API key of the options. Never throws.</summary>
+    public async Task<RestReply> SendAsync(StoreArea area, byte[] body, string? token, CancellationToken cancellation)
     {
         var request = RestRequest.Post($"/{StoreWire.HttpPath}{StoreWire.NameOf(area)}") with { Binary = (StoreWire.MediaType, body) };
+        request = request.With("Authorization", token is null ? null : $"Bearer {token}");
         using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var sending = SendAsync(_client, request, abandoned.Token);
         while (true)

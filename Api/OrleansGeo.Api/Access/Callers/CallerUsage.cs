@@ -12,10 +12,10 @@ internal sealed class CallerUsage(CallerLimits limits, TimeProvider time)
     private readonly Dictionary<CallerId, Used> _callers = [];
 
     // When the key file changes, each key is a new object with a full limit.
-    private readonly ConditionalWeakTable<ApiKey, KeyRates> _rates = [];
+    private readonly ConditionalWeakTable<Credential, KeyRates> _rates = [];
 
     /// <summary>Returns what a key has used of its limits per second; null if it has no such limits.</summary>
-    public KeyRates? RatesOf(ApiKey? key) => key?.Limits is { RequestsPerSecond: null, BytesPerSecond: null } or null
+    public KeyRates? RatesOf(Credential? key) => key?.Limits is { RequestsPerSecond: null, BytesPerSecond: null } or null
         ? null
         : _rates.GetValue(key, key => new(key, time));
 

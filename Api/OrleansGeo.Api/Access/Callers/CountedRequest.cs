@@ -47,7 +47,7 @@ internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
     public PipeReader Reader => _reader ??= new CountingReader(_body!.Reader, this);
 
     /// <summary>Starts counting a request. Returns null and an error if it is rejected.</summary>
-    public static CountedRequest? Begin(CallerUsage usage, ApiKey? key, HttpContext http, out GeoError? error)
+    public static CountedRequest? Begin(CallerUsage usage, Credential? key, HttpContext http, out GeoError? error)
     {
         // A compressed body uses more memory than its declared length, and a body may have no declared length.
         var declared = http.Request.ContentLength;
@@ -57,7 +57,7 @@ internal sealed class CountedRequest : IDisposable, IRequestBodyPipeFeature
         var bytes = isCountedAsRead ? 0 : Math.Min(declared ?? 0, StoreEndpoints.BodyBytesMax);
         var isFile = http.GetEndpoint()?.Metadata.GetMetadata<FileTransfer>() is not null;
         bytes = isFile ? FileTransfer.MemoryBytes : bytes;
-        var caller = key is null ? CallerId.At(http.Connection.RemoteIpAddress) : new(key.Name, null);
+        var caller = key is null ? CallerId.At(http.Connection.RemoteIpAddress) : new(key.Description, null);
         error = usage.Begin(caller, bytes);
         if (error is not null)
         {

@@ -12,7 +12,7 @@ internal sealed class FileTransfer
     /// <summary>Waits until the key of the request may transfer further bytes, and counts them.</summary>
     public static async ValueTask PaceAsync(HttpContext http, long bytes)
     {
-        var rates = http.RequestServices.GetRequiredService<CallerUsage>().RatesOf((http.User.Identity as ApiKeyIdentity)?.Key);
+        var rates = http.RequestServices.GetRequiredService<CallerUsage>().RatesOf(Credential.Of(http));
         while (rates?.TryGrow(bytes) is { Ticks: > 0 } wait)
         {
             await Task.Delay(

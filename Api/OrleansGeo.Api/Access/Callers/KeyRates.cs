@@ -1,7 +1,7 @@
 namespace OrleansGeo.Api.Access.Callers;
 
 /// <summary>Counts the requests and bytes of an API key on this node, and enforces its limits per second.</summary>
-internal sealed class KeyRates(ApiKey key, TimeProvider time)
+internal sealed class KeyRates(Credential key, TimeProvider time)
 {
     private readonly RateLimit? _requests = key.Limits.RequestsPerSecond is { } perSecond ? new(perSecond, time) : null;
     private readonly RateLimit? _bytes = key.Limits.BytesPerSecond is { } perSecond ? new(perSecond, time) : null;
@@ -34,6 +34,6 @@ internal sealed class KeyRates(ApiKey key, TimeProvider time)
         var waitMs = (int)Math.Ceiling(wait.TotalMilliseconds);
         return new(
             GeoErrorKind.Overloaded, "caller-limit",
-            $"the key {key.Name} has used its limit of {limit} per second on this node; wait {waitMs} ms", RetryAfterMs: waitMs);
+            $"{key.Description} has used its limit of {limit} per second on this node; wait {waitMs} ms", RetryAfterMs: waitMs);
     }
 }

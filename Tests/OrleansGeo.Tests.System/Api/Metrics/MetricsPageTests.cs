@@ -89,6 +89,8 @@ public sealed class MetricsPageTests(DemoFixture demo) : IClassFixture<DemoFixtu
             typeof(OrleansGeo.Membership.RegisterClient).Assembly.GetType("OrleansGeo.Membership.RegisterMetrics", true)!.TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(AuditMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(CertificateMetrics).TypeHandle);
+        using var keys = new Meter("OrleansGeo.Keys");
+        OrleansGeo.Api.Access.ExpiringKeys.AddMetric(keys, static () => []);
         var published = new SortedDictionary<string, ListedMetric>(StringComparer.Ordinal);
         using (var listener = new MeterListener())
         {

@@ -22,8 +22,8 @@ public sealed partial class PackageTests(PackedFixture packed) : IClassFixture<P
 
     private static readonly string[] s_packages =
     [
-        "Abstractions", "Api", "Aspire", "Cli", "Client", "Clustering", "GrainInterfaces", "Grains", "Sdk", "Security", "Tables",
-        "WebConsole",
+        "Abstractions", "Api", "Aspire", "Cli", "Client", "Clustering", "GrainInterfaces", "Grains", "Sdk", "Security", "Silo",
+        "Tables", "WebConsole",
     ];
 
     // The other packages of version 0.1.0.

@@ -16,9 +16,15 @@ public sealed class PackedFixture : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-packages-");
 
     public PackedFixture()
+        : this("OrleansGeo.sln")
+    {
+    }
+
+    /// <summary>Packs only one project.</summary>
+    internal PackedFixture(string project)
     {
         var restored = Run(SourceTree.Root, "dotnet", "nuget", "locals", "global-packages", "--list").Split(": ", 2)[1].Trim();
-        Run(SourceTree.Root, "dotnet", "pack", "OrleansGeo.sln", "-c", "Release", "-o", Packages, "--no-restore");
+        Run(SourceTree.Root, "dotnet", "pack", project, "-c", "Release", "-o", Packages, "--no-restore");
         File.WriteAllText(PathOf("nuget.config"), $"""
             <configuration>
               <packageSources>

@@ -56,6 +56,7 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
     private const string Silo = """
         dotnet() { [[ $1 != publish ]] || { [[ -e $root/$2 ]] && mkdir -p "${6%/*}" && ln -sfn "$built" "$6"; }; }
         geo-silo() {
+          [[ $1 != dev && $1 != demo ]] || return 0 # They run until Ctrl-C. ServerToolTests start them.
           [[ $1 == run ]] || { command geo-silo "$@"; return; }
           [[ $* =~ --http-port\ ([0-9]+) ]]
           local until=$((SECONDS + 60))

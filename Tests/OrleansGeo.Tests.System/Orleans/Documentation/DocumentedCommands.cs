@@ -21,6 +21,7 @@ public static partial class DocumentedCommands
     private const string BenchOptions = "OrleansGeo.Benchmarks/BenchOptions.cs";
     private const string Packages = $"{SystemTier}/Deployment/Packages/PackageTests.cs";
     private const string Chart = $"{SystemTier}/Deployment/Kubernetes/ChartTests.cs";
+    private const string Server = $"{SystemTier}/Deployment/Packages/ServerToolTests.cs";
     private const string Written = $"{SystemTier}/Deployment/Kubernetes/DeployedProcessTests.cs";
     private const string Optional = $"{SystemTier}/Deployment/Kubernetes/OptionalManifestTests.cs";
 
@@ -29,7 +30,6 @@ public static partial class DocumentedCommands
     [
         new("./geo demo --script tour", Demo, $"{SystemTier}/Api/Demo/TourTests.cs", "new TourScript("),
         new("./geo demo --script regions", Demo, $"{SystemTier}/Api/Demo/ScriptTests.cs", "new RegionsScript("),
-        new("./geo demo --script kill-region", Demo, $"{SystemTier}/Orleans/Nine/NineSiloTests.cs", "[InlineData(\"kill-region\")]"),
         new("./geo demo --otlp-endpoint", Demo, $"{SystemTier}/Api/Metrics/OtlpExportTests.cs", "OtlpEndpoint = "),
         new("./geo demo", Demo, $"{SystemTier}/Api/Demo/DemoProcess.cs", "\"demo\", \"--http-port\""),
         new("./geo cluster", "starts twelve processes; NineSiloTests start the same ones in their own way"),
@@ -63,12 +63,15 @@ public static partial class DocumentedCommands
         new("dotnet publish Silo/OrleansGeo.Silo/OrleansGeo.Silo.csproj -c Release -o ~/.local/lib/geo-silo", Builds),
         new("dotnet pack OrleansGeo.sln -c Release -o ~/orleansgeo-packages", Builds),
         new("dotnet pack Api/OrleansGeo.Cli -c Release -o ~/orleansgeo-packages", Builds),
+        new("dotnet pack Silo/OrleansGeo.Silo -c Release -o ~/orleansgeo-packages", Builds, Server, "new(\"Silo/OrleansGeo.Silo\")"),
         new("dotnet nuget add source ~/orleansgeo-packages --name orleansgeo", "changes the user's package sources"),
         new("dotnet new console", Installs, Packages, "Commands().Match(section)"),
         new("dotnet add package OrleansGeo.Client", Installs, Packages, "\"dotnet add package OrleansGeo.Client\""),
         new("dotnet add reference ../OrleansGeo/GrainInterfaces/OrleansGeo.Client", "needs a project beside the clone",
             $"{SystemTier}/Api/Client/EmptyFolderTests.cs", "Clone = \"../OrleansGeo/\""),
         new("dotnet tool install --global OrleansGeo.Cli --source ~/orleansgeo-packages", "changes the user's tools"),
+        new("dotnet tool install --global OrleansGeo.Silo --source ~/orleansgeo-packages", "changes the user's tools", Server,
+            "\"install\", \"OrleansGeo.Silo\""),
         new("dotnet run --project samples/client", Builds, "OrleansGeo.Tests.Api/Client/RegistrationTests.cs",
             "Load(\"OrleansGeo.Samples.Client\")"),
         new("dotnet run", Installs, Packages, "Commands().Match(section)"),
