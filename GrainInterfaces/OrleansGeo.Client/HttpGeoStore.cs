@@ -99,8 +99,8 @@ public sealed class HttpGeoStore : IForwardingStore, IDisposable
                 _selector.Leave(endpoint);
             }
 
-            // A node that could not verify the token has not executed the request.
-            if (reply.IsSent && !request.IsRepeatable && error.Code != "issuer-unavailable")
+            // A node that is still starting, or could not verify the token, has not executed the request.
+            if (reply.IsSent && !request.IsRepeatable && error.Code is not ("node-down" or "issuer-unavailable"))
             {
                 return request.Unanswered($"No answer from {failures}");
             }

@@ -1,6 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
-
 namespace OrleansGeo.GrainInterfaces;
 
 /// <summary>
@@ -12,8 +9,6 @@ namespace OrleansGeo.GrainInterfaces;
 /// <param name="isOutage">Returns true for an exception of a table that cannot be reached.</param>
 internal sealed class OutdatedVotes(TimeProvider time, Func<Exception, bool> isOutage)
 {
-    private static readonly TimeSpan s_reactionTimeout = TimeSpan.FromSeconds(2);
-
     // Orleans keeps up to 100 votes. After an outage it waits up to a minute, and then 1 to 2 s before each of them.
     private static readonly TimeSpan s_recent = TimeSpan.FromMinutes(6);
 
@@ -61,36 +56,12 @@ internal sealed class OutdatedVotes(TimeProvider time, Func<Exception, bool> isO
     /// <param name="stored">The entry in the table, which was just read through <see cref="NoteAsync"/>; null if there is none.</param>
     /// <param name="changed">The entry to write.</param>
     public async Task<bool> IsAddedAsync(MembershipEntry? stored, MembershipEntry changed) =>
-        WasLostRecently && HasNewVote(stored, changed) && await ReactsAsync(changed.SiloAddress.Endpoint);
+        WasLostRecently && HasNewVote(stored, changed) && await SiloPort.ReactsAsync(changed.SiloAddress.Endpoint);
 
     // When a silo starts, it also votes against its own earlier instances, which have the same address.
     private static bool HasNewVote(MembershipEntry? stored, MembershipEntry changed) =>
         (changed.SuspectTimes ?? []).Except(stored?.SuspectTimes ?? [])
             .Any(vote => !vote.Item1.Endpoint.Equals(changed.SiloAddress.Endpoint));
-
-    // The kernel accepts connections for a frozen process too. Only a running one sends its greeting, or closes its side.
-    private static async Task<bool> ReactsAsync(IPEndPoint silo)
-    {
-        using var connection = new TcpClient();
-        using var timeout = new CancellationTokenSource(s_reactionTimeout);
-        var isConnected = false;
-        try
-        {
-            await connection.ConnectAsync(silo, timeout.Token);
-            isConnected = true;
-            connection.Client.Shutdown(SocketShutdown.Send);
-            _ = await connection.Client.ReceiveAsync(new byte[1], timeout.Token);
-            return true;
-        }
-        catch (SocketException)
-        {
-            return isConnected;
-        }
-        catch (OperationCanceledException)
-        {
-            return false;
-        }
-    }
 
     private void Note(bool isLost)
     {

@@ -71,12 +71,14 @@ internal static class SiloProcess
             builder.Services.AddSingleton<IHostLifetime>(services => ActivatorUtilities.CreateInstance<RestartWait>(services, settings));
         }
 
-        // The silo is registered before the web server. So it is active before the first request and stops after the last response. The
-        // node hands over its leases before either stops.
+        // The silo is registered before the web server. So it stops after the last response. The node hands over its leases before either
+        // stops.
         builder.UseOrleans(silo => Configure(silo, settings, seed));
+        StartGate.Add(builder.Services);
         settings.Security.AddTo(builder.Services);
         var app = builder.Build();
         app.Lifetime.ApplicationStarted.Register(hasStarted);
+        StartGate.Use(app, settings.Name!);
         app.MapGeoApi();
         app.MapGeoConsole();
         if (settings.Dashboard)
@@ -122,6 +124,8 @@ internal static class SiloProcess
         settings.Security.AddTo(silo);
         GrainStorages.Add(silo, settings.GrainStorage);
         SiloTelemetry.Add(silo);
+        SiloSuccession.AddTo(silo, settings);
+        SilentSiloWatch.AddTo(silo);
         if (settings.Dashboard)
         {
             SiloDashboard.Add(silo);

@@ -63,6 +63,15 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Writes_without_a_key_leave_a_node_that_is_starting()
+    {
+        _network.Starting = "near";
+        using var store = Store(s_long, "http://near/");
+        Assert.True((await IncrementAsync(store)).IsOk);
+        Assert.Equal(["far"], _network.Written);
+    }
+
+    [Fact]
     public async Task Reads_leave_an_endpoint_that_accepts_connections_and_never_answers()
     {
         _failing.Listen();
@@ -252,6 +261,8 @@ public sealed class FailoverTests : IAsyncLifetime
     {
         public string? Down { get; set; }
 
+        public string? Starting { get; set; }
+
         public string? Ignores { get; set; }
 
         public string? LosesAnswersOf { get; set; }
@@ -280,6 +291,14 @@ public sealed class FailoverTests : IAsyncLifetime
             if (request.Content is null)
             {
                 return new(HttpStatusCode.OK);
+            }
+
+            if (host == Starting)
+            {
+                return new(HttpStatusCode.ServiceUnavailable)
+                {
+                    Content = new StringContent("""{"code":"node-down"}""", null, "application/problem+json"),
+                };
             }
 
             if (host == Ignores)

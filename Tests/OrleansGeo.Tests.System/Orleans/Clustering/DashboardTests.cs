@@ -36,6 +36,7 @@ public sealed class DashboardTests : IDisposable
         Assert.Contains("Orleans Dashboard", (await GetAsync("/dashboard/", reader)).Text, StringComparison.Ordinal);
         await silo.UntilAsync("the dashboard knows the silo", async () =>
             (await GetAsync("/dashboard/DashboardCounters", reader)).Text.Contains("\"siloName\":\"n1\"", StringComparison.Ordinal));
+        Assert.DoesNotContain("DashboardHost", silo.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("dashboard", (await GetAsync("/openapi/v1.json", null)).Text, StringComparison.OrdinalIgnoreCase);
     }
 

@@ -52,16 +52,15 @@ public sealed partial class DocumentationTests(DemoFixture demo, PostgresFixture
 
         """;
 
-    // Instead of publishing, which takes long, a page gets the program that was built with the tests. A node runs until it answers.
+    // Instead of publishing, which takes long, a page gets the program that was built with the tests. A node runs until it has started.
     private const string Silo = """
         dotnet() { [[ $1 != publish ]] || { [[ -e $root/$2 ]] && mkdir -p "${6%/*}" && ln -sfn "$built" "$6"; }; }
         geo-silo() {
           [[ $1 != dev && $1 != demo ]] || return 0 # They run until Ctrl-C. ServerToolTests start them.
           [[ $1 == run ]] || { command geo-silo "$@"; return; }
-          [[ $* =~ --http-port\ ([0-9]+) ]]
           local until=$((SECONDS + 60))
           (exec geo-silo "$@") >node.log 2>&1 &
-          until command curl --noproxy '*' -sfo node.answer "127.0.0.1:${BASH_REMATCH[1]}/livez"; do
+          until grep -q 'has started' node.log; do
             kill -0 $! && ((SECONDS < until)) || { cat node.log >&2; return 1; }
             sleep
           done

@@ -1,0 +1,33 @@
+using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Resources;
+
+namespace OrleansGeo.Silo;
+
+/// <summary>
+/// Serves HTTP while the silo starts, which takes as long as other silos or the membership let it wait. So a supervisor sees that the
+/// process is alive, and callers learn why they must use another node.
+/// </summary>
+internal static class StartGate
+{
+    /// <summary>
+    /// Makes the web server, and every other hosted service, start beside the silo. The order in which they stop does not change.
+    /// </summary>
+    public static void Add(IServiceCollection services) =>
+        services.Configure<HostOptions>(static host => host.ServicesStartConcurrently = true);
+
+    /// <summary>Refuses requests until the silo and its node have started.</summary>
+    public static void Use(WebApplication app, string node)
+    {
+        var started = app.Lifetime.ApplicationStarted;
+        app.Use(next => http => started.IsCancellationRequested || http.Request.Path.Value is "/livez" or "/metrics"
+            ? next(http)
+            : RefusalOf(http, node).ExecuteAsync(http));
+    }
+
+    private static IResult RefusalOf(HttpContext http, string node) => http.Request.Path.Value is "/readyz" or "/v1/cluster/health"
+        ? HealthEndpoints.Answer(http, new(false, ["this node is starting"]))
+        : new GeoProblem(new(GeoErrorKind.RegionUnavailable, "node-down", $"Node {node} is starting; nothing was executed.")
+        {
+            RetryAfterMs = 1_000,
+        });
+}
