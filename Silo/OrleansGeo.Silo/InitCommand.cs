@@ -65,7 +65,7 @@ internal static class InitCommand
             }
             catch (SiloRefusedException refused) when (wait)
             {
-                await Console.Error.WriteLineAsync($"{ExitCodes.LinesOf(refused)} Trying again.");
+                await Console.Error.WriteLineAsync($"{ExitCodes.LinesOf(refused).TrimEnd('.')}. Trying again.");
                 await Task.Delay(s_pause);
             }
         }

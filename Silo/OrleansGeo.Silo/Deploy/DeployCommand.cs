@@ -24,7 +24,8 @@ internal static class DeployCommand
         };
         command.SetAction((parsed, _) => ExitCodes.OfAsync(() =>
         {
-            Run(parsed.GetValue(file)!, Path.GetFullPath(parsed.GetValue(folder)!), Console.Out, TimeProvider.System, parsed.GetValue(helm));
+            var path = Path.GetFullPath(parsed.GetValue(folder)!);
+            Run(parsed.GetValue(file)!, path, Console.Out, TimeProvider.System, parsed.GetValue(helm));
             return Task.CompletedTask;
         }));
         return command;

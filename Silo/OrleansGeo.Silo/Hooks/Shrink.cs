@@ -1,4 +1,5 @@
 using System.Net;
+using OrleansGeo.Protocol;
 
 namespace OrleansGeo.Silo.Hooks;
 
@@ -54,8 +55,8 @@ internal sealed class Shrink(KubernetesNamespace kubernetes, RegionNodes nodes, 
 
         var all = list.Body["nodes"]!.AsArray()
             .Select(static node => (Name: (string)node!["name"]!, Standing: (string)node["standing"]!, Replicas: (int)node["replicas"]!))
-            .Where(node => removed.Contains(PodOf(node.Name))).ToList();
-        _podsWithNodes.UnionWith(all.Select(static node => PodOf(node.Name)));
+            .Where(node => removed.Contains(NodeNames.SiloOf(node.Name))).ToList();
+        _podsWithNodes.UnionWith(all.Select(static node => NodeNames.SiloOf(node.Name)));
         var remaining = all.Where(static node => node.Standing != "left").ToList();
         foreach (var node in remaining.Where(static node => node.Standing != "leaving"))
         {
@@ -95,6 +96,4 @@ internal sealed class Shrink(KubernetesNamespace kubernetes, RegionNodes nodes, 
 
         throw new HookFailedException($"No node is removed: {answer.Refusal}");
     }
-
-    private static string PodOf(string node) => node.Split('~')[0];
 }

@@ -59,7 +59,7 @@ internal sealed class Waiter(TimeProvider time, TimeSpan limit, TextWriter outpu
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException or JsonException)
         {
-            return failure.Message;
+            return failure is TaskCanceledException ? "Kubernetes does not answer in time" : failure.Message;
         }
     }
 }

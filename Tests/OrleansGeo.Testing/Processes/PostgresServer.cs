@@ -200,7 +200,8 @@ public sealed class PostgresServer : IDisposable
         return user is null ? null : [$"--reuid={user}", "--clear-groups", user];
     }
 
-    private static string? Binary(string name) => s_folders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
+    /// <summary>Returns the path of a program of the server, or null.</summary>
+    public static string? Binary(string name) => s_folders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
     private static IEnumerable<string> InstalledVersions() =>
         Directory.Exists("/usr/lib/postgresql")
