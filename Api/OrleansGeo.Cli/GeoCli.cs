@@ -27,6 +27,7 @@ internal static class GeoCli
             ImportCommand.Make(cli), ExportCommand.Make(cli), OperationCommands.Make(cli), ClusterCommands.Nodes(cli),
             ClusterCommands.Ranges(cli), ClusterCommands.Survival(cli), ExplainCommand.Make(cli), WatchCommand.Make(cli),
             ChangesCommand.Make(cli),
+            VerifyReplicasCommand.Make(cli),
             BackupCommands.Make(cli),
             ProfileCommands.Make(cli, host), CompletionCommands.Make(cli), CompletionCommands.Complete(cli, host),
         };

@@ -65,6 +65,8 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
     BackupStatistics INodeGateway.MeasureBackups() => _operations.Backups.Measure();
 
+    IReadOnlyList<ReplicaPlace> INodeGateway.DifferingReplicas() => _operations.Differences.All();
+
     Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
     {
         var handler = _handlers.Of(request);

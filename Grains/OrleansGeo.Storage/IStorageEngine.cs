@@ -13,6 +13,7 @@ namespace OrleansGeo.Storage;
 /// <para>
 /// After a failed write or sync the engine stays failed: every later call throws <see cref="StorageFailedException"/>. Nothing is retried,
 /// because after a failed fsync the kernel may drop the pages and report success for the next one (Rebello et al., ATC 2020).
+/// An engine with files also stays failed after it has found damage, and throws <see cref="StorageCorruptException"/>.
 /// </para>
 /// </summary>
 public interface IStorageEngine : IOrderedReader, IDisposable
@@ -64,6 +65,15 @@ public interface IStorageEngine : IOrderedReader, IDisposable
     /// </summary>
     bool IsBehind { get; }
 
+    /// <summary>Lists the parts in which the store keeps its data now.</summary>
+    IReadOnlyList<StoragePart> ListParts() => [];
+
+    /// <summary>
+    /// Reads a part on another thread, and throws <see cref="StorageCorruptException"/> if it does not match its checksums. Call it for one
+    /// part at a time. False if the part was not read, for example because the store has replaced it.
+    /// </summary>
+    Task<bool> VerifyAsync(StoragePart part) => Task.FromResult(false);
+
     /// <summary>The reason why the engine failed, or null while it works.</summary>
     Exception? Failure { get; }
 }
@@ -72,6 +82,11 @@ public interface IStorageEngine : IOrderedReader, IDisposable
 /// <param name="FreeBytes">The bytes that can still be written.</param>
 /// <param name="TotalBytes">The size of the disk.</param>
 public readonly record struct StorageSpace(long FreeBytes, long TotalBytes);
+
+/// <summary>A part of an <see cref="IStorageEngine"/> that can be verified by itself, such as a file.</summary>
+/// <param name="Name">Its name in the store.</param>
+/// <param name="Bytes">Its size.</param>
+public readonly record struct StoragePart(string Name, long Bytes);
 
 /// <summary>A view of an <see cref="IStorageEngine"/> at one moment.</summary>
 public interface IStorageSnapshot : IOrderedReader, IDisposable

@@ -69,6 +69,11 @@ internal static class RunCommand
             defaults.MergeAfterSeconds)
             .Sets(static (settings, seconds) => settings with { MergeAfterSeconds = seconds!.Value }),
         Number(
+            "--verify-hours",
+            "hours in which the node reads all its files and compares the replicas of its ranges; 0 for never",
+            defaults.VerifyHours)
+            .Sets(static (settings, hours) => settings with { VerifyHours = hours!.Value }),
+        Number(
             "--min-free-disk-mb",
             "free disk space in MiB below which the node leads no range and accepts no new data; at most 1/8 of the disk, 0 for no limit",
             defaults.MinFreeDiskMb)

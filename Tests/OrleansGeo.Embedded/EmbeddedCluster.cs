@@ -162,6 +162,9 @@ internal sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEn
 
     void INodeEvents.ClockIgnored(Node node, TimeSpan ahead) => options.Events?.ClockIgnored(node, ahead);
 
+    void INodeEvents.ReplicasDiffer(Node node, RangeDescriptor range, IReadOnlyList<NodeId> differing) =>
+        options.Events?.ReplicasDiffer(node, range, differing);
+
     void INodeEvents.SeedsAwaited(Node node, IReadOnlyList<string> seeds) => options.Events?.SeedsAwaited(node, seeds);
 
     private async Task StartOnSchedulerAsync(EmbeddedNode node, NodeScheduler scheduler)

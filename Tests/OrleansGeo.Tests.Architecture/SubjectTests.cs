@@ -23,7 +23,8 @@ public sealed partial class SubjectTests
         ["Operations"] = ["Jobs"],
         ["Backups"] = ["Jobs", "Operations"],
         ["QuorumRecovery"] = ["Jobs", "Operations"],
-        ["Services"] = ["Jobs", "Cluster", "Explain", "Expiry", "Operations", "Backups", "QuorumRecovery"],
+        ["Verification"] = ["Jobs"],
+        ["Services"] = ["Jobs", "Cluster", "Explain", "Expiry", "Operations", "Backups", "QuorumRecovery", "Verification"],
     };
 
     [Fact]

@@ -399,6 +399,31 @@ tests:
               summary: 'membership database us-east1 is excluded: Quarantined'
               runbook: docs/metrics.md#alert-membership-database-unfit
 
+  - name: a disk is damaged, and a replica differs
+    interval: 15s
+    input_series:
+      - series: 'orleansgeo_storage_damaged{node="n1",region="us-east1",zone="us-east1-a"}'
+        values: '0x20 1x100'
+      - series: 'orleansgeo_replica_differing_range{node="n1",region="us-east1",zone="us-east1-a",peer="n2"}'
+        values: '_x20 1234567x100'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: GeoDiskDamaged, exp_alerts: []}
+      - {eval_time: 4m, alertname: GeoReplicasDiffer, exp_alerts: []}
+      - eval_time: 7m
+        alertname: GeoDiskDamaged
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n1}
+            exp_annotations:
+              summary: 'data on the disk of n1 was damaged'
+              runbook: docs/metrics.md#alert-disk-damaged
+      - eval_time: 7m
+        alertname: GeoReplicasDiffer
+        exp_alerts:
+          - exp_labels: {severity: critical, peer: n2}
+            exp_annotations:
+              summary: 'the replica of range 1234567 on n2 differs from other replicas'
+              runbook: docs/metrics.md#alert-replicas-differ
+
   - name: a scheduled backup fails
     interval: 15s
     input_series:

@@ -107,6 +107,22 @@ groups:
         annotations:
           summary: 'the disk of {{ $labels.node }} is nearly full, and the node accepts no new data'
           runbook: docs/metrics.md#alert-disk-full
+      - alert: GeoDiskDamaged
+        expr: 'max by (node) (orleansgeo_storage_damaged) > 0'
+        for: 15s
+        labels:
+          severity: warning
+        annotations:
+          summary: 'data on the disk of {{ $labels.node }} was damaged'
+          runbook: docs/metrics.md#alert-disk-damaged
+      - alert: GeoReplicasDiffer
+        expr: 'min by (peer) (orleansgeo_replica_differing_range) > 0'
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: 'the replica of range {{ $value | printf "%.0f" }} on {{ $labels.peer }} differs from other replicas'
+          runbook: docs/metrics.md#alert-replicas-differ
       - alert: GeoCertificateExpires
         expr: 'orleansgeo_certificate_remaining_seconds < 1209600 and orleansgeo_certificate_remaining_seconds / orleansgeo_certificate_lifetime_seconds < 0.25'
         for: 5m

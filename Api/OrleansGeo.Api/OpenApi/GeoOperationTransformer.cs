@@ -48,6 +48,7 @@ internal sealed class GeoOperationTransformer : IOpenApiOperationTransformer
             + "and the operation reports which writes may be missing. Rejected while a node of the region answers. A region that is "
             + "only cut off continues to acknowledge writes until it learns of this change. Such writes are kept separately, not in "
             + "the tables.",
+        ["resume"] = "The value of next in the previous response: continues the comparison. Repeat table unchanged.",
         ["empty"] = "true to replace ranges without any surviving replica by empty ones. Their data is lost.",
         ["table"] = "Return only the ranges of this table, given as db.table.",
     };

@@ -10,7 +10,7 @@ using OrleansGeo.Primitives;
 
 namespace OrleansGeo.Api.Resources;
 
-/// <summary>Endpoints that list ranges, split them and move their leadership.</summary>
+/// <summary>Endpoints that list ranges, split them, move their leadership and compare their replicas.</summary>
 internal static class RangeEndpoints
 {
     /// <summary>Maps the endpoints.</summary>
@@ -24,15 +24,27 @@ internal static class RangeEndpoints
         group.MapPost("/{id}/transfer-leader", TransferLeader)
             .Describe("transferLeader", "Moves the leadership of a range to its voter on a node", RequestShape.Write)
             .Needs(EndpointRight.AdminAll).Accepts<TransferLeaderBody>("application/json").Produces<RangeView>();
+        routes.MapPost("/v1/ranges:verify", Verify).WithTags("Ranges")
+            .Describe(
+                "verifyReplicas", "Compares the replicas of all ranges, or of those of one table. A long comparison continues with next",
+                RequestShape.Plain.With("table", "resume"))
+            .Needs(EndpointRight.AdminAll).Produces<VerificationView>();
     }
 
-    private static async Task<IResult> List(HttpContext http, IGeoStore store)
+    private static Task<IResult> List(HttpContext http, IGeoStore store) => WithTableAsync(
+        http, async table => Answer.Of(await store.ListRangesAsync(table, http.Options(), http.RequestAborted), RangesView.Of));
+
+    private static Task<IResult> Verify(HttpContext http, IGeoStore store) => WithTableAsync(http, async table => Answer.Of(
+        await store.VerifyReplicasAsync(table, GeoRequest.Of(http).Query["resume"], http.Options(), http.RequestAborted),
+        VerificationView.Of));
+
+    private static async Task<IResult> WithTableAsync(HttpContext http, Func<TableRef?, Task<IResult>> answer)
     {
         var text = GeoRequest.Of(http).Query["table"];
         var table = text is null ? null : ToTable(text);
         return text is not null && table is null
             ? new GeoProblem(Refusal.Malformed("table", "bad-parameter", "The parameter table must have the form DATABASE.TABLE."))
-            : Answer.Of(await store.ListRangesAsync(table, http.Options(), http.RequestAborted), RangesView.Of);
+            : await answer(table);
     }
 
     private static async Task<IResult> Split(string id, HttpContext http, IGeoStore store) =>

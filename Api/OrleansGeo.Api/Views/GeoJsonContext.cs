@@ -64,6 +64,7 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(PageView))]
 [JsonSerializable(typeof(CountView))]
 [JsonSerializable(typeof(EstimateView))]
+[JsonSerializable(typeof(VerificationView))]
 [JsonSerializable(typeof(ProblemView))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(JsonElement))]

@@ -35,6 +35,17 @@ internal sealed partial record TransferLeader(long Range, string Node) : StoreRe
     protected override AuditName Audit => AuditOf(string.Create(CultureInfo.InvariantCulture, $"{Range}/{Node}"));
 }
 
+// It changes nothing, but reads all data, and its token has the key of a row.
+[StoreOperation(85, StoreArea.Cluster, RightLevel.Admin)]
+internal sealed partial record VerifyReplicas(TableRef? Table, string? Resume) : StoreRequest<ReplicaVerification>
+{
+    public override string Subject => Table is { } table ? TableSubject(table) : "";
+
+    public override bool Changes => false;
+
+    public override bool IsBulk => true;
+}
+
 [StoreOperation(31, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record ChangeNode(string Node, NodeLifecycleAction Action, bool IsWanted) : StoreRequest<NodeInfo>
 {

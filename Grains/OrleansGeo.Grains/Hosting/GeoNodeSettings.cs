@@ -16,6 +16,7 @@ public record GeoNodeSettings
     private const int TimeUntilDeadSecondsMax = 604_800;
 
     private const int MergeAfterSecondsMax = 604_800;
+    private const int VerifyHoursMax = 8_760;
 
     // No request takes longer.
     private const int SlowRequestMsMax = 60_000;
@@ -72,6 +73,9 @@ public record GeoNodeSettings
     /// </summary>
     public int MergeAfterSeconds { get; set; }
 
+    /// <summary>Hours in which the node reads all its files and compares the replicas of its ranges; 0 for never.</summary>
+    public int VerifyHours { get; set; } = 24;
+
     /// <summary>Free disk space in MiB below which the node accepts no new data; at most 1/8 of the disk, 0 for no limit.</summary>
     public int MinFreeDiskMb { get; set; } = 1_024;
 
@@ -124,6 +128,7 @@ public record GeoNodeSettings
             (nameof(KeepVersionsHours), KeepVersionsHours, KeepVersionsHoursMin, KeepVersionsHoursMax),
             (nameof(TimeUntilDeadSeconds), TimeUntilDeadSeconds, TimeUntilDeadSecondsMin, TimeUntilDeadSecondsMax),
             (nameof(MergeAfterSeconds), MergeAfterSeconds, 0, MergeAfterSecondsMax),
+            (nameof(VerifyHours), VerifyHours, 0, VerifyHoursMax),
             (nameof(DrainSeconds), DrainSeconds, 0, DrainSecondsMax),
             (nameof(SlowRequestMs), SlowRequestMs, 0, SlowRequestMsMax),
         })

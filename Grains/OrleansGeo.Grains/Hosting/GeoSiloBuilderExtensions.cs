@@ -77,6 +77,7 @@ public static class GeoSiloBuilderExtensions
             VersionRetentionMs = settings.KeepVersionsHours * 3_600_000L,
             TimeUntilDeadMicros = settings.TimeUntilDeadSeconds * 1_000_000L,
             MergeAfterMicros = settings.MergeAfterSeconds * 1_000_000L,
+            VerifyMicros = settings.VerifyHours * 3_600_000_000L,
             FreeDiskBytesMin = (long)settings.MinFreeDiskMb << 20,
             BackupLocations = BackupLocationSettings.Open(settings.BackupLocation),
         };

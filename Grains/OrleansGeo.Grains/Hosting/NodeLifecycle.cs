@@ -41,6 +41,14 @@ internal sealed partial class NodeLifecycle(
 
     void INodeEvents.ReplicaStopped(Node of, RangeId range, Exception reason) => LogReplicaStopped(reason, of.Identity.Name, range);
 
+    void INodeEvents.ReplicasDiffer(Node of, RangeDescriptor range, IReadOnlyList<NodeId> differing)
+    {
+        foreach (var peer in differing)
+        {
+            LogDiffers(range.Id.Value, of.System.OwnerNameOf(range), of.System.NameOf(peer));
+        }
+    }
+
     void INodeEvents.ClockRefused(Node of, NodeId peer, TimeSpan ahead) => LogClock(
         of.System.NameOf(peer), (long)ahead.TotalSeconds, of.Identity.Name);
 
@@ -204,6 +212,10 @@ internal sealed partial class NodeLifecycle(
 
     [LoggerMessage(3, LogLevel.Error, "Node {Name} stopped its replica of {Range}.")]
     private partial void LogReplicaStopped(Exception reason, string name, RangeId range);
+
+    [LoggerMessage(30, LogLevel.Error, "The replica of range {Range} of {Table} on node {Peer} differs from other replicas; see "
+        + "docs/damage.md.")]
+    private partial void LogDiffers(long range, string table, string peer);
 
     [LoggerMessage(4, LogLevel.Warning, "Node {Name} could not hand over all its leases in time.")]
     private partial void LogNotHandedOver(string name);

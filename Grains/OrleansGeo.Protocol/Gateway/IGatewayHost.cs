@@ -67,6 +67,14 @@ internal interface IGatewayHost
     /// <summary>A large transaction is written and resolved in log entries of this size, so that none holds a node for long.</summary>
     long TransactionPartBytes => GeoLimits.TransactionBytesMax;
 
+    /// <summary>The period in which replicas are compared in the background, zero for never; and the size of a full range.</summary>
+    (long PeriodMicros, long RangeBytes) Verification => default;
+
+    /// <summary>Reports that a piece of a range was compared, with the replicas that were newly found to differ.</summary>
+    void NoteCompared(RangeDescriptor range, long bytes, IReadOnlyList<NodeId> differing)
+    {
+    }
+
     /// <summary>The backup location with a name in the settings of this node; null if there is none.</summary>
     IBackupLocation? BackupLocation(string name) => null;
 

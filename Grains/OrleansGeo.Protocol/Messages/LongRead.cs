@@ -19,6 +19,9 @@ internal abstract class LongRead(RangeId range)
     /// <summary>The scan, if it is one. A scan can be answered before it is done, because its caller asks for the rest.</summary>
     public virtual RowScan? Scan => null;
 
+    /// <summary>True if the read must not push other data out of a cache.</summary>
+    public virtual bool IsBulk => Scan is { IsCount: true };
+
     /// <summary>Does the next piece, on any thread.</summary>
     public abstract void Continue(MvccReader reader, IOrderedCursor cursor, int workMax);
 

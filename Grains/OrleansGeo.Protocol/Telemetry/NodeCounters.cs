@@ -54,6 +54,12 @@ internal sealed class NodeCounters
     /// <summary>Bytes of the batches written to storage.</summary>
     public long StorageBytesWritten;
 
+    /// <summary>Bytes of files that were read in the background, and match their checksums.</summary>
+    public long StorageBytesVerified;
+
+    /// <summary>Bytes of ranges whose replicas this node has compared.</summary>
+    public long ReplicaBytesCompared;
+
     /// <summary>Times a live peer became silent.</summary>
     public long PeersSilenced;
 }

@@ -11,6 +11,9 @@ internal sealed partial class NodeMetrics
     private IMeasuredNode? _node;
     private long _readAt;
 
+    /// <summary>True while the node keeps damaged data, and for some time afterwards. Any thread may set it.</summary>
+    internal bool HasDamagedData { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>True when the metrics were read recently, so that statistics are worth their cost.</summary>
     internal bool IsWatched =>
         _requests.Enabled && Volatile.Read(ref _node) is { } node && node.Time.GetElapsedTime(Volatile.Read(ref _readAt)) < s_watchedTime;
@@ -74,6 +77,7 @@ internal sealed partial class NodeMetrics
         ObservePeers();
         ObserveRanges();
         ObserveBackups();
+        ObserveIntegrity();
     }
 
     private void ObservePeers()
@@ -112,6 +116,21 @@ internal sealed partial class NodeMetrics
             static f => f.Directory.LostWith.Where(static domain => domain.Zone != DirectoryStatistics.WholeRegion).Select(
                 static domain => new Measurement<double>(
                     domain.Ranges, new("lost_region", domain.Region), new("lost_zone", domain.Zone))));
+    }
+
+    private void ObserveIntegrity()
+    {
+        Count("storage.verified", "By", "Bytes of files that were read in the background, and match their checksums.",
+            static c => Volatile.Read(ref c.StorageBytesVerified));
+        Gauge("storage.damaged", "{store}", "1 while the node keeps damaged data, and for an hour after it was deleted; else 0.",
+            _ => One(HasDamagedData ? 1 : 0));
+        Count("replica.compared", "By", "Bytes of ranges whose replicas this node has compared.",
+            static c => Volatile.Read(ref c.ReplicaBytesCompared));
+
+        // The range is the value, because no label may name one.
+        Gauge("replica.differing_range", "{range}", "The lowest id of a range whose replica on the peer was found to differ.",
+            static f => f.Differences.GroupBy(static replica => replica.Node).Select(static node => new Measurement<double>(
+                node.Min(static replica => replica.Range.Value), new KeyValuePair<string, object?>("peer", node.Key))));
     }
 
     private void ObserveBackups()

@@ -23,6 +23,11 @@ internal interface INodeEvents
     {
     }
 
+    /// <summary>The data of a range on some nodes differs from that of most replicas. Without such a majority, all are named.</summary>
+    void ReplicasDiffer(Node node, RangeDescriptor range, IReadOnlyList<NodeId> differing)
+    {
+    }
+
     /// <summary>A seed node at its first start waits for more of these other seeds. Reported once a minute.</summary>
     void SeedsAwaited(Node node, IReadOnlyList<string> seeds)
     {

@@ -213,6 +213,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     HlcTimestamp IGatewayHost.GlobalWriteTimestamp => GlobalReadLeases.NextWriteTimestamp();
 
+    (long PeriodMicros, long RangeBytes) IGatewayHost.Verification => (Options.VerifyMicros, Options.SplitBytes);
+
     long IGatewayHost.AppliedEntries => Counters.Applied;
 
     Prng IGatewayHost.Prng => Prng;
@@ -327,6 +329,15 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         _ = work(state);
     }
 
+    void IGatewayHost.NoteCompared(RangeDescriptor range, long bytes, IReadOnlyList<NodeId> differing)
+    {
+        Counters.ReplicaBytesCompared += bytes;
+        if (differing.Count > 0)
+        {
+            Events.ReplicasDiffer(this, range, differing);
+        }
+    }
+
     HlcTimestamp IGatewayHost.NextTimestamp() => Clock.Now();
 
     HlcTimestamp IGatewayHost.ClockAgo(long millis) => Clock.Ago(millis);
@@ -425,5 +436,6 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         Timers.Every(now, Options.ClosedPublishMicros, Closed.Publish);
         Timers.Every(now, Options.GlobalReadLeaseMicros, GlobalReadLeases.Ask);
         Timers.Every(now, Options.HousekeepingMicros, Housekeeping.Run);
+        new DiskScrubber(this).Start();
     }
 }

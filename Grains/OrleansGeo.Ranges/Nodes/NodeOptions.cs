@@ -120,6 +120,11 @@ public sealed record NodeOptions
     /// </summary>
     public long FreeDiskBytesMin { get; init; } = 1L << 30;
 
+    /// <summary>
+    /// The period in which a node reads all its files, and compares the replicas of the ranges that it leads; zero for never.
+    /// </summary>
+    public long VerifyMicros { get; init; }
+
     /// <summary>How many calls of one node may be unanswered.</summary>
     public int CallsMax { get; init; } = 100_000;
 

@@ -56,7 +56,7 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
     private async Task ReadAsync(LongRead read, MonoTime until)
     {
         var (reader, bounds, scan) = (new MvccReader(), MvccKey.SpanBounds(read.Span), read.Scan);
-        using var cursor = node.Storage.OpenDetachedCursor(bounds.Start, bounds.End, isBulk: scan is { IsCount: true });
+        using var cursor = node.Storage.OpenDetachedCursor(bounds.Start, bounds.End, read.IsBulk);
         using var watch = scan is null ? null : node.Rows.Deleted.BeginWatch(scan.Rest);
         var work = node.Rows.Limits.PieceWork;
         _running++;
@@ -64,7 +64,7 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
         {
             do
             {
-                await (scan is null ? scheduler.RunBesideAsync(ReadPiece) : scheduler.ScanBesideAsync(ReadPiece));
+                await (scan is null && !read.IsBulk ? scheduler.RunBesideAsync(ReadPiece) : scheduler.ScanBesideAsync(ReadPiece));
                 if (scan is not null)
                 {
                     node.Rows.Deleted.Learn(scan, watch);

@@ -87,6 +87,9 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case RangeOperation.EstimateRows estimate:
                 _reads.Estimate(caller, estimate);
                 break;
+            case RangeOperation.Digest digest:
+                node.Reply(caller, DigestRead.Begin(replica, digest, node.Options.WorkLimits));
+                break;
             case RangeOperation.Status:
                 node.Reply(caller, replica.Describe());
                 break;

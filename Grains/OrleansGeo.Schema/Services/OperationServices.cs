@@ -4,6 +4,7 @@ using OrleansGeo.Schema.Expiry;
 using OrleansGeo.Schema.Jobs;
 using OrleansGeo.Schema.Operations;
 using OrleansGeo.Schema.QuorumRecovery;
+using OrleansGeo.Schema.Verification;
 
 namespace OrleansGeo.Schema.Services;
 
@@ -28,6 +29,7 @@ internal sealed class OperationServices
             .. Backups.Jobs,
             deletion,
         ];
+        Differences = new(core);
         Runner = new(
         [
             _partitions,
@@ -37,6 +39,7 @@ internal sealed class OperationServices
             new DroppedTableCleanup(core, reader, commit, fences),
             new OperationCleanup(core, commit, progress),
             new ExpiredRowCleanup(core, rows.Removal),
+            new BackgroundVerification(core, Differences),
         ]);
 
         var (indexes, leftBehind) = (new IndexRequests(core, reader, commit), new LeftBehindQuery(core, _operations));
@@ -56,9 +59,12 @@ internal sealed class OperationServices
             _operations.SteerAsync(scope, request.Id, request.Command));
         handlers.Add("left-behind", (RequestState scope, ListLeftBehind request) =>
             leftBehind.ListAsync(scope, request.Id, request.Page, request.RowsMax));
+        handlers.Add<VerifyReplicas, ReplicaVerification>("verify-replicas", new VerificationRequests(core, reader, Differences).RunAsync);
     }
 
     public BackupServices Backups { get; }
+
+    public KnownDifferences Differences { get; }
 
     public JobRunner Runner { get; }
 

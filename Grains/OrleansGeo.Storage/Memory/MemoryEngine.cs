@@ -130,6 +130,20 @@ public sealed class MemoryEngine : IStorageEngine
         return _disk.CapacityBytes == long.MaxValue ? null : new(Math.Max(0, _disk.CapacityBytes - _disk.UsedBytes), long.MaxValue);
     }
 
+    public IReadOnlyList<StoragePart> ListParts() => [new("all", _disk.UsedBytes)];
+
+    public Task<bool> VerifyAsync(StoragePart part)
+    {
+        using var cursor = OpenCursor([], [0xff, 0xff, 0xff, 0xff]);
+        cursor.SeekAtOrAfter([]);
+        while (cursor.MoveNext())
+        {
+            // Each move checks its pair.
+        }
+
+        return Task.FromResult(true);
+    }
+
     public bool IsBehind => _disk.IsBehind;
 
     /// <summary>Does nothing, because deleted data uses no space.</summary>

@@ -10,7 +10,7 @@ namespace OrleansGeo.Storage.RocksDb;
 // none of its entries is young. The entries that are still young in an old segment move to the memtable, a few with each write.
 public sealed unsafe partial class RocksDbEngine
 {
-    private const string LogFolder = "wal";
+    internal const string LogFolder = "wal";
 
     // RocksDB's memory overhead per entry, in addition to the key and the value.
     private const int KeyOverheadBytes = 64;
@@ -89,6 +89,17 @@ public sealed unsafe partial class RocksDbEngine
 
     private void WriteToMemtable(ReadOnlySpan<byte> encoded)
     {
+        if (TryWrite(encoded) is { } text)
+        {
+            throw FailBy("A write to", text);
+        }
+
+        _memtableBytes += encoded.Length + ((long)_encoder.Count * KeyOverheadBytes);
+    }
+
+    // Returns the error, if any.
+    private string? TryWrite(ReadOnlySpan<byte> encoded)
+    {
         byte* error = null;
         fixed (byte* bytes = encoded)
         {
@@ -99,12 +110,7 @@ public sealed unsafe partial class RocksDbEngine
             _count.Add(-1);
         }
 
-        if (RocksDbError.Take(error) is { } text)
-        {
-            throw Fail($"A write to the store in {Folder} failed: {text}");
-        }
-
-        _memtableBytes += encoded.Length + ((long)_encoder.Count * KeyOverheadBytes);
+        return RocksDbError.Take(error);
     }
 
     // Called when the active segment or the memtable is full.
@@ -161,7 +167,7 @@ public sealed unsafe partial class RocksDbEngine
             RocksDbNative.Flush(_db.Value, _flushOptions.Value, &error);
             if (RocksDbError.Take(error) is { } text)
             {
-                throw Fail($"A write to the store in {Folder} failed: {text}");
+                throw FailBy("A write to", text);
             }
         }
 
@@ -248,6 +254,10 @@ public sealed unsafe partial class RocksDbEngine
             {
                 throw Fail($"A read from the store in {Folder} failed: {reason.Message}");
             }
+            catch (StorageCorruptException damage)
+            {
+                throw FailAsDamaged(damage.Message);
+            }
 
             logs.NoteStored(_moved);
         }
@@ -300,8 +310,7 @@ public sealed unsafe partial class RocksDbEngine
     }
 
     private static StorageCorruptException LostWrites(string folder, long recovered, long synced) => new(
-        $"The store in {folder} lost writes that were durable (recovered up to {recovered}, synced up to {synced}): "
-        + "remove the folder and let the node join the cluster again.");
+        $"The store in {folder} lost writes that were durable (recovered up to {recovered}, synced up to {synced}).");
 
     // The highest index of a log that RocksDB contains.
     private ulong? HighestStored(byte[] name)
@@ -365,8 +374,7 @@ public sealed unsafe partial class RocksDbEngine
                 if (recovered > 0)
                 {
                     throw new StorageCorruptException(
-                        $"The store in {folder} lost writes: its write-ahead log, the subfolder {LogFolder}, is missing. Restore it, or "
-                        + "remove the store and let the node join the cluster again.");
+                        $"The store in {folder} lost writes: its write-ahead log, the subfolder {LogFolder}, is missing.");
                 }
 
                 return;

@@ -64,7 +64,7 @@ public sealed unsafe partial class RocksDbEngine
     {
         if (_runs.Ingest(runs) is { } text)
         {
-            throw Fail($"A write to the store in {Folder} failed: {text}");
+            throw FailBy("A write to", text);
         }
     }
 

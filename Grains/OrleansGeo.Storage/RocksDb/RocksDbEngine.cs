@@ -10,6 +10,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 {
     // When a store is opened, the log is read into tables of at most this size.
     private const long RecoveryBytes = 256L << 20;
+    private const int EmptyBatchBytes = 12;
 
     private readonly HandleCount _count;
     private readonly NativeHandle _db;
@@ -21,6 +22,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     private readonly RocksDbBatchEncoder _encoder;
     private readonly RecentWriteSample _recent;
     private readonly SpaceReserve _reserve;
+    private readonly StoreCheck _check;
     // Never enumerated to make a decision. Objects that are left when the engine is disposed are disposed with it.
     private readonly HashSet<IDisposable> _children = new(ReferenceEqualityComparer.Instance);
     private readonly Lock _childrenGate = new();
@@ -50,6 +52,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
             options.LogKeys is { } keys ? new(keys, HighestStored, _log.AddYoung) : null,
             [.. options.ShortLivedKeys.Select(space => new ShortLivedValues(space, _log.AddYoung))]);
         _syncs = new("storage sync", SyncNow);
+        _check = new(folder, db, _log, ThrowIfUnusable, FailAsDamaged);
     }
 
     /// <summary>The folder with the files of the store.</summary>
@@ -75,7 +78,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     /// <summary>
     /// Opens or creates the store in a folder and locks it. Throws <see cref="StorageUnavailableException"/> if the native library is
     /// missing, or if the folder is in use or cannot be used. Throws <see cref="StorageCorruptException"/> if the store is damaged or lacks
-    /// synced writes.
+    /// synced writes, or if damage was found earlier (see <see cref="DamagedStore"/>).
     /// </summary>
     public static RocksDbEngine Open(string folder, RocksDbOptions? options = null)
     {
@@ -83,6 +86,20 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         RocksDbLibrary.Load(options.LibraryNames);
         var full = Path.GetFullPath(folder);
         DurableFolder.Create(full);
+        DamagedStore.ThrowIfMarked(full);
+        try
+        {
+            return OpenFolder(full, options);
+        }
+        catch (StorageCorruptException damage)
+        {
+            DamagedStore.Mark(full, damage.Message);
+            throw;
+        }
+    }
+
+    private static RocksDbEngine OpenFolder(string full, RocksDbOptions options)
+    {
         var count = new HandleCount();
         var reserve = SpaceReserve.Open(full, options.ReserveBytes);
         var (db, compression) = OpenDatabase(full, options, count);
@@ -231,14 +248,27 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         }
 
         ulong errors = 0;
+        if (RocksDbNative.PropertyInt(_db.Value, "rocksdb.background-errors", &errors) != 0 || errors == 0)
+        {
+            return space;
+        }
+
+        // RocksDB tells the reason only to a write. A batch of zeros has no operations.
+        if (TryWrite(stackalloc byte[EmptyBatchBytes]) is { } text && RocksDbError.IsDamage(text))
+        {
+            throw FailBy("A compaction of", text);
+        }
 
         // After a failed write of a table, RocksDB compacts nothing until it is reopened. That needs free space, which is available again
         // now.
         return space.FreeBytes >= RecoveryBytes
-            && RocksDbNative.PropertyInt(_db.Value, "rocksdb.background-errors", &errors) == 0 && errors > 0
-                ? throw Fail($"The store in {Folder} could not write a table, probably because the disk was full. Restart the node.")
-                : space;
+            ? throw Fail($"The store in {Folder} could not write a table, probably because the disk was full. Restart the node.")
+            : space;
     }
+
+    public IReadOnlyList<StoragePart> ListParts() => _check.ListParts();
+
+    public Task<bool> VerifyAsync(StoragePart part) => _check.VerifyAsync(part);
 
     public void ReclaimSpace()
     {
@@ -329,14 +359,10 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 
     internal void ThrowOnRead(byte* error)
     {
-        if (RocksDbError.Take(error) is not { } text)
+        if (RocksDbError.Take(error) is { } text)
         {
-            return;
+            throw FailBy("A read from", text);
         }
-
-        throw RocksDbError.IsCorruption(text)
-            ? new StorageCorruptException($"The store in {Folder} is damaged: {text}")
-            : Fail($"A read from the store in {Folder} failed: {text}");
     }
 
     private T Own<T>(T child)
@@ -351,6 +377,12 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
 
     private static (NativeHandle Db, string Compression) OpenDatabase(string folder, RocksDbOptions options, HandleCount count)
     {
+        // RocksDB would begin an empty store, and delete the tables.
+        if (!File.Exists(Path.Combine(folder, "CURRENT")) && Directory.Exists(Path.Combine(folder, LogFolder)))
+        {
+            throw new StorageCorruptException($"The store in {folder} is damaged: the file CURRENT is missing.");
+        }
+
         var compression = "kLZ4Compression";
         var (db, text) = TryOpenDatabase(folder, options, compression, count);
         if (text is not null && RocksDbError.IsUnknownCompression(text))
@@ -365,7 +397,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
             null => (new(db, static (_, value) => RocksDbNative.Close(value), count), compression),
             _ when RocksDbError.IsLocked(text) => throw new StorageUnavailableException(
                 $"The folder {folder} is in use by another node: stop that node or choose another folder ({text})."),
-            _ when RocksDbError.IsCorruption(text) => throw new StorageCorruptException($"The store in {folder} is damaged: {text}"),
+            _ when RocksDbError.IsDamage(text) || RocksDbError.IsManifestMissing(text) =>
+                throw new StorageCorruptException($"The store in {folder} is damaged: {text}"),
             _ => throw new StorageUnavailableException($"The folder {folder} cannot be opened as a store: {text}"),
         };
     }
@@ -392,6 +425,19 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
         return failure;
     }
 
+    private Exception FailBy(string action, string error) => RocksDbError.IsDamage(error)
+        ? FailAsDamaged($"The store in {Folder} is damaged: {error}")
+        : Fail($"{action} the store in {Folder} failed: {error}");
+
+    // A reader that ignores the exception cannot hide the damage: the next call of the owner fails too.
+    private StorageCorruptException FailAsDamaged(string message)
+    {
+        var damage = new StorageCorruptException(message);
+        DamagedStore.Mark(Folder, message);
+        Interlocked.CompareExchange(ref _failure, damage, null);
+        return damage;
+    }
+
     private static void ThrowOnCheckpoint(string folder, byte* error)
     {
         if (RocksDbError.Take(error) is { } text)
@@ -401,7 +447,8 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     }
 
     private Exception? Unusable() =>
-        Failure is { } failure ? new StorageFailedException(failure.Message, failure)
+        Failure is StorageCorruptException damage ? new StorageCorruptException(damage.Message, damage)
+        : Failure is { } failure ? new StorageFailedException(failure.Message, failure)
         : _disposed ? new ObjectDisposedException(nameof(RocksDbEngine))
         : null;
 }

@@ -10,6 +10,8 @@ namespace OrleansGeo.Storage.RocksDb;
 /// </summary>
 internal sealed class SpaceReserve
 {
+    internal const string FileName = "reserve";
+
     private const long StepBytes = 32L << 20;
 
     // The reserve is at most this fraction of the disk, so that a small disk has room for data.
@@ -22,7 +24,7 @@ internal sealed class SpaceReserve
     private SpaceReserve(string folder, long wantedBytes, StorageSpace space, Func<string, StorageSpace> measure)
     {
         _measure = measure;
-        _path = Path.Combine(folder, "reserve");
+        _path = Path.Combine(folder, FileName);
         _wantedBytes = Math.Min(wantedBytes, space.TotalBytes / ShareMin);
         HeldBytes = File.Exists(_path) ? new FileInfo(_path).Length : 0;
     }

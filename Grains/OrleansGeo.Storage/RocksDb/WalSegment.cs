@@ -146,6 +146,20 @@ internal sealed partial class WalSegment : IDisposable
             : null;
     }
 
+    /// <summary>True if a file has a segment whose records are valid up to an offset. May be called from any thread.</summary>
+    internal static bool IsReadable(string path, long number, long end)
+    {
+        using var segment = new WalSegment(path, File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite), null);
+        segment.ReadHeader();
+        var (buffer, at) = (new byte[BlockBytes], (long)HeaderBytes);
+        for (var next = segment.FirstSequence; at < end && segment.Read(at, ref buffer) is { } record && record.Sequence == next; next++)
+        {
+            at += RecordHeaderBytes + record.Bytes;
+        }
+
+        return segment.Number == number && at == end;
+    }
+
     /// <summary>Syncs all data written so far to the disk. May be called from any thread.</summary>
     internal void Sync()
     {

@@ -46,6 +46,9 @@ internal sealed class WriteAheadLog(string folder, RocksDbOptions options) : IDi
     /// <summary>The number of bytes written in these segments.</summary>
     internal long UsedBytes => _used.Sum(static segment => segment.Written);
 
+    /// <summary>These segments, oldest first.</summary>
+    internal IReadOnlyList<WalSegment> Used => _used;
+
     /// <summary>The segment that is freed next.</summary>
     internal WalSegment Oldest => _used[0];
 

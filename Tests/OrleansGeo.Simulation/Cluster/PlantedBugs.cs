@@ -88,5 +88,6 @@ internal static class PlantedBugs
         new("scans.skips-later-deletions", Scenario.Swarm),
         new("scans.skips-new-rows", Scenario.Swarm),
         new("scans.misses-concurrent-rows", Scenario.Swarm),
+        new(DigestRead.BugIgnoresLag, Scenario.Swarm),
     ];
 }

@@ -295,6 +295,19 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
         }
     }
 
+    void INodeEvents.ReplicasDiffer(Node node, RangeDescriptor range, IReadOnlyList<NodeId> differing)
+    {
+        if (Differences is null)
+        {
+            World.Fail($"{node.Id} reports that {range.Id} differs on {string.Join(", ", differing)}");
+        }
+
+        Differences?.AddRange(differing.Select(peer => new ReplicaPlace(range.Id, peer)));
+    }
+
+    /// <summary>The replicas that nodes have reported to differ. While it is null, such a report fails the run.</summary>
+    public List<ReplicaPlace>? Differences { get; set; }
+
     void INodeEvents.ClockRefused(Node node, NodeId peer, TimeSpan ahead) => ClocksRefused.Add((node.Id, peer, ahead));
 
     /// <summary>Which nodes rejected the clock of which peer, and how far it was ahead.</summary>

@@ -40,6 +40,10 @@ internal sealed class ObservedStorage(IStorageEngine inner, Action<ReadOnlySpan<
 
     public StorageSpace? MeasureSpace() => inner.MeasureSpace();
 
+    public IReadOnlyList<StoragePart> ListParts() => inner.ListParts();
+
+    public Task<bool> VerifyAsync(StoragePart part) => inner.VerifyAsync(part);
+
     public void ReclaimSpace() => inner.ReclaimSpace();
 
     public void Dispose() => inner.Dispose();

@@ -30,6 +30,7 @@ public sealed class StoreRightTests : IDisposable
         Of(new GetReadiness(), "getClusterHealth"),
         Of(new SplitRange(1, null), "splitRange"),
         Of(new TransferLeader(1, "n1"), "transferLeader"),
+        Of(new VerifyReplicas(null, null), "verifyReplicas"),
         Of(new ChangeNode("n1", NodeLifecycleAction.Drain, true), "drainNode"),
         Of(new ChangeRestartPermit("n1", true), "takeRestartPermit"),
         Of(new GetSurvival(), "getSurvival"),

@@ -31,6 +31,15 @@ public sealed class MaintenanceCommandTests(VirtualNodes nodes) : IClassFixture<
     }
 
     [Fact]
+    public async Task Replicas_are_verified()
+    {
+        await CreateAsync("compared", "id:int64");
+        await _geo.OkAsync("row", "put", "compared.t", "1");
+        Assert.Matches("\"ranges\":1,.*\"findings\":\\[]", await _geo.OkAsync("verify-replicas", "compared.t", "-o", "json"));
+        Assert.Contains("none", await _geo.FailAsync(ExitCodes.Failed, "verify-replicas", "compared.none"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Range_is_split_at_a_key_and_gets_another_leader()
     {
         await CreateAsync("split", "id:int64");

@@ -74,8 +74,8 @@ public sealed class RocksDbEngineTests : IDisposable
         }
 
         using var engine = RocksDbEngine.Open(Folder);
-        Assert.Throws<StorageCorruptException>(() => engine.Get("k1"));
         using var cursor = engine.OpenCursor("", "z");
+        Assert.Throws<StorageCorruptException>(() => engine.Get("k1"));
         Assert.Throws<StorageCorruptException>(() => cursor.SeekAtOrAfter(B("k")));
         Assert.Throws<StorageCorruptException>(() => cursor.SeekBefore(B("l")));
         Assert.False(cursor.IsValid);

@@ -15,6 +15,9 @@ internal sealed record WorkLimits(int FirstWork = 256, int PieceWork = 8_192, in
     /// <summary>The bytes of log entries that a turn applies; about 2,500 small rows.</summary>
     public long AppliedBytes => PieceWork * 32L;
 
+    /// <summary>The size of a digest; up to 4 MB, or 16,000 small rows.</summary>
+    public long DigestWork { get; init; } = 16_384;
+
     /// <inheritdoc cref="IGatewayHost.TransactionPartBytes"/>
     public long TransactionPartBytes { get; init; } = 256 << 10;
 

@@ -52,6 +52,10 @@ public sealed partial class ModelGeoStore
             return Given(_ranges[range] = left with { End = key, Generation = left.Generation + 1 });
         });
 
+    public Task<GeoResult<ReplicaVerification>> VerifyReplicasAsync(
+        TableRef? table, string? resume, RequestOptions options, CancellationToken cancellation) =>
+        Do(options, () => Given(new ReplicaVerification(_ranges.Count, 0, [], null)));
+
     public Task<GeoResult<RangeInfo>> TransferLeaderAsync(
         long range, string node, RequestOptions options, CancellationToken cancellation) =>
         Do(options, () =>
