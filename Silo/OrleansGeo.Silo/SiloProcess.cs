@@ -42,6 +42,9 @@ internal static class SiloProcess
 
                 // For example, the disk has no space left.
                 (_, StorageFailedException storage) => (ExitCodes.Failed, $"geo-silo: {storage.Message}"),
+
+                // The next start sets the data aside.
+                (_, StorageCorruptException damage) => (ExitCodes.Failed, $"geo-silo: {damage.Message}"),
                 (_, var cause) => (ExitCodes.Failed, $"geo-silo: the node could not run: {cause.Message}\n{failure}"),
             };
             await Console.Error.WriteLineAsync(message);

@@ -28,6 +28,12 @@ public sealed record GeoNodeOptions
     /// <inheritdoc cref="NodeHostSettings.MayStartAsSeed"/>
     internal bool MayStartAsSeed { get; init; } = true;
 
+    /// <summary>The data directory; null if the host opens the storage itself.</summary>
+    internal string? Folder { get; init; }
+
+    /// <inheritdoc cref="GeoNodeSettings.Damage"/>
+    internal string? Damage { get; init; }
+
     /// <summary>True if the first start creates a new cluster of this node alone.</summary>
     internal bool MakesCluster { get; init; }
 

@@ -94,6 +94,9 @@ public record GeoNodeSettings
     /// <summary>True if the preflight found no data of a node in the directory.</summary>
     internal bool IsFolderEmpty { get; set; }
 
+    /// <summary>The damage that the preflight found in the directory, as a sentence; null if there is none.</summary>
+    internal string? Damage { get; set; }
+
     /// <summary>The name of a setting in messages; <c>geo-silo</c> names its options instead.</summary>
     internal virtual string NameOf(string setting) => setting;
 

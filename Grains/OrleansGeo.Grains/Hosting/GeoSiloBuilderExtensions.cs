@@ -96,6 +96,8 @@ public static class GeoSiloBuilderExtensions
             Node = node,
             Seed = seed(), // Runs the preflight, which sets IsFolderEmpty.
             IsFirstStart = settings.IsFolderEmpty,
+            Folder = settings.Data,
+            Damage = settings.Damage,
             MayStartAsSeed = settings.FirstStart && !settings.Join,
             MakesCluster = settings.IsFolderEmpty && settings.FirstStart && string.IsNullOrWhiteSpace(settings.ClusterFile),
             HttpAddress = settings.AdvertiseHttp,
@@ -164,6 +166,7 @@ public static class GeoSiloBuilderExtensions
                 next => context => connection.ApplicationServices.GetRequiredService<StreamListener>().AcceptClientAsync(context, next)));
         });
         silo.Services.AddSingleton<ClusterJoinClient>();
+        silo.Services.AddSingleton<DamagedData>();
         silo.Services.TryAddSingleton<INodeFailure, StopHostOnNodeFailure>();
         silo.Services.AddSingleton<NodeLifecycle>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(

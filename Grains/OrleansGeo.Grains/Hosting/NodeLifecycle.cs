@@ -14,7 +14,7 @@ namespace OrleansGeo.Grains;
 /// </summary>
 internal sealed partial class NodeLifecycle(
     GeoNodeOptions options, LocalNode node, NodeMetrics metrics, IPeerCarrier carrier, ClusterJoinClient members, ILocalSiloDetails silo,
-    INodeFailure failure, ILogger<NodeLifecycle> log, ILoggerFactory loggers)
+    INodeFailure failure, DamagedData damaged, ILogger<NodeLifecycle> log, ILoggerFactory loggers)
     : ILifecycleParticipant<ISiloLifecycle>, IHostedLifecycleService, INodeEvents
 {
     private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(5);
@@ -66,6 +66,7 @@ internal sealed partial class NodeLifecycle(
         }
 
         var member = await CheckClusterAsync(cancellation);
+        damaged.SetAside(hasPeer: member is not null);
         var host = await NodeHost.StartAsync(
             new()
             {
@@ -87,6 +88,7 @@ internal sealed partial class NodeLifecycle(
             },
             cancellation);
         node.Begin(host);
+        _ = Task.Run(() => damaged.CleanUpAsync(host), CancellationToken.None);
         LogStarted(host.Node.Identity.Name, options.Node.Region, options.Node.Zone, host.Node.Incarnation.Value);
     }
 

@@ -1,5 +1,7 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
+using OrleansGeo.Storage;
+using OrleansGeo.Storage.RocksDb;
 
 namespace OrleansGeo.Grains;
 
@@ -23,6 +25,11 @@ internal static class NodePreflight
         {
             var self = new NodeRecord(known.Node, known.Name, settings.Region!, settings.Zone!, settings.AdvertiseHttp);
             return new(known.ClusterId, known.TokenSecret, [self]);
+        }
+
+        if (settings.Damage is { } damage)
+        {
+            throw DamagedData.CannotRepair(settings.Data!, damage);
         }
 
         CheckFirstStart(settings);
@@ -75,9 +82,17 @@ internal static class NodePreflight
         try
         {
             Directory.CreateDirectory(settings.Data!);
+
+            // A silo that had data must never begin an empty cluster.
+            settings.Join |= DamagedStore.ListSetAside(settings.Data!).Count > 0;
             var identity = EmbeddedData.ReadIdentityAt(settings.Data!, settings.Name!);
             settings.IsFolderEmpty = identity is null;
             return identity;
+        }
+        catch (StorageCorruptException damage)
+        {
+            (settings.Damage, settings.Join) = (damage.Message, true);
+            return null;
         }
         catch (Exception refused) when (EmbeddedData.IsRefusal(refused) || refused is IOException or UnauthorizedAccessException)
         {

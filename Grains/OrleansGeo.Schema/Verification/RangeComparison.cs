@@ -80,8 +80,10 @@ internal sealed class RangeComparison(GatewayServices core, KnownDifferences kno
         .. digests.Where(one => 2 * digests.Count(other => other.Digest == one.Digest) <= digests.Count).Select(static one => one.Node),
     ];
 
-    private static IEnumerable<NodeId> MembersWithData(RangeDescriptor range) =>
-        range.Configuration.Members().Where(node => !range.Configuration.IsWitness(node));
+    // A node that was decommissioned and stopped stays a member of the system range for some minutes.
+    private IEnumerable<NodeId> MembersWithData(RangeDescriptor range) => range.Configuration.Members().Where(node =>
+        !range.Configuration.IsWitness(node)
+        && (range.Configuration.IsVoter(node) || core.Host.IsLive(node) || !core.View.IsLeaving(node)));
 
     // The leaseholder is first, because it has the newest resolved timestamp.
     private List<NodeId> ReplicasOf(RangeDescriptor range)

@@ -378,7 +378,7 @@ public sealed unsafe partial class RocksDbEngine : IStorageEngine
     private static (NativeHandle Db, string Compression) OpenDatabase(string folder, RocksDbOptions options, HandleCount count)
     {
         // RocksDB would begin an empty store, and delete the tables.
-        if (!File.Exists(Path.Combine(folder, "CURRENT")) && Directory.Exists(Path.Combine(folder, LogFolder)))
+        if (!File.Exists(Path.Combine(folder, "CURRENT")) && SyncedMark.Exists(Path.Combine(folder, LogFolder)))
         {
             throw new StorageCorruptException($"The store in {folder} is damaged: the file CURRENT is missing.");
         }

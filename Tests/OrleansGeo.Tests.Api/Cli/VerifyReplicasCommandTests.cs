@@ -23,7 +23,7 @@ public sealed class VerifyReplicasCommandTests
             return http.Response.WriteAsync(body, http.RequestAborted);
         });
         using var geo = new Geo(node.Url);
-        var outcome = await geo.RunAsync("verify-replicas");
+        var outcome = await geo.RunAsync(["verify-replicas"]);
         Assert.Equal(ExitCodes.Failed, outcome.Code);
         Assert.Matches($"^range +table +node +problem\\s+7 +shop.t +n2 +{problem}$", outcome.Output.Trim());
         Assert.Contains($"compared 3 ranges, 3.5 MB; {summary}", outcome.Errors, StringComparison.Ordinal);
