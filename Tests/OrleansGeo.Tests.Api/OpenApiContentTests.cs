@@ -19,7 +19,7 @@ public sealed partial class OpenApiContentTests
     private static readonly string[] s_withoutBody =
     [
         "addRegion", "cancelOperation", "commitTransaction", "decommissionNode", "drainNode", "pauseOperation", "resumeOperation",
-        "deleteRows", "purgeTable", "recoverRanges", "startAnew", "takeRestartPermit", "verifyBackup", "verifyIndex",
+        "deleteRows", "purgeTable", "recoverRanges", "startAnew", "takeRestartPermit", "verifyBackup", "verifyIndex", "verifyReplicas",
     ];
 
     [Fact]

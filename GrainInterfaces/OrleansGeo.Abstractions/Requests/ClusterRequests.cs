@@ -39,11 +39,11 @@ internal sealed partial record TransferLeader(long Range, string Node) : StoreRe
 [StoreOperation(85, StoreArea.Cluster, RightLevel.Admin)]
 internal sealed partial record VerifyReplicas(TableRef? Table, string? Resume) : StoreRequest<ReplicaVerification>
 {
-    public override string Subject => Table is { } table ? TableSubject(table) : "";
-
     public override bool Changes => false;
 
     public override bool IsBulk => true;
+
+    protected override AuditName Audit => AuditOf(Table is { } table ? TableSubject(table) : "*");
 }
 
 [StoreOperation(31, StoreArea.Cluster, RightLevel.Admin)]
