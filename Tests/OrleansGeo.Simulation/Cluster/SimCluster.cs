@@ -71,6 +71,9 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
     /// <summary>Called with the key and the value of every pair that a node writes to its disk.</summary>
     internal Action<EmbeddedNode, ReadOnlySpan<byte>, ReadOnlySpan<byte>> Writing { get; set; }
 
+    /// <summary>The sum of all jumps of wall clocks so far, in either direction.</summary>
+    public long ClockJumpsMs { get; private set; }
+
     /// <summary>Checks that rows stay in their super region.</summary>
     public Residency Residency { get; }
 
@@ -214,7 +217,11 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
     public void Pause(NodeId node, long micros) => _machines[node].Process?.Scheduler.Pause(micros);
 
     /// <inheritdoc />
-    public void JumpClock(NodeId node, long ms) => _machines[node].Clock.JumpWall(TimeSpan.FromMilliseconds(ms));
+    public void JumpClock(NodeId node, long ms)
+    {
+        ClockJumpsMs += Math.Abs(ms);
+        _machines[node].Clock.JumpWall(TimeSpan.FromMilliseconds(ms));
+    }
 
     /// <inheritdoc />
     public void SetDrift(NodeId node, int ppm) => _machines[node].Clock.SetDrift(ppm);

@@ -121,12 +121,11 @@ internal sealed class RestartPermitRaces : SwarmFeature
         }
 
         Node[] nodes = [.. Enumerable.Range(0, 3).Select(_ => Pick(running)).Distinct()];
-        var began = nodes.Min(static node => node.Clock.Peek().WallMillis);
         var answers = await Task.WhenAll(nodes.Select(node => Cluster.Cluster.Nodes[node.Id].Store!.ChangeRestartPermitAsync(
             node.Identity.Name, true, new(TimeSpan.FromSeconds(3)), default)));
         Node[] holders = [.. nodes.Where((node, i) => answers[i].Value?.Id == node.Id.Value)];
         Run.World.Count(Granted, holders.Length);
-        if (holders.Length > 1 && holders.All(node => StillHolds(node, began)))
+        if (holders.Length > 1 && holders.All(StillHolds))
         {
             Fail($"{string.Join(" and ", holders.Select(static node => node.Id))} have the restart permit");
         }
@@ -139,6 +138,5 @@ internal sealed class RestartPermitRaces : SwarmFeature
     });
 
     // A permit ends with a restart, a decommissioning, or a jump of the clocks.
-    private bool StillHolds(Node node, long began) =>
-        Running.Contains(node) && !Cluster.View.IsLeaving(node.Id) && node.Clock.Peek().WallMillis - began < PermitMs;
+    private bool StillHolds(Node node) => Running.Contains(node) && !Cluster.View.IsLeaving(node.Id) && Cluster.ClockJumpsMs < PermitMs / 2;
 }
