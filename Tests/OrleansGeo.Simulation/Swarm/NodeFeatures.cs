@@ -121,11 +121,21 @@ internal sealed class RestartPermitRaces : SwarmFeature
         }
 
         Node[] nodes = [.. Enumerable.Range(0, 3).Select(_ => Pick(running)).Distinct()];
-        var answers = await Task.WhenAll(nodes.Select(node => Cluster.Cluster.Nodes[node.Id].Store!.ChangeRestartPermitAsync(
-            node.Identity.Name, true, new(TimeSpan.FromSeconds(3)), default)));
-        Node[] holders = [.. nodes.Where((node, i) => answers[i].Value?.Id == node.Id.Value)];
-        Run.World.Count(Granted, holders.Length);
-        if (holders.Length > 1 && holders.All(StillHolds))
+        var answers = Array.ConvertAll(nodes, node => Cluster.Cluster.Nodes[node.Id].Store!.ChangeRestartPermitAsync(
+            node.Identity.Name, true, new(TimeSpan.FromSeconds(3)), default));
+
+        // Task.WhenAll would continue outside the simulation.
+        var holders = new List<Node>();
+        foreach (var (node, answer) in nodes.Zip(answers))
+        {
+            if ((await answer).Value?.Id == node.Id.Value)
+            {
+                holders.Add(node);
+            }
+        }
+
+        Run.World.Count(Granted, holders.Count);
+        if (holders.Count > 1 && holders.All(StillHolds))
         {
             Fail($"{string.Join(" and ", holders.Select(static node => node.Id))} have the restart permit");
         }
