@@ -85,6 +85,7 @@ usage: ./geo <command>
 
 commands of the client for a running cluster; "./geo COMMAND --help" describes them, and docs/cli.md shows how to use them:
   db, table, row, scan, count, changes, txn, import, export, backup, explain, nodes, ranges, survival, ops, watch, profile, completion
+  status, debug-bundle, verify-replicas   when something is wrong; see docs/troubleshooting.md
 
 exit codes: 0 success · 1 a build, test or check failed · 2 invalid usage · 3 a missing package could not be installed
 TEXT
@@ -491,7 +492,7 @@ main() {
       "command_$command" "$@"
       ;;
     db | table | row | scan | count | changes | txn | import | export | backup | explain | nodes | ranges | survival | ops | watch \
-      | profile | completion | complete)
+      | status | debug-bundle | verify-replicas | profile | completion | complete)
       run_client "$command" "$@"
       ;;
     *)

@@ -9,6 +9,7 @@ using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Resources;
 using OrleansGeo.Api.Views;
 using OrleansGeo.Api.Watching;
+using OrleansGeo.Reports;
 
 namespace OrleansGeo.Api;
 
@@ -32,6 +33,7 @@ public static class GeoApi
         services.AddRequestDecompression(static options => options.DecompressionProviders.Add("zstd", new ZstdDecompression()));
         services.AddGeoOpenApi();
         services.TryAddSingleton<MetricsCollector>();
+        services.TryAddSingleton(static provider => new MetricsPageSource(() => provider.GetRequiredService<MetricsCollector>().Render()));
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(new HostNames());
         services.TryAddSingleton(new CallerLimits());
@@ -63,6 +65,7 @@ public static class GeoApi
         var group = endpoints.MapGroup("");
         var requests = group.MapGroup("").AddEndpointFilter<RouteGroupBuilder, GeoRequestFilter>();
         ClusterEndpoints.Map(requests);
+        StatusEndpoints.Map(requests);
         RangeEndpoints.Map(requests);
         DatabaseEndpoints.Map(requests);
         PlacementEndpoints.Map(requests);

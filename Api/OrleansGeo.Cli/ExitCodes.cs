@@ -14,6 +14,12 @@ internal static class ExitCodes
     /// <summary>No node answered.</summary>
     public const int NoAnswer = 3;
 
+    /// <summary>The status has a warning.</summary>
+    public const int Warning = 4;
+
+    /// <summary>The status has a critical problem.</summary>
+    public const int Critical = 5;
+
     /// <summary>The user interrupted the command.</summary>
     public const int Interrupted = 130;
 }

@@ -29,6 +29,7 @@ internal static class GeoCli
             ChangesCommand.Make(cli),
             VerifyReplicasCommand.Make(cli),
             BackupCommands.Make(cli),
+            StatusCommands.Status(cli), StatusCommands.DebugBundle(cli),
             ProfileCommands.Make(cli, host), CompletionCommands.Make(cli), CompletionCommands.Complete(cli, host),
         };
         root.Add(new HelpOption());

@@ -22,6 +22,7 @@ namespace OrleansGeo.WebConsole;
 public static class GeoConsole
 {
     private const int LiveMs = 700;
+    private const int ReportsMs = 2_500;
     private const int SlowMs = 5_000;
     private const string Html = "text/html; charset=utf-8";
 
@@ -59,6 +60,11 @@ public static class GeoConsole
         MapPage<OperationsPage>(group, "operations", LiveMs, EndpointRight.Observe);
         MapPage<RangesPage>(group, "ranges", LiveMs, EndpointRight.Observe);
         MapPage<MetricsPage>(group, "metrics", LiveMs, EndpointRight.Observe);
+        MapPage<NodesPage>(group, "nodes", ReportsMs, EndpointRight.Observe);
+        MapPage<BackupsPage>(group, "backups", SlowMs, EndpointRight.ReadAll);
+
+        // Listing a location reads a file of each backup, so it is not repeated.
+        MapPage<BackupsPage>(group, "backups/{location}", 0, EndpointRight.ReadAll);
         if (endpoints.ServiceProvider.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IDemo)))
         {
             MapPage<PatternsPage>(group, "patterns", 0, EndpointRight.AnyKey);

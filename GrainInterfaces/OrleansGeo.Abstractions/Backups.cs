@@ -83,3 +83,12 @@ public sealed record BackupSchedule(string Name, string Cron, string Location, B
 /// <param name="Failure">Why its last attempt failed or is delayed; null if it was not.</param>
 [Encoded]
 public sealed record BackupScheduleInfo(BackupSchedule Schedule, HlcTimestamp Next, string? LastBackup, string? Failure);
+
+/// <summary>The state of a schedule of backups.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="HasBackupFailed">True if its last backup failed or could not begin.</param>
+/// <param name="HasDeletionFailed">True if its old backups were not deleted the last time.</param>
+/// <param name="Overdue">The time since a backup should have been complete; zero if none is overdue.</param>
+/// <param name="Age">The time since the moment of its last complete backup; null if none is known.</param>
+[Encoded]
+internal sealed record ScheduleStatistics(string Name, bool HasBackupFailed, bool HasDeletionFailed, TimeSpan Overdue, TimeSpan? Age);

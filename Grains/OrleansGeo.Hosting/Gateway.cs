@@ -4,6 +4,7 @@ using OrleansGeo.Requests;
 using OrleansGeo.Schema;
 using OrleansGeo.Schema.Cluster;
 using OrleansGeo.Schema.Services;
+using OrleansGeo.Wire;
 
 namespace OrleansGeo.Hosting;
 
@@ -34,7 +35,11 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     }
 
     /// <summary>Receives changes and slow requests, or null.</summary>
-    internal IRequestLog? Log { get; set; }
+    internal IRequestLog? Log
+    {
+        get;
+        set => (field, _cluster.SlowRequests.SlowMs) = (value, value is { SlowMs: < double.PositiveInfinity } ? value.SlowMs : null);
+    }
 
     /// <summary>The time for which the request that begins next was queued. It is part of its timeout.</summary>
     public TimeSpan Waited { get; set; }
@@ -60,6 +65,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
 
     Task<RangeOutcome> INodeGateway.ExecuteAsync(RangeId home, RangeOperation.Forward forward, Activity? span) =>
         new ForwardedRequest(_core, _handlers, _rows.Removal, forward, span).RunAsync(home);
+
+    Task<byte[]> INodeGateway.AnswerPeerAsync(ImmutableArray<byte> request) =>
+        StoreWire.ReadRequest(null, request.AsSpan(), CancellationToken.None).AnswerAsync(this);
 
     Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _operations.Backups.Worker.AnswerAsync(task);
 
@@ -110,7 +118,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         _host.Metrics?.Answered(operation, outcome, result.Meta);
         if (Log is { } log && result.Meta.ElapsedMs >= log.SlowMs)
         {
-            log.Slow(scope.Describe(operation, outcome, result.Meta));
+            var slow = scope.Describe(operation, outcome, result.Meta);
+            log.Slow(slow);
+            _cluster.SlowRequests.Add(slow);
         }
 
         scope.Span.End(_host.Time, outcome, result.Error is { Kind: >= GeoErrorKind.Overloaded }, result.Meta.RoundTrips);

@@ -8,6 +8,7 @@ using OrleansGeo.Api.Watching;
 using OrleansGeo.Demo.Silos;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
+using OrleansGeo.Reports;
 using OrleansGeo.WebConsole;
 
 namespace OrleansGeo.Demo;
@@ -81,6 +82,7 @@ internal sealed class DemoNode(DemoSilo silo, IPAddress bind, int port)
             },
             app =>
             {
+                silo.MetricsPage = app.Services.GetRequiredService<MetricsPageSource>();
                 app.MapGeoApi();
                 app.MapGeoConsole();
                 app.MapGet("/v1/demo/pulse", () => Results.Json(cluster.Console.ReadPulse())).ExcludeFromDescription()

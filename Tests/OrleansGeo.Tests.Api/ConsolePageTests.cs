@@ -1,4 +1,7 @@
+using Microsoft.Extensions.DependencyInjection;
+using OrleansGeo.Hosting;
 using OrleansGeo.Primitives;
+using OrleansGeo.Tests.Engine;
 using OrleansGeo.WebConsole;
 
 namespace OrleansGeo.Tests.Api;
@@ -80,6 +83,22 @@ public sealed class ConsolePageTests
     {
         await using var api = await StartAsync();
         Assert.Matches("<noscript><p[^>]*>The console needs JavaScript.</p></noscript>", (await api.SendAsync("GET", "/")).Is(200).Text);
+    }
+
+    [Fact]
+    public async Task Nodes_and_backups_say_what_is_missing()
+    {
+        using var cluster = await VirtualCluster.StartAsync(VirtualCluster.OneRegion);
+        await using var api = await ApiFixture.StartAsync(
+            map: static app => app.MapGeoConsole(), services: services => services.AddGeoConsole().AddSingleton(cluster.StoreOf(1)));
+        await cluster.ChangeNetworkAsync(static network => network.Partition(WanSide.Nodes(new NodeId(3)), CutDirection.Both));
+        await cluster.PauseAsync(TimeSpan.FromSeconds(6));
+        var nodes = (await api.SendAsync("GET", "/console/nodes")).Is(200).Text;
+        Assert.Contains("1 of 3 nodes does not answer.", nodes, StringComparison.Ordinal);
+        Assert.Matches(@"(?s)id=""node-n3"".*Last heard \d+ s ago.*Busiest ranges.*Without those of n3", nodes);
+
+        var backups = (await api.SendAsync("GET", "/console/backups/nowhere")).Is(200).Text;
+        Assert.Matches("(?s)No backups are scheduled.*The backups cannot be listed: .*nowhere", backups);
     }
 
     private static Task<ApiFixture> StartAsync() =>

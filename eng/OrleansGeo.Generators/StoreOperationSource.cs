@@ -43,9 +43,12 @@ internal sealed class StoreOperationSource(FieldCodings fields)
         var method = MethodOf(request);
         var content = method.Parameters.Take(method.Parameters.Length - 2).ToList();
         var parameters = string.Concat(content.Select(static one => $"{one.Type.FullName()} {one.Name}, "));
+        var head = method.DeclaredAccessibility == Accessibility.Public
+            ? $"public {method.ReturnType.FullName()} {method.Name}"
+            : $"{method.ReturnType.FullName()} IGeoStore.{method.Name}";
         return $"""
             /// <inheritdoc />
-            public {method.ReturnType.FullName()} {method.Name}({parameters}{Options}) =>
+            {head}({parameters}{Options}) =>
             AskAsync(new {request.Name}({string.Join(", ", content.Select(static one => one.Name))}), options, cancellation);
 
             """;

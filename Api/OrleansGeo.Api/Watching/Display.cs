@@ -51,15 +51,6 @@ internal static class Display
     internal static string Table(UnfinishedTableView table) =>
         string.Create(CultureInfo.InvariantCulture, $"unfinished table {table.Number}");
 
-    /// <summary>Formats a number of bytes.</summary>
-    internal static string Bytes(long bytes) => bytes switch
-    {
-        < 1_000 => string.Create(CultureInfo.InvariantCulture, $"{bytes} B"),
-        < 1_000_000 => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e3:0} kB"),
-        < 1_000_000_000 => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:0.#} MB"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e9:0.#} GB"),
-    };
-
     /// <summary>Formats a timestamp as a time in UTC, to the second.</summary>
     internal static string Time(HlcTimestamp at) =>
         OperationView.TimeOf(at).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);

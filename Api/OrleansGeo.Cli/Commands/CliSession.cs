@@ -27,6 +27,9 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
 
     public CancellationToken Cancellation => cancellation;
 
+    /// <summary>The exit code if the command does not fail.</summary>
+    public int ExitCode { get; set; } = ExitCodes.Done;
+
     /// <summary>Returns the value of an argument.</summary>
     public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
 
@@ -141,5 +144,6 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
 
     public void Dispose() => _nodes?.Dispose();
 
-    private Task<RestReply> AttemptAsync(RestRequest request) => (_nodes ??= new(_target.Value)).SendAsync(request, cancellation);
+    /// <summary>Sends a request once, and returns its reply whatever that is.</summary>
+    public Task<RestReply> AttemptAsync(RestRequest request) => (_nodes ??= new(_target.Value)).SendAsync(request, cancellation);
 }

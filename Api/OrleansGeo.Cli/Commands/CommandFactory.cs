@@ -31,7 +31,7 @@ internal sealed class CommandFactory(CliHost host)
             using var session = new CliSession(parsed, Options, host, cancellation);
             await run(session);
             await host.Output.FlushAsync(cancellation);
-            return ExitCodes.Done;
+            return session.ExitCode;
         });
         return command;
     }

@@ -12,6 +12,9 @@ internal static class Cell
     /// <summary>Returns a member as text; empty if it is missing or null.</summary>
     public static string Text(this JsonElement item, string member) => item.Has(member) ? Of(item.GetProperty(member)) : "";
 
+    /// <summary>Returns a member as a number; null if it is missing or null.</summary>
+    public static double? Number(this JsonElement item, string member) => item.Has(member) ? item.GetProperty(member).GetDouble() : null;
+
     /// <summary>Returns a member as a list; empty if it is missing or null.</summary>
     public static IEnumerable<JsonElement> Items(this JsonElement item, string member) =>
         item.Has(member) ? item.GetProperty(member).EnumerateArray() : [];

@@ -12,7 +12,7 @@ internal sealed record TableSize(long? Rows, long? Bytes)
     public string RowsText => Rows is { } rows ? $"about {Display.Many(rows, "row")}" : "";
 
     // A range is first measured after some megabytes.
-    public string BytesText => Bytes switch { null => "", 0 => "small", _ => Display.Bytes(Bytes.Value) };
+    public string BytesText => Bytes switch { null => "", 0 => "small", _ => AmountText.Bytes(Bytes.Value) };
 
     public static async Task<TableSize> OfAsync(TableInfo table, PageContext page)
     {

@@ -54,6 +54,9 @@ public sealed record GeoNodeOptions
     /// <summary>Receives changes and slow requests. Set by the host.</summary>
     internal IRequestLog? Log { get; init; }
 
+    /// <summary>The settings from which these options were made, for the reports of the node; or null.</summary>
+    internal GeoNodeSettings? Settings { get; init; }
+
     /// <summary>The clock of the node, for tests and demos that change it; null for the machine's clock.</summary>
     public TimeProvider? Time { get; init; }
 

@@ -13,6 +13,7 @@ using OrleansGeo.BackupLocations;
 using OrleansGeo.GrainInterfaces;
 using OrleansGeo.Hosting;
 using OrleansGeo.Ranges;
+using OrleansGeo.Reports;
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
 
@@ -103,6 +104,7 @@ public static class GeoSiloBuilderExtensions
             HttpAddress = settings.AdvertiseHttp,
             OpenStorage = () => NodeStorage.Open(settings.Data!, NodeStorage.OptionsFor((long?)settings.MemoryMb << 20)),
             DrainGrace = drain,
+            Settings = settings,
         });
     }
 
@@ -142,7 +144,9 @@ public static class GeoSiloBuilderExtensions
         silo.AddGrainService<BulkPeerService>();
         silo.Services.AddSingleton<IRequestLog>(services =>
             new RequestLog(services.GetRequiredService<ILoggerFactory>(), node.Name, slowRequestMs, TimeProvider.System));
-        silo.Services.AddSingleton(services => options(services) with { Log = services.GetRequiredService<IRequestLog>() });
+        var warnings = new RecentWarnings(TimeProvider.System);
+        silo.Services.AddSingleton<ILoggerProvider>(warnings);
+        silo.Services.AddSingleton(services => WithHost(options(services), services, warnings));
         silo.Services.AddSingleton(new NodeOnSilo(node.Region));
         silo.Services.AddSingleton<LocalNode>();
         silo.Services.AddSingleton<SiloDirectory>();
@@ -178,6 +182,14 @@ public static class GeoSiloBuilderExtensions
             return new RestartableNodeStore(node.Name, () => local.Running?.Store);
         });
         return silo;
+    }
+
+    private static GeoNodeOptions WithHost(GeoNodeOptions options, IServiceProvider services, RecentWarnings warnings)
+    {
+        var process = new NodeProcess(
+            ShownSettings.Of(options.Settings, options.Node), (long?)options.Settings?.MemoryMb << 20, warnings,
+            services.GetService<MetricsPageSource>());
+        return options with { Log = services.GetRequiredService<IRequestLog>(), Node = options.Node with { Process = process } };
     }
 
     // The supervisor restarts the process. Nothing is lost, because the node's votes and acknowledged writes are on disk.

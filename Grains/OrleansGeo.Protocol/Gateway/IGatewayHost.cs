@@ -111,6 +111,9 @@ internal interface IGatewayHost
     /// <summary>Receives the measurements of requests, or null.</summary>
     NodeMetrics? Metrics { get; }
 
+    /// <summary>Describes this node for operators.</summary>
+    INodeReporter Reporter => throw new NotSupportedException($"{GetType().Name} gives no reports");
+
     /// <summary>The random numbers for request ids and jitter.</summary>
     Prng Prng { get; }
 

@@ -19,6 +19,10 @@ internal interface INodeGateway : IGeoStore
     /// <summary>Executes a client's request that another node has forwarded. Its calls become children of the span.</summary>
     Task<RangeOutcome> ExecuteAsync(RangeId home, RangeOperation.Forward forward, Activity? span);
 
+    /// <summary>Executes the encoded request of another node's gateway, and returns the encoded answer.</summary>
+    /// <exception cref="CodecException">The bytes are no request, or one of a newer build.</exception>
+    Task<byte[]> AnswerPeerAsync(ImmutableArray<byte> request);
+
     /// <summary>Executes a task of a backup or restore, and returns the encoded result.</summary>
     Task<byte[]> WorkOnBackupAsync(ImmutableArray<byte> task);
 

@@ -24,6 +24,9 @@ internal sealed class RangeAvailability(IGatewayHost host)
     public bool IsLongLost(NodeId node) =>
         IsLost(node) && !(host.LastHeardMicros(node) is { } micros && micros < 3 * host.SupportDuration.TotalMicroseconds);
 
+    /// <summary>True when more than half of all nodes are live, so that this node is not the one that is cut off.</summary>
+    public bool HearsMajorityOfCluster() => host.System.Nodes.Keys.Count(host.IsLive) > host.System.Nodes.Count / 2;
+
     /// <summary>Returns the error that applies to the range now; null when the range may have a leaseholder that can be reached.</summary>
     public GeoError? KnownLoss(RangeDescriptor range) => LossOf(range.Configuration) switch
     {
@@ -149,8 +152,6 @@ internal sealed class RangeAvailability(IGatewayHost host)
 
         return false;
     }
-
-    private bool HearsMajorityOfCluster() => host.System.Nodes.Keys.Count(host.IsLive) > host.System.Nodes.Count / 2;
 
     private ImmutableSortedDictionary<string, string> Facts(RangeDescriptor range)
     {

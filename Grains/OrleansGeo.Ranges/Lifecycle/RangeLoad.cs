@@ -31,6 +31,9 @@ internal sealed class RangeLoad(RangeId range, MonoTime createdAt)
     /// <summary>The number of requests so far.</summary>
     public long Requests { get; private set; }
 
+    /// <summary>The number of requests in the current period of <see cref="NodeReporter"/>.</summary>
+    public long RequestsInPeriod { get; set; }
+
     /// <summary>True if the keys of the next scan are to be sampled. They are known when the scan has ended.</summary>
     public bool AwaitsScan { get; private set; }
 

@@ -36,7 +36,9 @@ internal sealed class Housekeeping(Node node)
         }
 
         node.Rebalancer.Run();
-        CollectStatistics();
+        var now = node.Clock.Mono();
+        CollectStatistics(now);
+        node.Reporter.Run(now);
         node.Health.Run();
         node.Upgrade.Run();
         node.SystemRange.RunJobs();
@@ -119,9 +121,8 @@ internal sealed class Housekeeping(Node node)
     }
 
     // Runs only while the node is watched, and less often the more ranges there are, so that it takes a fixed share of its time.
-    private void CollectStatistics()
+    private void CollectStatistics(MonoTime began)
     {
-        var began = node.Clock.Mono();
         if (node.Metrics?.IsWatched == true && began >= _collectAt)
         {
             _collector ??= new(node);

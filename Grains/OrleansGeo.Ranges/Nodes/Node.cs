@@ -60,6 +60,7 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
         ClockMeasurement = new(this);
         Admission = new(this, BeginWork);
         Health = new(this);
+        Reporter = new(this);
         Events = parts.Events;
         Metrics = parts.Metrics;
         var settings = new LivenessSettings
@@ -196,6 +197,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     internal ReplicaHealth Health { get; }
 
+    internal NodeReporter Reporter { get; }
+
     /// <summary>The number of scans for changes that wait for <see cref="RunBesideAsync"/>.</summary>
     internal int ScansBeside { get; set; }
 
@@ -218,6 +221,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
     long IGatewayHost.AppliedEntries => Counters.Applied;
 
     Prng IGatewayHost.Prng => Prng;
+
+    INodeReporter IGatewayHost.Reporter => Reporter;
 
     /// <summary>
     /// Opens a node on storage that <see cref="NodeStore.InitialiseAsync"/> prepared, and starts it. Called on the node's scheduler.

@@ -141,6 +141,9 @@ public sealed record NodeOptions
     public ImmutableSortedDictionary<string, IBackupLocation> BackupLocations { get; init; } =
         ImmutableSortedDictionary<string, IBackupLocation>.Empty;
 
+    /// <summary>The process of the node, for its reports; null if the host describes none.</summary>
+    internal INodeProcess? Process { get; init; }
+
     /// <summary>Stops a replica that would apply a request twice. For simulations: it costs a lookup for each write.</summary>
     public bool VerifiesRecords { get; init; }
 }

@@ -253,6 +253,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
         if (replica.Core.IsLeader)
         {
             node.Counters.LeaderRequests++;
+            node.Reporter.Count(replica);
             if (replica.Load.Count())
             {
                 replica.Splits.SampleLoad(operation);

@@ -26,6 +26,7 @@ internal sealed class BackupServices
             new RestoreJob(RestoreJob.Restore, core, tasks, fences), new RestoreJob(RestoreJob.Copy, core, tasks, fences),
         ];
         Add(handlers, requests, new(core, commit, requests), operations);
+        handlers.AddLocal("schedule-statistics", (ListScheduleStatistics _) => new Listing<ScheduleStatistics>(Measure().Schedules));
     }
 
     public BackupWorker Worker { get; }

@@ -10,11 +10,13 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
     private const int LeasesAskedMax = 256;
     private static readonly TimeSpan s_leaseProofValidity = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_attemptMargin = TimeSpan.FromMilliseconds(50);
-    private static readonly string s_version =
-        typeof(ClusterQueries).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]
-            ?? "0";
 
     private readonly Dictionary<RangeId, (NodeId Leader, long At)> _provenLeases = [];
+
+    /// <summary>The build of this node.</summary>
+    public static string Version { get; } =
+        typeof(ClusterQueries).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]
+            ?? "0";
 
     public ClusterInfo Cluster()
     {
@@ -28,7 +30,7 @@ internal sealed class ClusterQueries(GatewayServices core, CatalogChanges change
             view.Nodes.Keys.Count(core.Host.IsLive),
             view.Nodes.Count,
             [.. view.Nodes.Values.Select(node => node.Region).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
-            s_version)
+            Version)
         {
             ClusterVersion = (int)view.Version,
             OlderNodes = core.Host.OlderNodes(),

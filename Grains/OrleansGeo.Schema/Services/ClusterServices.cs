@@ -34,7 +34,21 @@ internal sealed class ClusterServices
             restarts.ChangeAsync(scope, request.Node, request.IsWanted));
         handlers.Add("explain", (RequestState scope, Requests.Explain request) =>
             explanations.ExplainAsync(scope, request.Request, scope.IdempotencyKey is not null));
+        SlowRequests = new(core.Host);
+        AddReports(handlers, new(core, cluster, SlowRequests), new(core));
     }
 
     public NodeJoins Joins { get; }
+
+    public RecentSlowRequests SlowRequests { get; }
+
+    private static void AddReports(RequestHandlers handlers, NodeReportQueries nodes, RangeSurveyQuery ranges)
+    {
+        handlers.Add("node-reports", async (RequestState scope, ListNodeReports request) =>
+            scope.Ok(await nodes.ListAsync(scope, request.WithSlowRequests)));
+        handlers.Add("node-report", async (RequestState scope, GetNodeReport request) =>
+            scope.Ok(await nodes.ReportAsync(request.WithSlowRequests)));
+        handlers.Add("node-diagnostics", (RequestState scope, GetNodeDiagnostics request) => nodes.DiagnoseAsync(scope, request.Node));
+        handlers.Add("survey-ranges", async (RequestState scope, SurveyRanges _) => scope.Ok(await ranges.SurveyAsync(scope)));
+    }
 }

@@ -7,6 +7,7 @@ using OrleansGeo.Grains;
 using OrleansGeo.Hosting;
 using OrleansGeo.Primitives;
 using OrleansGeo.Protocol;
+using OrleansGeo.Reports;
 
 namespace OrleansGeo.Demo.Silos;
 
@@ -15,6 +16,7 @@ namespace OrleansGeo.Demo.Silos;
 internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
 {
     private const int MissedProbesMax = 15;
+    private const int SlowRequestMs = 1_000;
 
     // In some runs Orleans did not stop. Once the node has stopped, nothing needs the silo, so it is abandoned after this time.
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(15);
@@ -40,6 +42,9 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
 
     /// <summary>The metrics of the node, over crashes and restarts.</summary>
     public NodeMetrics Metrics { get; } = new(record.Name, record.Region, record.Zone, scope: new());
+
+    /// <summary>The metrics page of the node's REST interface, which has a host of its own; null before that has started.</summary>
+    public MetricsPageSource? MetricsPage { get; set; }
 
     /// <summary>The running node, or null.</summary>
     public NodeHost? Node => _node?.Running;
@@ -201,6 +206,7 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
             Seed = silos.Seed,
             OpenStorage = () => silos.Machines.OpenStorage(record.Id),
             Time = silos.Machines.TimeOf(record.Id),
+            SlowRequestMs = SlowRequestMs,
         });
 
         // All silos share one machine, which may be busy, so missed probes say little. A silo that crashed is declared dead immediately.
@@ -208,6 +214,7 @@ internal sealed class DemoSilo(NodeRecord record, DemoSilos silos)
 
         // The metrics outlive the silo, so that a restart does not hide them.
         silo.Services.AddSingleton(Metrics);
+        silo.Services.AddSingleton(new MetricsPageSource(() => MetricsPage?.Render()));
     }
 
     // By default Orleans ends the process when the other silos have declared this silo dead.

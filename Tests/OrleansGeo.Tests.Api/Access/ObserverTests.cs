@@ -32,14 +32,19 @@ public sealed class ObserverTests
 
         string[] paths =
         [
-            .. "map survival operations ranges metrics tables".Split(' ').Select(static page => $"/console/{page}"),
+            .. "map survival operations ranges metrics nodes tables".Split(' ').Select(static page => $"/console/{page}"),
             .. $"cluster nodes latencies survival traffic operations operations/{id}".Split(' ').Select(static path => $"/v1/{path}"),
-            "/metrics",
+            "/metrics", "/v1/status", "/v1/usage", "/v1/slow-requests",
         ];
         foreach (var path in paths)
         {
             var reply = await api.SendAsync("GET", path, null as string, observer);
             Assert.DoesNotContain(RowKey, reply.Is(200).Text, StringComparison.Ordinal);
+        }
+
+        foreach (var path in (string[])["/console/backups", "/console/backups/local", "/v1/nodes/n1/diagnostics"])
+        {
+            (await api.SendAsync("GET", path, null as string, observer)).Is(403);
         }
     }
 }

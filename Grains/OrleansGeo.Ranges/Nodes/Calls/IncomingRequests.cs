@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.ExceptionServices;
-using OrleansGeo.Wire;
 
 namespace OrleansGeo.Ranges;
 
@@ -80,7 +79,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         }
         else if (operation is RangeOperation.AskGateway ask)
         {
-            _ = AnswerAsync(caller, gateway => StoreWire.AnswerAsync(gateway, StoreArea.Write, [.. ask.Request], CancellationToken.None));
+            _ = AnswerAsync(caller, gateway => gateway.AnswerPeerAsync(ask.Request));
         }
         else if (operation is RangeOperation.Forward forward)
         {

@@ -296,6 +296,7 @@ public sealed class ConsoleTests(BrowserFixture browser)
     [InlineData(830)]
     [InlineData(961)]
     [InlineData(1000)]
+    [InlineData(1141)]
     [InlineData(1280)]
     public async Task Window_of_any_width_needs_no_horizontal_scrolling(int width)
     {
@@ -303,7 +304,7 @@ public sealed class ConsoleTests(BrowserFixture browser)
         string[] pages =
         [
             "map", "survival", "tables", "tables/movr/payments", "tables/movr/vehicles/rows", "tables/movr/vehicles/columns", "operations",
-            "ranges", "metrics", "patterns",
+            "ranges", "metrics", "nodes", "backups", "patterns",
         ];
         foreach (var page in pages)
         {

@@ -1,0 +1,94 @@
+using OrleansGeo.Reports;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Measures the load of a node in periods of five seconds, and describes the node on request. A period costs nothing for a range without
+/// requests.
+/// </summary>
+internal sealed class NodeReporter(Node node) : INodeReporter
+{
+    private const long PeriodMicros = 5_000_000;
+    private const int BusiestMax = 10;
+    private const int DifferencesMax = 100;
+
+    // The ranges with requests in this period, and their log position at the first one.
+    private readonly List<(RangeReplica Replica, long Applied)> _used = [];
+    private (MonoTime At, TimeSpan Thread, TimeSpan? Processor)? _period;
+    private MonoTime? _started;
+    private RecentLoad? _load;
+
+    public INodeProcess? Process => node.Options.Process;
+
+    /// <summary>Counts a request to a replica that leads.</summary>
+    public void Count(RangeReplica leader)
+    {
+        if (leader.Load.RequestsInPeriod++ == 0)
+        {
+            _used.Add((leader, leader.Applied.Value));
+        }
+    }
+
+    /// <summary>Ends the period if it is over. Call it in every housekeeping pass.</summary>
+    public void Run(MonoTime now)
+    {
+        _started ??= now;
+        if (_period is { } running && now.MicrosSince(running.At) < PeriodMicros)
+        {
+            return;
+        }
+
+        var (thread, processor) = (((IMeasuredNode)node).BusyTime, Process?.ProcessorTime);
+        if (_period is { } ended)
+        {
+            // The time of the thread is extrapolated from samples, so it can exceed the period.
+            var seconds = now.MicrosSince(ended.At) / 1e6;
+            _load = new(
+                _used.Sum(static one => one.Replica.Load.RequestsInPeriod) / seconds,
+                Math.Min(1, (thread - ended.Thread).TotalSeconds / seconds), (processor - ended.Processor)?.TotalSeconds / seconds,
+                Busiest(seconds));
+        }
+
+        _used.ForEach(static one => one.Replica.Load.RequestsInPeriod = 0);
+        _used.Clear();
+        _period = (now, thread, processor);
+    }
+
+    public NodeUsage MeasureUsage()
+    {
+        var (leases, bytes) = (0, 0L);
+        foreach (var replica in node.Replicas.Values.Where(static replica => !replica.Stopped))
+        {
+            leases += replica.Leads && replica.MayServe() ? 1 : 0;
+            bytes += replica.Data.SizeBytes;
+        }
+
+        return new(
+            TimeSpan.FromMicroseconds(_started is { } started ? node.Clock.Mono().MicrosSince(started) : 0), leases, bytes,
+            node.Space.Last is { } space ? new(space.FreeBytes, space.TotalBytes, node.Space.LimitBytes) : null, _load,
+            [.. node.Options.BackupLocations.Keys])
+        {
+            HasDamagedData = node.Metrics?.HasDamagedData == true,
+            Differences =
+            [
+                .. (node.Gateway?.DifferingReplicas() ?? []).Take(DifferencesMax)
+                    .Select(place => new DifferingCopy(place.Range.Value, node.System.NameOf(place.Node))),
+            ],
+        };
+    }
+
+    public IEnumerable<ReplicaReport> DescribeReplicas() => node.Replicas.Values.Select(replica => new ReplicaReport(
+        replica.Id.Value, replica.Core.Role.ToString(), replica.Core.Term.Value,
+        replica.Core.Leader.IsSome ? node.System.NameOf(replica.Core.Leader) : null, !replica.Stopped && replica.MayServe(),
+        replica.Applied.Value, replica.Core.CommitIndex.Value, replica.Core.LastIndex.Value, replica.Descriptor?.Generation,
+        replica.Data.SizeBytes, replica.Data.Intents.Count, replica.Stopped));
+
+    private ImmutableArray<RangeRates> Busiest(double seconds) =>
+    [
+        .. _used.Where(static one => one.Replica is { Stopped: false, Descriptor: not null })
+            .OrderByDescending(static one => one.Replica.Load.RequestsInPeriod).ThenBy(static one => one.Replica.Id).Take(BusiestMax)
+            .Select(one => new RangeRates(
+                one.Replica.Id.Value, node.System.OwnerNameOf(one.Replica.Descriptor!), one.Replica.Load.RequestsInPeriod / seconds,
+                (one.Replica.Applied.Value - one.Applied) / seconds, one.Replica.Data.SizeBytes)),
+    ];
+}

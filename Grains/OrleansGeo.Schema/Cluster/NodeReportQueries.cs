@@ -1,0 +1,98 @@
+using OrleansGeo.Reports;
+
+namespace OrleansGeo.Schema.Cluster;
+
+/// <summary>
+/// Collects the reports of nodes. It asks their gateways directly and uses no range, so it works without any quorum. A node that sends no
+/// heartbeats is not asked, and the timeout of the request limits the wait for the others.
+/// </summary>
+internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries cluster, RecentSlowRequests slow)
+{
+    private const int ReplicasMax = 10_000;
+    private const int MetricsCharsMax = 2 << 20;
+
+    // The first reading of the metrics lets the node collect its statistics, which it does within this time.
+    private static readonly TimeSpan s_statisticsDelay = TimeSpan.FromSeconds(1);
+
+    private bool MayAskOthers => core.View.Version >= ClusterVersion.TaggedFields;
+
+    private INodeReporter Reporter => core.Host.Reporter;
+
+    public async Task<Listing<ReportedNode>> ListAsync(RequestState scope, bool withSlowRequests) =>
+        new([.. await Task.WhenAll(cluster.Nodes().Items.Select(node => AskAsync(scope, node, withSlowRequests)))]);
+
+    public async Task<NodeReport> ReportAsync(bool withSlowRequests) => new(
+        ClusterQueries.Version, Reporter.MeasureUsage(),
+        Reporter.Process is { } process ? await core.Host.RunBesideAsync(process.MeasureUsage) : null, slow.SlowMs,
+        withSlowRequests ? slow.Latest() : []);
+
+    public async Task<GeoResult<NodeDiagnostics>> DiagnoseAsync(RequestState scope, string? name)
+    {
+        if (name is null || name == core.Host.Self.Name)
+        {
+            return scope.Ok(await DiagnoseSelfAsync());
+        }
+
+        if (core.View.Nodes.Values.FirstOrDefault(node => node.Name == name) is not { } other)
+        {
+            return scope.Fail<NodeDiagnostics>(
+                new(GeoErrorKind.NotFound, "node-not-found", $"there is no node {DatumText.Quote(name)}", "node"));
+        }
+
+        if (!MayAskOthers)
+        {
+            return scope.Fail<NodeDiagnostics>(
+                ClusterVersions.Refusal($"{core.Host.Self.Name} must ask {name}", core.Host.OlderNodes(), "node"));
+        }
+
+        IGeoStore peer = new PeerStore(core, scope, other.Id);
+        var answer = core.Host.IsLive(other.Id) && !scope.IsOver
+            ? await peer.GetNodeDiagnosticsAsync(null, new(scope.Remaining), CancellationToken.None) : null;
+        return answer?.Value is { } details
+            ? scope.Ok(details)
+            : scope.Fail<NodeDiagnostics>(new(
+                GeoErrorKind.RegionUnavailable, "region-unavailable", $"{name} does not answer {core.Host.Self.Name}", RetryAfterMs: 1000));
+    }
+
+    private async Task<ReportedNode> AskAsync(RequestState scope, NodeInfo node, bool withSlowRequests)
+    {
+        if (node.Id == core.Host.Self.Id.Value)
+        {
+            return new(node, await ReportAsync(withSlowRequests), null);
+        }
+
+        if (!node.Live || !MayAskOthers)
+        {
+            return new(node, null, node.Live ? ReportGap.UpgradeNeeded : ReportGap.Silent);
+        }
+
+        IGeoStore peer = new PeerStore(core, scope.Fork(), new(node.Id));
+        var answer = scope.IsOver ? null : await peer.GetNodeReportAsync(withSlowRequests, new(scope.Remaining), CancellationToken.None);
+        return new(node, answer?.Value, answer is { IsOk: true } ? null : ReportGap.NoAnswer);
+    }
+
+    private async Task<NodeDiagnostics> DiagnoseSelfAsync()
+    {
+        var process = Reporter.Process;
+        var metrics = process is null ? null : await RenderMetricsAsync(process);
+        var warnings = process is null ? [] : await core.Host.RunBesideAsync(process.ListWarnings);
+        ImmutableArray<ReplicaReport> replicas = [.. Reporter.DescribeReplicas().Take(ReplicasMax + 1)];
+        return new(
+            process?.Settings ?? [], warnings, replicas.Length > ReplicasMax ? replicas[..ReplicasMax] : replicas,
+            metrics?.Length > MetricsCharsMax ? metrics[..(metrics.LastIndexOf('\n', MetricsCharsMax) + 1)] : metrics,
+            replicas.Length > ReplicasMax || metrics?.Length > MetricsCharsMax);
+    }
+
+    private async Task<string?> RenderMetricsAsync(INodeProcess process)
+    {
+        var hasStatistics = core.Host.Metrics?.IsWatched != false;
+        var page = await core.Host.RunBesideAsync(process.RenderMetrics);
+        if (hasStatistics || page is null)
+        {
+            return page;
+        }
+
+        await Task.Delay(s_statisticsDelay, core.Host.Time, CancellationToken.None);
+        return await core.Host.RunBesideAsync(process.RenderMetrics);
+    }
+}
