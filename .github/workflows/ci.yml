@@ -31,7 +31,7 @@ jobs:
     name: Long tier
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v4
         with:
@@ -39,7 +39,19 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - name: Install the programs of Kubernetes
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: kube
+          create-args: --channel conda-forge etcd kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=4.2.0
+          init-shell: none
+      - run: echo "$MAMBA_ROOT_PREFIX/envs/kube/bin" >>"$GITHUB_PATH"
       # Only root can make the network namespaces in which tests cut regions off.
       - run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" ./geo test long --install
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: kubernetes-logs
+          path: artifacts/kubernetes
       - name: Simulate new seeds
         run: sudo env "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" "GEO_SEED=${GITHUB_RUN_NUMBER}0001" GEO_FACTOR=10 ./geo test default .SeedTests
