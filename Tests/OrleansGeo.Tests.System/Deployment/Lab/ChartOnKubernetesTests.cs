@@ -82,7 +82,7 @@ public sealed class ChartOnKubernetesTests(Laboratory lab) : IClassFixture<Labor
         var damaged = NodeOf(Pod);
         await FlipBytesAsync(new DirectoryInfo(Path.Combine(damaged.Disk, "data")).GetFiles("*.sst").MaxBy(static file => file.Length)!);
 
-        // In place of the daily check. The request fails if the node ends before it has answered.
+        // Every replica reads its rows. The request fails if the node ends before it has answered.
         using var client = lab.Connect();
         lab.Log.Note($"{await client.SendAsync(HttpMethod.Post, "/v1/ranges:verify")}");
         await UntilReplacedAsync(Pod);
@@ -114,12 +114,16 @@ public sealed class ChartOnKubernetesTests(Laboratory lab) : IClassFixture<Labor
 
     private static LabPod? DatabaseOf(LabRegion region) => region.Pods.FirstOrDefault(static pod => pod.Spec.Name() == "geo-postgres-0");
 
+    // In every block, because only some of them have rows.
     private static async Task FlipBytesAsync(FileInfo file)
     {
         using var handle = File.OpenHandle(file.FullName, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         var bytes = new byte[8];
-        await RandomAccess.ReadAsync(handle, bytes, file.Length / 2, Cancellation);
-        await RandomAccess.WriteAsync(handle, Array.ConvertAll(bytes, static one => (byte)~one), file.Length / 2, Cancellation);
+        for (var at = 0; at + bytes.Length < file.Length; at += 4_096)
+        {
+            await RandomAccess.ReadAsync(handle, bytes, at, Cancellation);
+            await RandomAccess.WriteAsync(handle, Array.ConvertAll(bytes, static one => (byte)~one), at, Cancellation);
+        }
     }
 
     private static async Task<string> ReadPublicKeyAsync(LabPod pod, string port)
