@@ -22,7 +22,7 @@ internal sealed class StoreOperationSource(FieldCodings fields)
         {
         partial class RemoteGeoStore
         {
-        {{string.Join("\n", requests.Select(OfRemoteMethod))}}
+        {{string.Join("\n", requests.Where(IsPublic).Select(OfRemoteMethod))}}
         }
 
         partial class StoreWire
@@ -38,17 +38,16 @@ internal sealed class StoreOperationSource(FieldCodings fields)
             .OfType<IMethodSymbol>().FirstOrDefault(static method => method.Attribute("Obsolete") is null)
         ?? throw new DeclarationException(request, $"IGeoStore has no method {request.Name}Async");
 
+    private static bool IsPublic(INamedTypeSymbol request) => MethodOf(request).DeclaredAccessibility == Accessibility.Public;
+
     private static string OfRemoteMethod(INamedTypeSymbol request)
     {
         var method = MethodOf(request);
         var content = method.Parameters.Take(method.Parameters.Length - 2).ToList();
         var parameters = string.Concat(content.Select(static one => $"{one.Type.FullName()} {one.Name}, "));
-        var head = method.DeclaredAccessibility == Accessibility.Public
-            ? $"public {method.ReturnType.FullName()} {method.Name}"
-            : $"{method.ReturnType.FullName()} IGeoStore.{method.Name}";
         return $"""
             /// <inheritdoc />
-            {head}({parameters}{Options}) =>
+            public {method.ReturnType.FullName()} {method.Name}({parameters}{Options}) =>
             AskAsync(new {request.Name}({string.Join(", ", content.Select(static one => one.Name))}), options, cancellation);
 
             """;

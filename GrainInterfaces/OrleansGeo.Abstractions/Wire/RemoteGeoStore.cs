@@ -22,7 +22,7 @@ public abstract partial class RemoteGeoStore : IGeoStore
     /// <param name="cancellation">Ends the wait. The request may still be executed.</param>
     protected abstract Task<byte[]> SendAsync(StoreArea area, string subject, byte[] request, CancellationToken cancellation);
 
-    private async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+    internal async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
         where T : class
     {
         var bytes = StoreWire.EncodeRequest(request, options);
