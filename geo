@@ -84,8 +84,8 @@ usage: ./geo <command>
   help                     show this text
 
 commands of the client for a running cluster; "./geo COMMAND --help" describes them, and docs/cli.md shows how to use them:
-  db, table, row, scan, count, changes, txn, import, export, backup, explain, nodes, ranges, survival, ops, watch, profile, completion
-  status, debug-bundle, verify-replicas   when something is wrong; see docs/troubleshooting.md
+  db, table, row, scan, count, changes, txn, import, export, backup, explain, nodes, ranges, survival, ops, watch, profile, completion,
+  status, debug-bundle, verify-replicas
 
 exit codes: 0 success · 1 a build, test or check failed · 2 invalid usage · 3 a missing package could not be installed
 TEXT

@@ -39,7 +39,7 @@ public sealed class GeoScriptTests
             .Where(static line => line is [' ', ' ', not ' ', ..]).Select(static line => line.Trim().Split(' ')[0]).ToHashSet();
         var script = await File.ReadAllTextAsync(Script, TestContext.Current.CancellationToken);
         Assert.Contains("backup", commands);
-        Assert.Superset(commands, WordsBetween("  db, ", "\n"));
+        Assert.Superset(commands, WordsBetween("  db, ", "\n\n"));
         Assert.Superset(commands, WordsBetween("  db | ", ")"));
 
         HashSet<string> WordsBetween(string start, string end) =>
