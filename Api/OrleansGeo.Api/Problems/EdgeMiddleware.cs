@@ -77,6 +77,7 @@ internal sealed class EdgeStartupFilter : IStartupFilter
 {
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
+        app.UseMiddleware<ConnectionClosing>();
         app.UseMiddleware<EdgeMiddleware>();
         next(app);
     };

@@ -44,9 +44,6 @@ internal sealed class LabPod : IDisposable
     /// <summary>True if Services send new connections to the pod.</summary>
     public bool IsServing => IsReady && Spec.Metadata.DeletionTimestamp is null;
 
-    /// <summary>True if the container has been ready and has not ended.</summary>
-    public bool IsRunning => ReadyAt is not null && _process is not null;
-
     /// <summary>The folder of the pod's only disk.</summary>
     public string Disk => _volumes.Writable.Single();
 

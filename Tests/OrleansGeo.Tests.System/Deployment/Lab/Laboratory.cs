@@ -81,7 +81,7 @@ public sealed class Laboratory : IAsyncLifetime
         var name = TestContext.Current.TestMethod!.MethodName;
         Log.Note($"== {name}");
         await HealthyAsync();
-        await using var load = new LabLoad(_tables, _connect, node => Nodes.Any(pod => pod.Spec.Name() == node && pod.IsRunning), Log);
+        await using var load = new LabLoad(_tables, _connect, Log);
         await WrittenAsync();
         await step();
         await HealthyAsync();
