@@ -63,6 +63,9 @@ certificates:
   https: {}
   postgres: {}
 
+# A Secret whose ca.crt has the private authorities of an identity provider, a backup location or a collector.
+authoritySecret: ""
+
 # More API keys, as the lines that `geo-silo key` prints. They contain only hashes.
 apiKeys: []
 

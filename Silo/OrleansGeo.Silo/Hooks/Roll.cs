@@ -8,7 +8,7 @@ namespace OrleansGeo.Silo.Hooks;
 /// </summary>
 internal sealed class Roll(KubernetesNamespace kubernetes, RegionNodes nodes, Waiter waiter)
 {
-    /// <summary>Returns when all pods are up to date and ready, or at once if no pod is ready.</summary>
+    /// <summary>Returns when all pods are up to date and ready, or at once if none is ready and none is outdated.</summary>
     /// <exception cref="HookFailedException">A step took too long.</exception>
     public async Task RunAsync()
     {
@@ -21,7 +21,7 @@ internal sealed class Roll(KubernetesNamespace kubernetes, RegionNodes nodes, Wa
             await waiter.CallAsync(() => kubernetes.DeletePodAsync(pod));
         }
 
-        if (!pods.Any(static pod => pod.IsReady))
+        if (!pods.Any(static pod => pod.IsReady || pod.IsOutdated))
         {
             waiter.Print("no pod is ready yet. Not waiting for them, because they may need regions that are not installed yet");
             return;
@@ -62,9 +62,9 @@ internal sealed class Roll(KubernetesNamespace kubernetes, RegionNodes nodes, Wa
 
     private async Task<string?> RefusalAsync(IReadOnlyList<NodePod> pods, NodePod pod)
     {
-        // Version 0.1.0 has no permits: its nodes do not know the path, and newer nodes refuse it until the last of those is upgraded.
+        // Nodes of 0.1.0 do not know the path. An upgraded node gives permits to them too.
         var answer = await nodes.CallAsync(pods, HttpMethod.Post, PermitOf(pod));
-        return answer.Status is HttpStatusCode.NotFound or HttpStatusCode.UnprocessableEntity
+        return answer.Status == HttpStatusCode.NotFound
             ? (await nodes.CallAsync(pods, HttpMethod.Get, "/v1/cluster/health")).Refusal
             : answer.Refusal;
     }

@@ -5,7 +5,8 @@ namespace OrleansGeo.Silo.Hooks;
 
 /// <summary>
 /// Decommissions the nodes whose pods an upgrade is about to remove, and then deletes their disks. A disk that stayed would be given to the
-/// next pod of this name, which could never become ready with it.
+/// next pod of this name, which could never become ready with it. The nodes of the other pods stay, also if an earlier upgrade has begun
+/// to remove them.
 /// </summary>
 internal sealed class Shrink(KubernetesNamespace kubernetes, RegionNodes nodes, Waiter waiter)
 {
@@ -18,7 +19,9 @@ internal sealed class Shrink(KubernetesNamespace kubernetes, RegionNodes nodes, 
     /// <exception cref="HookFailedException">The cluster needs one of the nodes, or their replicas do not move.</exception>
     public async Task RunAsync(IReadOnlyDictionary<string, int> kept)
     {
-        var removed = (await waiter.CallAsync(kubernetes.PodsAsync)).Where(pod => pod.Ordinal >= kept.GetValueOrDefault(pod.Set)).ToList();
+        var pods = await waiter.CallAsync(kubernetes.PodsAsync);
+        var removed = pods.Where(pod => pod.Ordinal >= kept.GetValueOrDefault(pod.Set)).ToList();
+        await KeepAsync(pods, [.. pods.Except(removed).Select(static pod => pod.Name)]);
         if (removed.Count == 0)
         {
             waiter.Print("no node is removed");
@@ -43,6 +46,27 @@ internal sealed class Shrink(KubernetesNamespace kubernetes, RegionNodes nodes, 
     }
 
     private static string DecommissionOf(string node) => $"/v1/nodes/{node}/decommission";
+
+    // One attempt only, because an upgrade must be able to repair a region whose nodes do not answer. A replaced node is not live.
+    private async Task KeepAsync(IReadOnlyList<NodePod> pods, HashSet<string> staying)
+    {
+        try
+        {
+            var list = await nodes.CallAsync(pods, HttpMethod.Get, "/v1/nodes");
+            var leaving = (list.Body?["nodes"]?.AsArray() ?? [])
+                .Where(static node => (string?)node!["standing"] is "leaving" or "left" && (bool)node["live"]!)
+                .Select(static node => (string)node!["name"]!);
+            foreach (var node in leaving.Where(node => staying.Contains(NodeNames.SiloOf(node))))
+            {
+                var refusal = (await nodes.CallAsync(pods, HttpMethod.Delete, DecommissionOf(node))).Refusal;
+                waiter.Print(refusal is null ? $"{node} stays in the cluster" : $"{node} is still being decommissioned: {refusal}");
+            }
+        }
+        catch (HttpRequestException failure)
+        {
+            waiter.Print($"cannot check whether a node that stays is being decommissioned: {failure.Message}");
+        }
+    }
 
     private async Task<string?> EmptyAsync(HashSet<string> removed)
     {

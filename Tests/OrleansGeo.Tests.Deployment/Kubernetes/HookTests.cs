@@ -37,13 +37,11 @@ public sealed class HookTests : IDisposable
         Assert.Equal([2, 0, 0], _region.Pods.Select(static pod => pod.Uid));
     }
 
-    [Theory]
-    [InlineData(404)]
-    [InlineData(422)]
-    public async Task Roll_of_nodes_without_permits_waits_for_the_health(int status)
+    [Fact]
+    public async Task Roll_of_nodes_without_permits_waits_for_the_health()
     {
         var health = 503;
-        _region.Nodes = request => (request == "GET /v1/cluster/health" ? health : status, new { detail = "r1 is behind" });
+        _region.Nodes = request => (request == "GET /v1/cluster/health" ? health : 404, new { detail = "r1 is behind" });
         Assert.EndsWith("a-0 cannot restart: r1 is behind", (await Assert.ThrowsAsync<HookFailedException>(_region.RollAsync)).Message);
         Assert.Empty(_region.Changes);
         health = 200;
@@ -54,9 +52,18 @@ public sealed class HookTests : IDisposable
     [Fact]
     public async Task Roll_does_not_wait_for_a_region_that_has_never_been_ready()
     {
-        Array.ForEach(_region.Pods, static pod => pod.ReadyAt = TimeSpan.MaxValue);
+        Array.ForEach(_region.Pods, static pod => (pod.ReadyAt, pod.Revision) = (TimeSpan.MaxValue, "new"));
         await _region.RollAsync();
-        Assert.Equal((TimeSpan.Zero, 3), (_region.Now, _region.Changes.Count));
+        Assert.Equal((TimeSpan.Zero, 0), (_region.Now, _region.Changes.Count));
+    }
+
+    [Fact]
+    public async Task Roll_fails_if_the_pods_of_a_broken_region_stay_broken()
+    {
+        Array.ForEach(_region.Pods, static pod => pod.ReadyAt = TimeSpan.MaxValue);
+        _region.Revision = "bad";
+        await Assert.ThrowsAsync<HookFailedException>(_region.RollAsync);
+        Assert.Equal(3, _region.Changes.Count);
     }
 
     [Fact]
@@ -119,11 +126,21 @@ public sealed class HookTests : IDisposable
     }
 
     [Fact]
-    public async Task Shrink_without_removed_pods_calls_no_node()
+    public async Task Shrink_without_removed_pods_needs_no_node()
     {
-        _region.Nodes = static request => throw new InvalidOperationException(request);
+        _region.Nodes = static request => throw new HttpRequestException(request);
         await _region.ShrinkAsync("a=3", "b=1");
-        Assert.Empty(_region.Changes);
+        Assert.Equal((TimeSpan.Zero, 0), (_region.Now, _region.Changes.Count));
+    }
+
+    [Fact]
+    public async Task Upgrade_that_keeps_a_leaving_node_cancels_its_decommission()
+    {
+        var nodes = new[] { ("a-1", false), ("a-1~2", true), ("other-region-0", true) }
+            .Select(static node => new { name = node.Item1, live = node.Item2, standing = "leaving" });
+        _region.Nodes = request => request == "GET /v1/nodes" ? (200, new { nodes }) : s_ok;
+        await _region.ShrinkAsync("a=2", "b=1");
+        Assert.Equal(["DELETE /v1/nodes/a-1~2/decommission"], _region.Changes);
     }
 
     [Theory]

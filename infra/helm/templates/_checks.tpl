@@ -18,7 +18,9 @@
 {{- range .Values.regions }}
   {{- if hasKey $seen .name }}{{ fail (printf "there are two regions with the name '%s'" .name) }}{{ end }}
   {{- $_ := set $seen .name true }}
-  {{- range include "geo.sets" (list $.Values .) | fromYamlArray }}
+  {{- $sets := include "geo.sets" (list $.Values .) | fromYamlArray }}
+  {{- if not $sets }}{{ fail (printf "the region '%s' has no nodes; docs/install.md says how to remove a region" .name) }}{{ end }}
+  {{- range $sets }}
     {{- if hasKey $seen (print "set " .name) }}{{ fail (printf "there are two zones with the name '%s'" .zone) }}{{ end }}
     {{- $_ := set $seen (print "set " .name) true }}
     {{- /* Kubernetes adds 11 characters to the name for a label, which may have 63. */}}
@@ -73,7 +75,13 @@
 {{- $namespace := include "geo.namespace" . }}
 {{- range (lookup "v1" "PersistentVolumeClaim" $namespace "").items }}
   {{- $isNode := eq (dig "labels" "app.kubernetes.io/name" "" .metadata) "orleansgeo" }}
-  {{- if and $isNode (not (hasPrefix (print "data-geo-" $.Values.region) .metadata.name)) }}
+  {{- /* The name of a region can begin with that of another, as europe-west10 does. */}}
+  {{- $disk := .metadata.name }}
+  {{- $owner := "" }}
+  {{- range $.Values.regions }}
+    {{- if and (hasPrefix (print "data-geo-" .name) $disk) (gt (len .name) (len $owner)) }}{{ $owner = .name }}{{ end }}
+  {{- end }}
+  {{- if and $isNode (ne $owner $.Values.region) }}
     {{- fail (printf "the namespace %s has the disk %s, which is not of the region %s" $namespace .metadata.name $.Values.region) }}
   {{- end }}
 {{- end }}

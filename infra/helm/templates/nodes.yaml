@@ -38,6 +38,12 @@
   {{- end }}
   {{- with $locations }}{{ include "geo.setVariables" (list $pod (dict "GEO_BACKUP_LOCATION" (join "\n" .))) }}{{ end }}
 
+  {{- /* The authorities of the image stay trusted, because they are in a folder too. */}}
+  {{- with $v.authoritySecret }}
+    {{- include "geo.mount" (list $pod "authority" . "ca.crt") }}
+    {{- include "geo.setVariables" (list $pod (dict "SSL_CERT_FILE" "/etc/geo/authority/ca.crt")) }}
+  {{- end }}
+
   {{- $_ := set $pod "terminationGracePeriodSeconds" (add $v.restartWaitSeconds $v.drainSeconds 35) }}
   {{- include "geo.setVariables" (list $pod (dict
     "GEO_REGION" $here.name "GEO_DRAIN_SECONDS" $v.drainSeconds "GEO_RESTART_WAIT_SECONDS" $v.restartWaitSeconds)) }}

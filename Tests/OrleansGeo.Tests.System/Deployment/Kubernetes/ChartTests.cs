@@ -96,6 +96,7 @@ public sealed class ChartTests : DeployCommandFolder
                 backups: [{name: eu, endpoint: "http://store.example:9000", bucket: rows-eu}]
             namespace: data
             storageClass: fast
+            authoritySecret: company
             restartWaitSeconds: 20
             env: {GEO_DASHBOARD: true, GEO_SLOW_REQUEST_MS: 10000000, TOKEN: {secretKeyRef: {name: otlp, key: token}}}
             imagePullSecrets: [{name: pull}]
@@ -119,6 +120,8 @@ public sealed class ChartTests : DeployCommandFolder
                 set.Text("spec.template.spec.terminationGracePeriodSeconds"), set.Variable("GEO_DASHBOARD"),
                 set.Variable("GEO_SLOW_REQUEST_MS")));
         Assert.Contains(set.Container().Items("env"), static one => one.Text("valueFrom.secretKeyRef.name") == "otlp");
+        Assert.Equal("/etc/geo/authority/ca.crt", set.Variable("SSL_CERT_FILE"));
+        Assert.Contains(set.Items("spec.template.spec.volumes"), static one => one.Text("secret.secretName") == "company");
         Assert.Empty(BackupLocationSettings.Wrong(set.Variable("GEO_BACKUP_LOCATION")!.Split('\n')));
         Assert.Equal("tcp", resources.One("Service", "geo-public").Text("metadata.annotations.kind"));
         Assert.Equal(
@@ -192,6 +195,7 @@ public sealed class ChartTests : DeployCommandFolder
     [InlineData("host: geo.example", "host: geo.example\napiKeys: [geo.a.secret]", "/apiKeys/0")]
     [InlineData("10.2.0.0/16", "10.2.0.0", "/regions/1/pods")]
     [InlineData("us-west1-b", "us-west1-a", "two zones with the name 'us-west1-a'")]
+    [InlineData("[us-west1-a, us-west1-b, us-west1-c]", "[{name: us-west1-a, nodes: 0}]", "'us-west1' has no nodes")]
     [InlineData("{host: 10.0.3.5}", "false", "2 regions have postgres")]
     [InlineData("{host: 10.0.3.5}", "{}", "europe-west1 needs postgres.host")]
     [InlineData("{host: 10.0.3.5}", "{host: 10.0.1.5}", "have the same PostgreSQL database")]
