@@ -218,9 +218,9 @@ public partial interface IGeoStore
 
     private Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
         where T : class =>
-        this is IForwardingStore store ? store.AskAsync(request, options, cancellation)
-        : this is Wire.RemoteGeoStore remote ? remote.AskAsync(request, options, cancellation)
-        : throw new NotSupportedException($"{GetType().Name} does not implement {request.GetType().Name}Async");
+        this is IForwardingStore store
+            ? store.AskAsync(request, options, cancellation)
+            : throw new NotSupportedException($"{GetType().Name} does not implement {request.GetType().Name}Async");
 }
 
 /// <summary>Limits of requests, and how long results are kept.</summary>

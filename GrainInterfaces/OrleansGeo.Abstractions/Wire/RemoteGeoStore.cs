@@ -7,7 +7,7 @@ namespace OrleansGeo.Wire;
 /// the outcome is unknown: the change may have been made, and a retry with the same idempotency key returns the outcome. Other requests
 /// changed nothing.
 /// </summary>
-public abstract partial class RemoteGeoStore : IGeoStore
+public abstract partial class RemoteGeoStore : IForwardingStore
 {
     /// <inheritdoc />
     [Obsolete("Use the overload with NodeLifecycleAction.")]
@@ -22,7 +22,10 @@ public abstract partial class RemoteGeoStore : IGeoStore
     /// <param name="cancellation">Ends the wait. The request may still be executed.</param>
     protected abstract Task<byte[]> SendAsync(StoreArea area, string subject, byte[] request, CancellationToken cancellation);
 
-    internal async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
+    Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(request, options, cancellation);
+
+    private async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)
         where T : class
     {
         var bytes = StoreWire.EncodeRequest(request, options);
