@@ -15,6 +15,9 @@ public sealed record ClusterSeed(string ClusterId, ReadOnlyMemory<byte> TokenSec
     /// </summary>
     public ClusterVersion Version { get; init; } = ClusterVersion.Initial;
 
+    /// <summary>Returns the seed node of a silo; null if the silo is not a seed.</summary>
+    internal NodeRecord? Find(string? silo) => Nodes.FirstOrDefault(node => node.Name == silo);
+
     /// <summary>
     /// Initialises the empty storage of a seed node, with its replica of the system range if it has one. If the storage was initialised
     /// before, only checks that it belongs to this node. Durable when completed.

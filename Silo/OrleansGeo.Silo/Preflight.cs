@@ -65,7 +65,7 @@ internal static class Preflight
         }
 
         await GrainStorages.CheckAsync(settings.GrainStorage);
-        if (settings is { IsFolderEmpty: true, FirstStart: false, Join: false } && seed.Nodes.Any(node => node.Name == settings.Name))
+        if (settings is { IsFolderEmpty: true, FirstStart: false, Join: false } && seed.Find(settings.Name) is not null)
         {
             settings.FirstStart = await IFirstStart.Of(settings, seed.ClusterId).ExistsAsync();
         }

@@ -135,7 +135,7 @@ internal static class SiloProcess
         }
 
         silo.AddGeoNode(settings, () => seed);
-        if (seed.Nodes.Any(node => node.Name == settings.Name))
+        if (seed.Find(settings.Name) is not null)
         {
             silo.Services.AddSingleton(IFirstStart.Of(settings, seed.ClusterId));
             silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, FirstStartRemoval>();

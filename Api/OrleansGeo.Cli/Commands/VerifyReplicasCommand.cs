@@ -42,7 +42,7 @@ internal static class VerifyReplicasCommand
         while (reply.Json.Has("next"));
 
         // A range that takes several requests may have the same finding in each.
-        Report(session, $"{ranges} {(ranges == 1 ? "range" : "ranges")}, {bytes / 1e6:F1} MB", [.. findings.DistinctBy(Identity)]);
+        Report(session, $"{ranges} {(ranges == 1 ? "range" : "ranges")}, {AmountText.Bytes(bytes)}", [.. findings.DistinctBy(Identity)]);
 
         static string Identity(JsonElement finding) => finding.GetRawText();
     }

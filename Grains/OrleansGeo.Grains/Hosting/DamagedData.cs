@@ -18,7 +18,8 @@ internal sealed partial class DamagedData(GeoNodeOptions options, NodeMetrics me
     // Long enough for an alert, however soon the repair is complete.
     private static readonly TimeSpan s_reportedTime = TimeSpan.FromHours(1);
 
-    private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
+    // The stores about which only an operator can decide.
+    private readonly HashSet<string> _kept = new(StringComparer.Ordinal);
 
     /// <summary>Returns the refusal of a node whose data is damaged, and that no other node can repair.</summary>
     public static NodeRefusedException CannotRepair(string folder, string damage) => new(
@@ -34,12 +35,12 @@ internal sealed partial class DamagedData(GeoNodeOptions options, NodeMetrics me
     /// <exception cref="NodeRefusedException">The node may be alone, or the files cannot be moved.</exception>
     public void SetAside(bool hasPeer)
     {
-        if (options is not { Damage: { } damage, Folder: { } folder })
+        if (options.Settings is not { Damage: { } damage, Data: { } folder })
         {
             return;
         }
 
-        if (!hasPeer && options.Seed?.Nodes is [var only] && only.Name == options.Node.Name)
+        if (!hasPeer && options.IsOnlySeed)
         {
             throw CannotRepair(folder, damage);
         }
@@ -59,7 +60,7 @@ internal sealed partial class DamagedData(GeoNodeOptions options, NodeMetrics me
     {
         try
         {
-            if (options.Folder is not { } folder || DamagedStore.ListSetAside(folder) is not [_, ..] stores)
+            if (options.Settings?.Data is not { } folder || DamagedStore.ListSetAside(folder) is not [_, ..] stores)
             {
                 return;
             }
@@ -68,12 +69,12 @@ internal sealed partial class DamagedData(GeoNodeOptions options, NodeMetrics me
             while (stores.Count > 0)
             {
                 await Task.Delay(s_pause, host.Stopped);
-                if (await host.Store.GetReadinessAsync(RequestOptions.Default, host.Stopped) is { Value.Ready: true })
+                stores.RemoveAll(static store => !Directory.Exists(store));
+                if (stores.FindAll(store => !_kept.Contains(store)) is [_, ..] undecided
+                    && await host.Store.GetReadinessAsync(RequestOptions.Default, host.Stopped) is { Value.Ready: true })
                 {
-                    await DeleteUnneededAsync(host, stores);
+                    await DeleteUnneededAsync(host, undecided);
                 }
-
-                stores.RemoveAll(static store => !Directory.Exists(store.Path));
             }
 
             await Task.Delay(s_reportedTime, host.Stopped);
@@ -89,21 +90,21 @@ internal sealed partial class DamagedData(GeoNodeOptions options, NodeMetrics me
         }
     }
 
-    private async Task DeleteUnneededAsync(NodeHost host, List<(string Path, DateTimeOffset Found)> stores)
+    private async Task DeleteUnneededAsync(NodeHost host, List<string> stores)
     {
         var nodes = (await host.Store.ListNodesAsync(RequestOptions.Default, host.Stopped)).Value?.Items ?? [];
         var live = nodes.Where(static node => node.Live).Select(static node => new NodeId(node.Id)).ToHashSet();
-        foreach (var (path, found) in stores.Where(static store => Directory.Exists(store.Path)))
+        foreach (var path in stores.Where(Directory.Exists))
         {
-            var facts = new DamageFacts(host.Node.Identity.Name, HlcTimestamp.FromMillis(found.ToUnixTimeMilliseconds()), LacksRoom(path));
-            var need = DamageRules.NeedOf(host.Node.System, live, facts);
+            var need = DamageRules.NeedOf(host.Node.System, live, new(host.Node.Identity.Name, LacksRoom(path)));
             if (need == DamagedDataNeed.None)
             {
                 Directory.Delete(path, recursive: true);
                 LogDeleted(options.Node.Name, path);
             }
-            else if (need == DamagedDataNeed.Unknown && _reported.Add(path))
+            else if (need == DamagedDataNeed.Unknown)
             {
+                _kept.Add(path);
                 LogKept(options.Node.Name, path);
             }
         }
@@ -124,7 +125,8 @@ internal sealed partial class DamagedData(GeoNodeOptions options, NodeMetrics me
     private partial void LogDeleted(string name, string path);
 
     [LoggerMessage(3, LogLevel.Warning, "Node {Name} keeps the damaged data in {Path}, because it may be the only copy of some writes: "
-        + "ranges were recovered since, or the data is not that of an earlier node of this silo. Delete it when you do not need it.")]
+        + "the cluster was recovered from a lost quorum, or the data is not that of an earlier node of this silo. Delete it when you do "
+        + "not need it.")]
     private partial void LogKept(string name, string path);
 
     [LoggerMessage(4, LogLevel.Error, "Node {Name} cannot delete its damaged data.")]

@@ -26,13 +26,10 @@ public sealed record GeoNodeOptions
     internal bool IsFirstStart { get; init; }
 
     /// <inheritdoc cref="NodeHostSettings.MayStartAsSeed"/>
-    internal bool MayStartAsSeed { get; init; } = true;
+    internal bool MayStartAsSeed => Settings is null or { FirstStart: true, Join: false };
 
-    /// <summary>The data directory; null if the host opens the storage itself.</summary>
-    internal string? Folder { get; init; }
-
-    /// <inheritdoc cref="GeoNodeSettings.Damage"/>
-    internal string? Damage { get; init; }
+    /// <summary>True if the cluster began with this node alone.</summary>
+    internal bool IsOnlySeed => Seed?.Nodes is [var only] && only.Name == Node.Name;
 
     /// <summary>True if the first start creates a new cluster of this node alone.</summary>
     internal bool MakesCluster { get; init; }
@@ -54,7 +51,7 @@ public sealed record GeoNodeOptions
     /// <summary>Receives changes and slow requests. Set by the host.</summary>
     internal IRequestLog? Log { get; init; }
 
-    /// <summary>The settings from which these options were made, for the reports of the node; or null.</summary>
+    /// <summary>The settings from which these options were made; null if the host opens the storage itself.</summary>
     internal GeoNodeSettings? Settings { get; init; }
 
     /// <summary>The clock of the node, for tests and demos that change it; null for the machine's clock.</summary>

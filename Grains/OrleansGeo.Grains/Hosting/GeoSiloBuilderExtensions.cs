@@ -97,9 +97,6 @@ public static class GeoSiloBuilderExtensions
             Node = node,
             Seed = seed(), // Runs the preflight, which sets IsFolderEmpty.
             IsFirstStart = settings.IsFolderEmpty,
-            Folder = settings.Data,
-            Damage = settings.Damage,
-            MayStartAsSeed = settings.FirstStart && !settings.Join,
             MakesCluster = settings.IsFolderEmpty && settings.FirstStart && string.IsNullOrWhiteSpace(settings.ClusterFile),
             HttpAddress = settings.AdvertiseHttp,
             OpenStorage = () => NodeStorage.Open(settings.Data!, NodeStorage.OptionsFor((long?)settings.MemoryMb << 20)),

@@ -74,7 +74,7 @@ internal sealed partial class NodeLifecycle(
                 Seed = options.Seed,
 
                 // No other seed can refuse the only one. But other nodes can only have joined while it ran.
-                MayStartAsSeed = options.MayStartAsSeed && (member is null || options.Seed?.Nodes is not [_]),
+                MayStartAsSeed = options.MayStartAsSeed && (member is null || !options.IsOnlySeed),
                 Join = options.Seed is { } seed ? JoinTo(seed) : null,
                 OpenStorage = options.OpenStorage,
                 Carrier = carrier,

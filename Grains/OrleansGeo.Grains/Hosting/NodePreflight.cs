@@ -41,7 +41,7 @@ internal static class NodePreflight
     public static void CheckLabels(GeoNodeSettings settings, ClusterSeed seed)
     {
         // The region and zone of a node that joined are in the cluster's records, and are checked when the node starts.
-        if (seed.Nodes.FirstOrDefault(node => node.Name == settings.Name) is not { } record)
+        if (seed.Find(settings.Name) is not { } record)
         {
             return;
         }

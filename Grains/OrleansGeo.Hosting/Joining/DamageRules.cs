@@ -2,9 +2,8 @@ namespace OrleansGeo.Hosting;
 
 /// <summary>A damaged store that a silo has set aside.</summary>
 /// <param name="Successor">The name of the node that the silo runs now.</param>
-/// <param name="Found">The time at which the damage was found.</param>
 /// <param name="LacksRoom">The disk is too full for both stores.</param>
-internal readonly record struct DamageFacts(string Successor, HlcTimestamp Found, bool LacksRoom);
+internal readonly record struct DamageFacts(string Successor, bool LacksRoom);
 
 /// <summary>Whether the cluster may still need a damaged store.</summary>
 internal enum DamagedDataNeed
@@ -22,14 +21,12 @@ internal enum DamagedDataNeed
 /// <summary>Decides when a damaged store may be deleted. Pure.</summary>
 internal static class DamageRules
 {
-    // The clock of the damaged node may have been ahead of the cluster's.
-    private const long ClockMarginMs = 3_600_000;
-
     /// <summary>Call it while every range has a leaseholder, which has all acknowledged writes of its range.</summary>
     public static DamagedDataNeed NeedOf(SystemView view, IReadOnlySet<NodeId> live, DamageFacts store)
     {
-        if (store.Successor == NodeNames.SiloOf(store.Successor)
-            || view.QuorumRecoveries.Values.Any(recovery => recovery.At.AddMillis(ClockMarginMs) >= store.Found))
+        // The time of a recovery proves nothing: the node may have been down since before it.
+        if (store.Successor == NodeNames.SiloOf(store.Successor) || !view.QuorumRecoveries.IsEmpty
+            || view.Recovery?.Lost.Any(lost => NodeNames.HaveSameSilo(lost.Name, store.Successor)) == true)
         {
             return DamagedDataNeed.Unknown;
         }
@@ -41,11 +38,8 @@ internal static class DamageRules
             return DamagedDataNeed.UntilRepaired;
         }
 
-        // A node follows the system range until its record is removed.
         var earlier = view.Nodes.Values.Where(node => node.Name != store.Successor && NodeNames.HaveSameSilo(node.Name, store.Successor));
-        var holdsReplicas = earlier.Any(node => ranges.Any(range =>
-            range.Id == SystemKeys.RangeId ? range.Configuration.IsVoter(node.Id) : range.Configuration.IsMember(node.Id)));
-        return holdsReplicas && !store.LacksRoom ? DamagedDataNeed.UntilRepaired : DamagedDataNeed.None;
+        return earlier.Any(node => view.HoldsReplicas(node.Id)) && !store.LacksRoom ? DamagedDataNeed.UntilRepaired : DamagedDataNeed.None;
 
         bool IsMajorityLive(ImmutableArray<NodeId> voters) => voters.IsEmpty || 2 * voters.Count(live.Contains) > voters.Length;
     }

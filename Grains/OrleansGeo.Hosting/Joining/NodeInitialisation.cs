@@ -18,13 +18,8 @@ internal static class NodeInitialisation
     public static async Task<ImmutableArray<NodeRecord>> RunAsync(
         IStorageEngine storage, NodeHostSettings settings, ulong disk, CancellationToken cancellation)
     {
-        if (NodeStore.IsSeedStartForbidden(storage) && storage.TryGet(LocalKeys.PendingDisk, out _))
-        {
-            await NodeStore.ForbidSeedStartAsync(storage);
-        }
-
-        if (settings.Seed is { } seed && seed.Nodes.FirstOrDefault(node => node.Name == settings.Node.Name) is { } record
-            && IsSeed(storage, seed, settings))
+        await NodeStore.ClearRefusedSeedAsync(storage);
+        if (settings.Seed is { } seed && seed.Find(settings.Node.Name) is { } record && IsSeed(storage, seed, settings))
         {
             await seed.InitialiseAsync(storage, record, disk);
             return [];

@@ -15,7 +15,7 @@ internal static class NodeNames
         generation == 1 ? silo : string.Create(CultureInfo.InvariantCulture, $"{silo}{Separator}{generation}");
 
     /// <summary>Returns the name of the silo on which a node runs.</summary>
-    public static string SiloOf(string node) => node.IndexOf(Separator) is >= 0 and var at ? node[..at] : node;
+    public static string SiloOf(string node) => SiloSpanOf(node).ToString();
 
     /// <summary>Returns the same as <see cref="SiloOf"/>, without allocating.</summary>
     public static ReadOnlySpan<char> SiloSpanOf(string node) => node.IndexOf(Separator) is >= 0 and var at ? node.AsSpan(0, at) : node;

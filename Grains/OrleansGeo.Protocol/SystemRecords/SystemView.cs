@@ -60,6 +60,13 @@ internal sealed record SystemView(
     /// <summary>True while a node is being decommissioned.</summary>
     public bool IsLeaving(NodeId node) => NodeLifecycles.GetValueOrDefault(node)?.Action == NodeLifecycleAction.Leave;
 
+    /// <summary>True if a range still needs a node. Every node follows the system range, so there it counts only as a voter.</summary>
+    public bool HoldsReplicas(NodeId node) => RangesByStart.Values.Any(range => Needs(range, node));
+
+    /// <summary>Returns the members of a range, without decommissioned nodes that follow it only until their records are removed.</summary>
+    public IEnumerable<NodeId> StayingMembers(RangeDescriptor range) =>
+        range.Configuration.Members().Where(node => Needs(range, node) || !IsLeaving(node));
+
     /// <summary>Every table, under each of its partitions.</summary>
     public ImmutableSortedDictionary<long, TableRecord> TablesByPartition { get; init; } =
         ImmutableSortedDictionary<long, TableRecord>.Empty;
@@ -119,6 +126,9 @@ internal sealed record SystemView(
         ImmutableSortedDictionary<string, DatabaseRecord>.Empty.WithComparers(StringComparer.Ordinal),
         ImmutableSortedDictionary<(string, string), TableRecord>.Empty.WithComparers(TableNameComparer.Instance),
         ImmutableSortedDictionary<Key, RangeDescriptor>.Empty);
+
+    private static bool Needs(RangeDescriptor range, NodeId node) =>
+        range.Id == SystemKeys.RangeId ? range.Configuration.IsVoter(node) : range.Configuration.IsMember(node);
 
     private sealed class TableNameComparer : IComparer<(string Database, string Table)>
     {

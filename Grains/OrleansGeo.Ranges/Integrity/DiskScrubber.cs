@@ -3,8 +3,8 @@ using OrleansGeo.Storage;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Verifies all files of the node once in each period, so that damage is found while the other replicas are intact. Damage stops the node.
-/// The order is random, so that a node that restarts often reaches all files too.
+/// Verifies the data files of the node once in each period, so that damage is found while the other replicas are intact. Damage stops the
+/// node. The order is random, so that a node that restarts often reaches all files too.
 /// </summary>
 internal sealed class DiskScrubber(Node node)
 {
@@ -20,6 +20,13 @@ internal sealed class DiskScrubber(Node node)
 
     private void BeginRound()
     {
+        // A node that stops at damage can be replaced only when all nodes are upgraded.
+        if (node.System.Version < ClusterVersion.TaggedFields)
+        {
+            Start();
+            return;
+        }
+
         StoragePart[] parts = [.. node.Storage.ListParts()];
         node.Prng.Shuffle<StoragePart>(parts);
         _ = StepAsync(new(parts), parts.Sum(static part => part.Bytes), node.Clock.Mono().AddMicros(PeriodMicros));

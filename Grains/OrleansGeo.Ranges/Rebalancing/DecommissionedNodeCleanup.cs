@@ -22,7 +22,8 @@ internal sealed class DecommissionedNodeCleanup(Node node)
 
         foreach (var (peer, record) in node.System.NodeLifecycles)
         {
-            if (record.Action == NodeLifecycleAction.Leave && node.Rebalancer.NodeStatuses.IsDead(peer) && !HoldsReplicas(peer))
+            if (record.Action == NodeLifecycleAction.Leave && node.Rebalancer.NodeStatuses.IsDead(peer)
+                && !node.System.HoldsReplicas(peer))
             {
                 _isWriting = true;
                 _ = RemoveRecordAsync(peer);
@@ -31,17 +32,14 @@ internal sealed class DecommissionedNodeCleanup(Node node)
         }
     }
 
-    private bool HoldsReplicas(NodeId peer) => node.System.RangesByStart.Values.Any(range =>
-        range.Configuration.IsVoter(peer) || (range.Id != SystemKeys.RangeId && range.Configuration.IsMember(peer)));
-
     // Does nothing if the operator took the decommissioning back meanwhile. The highest node id would be lost with its node, so it is
     // stored: no id is given twice.
     private async Task RemoveRecordAsync(NodeId peer)
     {
-        Key[] keys = [SystemKeys.NodeLifecycle(peer), SystemKeys.LastNode];
+        Key[] keys = [SystemKeys.NodeLifecycle(peer), SystemKeys.LastNode, SystemKeys.NodeName(node.System.NameOf(peer))];
         var read = await node.CallAsync(
             node.Id, SystemKeys.RangeId, new RangeOperation.Get([.. keys], null), s_timeout, CancellationToken.None);
-        if (read.Outcome is RangeOutcome.Found { Values: [{ Value: { } bytes } found, var last] }
+        if (read.Outcome is RangeOutcome.Found { Values: [{ Value: { } bytes } found, var last, var name] }
             && SystemRecords.DecodeNodeLifecycle(bytes).Action == NodeLifecycleAction.Leave)
         {
             var highest = last.Value is null ? node.System.Nodes.Keys.Max().Value : SystemRecords.DecodeNextId(last.Value);
@@ -51,6 +49,9 @@ internal sealed class DecommissionedNodeCleanup(Node node)
                 new(WriteKind.Delete, SystemKeys.Node(peer), ReadOnlyMemory<byte>.Empty, Precondition.None),
                 new(WriteKind.Put, keys[1], SystemRecords.EncodeNextId(highest),
                     last.Value is null ? Precondition.Absent : Precondition.VersionIs(last.Version)),
+
+                // A seed has not joined, so its name has no record yet.
+                new(WriteKind.Put, keys[2], name.Value ?? SystemRecords.EncodeJoin(peer, []), Precondition.None),
             ];
             ImmutableArray<byte> id = [.. SHA256.HashData([.. keys[0].Span, .. BitConverter.GetBytes(found.Version.Value)]).AsSpan(0, 16)];
             await node.CallAsync(

@@ -81,7 +81,12 @@ internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
             .FirstOrDefault(record => record.Token.AsSpan().SequenceEqual(join.Token.AsSpan())).Node;
         if (earlier.FirstOrDefault(node => node.Id == joinedBefore) is { } same)
         {
-            return new(NameTaken(same, "has joined already"), null, new(same.Id, cluster.TokenSecret, nodes));
+            return new(NodeLifecycleChanges.Unchanged, null, new(same.Id, cluster.TokenSecret, nodes));
+        }
+
+        if (joinedBefore.IsSome)
+        {
+            return new(Error("node-name-taken", $"the disk of {join.Name} belongs to a removed node; start with an empty one", "name"));
         }
 
         var version = SystemRecords.DecodeVersion(found[2].Value);
@@ -110,9 +115,9 @@ internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
                 return NameTaken(node, $"is not in {join.Region}, {join.Zone}; use another name, or decommission that node first");
             }
 
-            if (await IsRunningAsync(scope, node.Id) && !PlantedBug.Is(BugReplacesRunningNode))
+            if (await CheckStoppedAsync(scope, node) is { } refusal && !PlantedBug.Is(BugReplacesRunningNode))
             {
-                return NameTaken(node, "is running; stop it, or use another name");
+                return refusal;
             }
         }
 
@@ -120,20 +125,25 @@ internal sealed class NodeJoins(GatewayServices core, CatalogReader catalog)
     }
 
     // A node that has just stopped still counts as live. So wait for its next heartbeat, or until it does not.
-    private async Task<bool> IsRunningAsync(RequestState scope, NodeId node)
+    private async Task<GeoError?> CheckStoppedAsync(RequestState scope, NodeRecord node)
     {
         var began = core.Host.Time.GetTimestamp();
-        for (var round = 0; core.Host.IsLive(node) && !scope.IsOver; round++)
+        for (var round = 0; core.Host.IsLive(node.Id); round++)
         {
-            if (core.Host.LastHeardMicros(node) < core.Host.Time.GetElapsedTime(began).TotalMicroseconds)
+            if (core.Host.LastHeardMicros(node.Id) < core.Host.Time.GetElapsedTime(began).TotalMicroseconds)
             {
-                return true;
+                return NameTaken(node, "is running; stop it, or use another name");
+            }
+
+            if (scope.IsOver)
+            {
+                return GatewayServices.Deadline($"the deadline passed before it was known whether {node.Name} has stopped");
             }
 
             await core.BackOffAsync(scope, round);
         }
 
-        return false;
+        return null;
     }
 
     // Builds of the first version look for a silo with the whole name of a node. Nodes that are down do not count: the lost node is one.

@@ -35,8 +35,7 @@ internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries clu
 
         if (core.View.Nodes.Values.FirstOrDefault(node => node.Name == name) is not { } other)
         {
-            return scope.Fail<NodeDiagnostics>(
-                new(GeoErrorKind.NotFound, "node-not-found", $"there is no node {DatumText.Quote(name)}", "node"));
+            return scope.Fail<NodeDiagnostics>(NodeLifecycleChanges.NotFound(name, core.View.NewestNodeOf(name)));
         }
 
         if (!MayAskOthers)

@@ -73,10 +73,8 @@ internal sealed class RangeSurveyQuery(GatewayServices core)
     private bool LacksFitMajority(RangeDescriptor range, ImmutableArray<NodeId> voters) =>
         !voters.IsEmpty && voters.Count(voter => core.Host.IsFit(range.Id, voter)) <= voters.Length / 2;
 
-    // A decommissioned node follows the system range until its record is removed, and may be stopped before that.
-    private IEnumerable<NodeId> UnfitMembers(RangeDescriptor range) => range.Configuration.Members().Where(member =>
-        !core.Host.IsFit(range.Id, member)
-        && !(range.Id == SystemKeys.RangeId && core.View.IsLeaving(member) && !range.Configuration.IsVoter(member)));
+    private IEnumerable<NodeId> UnfitMembers(RangeDescriptor range) =>
+        core.View.StayingMembers(range).Where(member => !core.Host.IsFit(range.Id, member));
 
     private TroubledRanges Describe(IGrouping<RangeTrouble, RangeDescriptor> ranges) => new(
         ranges.Key, ranges.Count(), ranges.Any(static range => range.Id == SystemKeys.RangeId),

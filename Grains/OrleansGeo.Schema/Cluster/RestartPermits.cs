@@ -16,7 +16,7 @@ internal sealed class RestartPermits(GatewayServices core, ClusterQueries cluste
     private const long ValidMs = 600_000;
     private readonly CatalogCommit _commit = new(core);
 
-    /// <summary>Gives the permit to the newest node of a silo, or takes it back.</summary>
+    /// <summary>Gives the permit to the node that a silo runs, or takes it back.</summary>
     public async Task<GeoResult<NodeInfo>> ChangeAsync(RequestState scope, string name, bool isWanted)
     {
         if (await core.RefreshSystemAsync(scope) is { } late)
@@ -24,19 +24,25 @@ internal sealed class RestartPermits(GatewayServices core, ClusterQueries cluste
             return scope.Fail<NodeInfo>(late);
         }
 
-        if (core.View.NewestNodeOf(name) is not { } node)
+        // The silo may run with an earlier disk again.
+        var running = core.View.Nodes.Values.LastOrDefault(one => NodeNames.HaveSameSilo(one.Name, name) && core.Host.IsLive(one.Id));
+        if ((running ?? core.View.NewestNodeOf(name)) is not { } node)
         {
             return scope.Fail<NodeInfo>(NodeLifecycleChanges.NotFound(name));
         }
 
-        var described = cluster.Nodes().Items.First(known => known.Id == node.Id.Value);
         var request = new CatalogRequest(
             string.Empty, SystemKeys.RestartPermit, null, RequestIds.Hash($"restart {isWanted} {node.Id}"), Everywhere: false);
         var end = await _commit.RunAsync(
             scope, request, [request.Anchor], found => isWanted ? Grant(node.Id, found[0]) : Revoke(node.Id, found[0]));
-        return end.Error is null || end.Error.Code == NodeLifecycleChanges.Unchanged.Code
+        if (end.Error is { } error && error.Code != NodeLifecycleChanges.Unchanged.Code)
+        {
+            return scope.Fail<NodeInfo>(error);
+        }
+
+        return cluster.Nodes().Items.FirstOrDefault(known => known.Id == node.Id.Value) is { } described
             ? scope.Ok(described)
-            : scope.Fail<NodeInfo>(end.Error);
+            : scope.Fail<NodeInfo>(NodeLifecycleChanges.NotFound(name));
     }
 
     // The holder is checked again each time, because another node may have failed since it got the permit.

@@ -1,20 +1,45 @@
 namespace OrleansGeo.Schema.Verification;
 
-/// <summary>The replicas that this node has found to differ. They are in memory only: after a restart they are found again.</summary>
+/// <summary>
+/// The replicas that this node has found to differ. They are kept by their keys, so that they follow splits and merges. They are in memory
+/// only: after a restart they are found again.
+/// </summary>
 internal sealed class KnownDifferences(GatewayServices core)
 {
-    private readonly SortedSet<(RangeId Range, NodeId Node)> _replicas = [];
+    private List<(KeySpan Span, NodeId Node)> _spans = [];
 
     /// <summary>Returns those that still exist, in order.</summary>
     public IReadOnlyList<ReplicaPlace> All()
     {
-        _replicas.RemoveWhere(replica => core.Router.ById(core.View, replica.Range)?.Configuration.IsMember(replica.Node) != true);
-        return [.. _replicas.Select(static replica => new ReplicaPlace(replica.Range, replica.Node))];
+        var held = _spans.SelectMany(known => RangesOf(known.Span).Where(range => range.Configuration.IsMember(known.Node))
+            .Select(range => (Range: range.Id, Span: range.Span.Intersect(known.Span), known.Node))).ToList();
+        _spans = held.ConvertAll(static part => (part.Span, part.Node));
+        return [.. held.OrderBy(static part => (part.Range, part.Node)).Select(static part => new ReplicaPlace(part.Range, part.Node))
+            .Distinct()];
     }
 
-    public void Add(RangeId range, NodeId node) => _replicas.Add((range, node));
+    public void Add(KeySpan span, NodeId node)
+    {
+        Forget(span, other => other == node);
+        _spans.Add((span, node));
+    }
 
-    /// <summary>Forgets the replicas of a range that a comparison of all its data and all its replicas has not found to differ.</summary>
-    public void KeepOnly(RangeId range, Func<NodeId, bool> differs) =>
-        _replicas.RemoveWhere(replica => replica.Range == range && !differs(replica.Node));
+    /// <summary>Forgets the differences of some nodes within a span.</summary>
+    public void Forget(KeySpan span, Func<NodeId, bool> isAffected) => _spans =
+    [
+        .. _spans.SelectMany(
+            known => isAffected(known.Node) ? Outside(known.Span, span) : [known.Span], static (known, rest) => (rest, known.Node)),
+    ];
+
+    private static IEnumerable<KeySpan> Outside(KeySpan whole, KeySpan removed) =>
+        new[] { whole.Intersect(new(whole.Start, removed.Start)), whole.Intersect(new(removed.End, whole.End)) }
+            .Where(static rest => !rest.IsEmpty);
+
+    private IEnumerable<RangeDescriptor> RangesOf(KeySpan span)
+    {
+        for (var key = span.Start; key < span.End && core.Router.Find(core.View, key) is { } range; key = range.Span.End)
+        {
+            yield return range;
+        }
+    }
 }

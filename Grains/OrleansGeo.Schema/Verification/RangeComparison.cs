@@ -9,6 +9,10 @@ internal sealed class RangeComparison(GatewayServices core, KnownDifferences kno
 {
     // About three seconds. A replica follows the closed timestamps of its leader within a fraction of a second.
     private const int RoundsMax = 28;
+
+    // A range without a leader, or with an old intent, has no newer timestamp at which its replicas can be compared.
+    private const long AgeMaxMs = 30_000;
+
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
 
     private readonly SortedDictionary<(RangeId Range, NodeId Node), ReplicaFinding> _findings = [];
@@ -68,6 +72,11 @@ internal sealed class RangeComparison(GatewayServices core, KnownDifferences kno
         var others = await Task.WhenAll(replicas.Where(node => node != first).Select(node => FollowAsync(scope, range, node, piece)));
         if (!scope.IsOver && (isLast || !others.Any(static other => other.Answer is RangeOutcome.TooOld or RangeOutcome.Moved)))
         {
+            if (core.Host.Clock.WallMillis - piece.Scope.At.WallMillis > AgeMaxMs)
+            {
+                _findings.TryAdd((range.Id, first), FindingOf(range, first, ReplicaFinding.Behind));
+            }
+
             Finish(range, piece.Scope.To, piece.Bytes, [(first, piece), .. others]);
         }
 
@@ -80,10 +89,8 @@ internal sealed class RangeComparison(GatewayServices core, KnownDifferences kno
         .. digests.Where(one => 2 * digests.Count(other => other.Digest == one.Digest) <= digests.Count).Select(static one => one.Node),
     ];
 
-    // A node that was decommissioned and stopped stays a member of the system range for some minutes.
-    private IEnumerable<NodeId> MembersWithData(RangeDescriptor range) => range.Configuration.Members().Where(node =>
-        !range.Configuration.IsWitness(node)
-        && (range.Configuration.IsVoter(node) || core.Host.IsLive(node) || !core.View.IsLeaving(node)));
+    private IEnumerable<NodeId> MembersWithData(RangeDescriptor range) =>
+        core.View.StayingMembers(range).Where(node => !range.Configuration.IsWitness(node));
 
     // The leaseholder is first, because it has the newest resolved timestamp.
     private List<NodeId> ReplicasOf(RangeDescriptor range)
@@ -147,14 +154,14 @@ internal sealed class RangeComparison(GatewayServices core, KnownDifferences kno
         foreach (var node in differing)
         {
             _findings[(range.Id, node)] = FindingOf(range, node, ReplicaFinding.Differs);
-            known.Add(range.Id, node);
+            known.Add(range.Span, node);
         }
 
         core.Host.NoteCompared(range, bytes, differing);
         (Position, Bytes, _isWhole) = (end, Bytes + bytes, _isWhole && range.Span == listed.Span && _skipped.Count == 0);
         if (IsDone && _isWhole)
         {
-            known.KeepOnly(range.Id, node => Differs(range.Id, node));
+            known.Forget(range.Span, node => !Differs(range.Id, node));
         }
     }
 

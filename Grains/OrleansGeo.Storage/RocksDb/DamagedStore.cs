@@ -75,21 +75,12 @@ internal static partial class DamagedStore
         return aside;
     }
 
-    /// <summary>Lists the stores that were set aside in a folder, with the times at which their damage was found, oldest first.</summary>
-    public static List<(string Path, DateTimeOffset Found)> ListSetAside(string folder)
-    {
-        var found = new List<(string, DateTimeOffset)>();
-        foreach (var path in Directory.GetDirectories(folder, AsidePrefix + "*").Order(StringComparer.Ordinal))
-        {
-            var text = Path.GetFileName(path)[AsidePrefix.Length..];
-            if (DateTimeOffset.TryParseExact(text, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
-            {
-                found.Add((path, time));
-            }
-        }
-
-        return found;
-    }
+    /// <summary>Lists the stores that were set aside in a folder, oldest first.</summary>
+    public static List<string> ListSetAside(string folder) =>
+    [
+        .. Directory.GetDirectories(folder, AsidePrefix + "*").Order(StringComparer.Ordinal).Where(static path => DateTime.TryParseExact(
+            Path.GetFileName(path)[AsidePrefix.Length..], TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out _)),
+    ];
 
     [GeneratedRegex(
         @"^(?:\d+\.(?:sst|log|dbtmp)|(?:MANIFEST|OPTIONS)-\d+(?:\.dbtmp)?|LOG(?:\.old\.\d+)?"

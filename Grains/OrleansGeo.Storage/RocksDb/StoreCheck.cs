@@ -38,6 +38,10 @@ internal sealed class StoreCheck(
         {
             return read();
         }
+        catch (StorageCorruptException damage)
+        {
+            return new(false, damage.Message);
+        }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             return new(false, null);

@@ -222,7 +222,7 @@ internal sealed partial class WalSegment : IDisposable
         var filled = 0;
         while (filled < bytes.Length)
         {
-            var count = RandomAccess.Read(_file, bytes[filled..], offset + filled);
+            var count = ReadSome(bytes[filled..], offset + filled);
             if (count == 0)
             {
                 return false;
@@ -232,6 +232,19 @@ internal sealed partial class WalSegment : IDisposable
         }
 
         return true;
+    }
+
+    private int ReadSome(Span<byte> bytes, long offset)
+    {
+        const int InputOutputError = 5;
+        try
+        {
+            return RandomAccess.Read(_file, bytes, offset);
+        }
+        catch (IOException failure) when (failure.HResult == InputOutputError)
+        {
+            throw new StorageCorruptException($"{Path} cannot be read at byte {offset}: {failure.Message}", failure);
+        }
     }
 
     // The checksum has a nonzero start, so that a record of zeros is not valid.

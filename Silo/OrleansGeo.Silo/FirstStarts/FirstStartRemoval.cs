@@ -1,10 +1,13 @@
+using OrleansGeo.Grains;
+
 namespace OrleansGeo.Silo;
 
 /// <summary>
 /// Removes the record of a seed's first start once its disk has an identity. It does so at every start, and repeats it while a database
 /// does not answer.
 /// </summary>
-internal sealed partial class FirstStartRemoval(IFirstStart record, IHostApplicationLifetime lifetime, ILogger<FirstStartRemoval> log)
+internal sealed partial class FirstStartRemoval(
+    IFirstStart record, GeoNodeOptions options, IHostApplicationLifetime lifetime, ILogger<FirstStartRemoval> log)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     // The stage after that in which the node starts.
@@ -13,13 +16,15 @@ internal sealed partial class FirstStartRemoval(IFirstStart record, IHostApplica
 
     public void Participate(ISiloLifecycle observer) => observer.Subscribe(nameof(FirstStartRemoval), Stage, cancellation =>
     {
-        _ = RemoveAsync();
-        return Task.CompletedTask;
+        // A new seed answers no request before the first attempt has ended. Later starts must not wait for a database that is down.
+        var attempt = record.RemoveAsync();
+        _ = RepeatAsync(attempt);
+        return options.IsFirstStart ? attempt : Task.CompletedTask;
     });
 
-    private async Task RemoveAsync()
+    private async Task RepeatAsync(Task<string?> first)
     {
-        if (await record.RemoveAsync() is not { } reason)
+        if (await first is not { } reason)
         {
             return;
         }

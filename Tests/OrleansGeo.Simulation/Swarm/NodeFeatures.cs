@@ -44,7 +44,7 @@ internal sealed class LeavingNode : SwarmFeature
             return null;
         }
 
-        if (FirstHeldBy(_leaving, view) is { } held)
+        if (StillNeeded(_leaving, view) is { } held)
         {
             return held;
         }
@@ -55,10 +55,8 @@ internal sealed class LeavingNode : SwarmFeature
         return null;
     }
 
-    /// <summary>Describes a range that still needs a node; null if there is none.</summary>
-    public static string? FirstHeldBy(NodeId node, SystemView view) => view.RangesByStart.Values
-        .Where(range => range.Id == SystemKeys.RangeId ? range.Configuration.IsVoter(node) : range.Configuration.IsMember(node))
-        .Select(range => $"{range.Id} has not left {node}").FirstOrDefault();
+    /// <summary>Says that a range still needs a node; null if none does.</summary>
+    public static string? StillNeeded(NodeId node, SystemView view) => view.HoldsReplicas(node) ? $"{node} still has replicas" : null;
 }
 
 /// <summary>
@@ -100,7 +98,7 @@ internal sealed class LostDisk : SwarmFeature
 
     public override string? FirstUnsettled() => Cluster.View is var view && view.Nodes.ContainsKey(_wiped) && !view.IsLeaving(_wiped)
         ? $"{_wiped} was not decommissioned"
-        : LeavingNode.FirstHeldBy(_wiped, view);
+        : LeavingNode.StillNeeded(_wiped, view);
 }
 
 /// <summary>Several nodes ask for the restart permit at once, as they do when they are told to stop. At most one gets it.</summary>

@@ -114,6 +114,14 @@ public sealed class DamageTests : IDisposable
     }
 
     [Fact]
+    public void Unreadable_sector_of_the_log_is_damage()
+    {
+        // Linux answers a read at the start of this file with EIO.
+        var damage = Assert.Throws<StorageCorruptException>(static () => WalSegment.IsReadable("/proc/self/mem", 1, 100));
+        Assert.Contains("cannot be read", damage.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Setting_aside_moves_only_the_store_and_can_be_repeated_after_a_crash()
     {
         var (mark, foreign) = (Path.Combine(Folder, DamagedStore.MarkFile), Path.Combine(Folder, "cluster.json"));
@@ -127,7 +135,7 @@ public sealed class DamageTests : IDisposable
         AssertRemembered("a reason");
         Assert.Equal(aside, DamagedStore.SetAside(Folder));
 
-        Assert.Equal(aside, Assert.Single(DamagedStore.ListSetAside(Folder)).Path);
+        Assert.Equal(aside, Assert.Single(DamagedStore.ListSetAside(Folder)));
         Assert.True(File.Exists(foreign));
         using var empty = Open();
         Assert.Equal("", empty.Keys());

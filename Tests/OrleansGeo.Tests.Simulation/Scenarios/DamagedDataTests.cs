@@ -6,7 +6,7 @@ namespace OrleansGeo.Tests.Simulation.Scenarios;
 /// <summary>The damaged data of n1 is deleted only when other nodes have all of it.</summary>
 public sealed class DamagedDataTests
 {
-    private static readonly DamageFacts s_store = new("n1~2", HlcTimestamp.FromMillis(10_000_000), LacksRoom: false);
+    private static readonly DamageFacts s_store = new("n1~2", LacksRoom: false);
     private static readonly DamageFacts s_crowded = s_store with { LacksRoom = true };
 
     [Fact]
@@ -24,12 +24,12 @@ public sealed class DamagedDataTests
 
         var repaired = view with { Nodes = view.Nodes.Remove(new(1)) };
         Assert.Equal(DamagedDataNeed.None, DamageRules.NeedOf(repaired, live, s_store));
-        Assert.Equal(DamagedDataNeed.None, DamageRules.NeedOf(RecoveredAt(HlcTimestamp.FromMillis(1)), live, s_store));
-        Assert.Equal(DamagedDataNeed.Unknown, DamageRules.NeedOf(RecoveredAt(s_store.Found), live, s_crowded));
+        var recovery = new QuorumRecoveryRecord(new(7), new(8), default, "geo.zonal", "op", HlcTimestamp.FromMillis(1), new(3));
+        var recovered = repaired with { QuorumRecoveries = repaired.QuorumRecoveries.Add(new(7), recovery) };
+        Assert.Equal(DamagedDataNeed.Unknown, DamageRules.NeedOf(recovered, live, s_crowded));
+        Assert.Equal(DamagedDataNeed.Unknown, DamageRules.NeedOf(SystemDataRecoveredWithout(new(1)), live, s_crowded));
+        Assert.Equal(DamagedDataNeed.None, DamageRules.NeedOf(SystemDataRecoveredWithout(new(9)), live, s_crowded));
 
-        SystemView RecoveredAt(HlcTimestamp at) => repaired with
-        {
-            QuorumRecoveries = repaired.QuorumRecoveries.Add(new(7), new(new(7), new(8), default, "geo.zonal", "op", at, new(3))),
-        };
+        SystemView SystemDataRecoveredWithout(NodeId lost) => repaired with { Recovery = new(default, [], new(10), [view.Nodes[lost]]) };
     }
 }

@@ -94,6 +94,58 @@ public sealed class ReplacedDiskTests
     }
 
     [Fact]
+    public void A_removed_node_keeps_its_name_and_its_disk_is_refused()
+    {
+        var host = new ScenarioHost(830_003, options => options with { TimeUntilDeadMicros = 10_000_000 }, syncMicros: 200);
+        var spare = Request("spare");
+        Ok(JoinTo(Request("neighbour")));
+        NodeId[] removed = [s_lost, Ok(JoinTo(spare)).Node];
+        host.RunFor(2_000);
+        host.Crash(removed);
+        host.RunFor(3_000);
+        foreach (var name in new[] { "n1", "spare" })
+        {
+            Ok(host.Ask(5, store => store.ChangeNodeAsync(name, NodeLifecycleAction.Leave, true, RequestOptions.Default, default)));
+        }
+
+        host.RunUntil(() => !removed.Any(host.NodeOf(new(5)).System.Nodes.ContainsKey), 60_000, "the nodes were not removed");
+        Assert.Equal("n1~2", Ok(JoinTo(Request("n1"))).Nodes[^1].Name);
+        Assert.EndsWith("start with an empty one", JoinTo(spare).Error?.Detail, StringComparison.Ordinal);
+
+        GeoResult<JoinAnswer> JoinTo(JoinRequest request) =>
+            host.Ask(5, _ => host.Cluster.Cluster.JoinAsync(new(5), request, new(TimeSpan.FromSeconds(15))));
+    }
+
+    [Fact]
+    public void A_silo_that_returns_with_its_earlier_disk_can_keep_that_node()
+    {
+        _host.Crash([s_lost]);
+        var second = Ok(Join("n1")).Node;
+        _host.RunUntil(() => StandingOf("n1") == "left", 30_000, "the lost node has not left");
+        _host.Crash([second]);
+        _host.Restart([s_lost]);
+        _host.RunFor(5_000);
+        Assert.Equal("n1", Ok(_host.Ask(5, store => store.ChangeRestartPermitAsync("n1", false, RequestOptions.Default, default))).Name);
+
+        Ok(_host.Ask(5, store => store.ChangeNodeAsync("n1", NodeLifecycleAction.Leave, false, RequestOptions.Default, default)));
+        Ok(_host.Ask(5, store => store.ChangeNodeAsync("n1~2", NodeLifecycleAction.Leave, true, RequestOptions.Default, default)));
+        _host.RunUntil(() => StandingOf("n1~2") == "left", 30_000, "the successor has not left");
+        Assert.Contains(s_lost, _host.RangeOf(ScenarioHost.Zonal).Configuration.Voters);
+    }
+
+    [Fact]
+    public void The_restart_permit_of_a_node_ends_when_it_is_replaced()
+    {
+        Ok(TakePermit("n1"));
+        _host.Crash([s_lost]);
+        Ok(Join("n1"));
+        _host.RunUntil(() => TakePermit("n2").IsOk, 60_000, "the lost node has kept the permit");
+
+        GeoResult<NodeInfo> TakePermit(string node) =>
+            _host.Ask(5, store => store.ChangeRestartPermitAsync(node, true, RequestOptions.Default, default));
+    }
+
+    [Fact]
     public void A_name_that_begins_like_another_is_a_first_generation()
     {
         Ok(Join("new-10"));

@@ -65,6 +65,36 @@ public sealed class ReplicaVerificationTests
     }
 
     [Fact]
+    public void Known_difference_follows_its_rows_into_a_new_range()
+    {
+        var host = Filled(static options => options);
+        var (node, finder, left) = (Follower(host), host.LeaseholderOf(s_table), host.RangeOf(s_table).Id);
+        host.Cluster.Differences = [];
+        Store(host, node, VersionsOn(host, node)[^1].Key, null);
+        Assert.Single(Verify(host, s_table).Findings);
+
+        Ok(host.Ask(finder.Value, store => store.SplitRangeAsync(left.Value, ScenarioHost.Key("k5"), s_patient, default)));
+        host.RunFor(3_000);
+        Assert.Contains(Known(), replica => replica.Range != left);
+        Ok(host.Ask(finder.Value, store => store.VerifyReplicasAsync(s_table, null, s_patient, default)));
+        Assert.NotEqual(left, Assert.Single(Known()).Range);
+
+        IReadOnlyList<ReplicaPlace> Known() => host.NodeOf(finder).Gateway!.DifferingReplicas();
+    }
+
+    [Fact]
+    public void Replica_with_only_old_timestamps_is_reported_as_behind()
+    {
+        var host = Filled(static options => options);
+        var members = host.RangeOf(s_table).Configuration.Members().ToArray();
+        host.Crash(members[1..]);
+        host.RunFor(35_000);
+
+        var found = Ok(host.Ask(members[0].Value, store => store.VerifyReplicasAsync(s_table, null, s_patient, default)));
+        Assert.Equal(ReplicaFinding.Behind, found.Findings.SingleOrDefault(finding => finding.Node == $"{members[0]}")?.Problem);
+    }
+
+    [Fact]
     public void Without_a_majority_of_equal_replicas_all_are_named()
     {
         var host = Filled(static options => options);
@@ -122,17 +152,18 @@ public sealed class ReplicaVerificationTests
     }
 
     [Fact]
-    public void Nothing_is_compared_until_all_nodes_are_upgraded()
+    public void Nothing_is_verified_until_all_nodes_are_upgraded()
     {
         var host = new ScenarioHost(62, static options => options with { VerifyMicros = 4_000_000 }, syncMicros: 200);
         OlderBuild.StopForwarding(host);
         host.RunFor(2_000);
-        var before = Compared();
-        host.RunFor(5_000);
-        Assert.Equal(before, Compared());
+        var before = Verified();
+        host.RunFor(9_000);
+        Assert.Equal(before, Verified());
         Assert.Equal("upgrade-needed", host.Ask(1, store => store.VerifyReplicasAsync(null, null, s_patient, default)).Error?.Code);
 
-        long Compared() => host.Nodes.Sum(node => host.NodeOf(node).Counters.ReplicaBytesCompared);
+        long Verified() => host.Nodes.Select(node => host.NodeOf(node).Counters)
+            .Sum(static counters => counters.ReplicaBytesCompared + counters.StorageBytesVerified);
     }
 
     [Theory]

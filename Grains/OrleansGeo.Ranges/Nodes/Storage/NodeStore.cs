@@ -106,13 +106,15 @@ internal static class NodeStore
     /// <summary>True if the store must join as a new node, whatever the settings are.</summary>
     internal static bool IsSeedStartForbidden(IStorageEngine storage) => storage.TryGet(LocalKeys.NoSeed, out _);
 
-    /// <summary>
-    /// Makes a store join as a new node from now on. It must be empty, or belong to a seed that was never admitted; its data is deleted.
-    /// Durable when completed.
-    /// </summary>
-    internal static async Task ForbidSeedStartAsync(IStorageEngine storage)
+    /// <summary>Empties the store of a seed that was refused, so that it joins as a new node. Durable when completed.</summary>
+    internal static async Task ClearRefusedSeedAsync(IStorageEngine storage)
     {
-        Invariant.Holds(!IsInitialised(storage) || storage.TryGet(LocalKeys.PendingDisk, out _));
+        // The mark stays after the join, but only a seed that was never admitted has a pending disk.
+        if (!IsSeedStartForbidden(storage) || !storage.TryGet(LocalKeys.PendingDisk, out _))
+        {
+            return;
+        }
+
         var batch = new WriteBatch();
         batch.DeleteRange([0x00], [0xff]);
         batch.Put(LocalKeys.NoSeed, []);
