@@ -459,7 +459,7 @@ command_verify() {
   run_build "$solution" Debug --no-restore -p:RunAnalyzersDuringBuild=true
   note_step "build with analyzers"
   say "building the programs and packages without the planted bugs"
-  run_build "$solution" Release --no-restore
+  run_build "$solution" Release --no-restore -p:SkipNullableAnalysis=true
   note_step "build for release"
   if ((has_git)) && [[ $before != "$(tree_state)" ]]; then
     (cd "$root" && git status --short) >&2

@@ -21,6 +21,7 @@ public sealed class BackupFaultTests
     public static TheoryData<int> Seeds => [.. TestSeeds.Take(1).Select(static seed => checked((int)seed)).Union([42])];
 
     [Theory]
+    [Long]
     [MemberData(nameof(Seeds))]
     public void A_restored_database_equals_the_original_under_all_faults(int seed)
     {

@@ -29,6 +29,7 @@ public sealed class ExpiryFaultTests
     }
 
     [Theory]
+    [Long]
     [MemberData(nameof(Runs))]
     public void Answers_show_the_rows_that_are_alive_at_their_timestamps(string locality, bool isIndexed, ulong seed)
     {

@@ -64,6 +64,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
+    [Long]
     public void Many_expired_rows_are_removed_without_leaving_their_region()
     {
         var story = new ExpiryStory("by-row", isIndexed: true, expiry: null);

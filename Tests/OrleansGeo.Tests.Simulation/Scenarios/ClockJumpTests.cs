@@ -33,6 +33,7 @@ public sealed class ClockJumpTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Long]
     public void A_write_is_executed_once_when_its_answers_are_lost()
     {
         // The request record must last until the gateway gives up, although a clock jump makes the record look older than it is.
@@ -176,6 +177,7 @@ public sealed class ClockJumpTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Long]
     public void A_restart_with_many_ranges_keeps_clocks_near_wall_time()
     {
         var range = _host.RangeOf(ScenarioHost.Zonal);

@@ -13,6 +13,7 @@ public sealed class ClosedTimestampTests
     // The clock of the leader is ahead, so it may close what its supporters have reserved. A partition isolates it together with one
     // follower, and it sleeps while its lease ends. The other voters elect a new leader and acknowledge a write.
     [Fact]
+    [Long]
     [ShowsPlantedBug("closed.trusts-ended-lease", "the old value can be read")]
     public void A_follower_misses_no_write_when_its_leader_sleeps_past_its_lease()
     {

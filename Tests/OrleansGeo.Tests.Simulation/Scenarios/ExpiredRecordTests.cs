@@ -46,6 +46,7 @@ public sealed class ExpiredRecordTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug("engine.serves-old-requests", "Expected: [1, 0, 0] Actual: [2, 0, 0]")]
     public void A_write_that_is_delivered_after_its_record_expired_is_executed_once()
     {

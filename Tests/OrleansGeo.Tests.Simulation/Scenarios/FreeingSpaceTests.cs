@@ -9,6 +9,7 @@ namespace OrleansGeo.Tests.Simulation.Scenarios;
 public sealed class FreeingSpaceTests
 {
     [Fact]
+    [Long]
     [ShowsPlantedBug(ReplicaShrinking.BugStaysFull, "the node is still low on space")]
     public void A_full_node_gets_space_when_its_rows_are_deleted()
     {

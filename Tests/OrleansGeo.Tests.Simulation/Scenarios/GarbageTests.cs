@@ -193,6 +193,7 @@ public sealed class GarbageTests
     }
 
     [Fact]
+    [Long]
     public void Request_records_expire_separately_for_automatic_and_client_retries()
     {
         for (var i = 0; i < 2_000; i++)

@@ -87,6 +87,7 @@ public sealed class LeavingNodeTests
     }
 
     [Fact]
+    [Long]
     public void Replicas_move_to_a_new_node_until_the_load_is_balanced()
     {
         for (var i = 0; i < 12; i++)

@@ -7,6 +7,7 @@ namespace OrleansGeo.Tests.Simulation.Scenarios;
 public sealed class ManyRangesTests(ITestOutputHelper output)
 {
     [Theory]
+    [Long]
     [InlineData(1)]
     [InlineData(2)]
     public void Leaders_finish_all_moves_and_replace_a_lost_region(ulong seed)

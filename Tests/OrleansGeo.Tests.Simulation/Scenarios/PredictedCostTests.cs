@@ -28,22 +28,18 @@ public sealed class PredictedCostTests(ITestOutputHelper output)
         KeyAndRegion,
     }
 
-    public static TheoryData<string, SurvivalGoal> Tables()
-    {
-        var all = new TheoryData<string, SurvivalGoal>();
-        foreach (var goal in new[] { SurvivalGoal.Zone, SurvivalGoal.Region })
-        {
-            foreach (var locality in new[] { "regional", "global", "by-row" })
-            {
-                all.Add(locality, goal);
-            }
-        }
-
-        return all;
-    }
+    [Theory]
+    [Long]
+    [InlineData("by-row", SurvivalGoal.Zone)]
+    [InlineData("regional", SurvivalGoal.Region)]
+    [InlineData("global", SurvivalGoal.Region)]
+    [InlineData("by-row", SurvivalGoal.Region)]
+    public void Round_trips_agree_for_tables_in_several_regions(string locality, SurvivalGoal goal) =>
+        Predicted_and_actual_round_trips_agree(locality, goal);
 
     [Theory]
-    [MemberData(nameof(Tables))]
+    [InlineData("regional", SurvivalGoal.Zone)]
+    [InlineData("global", SurvivalGoal.Zone)]
     public void Predicted_and_actual_round_trips_agree(string locality, SurvivalGoal goal)
     {
         foreach (var index in new[] { "none", "plain", "unique" })

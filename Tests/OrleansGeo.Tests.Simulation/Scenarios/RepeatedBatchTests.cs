@@ -31,6 +31,7 @@ public sealed class RepeatedBatchTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Long]
     [InlineData(7, null, WriteKind.Insert)]
     [InlineData(7, "us-west1", WriteKind.Insert)]
     [InlineData(4, null, WriteKind.Put)]

@@ -16,6 +16,7 @@ public sealed class WrongClockTests
     private static readonly TableRef s_zonal = ScenarioHost.Zonal;
 
     [Theory]
+    [Long]
     [InlineData(true)]
     [InlineData(false)]
     public void A_starting_node_reads_at_no_time_of_its_wrong_clock(bool isFeed)

@@ -48,7 +48,12 @@ public sealed partial class SeedTests(ITestOutputHelper output)
 
     public static TheoryData<string, int, int> Series => [.. s_series];
 
-    public static TheoryData<string, int> Starts => [.. s_series.Select(static series => (series.Scenario, series.From))];
+    /// <summary>The scenarios whose seeds are short enough for the default tier.</summary>
+    public static TheoryData<string> Quick =>
+    [
+        .. s_series.Select(static series => series.Scenario).Distinct()
+            .Except(["fleet", "catch-up", "carried-requests", "failing-replicas", "merges", "operations", "changes", "sleeps"]),
+    ];
 
     [Theory]
     [Long]
@@ -56,10 +61,11 @@ public sealed partial class SeedTests(ITestOutputHelper output)
     public void Seeds_break_no_promise(string scenario, int from, int seeds) => Assert.Empty(Run(scenario, from, seeds).NeverHappened);
 
     [Theory]
-    [MemberData(nameof(Starts))]
-    public void First_seed_of_a_scenario_breaks_no_promise(string scenario, int from) => Run(scenario, from, 1);
+    [MemberData(nameof(Quick))]
+    public void First_seed_of_a_scenario_breaks_no_promise(string scenario) => Run(scenario, 1, 1);
 
     [Fact]
+    [Long]
     public void A_seed_goes_alike_in_two_processes() => Assert.Equal(DigestInAnotherProcess(5), DigestInAnotherProcess(5));
 
     [Fact]

@@ -31,6 +31,7 @@ public sealed class ReplicaProperties
     }
 
     [Fact]
+    [Long]
     public void A_member_with_a_read_grant_has_all_committed_entries()
     {
         var answering = 0L;
@@ -43,6 +44,7 @@ public sealed class ReplicaProperties
     }
 
     [Fact]
+    [Long]
     public void Surviving_voters_of_a_range_with_a_witness_have_all_committed_entries()
     {
         var led = 0;
@@ -56,6 +58,7 @@ public sealed class ReplicaProperties
     }
 
     [Theory]
+    [Long]
     [InlineData(Replica.BugLetsGoEarly)]
     [InlineData(Replica.BugCountsAsHolder)]
     [InlineData(Replica.BugLeads)]

@@ -55,6 +55,7 @@ public sealed partial class EnvelopeCodecTests
     }
 
     [Fact]
+    [Long]
     public void A_changed_envelope_is_rejected_or_decoded()
     {
         var samples = Samples();

@@ -16,6 +16,7 @@ public sealed class StoreWireTests
         Rewrite);
 
     [Fact]
+    [Long]
     public void A_changed_answer_is_rejected_or_decoded()
     {
         // The store converts every exception into its own error, so the test records the last exception.

@@ -170,6 +170,7 @@ public sealed class RangePlannerTests
         }).QuickCheckThrowOnFailure();
 
     [Fact]
+    [Long]
     public void Every_planned_step_is_safe_and_planning_ends() =>
         PlanningEnds().Check(Properties.Cases(10_000));
 

@@ -11,6 +11,7 @@ public sealed class LargeHistoryTests
     private const int TransactionsPerKey = 200;
 
     [Theory]
+    [Long]
     [InlineData(TransactionLevel.Serializable)]
     [InlineData(TransactionLevel.LinearizablePerKey)]
     [InlineData(TransactionLevel.StrictSerializable)]

@@ -29,6 +29,7 @@ public sealed class SerializabilityPropertyTests
         }).Check(Properties.Cases(500).WithEndSize(400));
 
     [Theory]
+    [Long]
     [InlineData(KeyStyle.Lists, true)]
     [InlineData(KeyStyle.VersionedRegisters, true)]
     [InlineData(KeyStyle.Registers, false)]
