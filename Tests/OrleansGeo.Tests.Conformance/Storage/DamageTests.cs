@@ -49,11 +49,14 @@ public sealed class DamageTests : IDisposable
         Fill();
         Fill();
         Flip(Table, 100);
-        using (var engine = Open())
+
+        // The compaction may fail before the store is open.
+        await Assert.ThrowsAsync<StorageCorruptException>(async () =>
         {
-            await Eventually.HoldsAsync(
-                "the store fails", () => Record.Exception(() => engine.MeasureSpace()) is StorageCorruptException);
-        }
+            using var engine = Open();
+            await Eventually.HoldsAsync("the store fails", () => Record.Exception(() => engine.MeasureSpace()) is not null);
+            engine.MeasureSpace();
+        });
 
         AssertRemembered("checksum mismatch");
     }
