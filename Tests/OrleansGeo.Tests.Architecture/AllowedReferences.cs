@@ -52,6 +52,9 @@ public static class AllowedReferences
         ["Transactions"] = ["Primitives"],
         ["Placement"] = ["Primitives", "Abstractions"],
         ["Storage"] = ["Primitives"],
+        ["Expressions"] = ["Primitives"],
+        ["Sql.Planning"] = ["Primitives", "Expressions"],
+        ["Sql.Execution"] = ["Primitives", "Expressions", "Sql.Planning"],
         ["Protocol"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement"],
 
         // Ranges and Localities must not reference each other.
