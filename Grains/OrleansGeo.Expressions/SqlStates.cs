@@ -42,5 +42,6 @@ internal static class SqlStates
     public const string OutOfMemory = "53200";
     public const string LimitExceeded = "54000";
     public const string TooComplex = "54001";
+    public const string TooManyArguments = "54023";
     public const string QueryCanceled = "57014";
 }

@@ -1,0 +1,55 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>PostgreSQL's categories of types, which decide between implicit casts (chapter 10 of its manual).</summary>
+internal enum TypeCategory
+{
+    Unknown,
+    Boolean,
+    Number,
+    String,
+    DateTime,
+    Timespan,
+    Array,
+    Other,
+    Pseudo,
+}
+
+internal static class TypeCategories
+{
+    public static TypeCategory Category(this SqlType type) => type.Kind switch
+    {
+        TypeKind.Unknown => TypeCategory.Unknown,
+        TypeKind.Boolean => TypeCategory.Boolean,
+        (>= TypeKind.SmallInt and <= TypeKind.Numeric) or TypeKind.RegType => TypeCategory.Number,
+        TypeKind.Text or TypeKind.VarChar or TypeKind.Char => TypeCategory.String,
+        >= TypeKind.Date and <= TypeKind.TimestampTz => TypeCategory.DateTime,
+        TypeKind.Interval => TypeCategory.Timespan,
+        TypeKind.Array => TypeCategory.Array,
+        > TypeKind.Array => TypeCategory.Pseudo,
+        _ => TypeCategory.Other,
+    };
+
+    public static bool IsPreferred(this SqlType type) =>
+        type.Kind is TypeKind.Boolean or TypeKind.Double or TypeKind.Text or TypeKind.TimestampTz or TypeKind.Interval;
+
+    /// <summary>Chooses the type of a UNION or CASE, without modifiers. Returns null if the categories differ.</summary>
+    public static SqlType? FindCommon(IEnumerable<SqlType> types)
+    {
+        SqlType? common = null;
+        foreach (var type in types.Where(type => type.Kind != TypeKind.Unknown))
+        {
+            if (common is not null && common.Category() != type.Category())
+            {
+                return null;
+            }
+
+            if (common is null || (!common.IsPreferred() && Conversions.Exists(common, type, CastContext.Implicit)
+                && !Conversions.Exists(type, common, CastContext.Implicit)))
+            {
+                common = type;
+            }
+        }
+
+        return common?.WithoutModifiers ?? SqlType.Text;
+    }
+}

@@ -1,0 +1,48 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>The types that one call gives to the two families of polymorphic parameters.</summary>
+/// <param name="Element">The type of anyelement, or null if only unknown literals are passed for it.</param>
+/// <param name="Compatible">The type of anycompatible.</param>
+internal sealed record PolymorphicBinding(SqlType? Element, SqlType Compatible)
+{
+    /// <summary>Returns null if the arguments do not agree.</summary>
+    public static PolymorphicBinding? Find(Routine routine, SqlType[] arguments)
+    {
+        List<SqlType> elements = [], compatibles = [];
+        for (var i = 0; i < arguments.Length; i++)
+        {
+            var (argument, kind) = (arguments[i], routine.ParameterAt(i).Kind);
+            if (argument.Kind == TypeKind.Unknown || kind <= TypeKind.Any)
+            {
+                continue;
+            }
+
+            var takesArray = kind is TypeKind.AnyArray or TypeKind.AnyCompatibleArray;
+            if (argument.Element is null ? takesArray : kind == TypeKind.AnyNonArray)
+            {
+                return null;
+            }
+
+            (kind >= TypeKind.AnyCompatible ? compatibles : elements).Add(takesArray ? argument.Element! : argument);
+        }
+
+        return elements.TrueForAll(type => type == elements[0]) && TypeCategories.FindCommon(compatibles) is { } common
+            && compatibles.TrueForAll(type => Conversions.Exists(type, common, CastContext.Implicit))
+            ? new(elements.FirstOrDefault(), common) : null;
+    }
+
+    public SqlType Replace(SqlType type) => type.Kind switch
+    {
+        TypeKind.AnyElement or TypeKind.AnyNonArray => KnownElement(),
+        TypeKind.AnyArray => ArrayOf(KnownElement()),
+        TypeKind.AnyCompatible => Compatible,
+        TypeKind.AnyCompatibleArray => ArrayOf(Compatible),
+        _ => type,
+    };
+
+    private static SqlType ArrayOf(SqlType element) => element.Element is null ? element.ToArray()
+        : throw new SqlException(SqlStates.UndefinedObject, $"could not find array type for data type {element.Name}");
+
+    private SqlType KnownElement() => Element
+        ?? throw new SqlException(SqlStates.DatatypeMismatch, "could not determine polymorphic type because input has type unknown");
+}

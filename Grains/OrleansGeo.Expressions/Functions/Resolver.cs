@@ -1,0 +1,243 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>
+/// Builds typed expressions as PostgreSQL does: it chooses overloads, adds implicit casts, and reads unknown literals. Errors have no
+/// offset; the binder adds it.
+/// </summary>
+/// <param name="context">Literals such as 'now' and those with a named time zone need it.</param>
+internal sealed class Resolver(EvaluationContext context)
+{
+    /// <summary>Tells if the name is that of an aggregate.</summary>
+    public static bool IsAggregate(string name) => FunctionCatalog.BuiltIn.Find(name).Any(routine => routine is AggregateFunction);
+
+    public static bool IsTableFunction(string name) => FunctionCatalog.BuiltIn.Find(name).Any(routine => routine is TableFunction);
+
+    /// <summary>
+    /// Returns the type of a column of UNION or VALUES, or of CASE. It has modifiers only if all types have the same. Unknown literals
+    /// alone are text. Apply it with <see cref="Cast"/> and <see cref="CastContext.Implicit"/>.
+    /// </summary>
+    /// <param name="construct">The name for the message, such as "UNION".</param>
+    public static SqlType CommonType(IReadOnlyList<SqlType> types, string construct)
+    {
+        var known = types.Where(type => type.Kind != TypeKind.Unknown);
+        return TypeCategories.FindCommon(types) is not { } common
+            ? throw new SqlException(SqlStates.DatatypeMismatch, $"{construct} types {known.First().Name} and "
+                + $"{known.First(type => type.Category() != known.First().Category()).Name} cannot be matched")
+            : types.Count > 0 && types[0].HasModifiers && types.All(type => type == types[0]) ? types[0] : common;
+    }
+
+    /// <summary>Converts to exactly this type, or fails with 42846. An unknown literal is read now, and becomes a constant.</summary>
+    public Expression Cast(Expression operand, SqlType type, CastContext castContext)
+    {
+        if (operand.Type == type)
+        {
+            return operand;
+        }
+
+        if (!Conversions.Exists(operand.Type, type, castContext))
+        {
+            throw new SqlException(SqlStates.CannotCoerce, $"cannot cast type {operand.Type.Name} to {type.Name}");
+        }
+
+        if (operand is Constant { Type.Kind: TypeKind.Unknown, Value: var literal })
+        {
+            var plain = type.WithoutModifiers;
+            return literal.IsNull ? new Constant(literal, type)
+                : Cast(new Constant(plain.Parse(literal.AsText, context), plain), type, castContext);
+        }
+
+        // An implicit cast of an integer cannot fail, and the planner needs constants to find spans.
+        var cast = new Cast(operand, type, castContext == CastContext.Explicit && (type.Element ?? type).Length is not null);
+        return operand is Constant { Type.IsInteger: true } && !type.HasModifiers && Conversions.Exists(operand.Type, type, CastContext.Implicit)
+            ? new Constant(ExpressionCompiler.Evaluate(cast, context), type) : cast;
+    }
+
+    /// <summary>Returns the argument of WHERE, AND, LIMIT and the like as the type that it must have, or fails with 42804.</summary>
+    public Expression Require(Expression operand, SqlType type, string construct) =>
+        Conversions.Exists(operand.Type, type, CastContext.Assignment) ? Cast(operand, type, CastContext.Assignment)
+            : throw new SqlException(
+                SqlStates.DatatypeMismatch, $"argument of {construct} must be type {type.Name}, not type {operand.Type.Name}");
+
+    /// <summary>Makes an unknown literal a text, as an output column or a sort key needs it.</summary>
+    public Expression Known(Expression operand) =>
+        operand.Type.Kind == TypeKind.Unknown ? Cast(operand, SqlType.Text, CastContext.Implicit) : operand;
+
+    /// <summary>
+    /// Resolves an operator with one or two operands. A comparison becomes a <see cref="Comparison"/>. LIKE is "~~", ILIKE "~~*", and
+    /// their negations begin with "!". For ESCAPE, pass the pattern through the function like_escape(pattern, escape).
+    /// </summary>
+    public Expression Operator(string symbol, params ImmutableArray<Expression> operands)
+    {
+        symbol = symbol == "!=" ? "<>" : symbol;
+        var (routine, parameters, result) = Overloads.Choose(symbol, [.. operands.Select(operand => operand.Type)], isOperator: true);
+        return ComparisonOperators.Find(symbol) is { } comparison
+            ? new Comparison(comparison, Comparable(operands[0], parameters[0]), Comparable(operands[1], parameters[1]))
+            : new Call((ScalarFunction)routine, Pass(operands, parameters), result);
+    }
+
+    /// <summary>
+    /// Resolves a function by its name in pg_proc. So the special forms are substring(text, from, for), position(text, sought),
+    /// overlay(text, placing, from, for), btrim, ltrim and rtrim(text, characters), extract(field, source) and timezone(zone, source).
+    /// </summary>
+    public Expression Function(string name, params ImmutableArray<Expression> arguments)
+    {
+        if (arguments is [var operand] && TypeNames.FindByShortName(name) is { } type
+            && Conversions.Exists(operand.Type, type, CastContext.Explicit))
+        {
+            return Cast(operand, type, CastContext.Explicit);
+        }
+
+        var (routine, passed, result) = Resolve(name, arguments);
+        return routine is ScalarFunction function ? new Call(function, passed, result)
+            : throw SqlException.Unsupported($"{name} in this place");
+    }
+
+    /// <summary>Resolves an aggregate. count(*) has no arguments.</summary>
+    public AggregateCall Aggregate(string name, params ImmutableArray<Expression> arguments) =>
+        Resolve(name, arguments) is (AggregateFunction function, var passed, var result) ? new(function, passed, result)
+            : throw new SqlException(SqlStates.WrongObjectType, $"{name} is not an aggregate function");
+
+    /// <summary>Resolves a function in FROM. A scalar function gives one row.</summary>
+    public TableCall Table(string name, params ImmutableArray<Expression> arguments)
+    {
+        if (IsTableFunction(name) && Resolve(name, arguments) is (TableFunction function, var passed, var result))
+        {
+            return new(function, passed, result);
+        }
+
+        var scalar = Function(name, arguments);
+        return new(new(name, [scalar.Type], scalar.Type, FunctionTraits.AcceptsNulls, call => [call[0]]), [scalar], scalar.Type);
+    }
+
+    /// <summary>IS DISTINCT FROM. With <see cref="Constant.True"/> it is IS NOT TRUE, after <see cref="Require"/>.</summary>
+    public Expression IsDistinct(Expression left, Expression right)
+    {
+        if (left == Constant.Null || right == Constant.Null)
+        {
+            return new Not(new IsNull(left == Constant.Null ? right : left));
+        }
+
+        var equal = Equal(left, right);
+        return new IsDistinct(equal.Left, equal.Right);
+    }
+
+    /// <summary>IN with a list of at least one item.</summary>
+    public Expression In(Expression operand, ImmutableArray<Expression> items)
+    {
+        // PostgreSQL gives a common type only to the items without columns, and compares each other item by itself.
+        var byColumns = items.ToLookup(item => item.Contains(node => node is ColumnRef));
+        var listed = byColumns[false].ToImmutableArray();
+        var types = listed.Select(item => item.Type).Prepend(operand.Type);
+        if (listed.Length < 2 || TypeCategories.FindCommon(types) is not { Element: null } common
+            || !types.All(type => Conversions.Exists(type, common, CastContext.Implicit)))
+        {
+            return Or.Of(items.Select(item => Equal(operand, item)));
+        }
+
+        var equal = Equal(operand, new Constant(SqlValue.Null, common));
+        var list = new InList(equal.Left, [.. listed.Select(item => Comparable(Comparable(item, common), equal.Right.Type))]);
+        return Or.Of([list, .. byColumns[true].Select(item => Equal(operand, item))]);
+    }
+
+    /// <summary>Resolves "left symbol ANY (array)", or ALL.</summary>
+    public Expression Quantified(string symbol, Expression left, Expression array, bool isAll)
+    {
+        var element = array.Type.Kind == TypeKind.Unknown ? array.Type : array.Type.Element
+            ?? throw new SqlException(SqlStates.WrongObjectType, "op ANY/ALL (array) requires array on right side");
+        var test = Operator(symbol, left, new Constant(SqlValue.Null, element));
+        if (test.Type != SqlType.Boolean)
+        {
+            throw new SqlException(SqlStates.WrongObjectType, "op ANY/ALL (array) requires operator to yield boolean");
+        }
+
+        var (operand, needed) = (test.Children[0], test.Children[1].Type);
+        var elements = needed.Element is null ? Comparable(array, needed.WithoutModifiers.ToArray())
+            : throw new SqlException(SqlStates.UndefinedObject, $"could not find array type for data type {needed.Name}");
+        return test is Comparison comparison ? new Quantified(comparison.Operator, operand, elements, isAll)
+            : new Call(SpecialForms.Quantified((Call)test, isAll), [operand, elements], SqlType.Boolean);
+    }
+
+    /// <summary>Resolves both forms of CASE.</summary>
+    public Expression Case(Expression? operand, IReadOnlyList<CaseBranch> branches, Expression? otherwise)
+    {
+        operand = operand is null ? null : Known(operand);
+        var whens = branches.Select(branch =>
+            operand is null ? Require(branch.When, SqlType.Boolean, "CASE/WHEN") : Equal(operand, branch.When).Right).ToList();
+        var (results, type) = Unify([otherwise ?? Constant.Null, .. branches.Select(branch => branch.Then)], "CASE");
+        return new Case(operand, [.. whens.Select((when, i) => new CaseBranch(when, results[i + 1]))], results[0], type);
+    }
+
+    public Expression Coalesce(ImmutableArray<Expression> operands)
+    {
+        var (unified, type) = Unify(operands, "COALESCE");
+        return new Coalesce(unified, type);
+    }
+
+    public Expression NullIf(Expression left, Expression right)
+    {
+        var (_, parameters, _) = Overloads.Choose("=", [left.Type, right.Type], isOperator: true);
+        var operands = Pass([left, right], parameters);
+        return new Call(SpecialForms.NullIf, operands, operands[0].Type);
+    }
+
+    public Expression Greatest(ImmutableArray<Expression> operands) => Extreme(SpecialForms.Greatest, operands, "GREATEST");
+
+    public Expression Least(ImmutableArray<Expression> operands) => Extreme(SpecialForms.Least, operands, "LEAST");
+
+    /// <summary>Resolves ARRAY[…].</summary>
+    /// <param name="castTo">The array type of a cast that directly follows. It gives its type to the elements.</param>
+    public Expression Array(ImmutableArray<Expression> elements, SqlType? castTo = null)
+    {
+        if (elements.Any(element => element.Type.Element is not null))
+        {
+            throw SqlException.Unsupported("an array with several dimensions");
+        }
+
+        if (castTo?.Element is { } target)
+        {
+            return ArrayConstructor.Of([.. elements.Select(element => Cast(element, target, CastContext.Explicit))], target);
+        }
+
+        var (unified, type) = !elements.IsEmpty ? Unify(elements, "ARRAY")
+            : throw new SqlException(SqlStates.IndeterminateDatatype, "cannot determine type of empty array");
+        return ArrayConstructor.Of(unified, type);
+    }
+
+    /// <summary>Resolves array[index].</summary>
+    public Expression Subscript(Expression array, Expression index) => array.Type switch
+    {
+        { Element: { } element } => new Call(SpecialForms.Subscript, [array, Require(index, SqlType.Integer, "a subscript")], element),
+        { Kind: TypeKind.Jsonb } => throw SqlException.Unsupported("a subscript of jsonb"),
+        _ => throw new SqlException(
+            SqlStates.DatatypeMismatch, $"cannot subscript type {array.Type.Name} because it does not support subscripting"),
+    };
+
+    /// <summary>Casts the operands to their common type.</summary>
+    public (ImmutableArray<Expression> Operands, SqlType Type) Unify(ImmutableArray<Expression> operands, string construct)
+    {
+        var type = CommonType([.. operands.Select(operand => operand.Type)], construct);
+        return ([.. operands.Select(operand => Pass(operand, type))], type);
+    }
+
+    private Call Extreme(ScalarFunction function, ImmutableArray<Expression> operands, string construct)
+    {
+        var (unified, type) = Unify(operands, construct);
+        return new(function, unified, type);
+    }
+
+    private Comparison Equal(Expression left, Expression right) => (Comparison)Operator("=", left, right);
+
+    private (Routine Routine, ImmutableArray<Expression> Arguments, SqlType Result) Resolve(string name, ImmutableArray<Expression> arguments)
+    {
+        var (routine, parameters, result) = Overloads.Choose(name, [.. arguments.Select(argument => argument.Type)], isOperator: false);
+        return (routine, Pass(arguments, parameters), result);
+    }
+
+    private Expression Comparable(Expression operand, SqlType type) => operand.Type.SharesBehaviorWith(type) ? operand : Pass(operand, type);
+
+    private ImmutableArray<Expression> Pass(ImmutableArray<Expression> arguments, SqlType[] parameters) =>
+        [.. arguments.Select((argument, i) => Pass(argument, parameters[i]))];
+
+    private Expression Pass(Expression argument, SqlType parameter) => argument.Type.WithoutModifiers == parameter.WithoutModifiers
+        ? argument : Cast(argument, parameter.WithoutModifiers, CastContext.Implicit);
+}

@@ -1,0 +1,89 @@
+namespace OrleansGeo.Expressions;
+
+[Flags]
+internal enum FunctionTraits
+{
+    /// <summary>The function is immutable, and a null argument gives null, or no rows, without a call.</summary>
+    None = 0,
+    Stable = 1,
+    Volatile = 2,
+    AcceptsNulls = 4,
+
+    /// <summary>The last parameter takes one argument or more.</summary>
+    Variadic = 8,
+}
+
+/// <summary>The arguments of one call. The caller reuses the array, so a body must not keep it.</summary>
+internal readonly struct Invocation(SqlValue[] values, ImmutableArray<Expression> arguments, SqlType resultType, EvaluationContext context)
+{
+    public int Count => values.Length;
+
+    /// <summary>The type of the result. It is never polymorphic.</summary>
+    public SqlType ResultType => resultType;
+
+    public EvaluationContext Context => context;
+
+    public SqlValue this[int index] => values[index];
+
+    /// <summary>Returns the type of an argument after its implicit cast. It is never polymorphic.</summary>
+    public SqlType TypeOf(int index) => arguments[index].Type;
+}
+
+internal delegate SqlValue FunctionBody(Invocation call);
+
+/// <summary>One overload of a function, operator, aggregate or table function.</summary>
+internal abstract class Routine(string name, ImmutableArray<SqlType> parameters, SqlType result, FunctionTraits traits)
+{
+    public string Name => name;
+
+    public ImmutableArray<SqlType> Parameters => parameters;
+
+    public SqlType Result => result;
+
+    public bool IsOperator => !char.IsAsciiLetter(name[0]);
+
+    public bool IsStrict => (traits & FunctionTraits.AcceptsNulls) == FunctionTraits.None;
+
+    public bool IsVariadic => (traits & FunctionTraits.Variadic) != FunctionTraits.None;
+
+    public Volatility Volatility => traits.HasFlag(FunctionTraits.Volatile) ? Volatility.Volatile
+        : traits.HasFlag(FunctionTraits.Stable) ? Volatility.Stable : Volatility.Immutable;
+
+    public SqlType ParameterAt(int index) => parameters[Math.Min(index, parameters.Length - 1)];
+
+    public override string ToString() => $"{name}({string.Join(", ", parameters)})";
+}
+
+/// <param name="createBody">Runs once for each compiled call, so a body can keep state, such as a compiled pattern.</param>
+internal sealed class ScalarFunction(
+    string name, ImmutableArray<SqlType> parameters, SqlType result, FunctionTraits traits, Func<Call, FunctionBody> createBody)
+    : Routine(name, parameters, result, traits)
+{
+    /// <summary>The same body in a form that is faster to call, if the function is strict and has two parameters.</summary>
+    public Func<SqlValue, SqlValue, SqlValue>? Binary { get; init; }
+
+    public FunctionBody CreateBody(Call call) => createBody(call);
+}
+
+/// <summary>An overload that PostgreSQL has and OrleansGeo lacks. It takes part in resolution, so that no other is chosen wrongly.</summary>
+internal sealed class UnsupportedRoutine(string name, ImmutableArray<SqlType> parameters)
+    : Routine(name, parameters, SqlType.Text, FunctionTraits.None);
+
+/// <summary>A function that returns rows of one column.</summary>
+internal sealed class TableFunction(
+    string name, ImmutableArray<SqlType> parameters, SqlType result, FunctionTraits traits, Func<Invocation, IEnumerable<SqlValue>> body)
+    : Routine(name, parameters, result, traits)
+{
+    /// <summary>The column's own name, such as "value". Without one, the column has the name of the alias or of the function.</summary>
+    public string? ColumnName { get; init; }
+
+    public IEnumerable<SqlValue> Run(Invocation call) => body(call);
+}
+
+/// <summary>A table function with its arguments, which have their casts, and the type of its column.</summary>
+internal sealed record TableCall(TableFunction Function, ImmutableArray<Expression> Arguments, SqlType Type)
+{
+    /// <summary>Returns the rows lazily. The values of the arguments must not change until they are read.</summary>
+    public IEnumerable<SqlValue> Run(SqlValue[] arguments, EvaluationContext context) =>
+        Function.IsStrict && Array.Exists(arguments, value => value.IsNull) ? [] : Function.Run(new(arguments, Arguments, Type, context));
+}

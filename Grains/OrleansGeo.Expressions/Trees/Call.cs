@@ -1,0 +1,85 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>A call of a function or an operator. The operator of LIKE is "~~", and its escape character is the backslash.</summary>
+internal sealed record Call(ScalarFunction Function, ImmutableArray<Expression> Arguments, SqlType Type) : Expression(Type)
+{
+    /// <summary>The memory of the arguments of one call, or of the elements of one array.</summary>
+    private const long ArgumentBytesMax = (4L * ValueLimits.LengthMax) + (1 << 20);
+
+    public override ImmutableArray<Expression> Children => Arguments;
+
+    public override Volatility OwnVolatility => Function.Volatility;
+
+    /// <summary>Fills <paramref name="values"/>, and tells if one of them is null.</summary>
+    public static bool EvaluateAll(Evaluator[] evaluators, SqlValue[] values, SqlValue[] row, EvaluationContext context)
+    {
+        var (hasNull, bytes) = (false, 0L);
+        for (var i = 0; i < evaluators.Length; i++)
+        {
+            values[i] = evaluators[i](row, context);
+            hasNull |= values[i].IsNull;
+            if ((bytes += values[i].Bytes) > ArgumentBytesMax)
+            {
+                throw new SqlException(SqlStates.LimitExceeded, $"the operands of an expression exceed {ArgumentBytesMax >> 20} MiB");
+            }
+        }
+
+        context.WorkBytes += bytes;
+        return hasNull;
+    }
+
+    public override Expression WithChildren(ImmutableArray<Expression> children) => this with { Arguments = children };
+
+    public bool Equals(Call? other) => Function == other?.Function && HasSameChildren(other);
+
+    public override int GetHashCode() => HashCode.Combine(Function.Name, HashOfChildren());
+
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
+    {
+        var arguments = compiler.Compile(Arguments);
+        var isSmall = Arguments.All(argument => argument.Type.IsInteger || argument.Type.IsFloat) && (Type.IsInteger || Type.IsFloat);
+        if (isSmall && Function.Binary is { } binary)
+        {
+            var (left, right) = (arguments[0], arguments[1]);
+            return (row, context) => (left(row, context), right(row, context)) is ({ IsNull: false } a, { IsNull: false } b)
+                ? binary(a, b) : default;
+        }
+
+        var (body, values, isStrict) = (Function.CreateBody(this), new SqlValue[arguments.Length], Function.IsStrict);
+        return (row, context) =>
+        {
+            var result = EvaluateAll(arguments, values, row, context) && isStrict ? default : body(new(values, Arguments, Type, context));
+            context.WorkBytes += result.Bytes;
+
+            // Otherwise each call in a statement would keep its last arguments alive.
+            values.AsSpan().Clear();
+            return result;
+        };
+    }
+}
+
+/// <summary>A conversion to another type, or to other modifiers.</summary>
+/// <param name="Truncates">Text that is too long is cut off, as an explicit cast does.</param>
+internal sealed record Cast(Expression Operand, SqlType Type, bool Truncates = false) : Expression(Type)
+{
+    public override ImmutableArray<Expression> Children => [Operand];
+
+    /// <summary>The text of a time can be "now".</summary>
+    public override Volatility OwnVolatility =>
+        (Operand.Type.Element ?? Operand.Type).IsString && (Type.Element ?? Type).Kind is >= TypeKind.Date and <= TypeKind.TimestampTz
+            ? Volatility.Stable : Volatility.Immutable;
+
+    public override Expression WithChildren(ImmutableArray<Expression> children) => this with { Operand = children[0] };
+
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
+    {
+        var operand = compiler.Compile(Operand);
+        return Conversions.Create(Operand.Type, Type, Truncates) is not { } convert ? operand : (row, context) =>
+        {
+            var value = operand(row, context);
+            var result = value.IsNull ? value : convert(value, context);
+            context.WorkBytes += value.Bytes + result.Bytes;
+            return result;
+        };
+    }
+}

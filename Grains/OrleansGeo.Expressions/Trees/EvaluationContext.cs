@@ -1,0 +1,45 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>The named time zones of the host.</summary>
+internal interface ITimeZones
+{
+    /// <summary>Returns the seconds by which the zone is ahead of UTC at an instant, or null if no zone has this name.</summary>
+    int? OffsetSeconds(string zone, long unixSeconds);
+}
+
+/// <summary>All that an expression can read besides its row. It belongs to one execution of one statement.</summary>
+internal sealed class EvaluationContext
+{
+    private SqlValue[] _outer = [];
+
+    public IReadOnlyList<SqlValue> Parameters { get; set; } = [];
+
+    /// <summary>The result of now(), in microseconds since 1970.</summary>
+    public long NowUnixMicroseconds { get; init; }
+
+    public Prng Random { get; init; } = new(0);
+
+    /// <summary>Without them, only UTC and offsets are known.</summary>
+    public ITimeZones? TimeZones { get; init; }
+
+    public string GatewayRegion { get; init; } = "";
+
+    /// <summary>
+    /// Grows by about the bytes that functions read and produce. One row can cost as much as a million others, so the executor should
+    /// also yield by this number.
+    /// </summary>
+    public long WorkBytes { get; set; }
+
+    /// <summary>Returns the value of a column of an enclosing query.</summary>
+    public SqlValue Outer(int column) => _outer[column];
+
+    public void SetOuter(int column, SqlValue value)
+    {
+        if (column >= _outer.Length)
+        {
+            Array.Resize(ref _outer, 2 * (column + 1));
+        }
+
+        _outer[column] = value;
+    }
+}

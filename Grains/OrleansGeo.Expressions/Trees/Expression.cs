@@ -1,0 +1,80 @@
+namespace OrleansGeo.Expressions;
+
+internal enum Volatility
+{
+    Immutable,
+
+    /// <summary>The same arguments give the same result within one statement.</summary>
+    Stable,
+    Volatile,
+}
+
+/// <summary>An expression whose names and types are resolved. It is immutable and has structural equality.</summary>
+internal abstract record Expression(SqlType Type)
+{
+    public virtual ImmutableArray<Expression> Children => [];
+
+    /// <summary>The volatility of this node without its children.</summary>
+    public virtual Volatility OwnVolatility => Volatility.Immutable;
+
+    public bool IsVolatile => Contains(node => node.OwnVolatility == Volatility.Volatile);
+
+    /// <summary>Returns this node with other children of the same types, in the order of <see cref="Children"/>.</summary>
+    public virtual Expression WithChildren(ImmutableArray<Expression> children) => this;
+
+    /// <summary>Only <see cref="ExpressionCompiler"/> calls this. A node passes its children to the compiler.</summary>
+    public abstract Evaluator CreateEvaluator(ExpressionCompiler compiler);
+
+    /// <summary>Tells if this node or one below it matches.</summary>
+    public bool Contains(Func<Expression, bool> matches) => matches(this) || Children.Any(child => child.Contains(matches));
+
+    /// <summary>Replaces nodes from the root down. Where <paramref name="replace"/> returns null, it continues with the children.</summary>
+    public Expression Rewrite(Func<Expression, Expression?> replace) =>
+        replace(this) ?? (Children is { IsEmpty: false } children ? WithChildren([.. children.Select(c => c.Rewrite(replace))]) : this);
+
+    protected bool HasSameChildren(Expression? other) => other is not null && Type == other.Type && Children.SequenceEqual(other.Children);
+
+    protected int HashOfChildren() => Children.Aggregate(Type.GetHashCode(), HashCode.Combine);
+}
+
+internal sealed record Constant(SqlValue Value, SqlType Type) : Expression(Type)
+{
+    public static readonly Constant True = new(SqlValue.True, SqlType.Boolean);
+    public static readonly Constant False = new(SqlValue.False, SqlType.Boolean);
+
+    /// <summary>The literal NULL, which has no type yet.</summary>
+    public static readonly Constant Null = new(SqlValue.Null, SqlType.Unknown);
+
+    /// <summary>Returns a quoted literal, or a parameter without a declared type.</summary>
+    public static Constant Unknown(string? text) => new(SqlValue.Text(text), SqlType.Unknown);
+
+    /// <summary>Returns a literal number, with its sign, as the first of integer, bigint and numeric that holds it.</summary>
+    public static Constant Number(string text) =>
+        long.TryParse(text, System.Globalization.NumberStyles.AllowLeadingSign, provider: null, out var number)
+            ? new(SqlValue.Int64(number), number == (int)number ? SqlType.Integer : SqlType.BigInt)
+            : new(Numeric.Parse(text).ToValue(), SqlType.Numeric);
+
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
+    {
+        var value = Value;
+        return (_, _) => value;
+    }
+}
+
+/// <param name="Column">An id that is unique in the statement.</param>
+internal sealed record ColumnRef(int Column, SqlType Type) : Expression(Type)
+{
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
+    {
+        var (column, slot) = (Column, compiler.SlotOf(Column));
+        return slot >= 0 ? (row, _) => row[slot] : (_, context) => context.Outer(column);
+    }
+}
+
+/// <param name="Index">The index in <see cref="EvaluationContext.Parameters"/>: 0 for $1.</param>
+internal sealed record Parameter(int Index, SqlType Type) : Expression(Type)
+{
+    public override Volatility OwnVolatility => Volatility.Stable;
+
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => (_, context) => context.Parameters[Index];
+}

@@ -1,0 +1,36 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>Computes an expression for a row. It may keep state between calls, so it belongs to one execution.</summary>
+internal delegate SqlValue Evaluator(SqlValue[] row, EvaluationContext context);
+
+/// <summary>Turns an expression into delegates, with the slots of columns and the behaviors of types looked up once.</summary>
+/// <param name="slotOf">Returns the index of a column in the row, or -1 if the context has it as an outer value.</param>
+internal sealed class ExpressionCompiler(Func<int, int> slotOf)
+{
+    public const int DepthMax = 1000;
+    public const int NodesMax = 1_000_000;
+
+    private int _depth;
+    private int _nodes;
+
+    public static Evaluator Compile(Expression expression, Func<int, int> slotOf) => new ExpressionCompiler(slotOf).Compile(expression);
+
+    /// <summary>Computes an expression that reads no row.</summary>
+    public static SqlValue Evaluate(Expression expression, EvaluationContext context) => Compile(expression, _ => -1)([], context);
+
+    public int SlotOf(int column) => slotOf(column);
+
+    public Evaluator Compile(Expression expression)
+    {
+        if (++_depth > DepthMax || ++_nodes > NodesMax)
+        {
+            throw new SqlException(SqlStates.TooComplex, "the expression is too complex");
+        }
+
+        var evaluator = expression.CreateEvaluator(this);
+        _depth--;
+        return evaluator;
+    }
+
+    public Evaluator[] Compile(ImmutableArray<Expression> expressions) => [.. expressions.Select(Compile)];
+}

@@ -1,0 +1,131 @@
+namespace OrleansGeo.Expressions;
+
+internal enum TypeKind
+{
+    /// <summary>A literal or NULL that gets its type from its use. The value is its text.</summary>
+    Unknown,
+    Boolean,
+    SmallInt,
+    Integer,
+    BigInt,
+    Real,
+    Double,
+    Numeric,
+    Text,
+    VarChar,
+    Char,
+    Bytea,
+    Uuid,
+    Date,
+    Time,
+    Timestamp,
+    TimestampTz,
+    Interval,
+    Jsonb,
+
+    /// <summary>The result of pg_typeof.</summary>
+    RegType,
+    Array,
+
+    // The kinds below occur only in the signatures of functions.
+    Any,
+    AnyElement,
+    AnyNonArray,
+    AnyArray,
+    AnyCompatible,
+    AnyCompatibleArray,
+}
+
+/// <summary>A type with its modifiers. It compares, hashes, parses and formats values, none of which may be null.</summary>
+internal sealed record SqlType(TypeKind Kind)
+{
+    public static readonly SqlType Unknown = new(TypeKind.Unknown);
+    public static readonly SqlType Boolean = new(TypeKind.Boolean);
+    public static readonly SqlType SmallInt = new(TypeKind.SmallInt);
+    public static readonly SqlType Integer = new(TypeKind.Integer);
+    public static readonly SqlType BigInt = new(TypeKind.BigInt);
+    public static readonly SqlType Real = new(TypeKind.Real);
+    public static readonly SqlType Double = new(TypeKind.Double);
+    public static readonly SqlType Numeric = new(TypeKind.Numeric);
+    public static readonly SqlType Text = new(TypeKind.Text);
+    public static readonly SqlType VarChar = new(TypeKind.VarChar);
+    public static readonly SqlType Char = new(TypeKind.Char);
+    public static readonly SqlType Bytea = new(TypeKind.Bytea);
+    public static readonly SqlType Uuid = new(TypeKind.Uuid);
+    public static readonly SqlType Date = new(TypeKind.Date);
+    public static readonly SqlType Time = new(TypeKind.Time);
+    public static readonly SqlType Timestamp = new(TypeKind.Timestamp);
+    public static readonly SqlType TimestampTz = new(TypeKind.TimestampTz);
+    public static readonly SqlType Interval = new(TypeKind.Interval);
+    public static readonly SqlType Jsonb = new(TypeKind.Jsonb);
+    public static readonly SqlType RegType = new(TypeKind.RegType);
+
+    /// <summary>A parameter that takes each argument as it is, also an unknown literal.</summary>
+    public static readonly SqlType Any = new(TypeKind.Any);
+    public static readonly SqlType AnyElement = new(TypeKind.AnyElement);
+    public static readonly SqlType AnyNonArray = new(TypeKind.AnyNonArray);
+    public static readonly SqlType AnyArray = new(TypeKind.AnyArray);
+    public static readonly SqlType AnyCompatible = new(TypeKind.AnyCompatible);
+    public static readonly SqlType AnyCompatibleArray = new(TypeKind.AnyCompatibleArray);
+
+    /// <summary>The n of varchar(n) and char(n), in code points.</summary>
+    public int? Length { get; init; }
+
+    /// <summary>The p of numeric(p,s), or the digits of fractional seconds of a time, timestamp or interval.</summary>
+    public int? Precision { get; init; }
+
+    /// <summary>The s of numeric(p,s).</summary>
+    public int? Scale { get; init; }
+
+    /// <summary>The type of an array's elements, with its modifiers.</summary>
+    public SqlType? Element { get; init; }
+
+    public bool IsInteger => Kind is TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt;
+
+    public bool IsFloat => Kind is TypeKind.Real or TypeKind.Double;
+
+    public bool IsString => Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Char;
+
+    public bool HasModifiers => Length is not null || Precision is not null || Element is { HasModifiers: true };
+
+    public SqlType WithoutModifiers => !HasModifiers ? this : Element is null ? new(Kind) : Element.WithoutModifiers.ToArray();
+
+    /// <summary>The name that pg_typeof prints, such as "character varying". <see cref="ToString"/> adds the modifiers.</summary>
+    public string Name => TypeNames.Display(WithoutModifiers);
+
+    /// <summary>The name in pg_type, such as "int4", of the type or of its elements. A cast gives its column this name.</summary>
+    public string ShortName => TypeNames.Short(this);
+
+    /// <summary>The operations on values. A loop should keep this object.</summary>
+    public TypeBehavior Behavior => TypeBehaviors.Of(this);
+
+    /// <summary>Returns the type of a name in lower case with single spaces, such as "double precision", and its modifiers.</summary>
+    /// <exception cref="SqlException">0A000 for another type of PostgreSQL, 42704 for an unknown name, or wrong modifiers.</exception>
+    public static SqlType Named(string name, params ReadOnlySpan<int> modifiers) => TypeNames.Find(name, modifiers);
+
+    /// <summary>Returns the type of arrays of this type. An array type stays as it is.</summary>
+    public SqlType ToArray() => Kind == TypeKind.Array ? this : new(TypeKind.Array) { Element = this };
+
+    /// <summary>Tells if values of both types can be compared and hashed together without a cast.</summary>
+    public bool SharesBehaviorWith(SqlType other) =>
+        (IsInteger && other.IsInteger) || (IsFloat && other.IsFloat)
+        || (Kind is TypeKind.Text or TypeKind.VarChar && other.Kind is TypeKind.Text or TypeKind.VarChar)
+        || (Kind == other.Kind && (Element is null || Element.SharesBehaviorWith(other.Element!)));
+
+    public int Compare(SqlValue left, SqlValue right) => Behavior.Compare(left, right);
+
+    public int Hash(SqlValue value) => Behavior.Hash(value);
+
+    /// <summary>Reads PostgreSQL's text form, and applies the modifiers as an assignment does.</summary>
+    public SqlValue Parse(string text, EvaluationContext context) => Fit(Behavior.Parse(text, context), truncates: false);
+
+    /// <summary>Returns PostgreSQL's text form.</summary>
+    public string Format(SqlValue value) => Behavior.Format(value);
+
+    /// <summary>Applies the modifiers: it rounds, pads, or fails. Only an explicit cast truncates text.</summary>
+    public SqlValue Fit(SqlValue value, bool truncates) => !HasModifiers ? value
+        : Element is null ? Behavior.Fit(value, this, truncates)
+        : SqlValue.Array(Array.ConvertAll(value.AsArray, item => item.IsNull ? item : Element.Fit(item, truncates)));
+
+    public override string ToString() => TypeNames.Display(this);
+}

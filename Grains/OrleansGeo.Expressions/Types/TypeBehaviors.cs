@@ -1,0 +1,23 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>The list of all implementations of types.</summary>
+internal static class TypeBehaviors
+{
+    private static readonly TypeBehavior[] s_ofScalars =
+        [.. Enum.GetValues<TypeKind>().Where(kind => kind < TypeKind.Array).Select(Create)];
+
+    private static readonly TypeBehavior[] s_ofArrays = [.. s_ofScalars.Select(CreateArray)];
+
+    public static TypeBehavior Of(SqlType type) => type.Element is { } element ? s_ofArrays[(int)element.Kind] : s_ofScalars[(int)type.Kind];
+
+    private static TypeBehavior Create(TypeKind kind) => kind switch
+    {
+        TypeKind.Unknown => null!,
+
+        // Types of time and JSON.
+
+        _ => null!,
+    };
+
+    private static TypeBehavior CreateArray(TypeBehavior element) => element;
+}

@@ -1,0 +1,103 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>PostgreSQL's names, numbers and modifiers of types.</summary>
+internal static class TypeNames
+{
+    private const int LengthMax = 10_485_760;
+    private const int NumericPrecisionMax = 1000;
+    private const int SecondDigitsMax = 6;
+
+    /// <summary>In the order of <see cref="TypeKind"/>.</summary>
+    private static readonly (string Display, string Short, int Oid, int ArrayOid)[] s_types =
+    [
+        ("unknown", "unknown", 705, 0), ("boolean", "bool", 16, 1000), ("smallint", "int2", 21, 1005), ("integer", "int4", 23, 1007),
+        ("bigint", "int8", 20, 1016), ("real", "float4", 700, 1021), ("double precision", "float8", 701, 1022),
+        ("numeric", "numeric", 1700, 1231), ("text", "text", 25, 1009), ("character varying", "varchar", 1043, 1015),
+        ("character", "bpchar", 1042, 1014), ("bytea", "bytea", 17, 1001), ("uuid", "uuid", 2950, 2951), ("date", "date", 1082, 1182),
+        ("time without time zone", "time", 1083, 1183), ("timestamp without time zone", "timestamp", 1114, 1115),
+        ("timestamp with time zone", "timestamptz", 1184, 1185), ("interval", "interval", 1186, 1187), ("jsonb", "jsonb", 3802, 3807),
+        ("regtype", "regtype", 2206, 2211),
+    ];
+
+    private static readonly string[] s_unsupported =
+    [
+        "aclitem", "bit", "bit varying", "box", "cid", "cidr", "circle", "cstring", "datemultirange", "daterange", "inet", "int2vector",
+        "int4multirange", "int4range", "int8multirange", "int8range", "json", "jsonpath", "line", "lseg", "macaddr", "macaddr8", "money",
+        "name", "nummultirange", "numrange", "oid", "oidvector", "path", "pg_lsn", "pg_snapshot", "point", "polygon", "record",
+        "refcursor", "regclass", "regcollation", "regconfig", "regdictionary", "regnamespace", "regoper", "regoperator", "regproc",
+        "regprocedure", "regrole", "tid", "time with time zone", "timetz", "tsmultirange", "tsquery", "tsrange", "tstzmultirange",
+        "tstzrange", "tsvector", "txid_snapshot", "unknown", "varbit", "void", "xid", "xid8", "xml",
+    ];
+
+    public static string Short(SqlType type) => s_types[(int)(type.Element ?? type).Kind].Short;
+
+    public static int Oid(SqlType type) => type.Element is { } element ? s_types[(int)element.Kind].ArrayOid : s_types[(int)type.Kind].Oid;
+
+    public static SqlType? FindByOid(long oid) =>
+        Array.FindIndex(s_types, type => type.Oid == oid || type.ArrayOid == oid) is >= 0 and var index
+            ? s_types[index].Oid == oid ? new((TypeKind)index) : new SqlType((TypeKind)index).ToArray()
+            : null;
+
+    /// <summary>Returns the type that has this name in pg_type, or null.</summary>
+    public static SqlType? FindByShortName(string name) =>
+        Array.FindIndex(s_types, type => type.Short == name) is > 0 and var index ? new((TypeKind)index) : null;
+
+    public static string Display(SqlType type)
+    {
+        if (type.Kind >= TypeKind.Array)
+        {
+            return type.Element is { } element ? Display(element) + "[]" : type.Kind.ToString().ToLowerInvariant();
+        }
+
+        var name = s_types[(int)type.Kind].Display;
+        return type switch
+        {
+            { Length: { } length } => $"{name}({length})",
+            { Precision: { } precision, Scale: { } scale } => $"{name}({precision},{scale})",
+            { Precision: { } precision } => name.Insert(name.Contains(' ') ? name.IndexOf(' ') : name.Length, $"({precision})"),
+            _ => name,
+        };
+    }
+
+    public static SqlType Find(string name, ReadOnlySpan<int> modifiers)
+    {
+        if (name is "float" && modifiers is [var bits])
+        {
+            return bits is < 1 or > 53 ? throw InvalidModifier("precision for type float must be between 1 and 53 bits")
+                : bits <= 24 ? SqlType.Real : SqlType.Double;
+        }
+
+        var type = name switch
+        {
+            "int" => SqlType.Integer,
+            "float" => SqlType.Double,
+            "decimal" or "dec" => SqlType.Numeric,
+            "char varying" or "nchar varying" or "national character varying" or "national char varying" => SqlType.VarChar,
+            "char" or "character" or "nchar" or "national character" or "national char" => SqlType.Char with { Length = 1 },
+            _ when Array.FindIndex(s_types, known => known.Display == name) is > 0 and var index => new((TypeKind)index),
+            ['_', .. var element] when FindByShortName(element) is { } found && modifiers.IsEmpty => found.ToArray(),
+            _ => FindByShortName(name) ?? throw (s_unsupported.Contains(name) ? SqlException.Unsupported($"the type {name}")
+                : new SqlException(SqlStates.UndefinedObject, $"type \"{name}\" does not exist")),
+        };
+        return modifiers.IsEmpty ? type : Modify(type, modifiers);
+    }
+
+    private static SqlType Modify(SqlType type, ReadOnlySpan<int> modifiers) => type.Kind switch
+    {
+        TypeKind.VarChar or TypeKind.Char => modifiers is [>= 1 and <= LengthMax and var length] ? type with { Length = length }
+            : throw InvalidModifier($"length for type {type.Name} must be between 1 and {LengthMax}"),
+        TypeKind.Numeric => modifiers switch
+        {
+            [>= 1 and <= NumericPrecisionMax and var precision] => type with { Precision = precision, Scale = 0 },
+            [>= 1 and <= NumericPrecisionMax and var precision, >= -NumericPrecisionMax and <= NumericPrecisionMax and var scale] =>
+                type with { Precision = precision, Scale = scale },
+            _ => throw InvalidModifier("numeric needs a precision between 1 and 1000, and a scale between -1000 and 1000"),
+        },
+        TypeKind.Time or TypeKind.Timestamp or TypeKind.TimestampTz or TypeKind.Interval =>
+            modifiers is [>= 0 and var digits] ? type with { Precision = Math.Min(digits, SecondDigitsMax) }
+                : throw InvalidModifier($"invalid precision for type {type.Name}"),
+        _ => throw new SqlException(SqlStates.SyntaxError, $"type modifier is not allowed for type \"{type.ShortName}\""),
+    };
+
+    private static SqlException InvalidModifier(string message) => new(SqlStates.InvalidParameterValue, message);
+}
