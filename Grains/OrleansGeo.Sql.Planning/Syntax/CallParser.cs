@@ -1,0 +1,158 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses calls, and the forms with keywords that look like calls.</summary>
+internal static class CallParser
+{
+    /// <summary>Tells whether the token is a keyword that has a value without parentheses.</summary>
+    public static bool IsValueKeyword(Token token) => token.Word is "current_date" or "current_time" or "current_timestamp" or "localtime"
+        or "localtimestamp" or "current_user" or "current_role" or "session_user" or "user" or "current_catalog" or "current_schema";
+
+    /// <summary>Returns null, and takes nothing, if no call comes next.</summary>
+    public static ExpressionSyntax? TryParse(TokenCursor tokens)
+    {
+        var first = tokens.Current;
+        if (IsValueKeyword(first))
+            return ParseValueKeyword(tokens);
+        if (Keywords.IsName(first) && tokens.Peek(1).Is(".") && tokens.Peek(3).Is("("))
+        {
+            tokens.Take();
+            tokens.Take();
+            return ParseCall(tokens, BuiltInSchema.Resolve(first, tokens.TakeLabel().Text), first.Offset);
+        }
+        if (!tokens.Peek(1).Is("("))
+            return null;
+        if (Keywords.IsFunctionOrTypeName(first))
+            return ParseCall(tokens, tokens.Take().Text, first.Offset);
+        if (first.Word is "grouping" or "treat" or "normalize" || first.Word.StartsWith("xml", StringComparison.Ordinal))
+            throw SqlException.Unsupported(first.Word.ToUpperInvariant(), first.Offset);
+        if (first.Word is not ("cast" or "coalesce" or "greatest" or "least" or "nullif" or "extract" or "position" or "substring"
+            or "overlay" or "trim"))
+            return null;
+        tokens.Expect(first.Word, "(");
+        var form = ParseKeywordForm(tokens, first.Word, first.Offset);
+        tokens.Expect(")");
+        return form;
+    }
+
+    private static KeywordCallSyntax ParseValueKeyword(TokenCursor tokens)
+    {
+        var keyword = tokens.Take();
+        if (keyword.Is("current_schema"))
+            tokens.Accept("(", ")");
+        if (!keyword.Text.Contains("time", StringComparison.Ordinal) || !tokens.Accept("("))
+            return new(keyword.Text, [], keyword.Offset);
+        var precision = tokens.Current.Kind == TokenKind.Number ? OperandParser.Parse(tokens) : throw tokens.Unexpected();
+        tokens.Expect(")");
+        return new(keyword.Text, [precision], keyword.Offset);
+    }
+
+    private static CallSyntax ParseCall(TokenCursor tokens, string name, int offset)
+    {
+        tokens.Expect("(");
+        var call = new CallSyntax(name, [], offset);
+        if (tokens.Accept("*"))
+            call = call with { HasStar = true };
+        else if (!tokens.At(")"))
+        {
+            call = call with
+            {
+                IsDistinct = !tokens.Accept("all") && tokens.Accept("distinct"),
+                Arguments = tokens.TakeList(ParseArgument),
+                OrderBy = QueryParser.ParseOrderBy(tokens),
+            };
+        }
+        tokens.Expect(")");
+        tokens.Refuse("WITHIN GROUP", "within", "group");
+        if (tokens.Accept("filter"))
+        {
+            tokens.Expect("(", "where");
+            call = call with { Filter = ExpressionParser.Parse(tokens) };
+            tokens.Expect(")");
+        }
+        return tokens.Accept("over") ? call with { Over = WindowParser.ParseOver(tokens) } : call;
+    }
+
+    private static ExpressionSyntax ParseArgument(TokenCursor tokens)
+    {
+        tokens.Refuse("VARIADIC", "variadic");
+        if (tokens.Peek(1).Is("=>") || tokens.Peek(1).Is(":="))
+            throw SqlException.Unsupported("a named argument", tokens.Offset);
+        return ExpressionParser.Parse(tokens);
+    }
+
+    private static ExpressionSyntax ParseKeywordForm(TokenCursor tokens, string keyword, int offset)
+    {
+        switch (keyword)
+        {
+            case "cast":
+                var operand = ExpressionParser.Parse(tokens);
+                tokens.Expect("as");
+                return new CastSyntax(operand, TypeParser.Parse(tokens), offset);
+            case "nullif":
+                return new KeywordCallSyntax(keyword, [ExpressionParser.Parse(tokens), ParseAfter(tokens, ",")], offset);
+            case "extract":
+                var field = tokens.Current.Kind == TokenKind.String ? tokens.Take().Text : tokens.TakeName().Text;
+                return new CallSyntax(keyword, [new LiteralSyntax(LiteralKind.String, field, offset), ParseAfter(tokens, "from")], offset);
+            case "position":
+                var part = ExpressionParser.ParseBeforeKeyword(tokens);
+                tokens.Expect("in");
+                return new CallSyntax(keyword, [ExpressionParser.ParseBeforeKeyword(tokens), part], offset);
+            case "substring" or "overlay" when tokens.At(")"):
+                return new CallSyntax(keyword, [], offset);
+            case "substring":
+                return new CallSyntax(keyword, ParseSubstring(tokens, offset), offset);
+            case "overlay":
+                return new CallSyntax(keyword, ParseOverlay(tokens), offset);
+            case "trim":
+                return ParseTrim(tokens, offset);
+            default:
+                return new KeywordCallSyntax(keyword, tokens.TakeList(ExpressionParser.Parse), offset);
+        }
+    }
+
+    private static ExpressionSyntax ParseAfter(TokenCursor tokens, string keyword)
+    {
+        tokens.Expect(keyword);
+        return ExpressionParser.Parse(tokens);
+    }
+
+    private static ImmutableArray<ExpressionSyntax> ParseSubstring(TokenCursor tokens, int offset)
+    {
+        var arguments = tokens.TakeList(ParseArgument);
+        if (arguments is not [var text])
+            return arguments;
+        tokens.Refuse("SUBSTRING with SIMILAR", "similar");
+        if (tokens.At("from"))
+        {
+            var start = ParseAfter(tokens, "from");
+            return tokens.At("for") ? [text, start, ParseAfter(tokens, "for")] : [text, start];
+        }
+        if (!tokens.At("for"))
+            return arguments;
+        var length = ParseAfter(tokens, "for");
+        return tokens.At("from")
+            ? [text, ParseAfter(tokens, "from"), length]
+            : [text, new LiteralSyntax(LiteralKind.Number, "1", offset), new CastSyntax(length, new("int4", [], false, offset), offset)];
+    }
+
+    private static ImmutableArray<ExpressionSyntax> ParseOverlay(TokenCursor tokens)
+    {
+        var arguments = tokens.TakeList(ParseArgument);
+        if (arguments is not [var text] || !tokens.At("placing"))
+            return arguments;
+        arguments = [text, ParseAfter(tokens, "placing"), ParseAfter(tokens, "from")];
+        return tokens.At("for") ? arguments.Add(ParseAfter(tokens, "for")) : arguments;
+    }
+
+    private static CallSyntax ParseTrim(TokenCursor tokens, int offset)
+    {
+        var name = tokens.Accept("leading") ? "ltrim" : tokens.Accept("trailing") ? "rtrim" : "btrim";
+        if (name == "btrim")
+            tokens.Accept("both");
+        var hasNoCharacters = tokens.Accept("from");
+        var arguments = tokens.TakeList(ExpressionParser.Parse);
+        if (!hasNoCharacters && arguments is [var characters] && tokens.Accept("from"))
+            arguments = tokens.TakeList(ExpressionParser.Parse).Add(characters);
+        return new(name, arguments, offset);
+    }
+}

@@ -1,0 +1,180 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses what all kinds of query share: WITH, set operations, ORDER BY and limits.</summary>
+internal static class QueryParser
+{
+    public static QuerySyntax Parse(TokenCursor tokens)
+    {
+        var entered = tokens.Nesting.Enter(tokens.Offset);
+        var with = tokens.At("with") ? ParseWith(tokens) : null;
+        if (tokens.Current.Word is "insert" or "update" or "delete" or "merge" && with is not null)
+            throw SqlException.Unsupported(tokens.Current.Word.ToUpperInvariant(), tokens.Offset);
+        var query = ParseUnions(tokens);
+        if (with is not null)
+            query = query.With is null ? query with { With = with } : throw Repeated("WITH", with.Offset);
+        query = ParseEnding(tokens, query);
+        tokens.Nesting.Leave(entered);
+        return query;
+    }
+
+    public static QuerySyntax ParseInParentheses(TokenCursor tokens)
+    {
+        tokens.Expect("(");
+        var query = Parse(tokens);
+        tokens.Expect(")");
+        return query;
+    }
+
+    /// <summary>Parses ORDER BY, if it comes next.</summary>
+    public static ImmutableArray<OrderSyntax> ParseOrderBy(TokenCursor tokens)
+    {
+        if (!tokens.Accept("order"))
+            return [];
+        tokens.Expect("by");
+        return tokens.TakeList(ParseOrder);
+    }
+
+    private static SqlException Repeated(string clause, int offset) =>
+        new(SqlStates.SyntaxError, $"multiple {clause} clauses not allowed", offset);
+
+    private static WithSyntax ParseWith(TokenCursor tokens)
+    {
+        var offset = tokens.Take().Offset;
+        var isRecursive = Keywords.IsName(tokens.Peek(1)) && tokens.Accept("recursive");
+        return new(isRecursive, tokens.TakeList(ParseCommonTable), offset);
+    }
+
+    private static CommonTableSyntax ParseCommonTable(TokenCursor tokens)
+    {
+        var name = tokens.TakeName();
+        var columns = tokens.At("(") ? tokens.TakeListInParentheses(static t => t.TakeName()) : [];
+        tokens.Expect("as");
+        bool? isMaterialized = tokens.Accept("materialized") ? true : tokens.Accept("not", "materialized") ? false : null;
+        if (tokens.At("(") && tokens.Peek(1) is { Word: "insert" or "update" or "delete" or "merge" } write)
+            throw SqlException.Unsupported(write.Word.ToUpperInvariant(), write.Offset);
+        var query = ParseInParentheses(tokens);
+        tokens.Refuse("SEARCH in a recursive query", "search");
+        tokens.Refuse("CYCLE in a recursive query", "cycle");
+        return new(name, columns, isMaterialized, query);
+    }
+
+    private static QuerySyntax ParseUnions(TokenCursor tokens)
+    {
+        var left = ParseIntersections(tokens, isFirst: true);
+        while (tokens.Current.Word is "union" or "except")
+        {
+            var keyword = tokens.Take();
+            var isAll = ParseQuantifier(tokens);
+            var isUnion = keyword.Is("union");
+            tokens.Nesting.Wrap(keyword.Offset);
+            var operands = new List<QuerySyntax> { left, ParseIntersections(tokens, isFirst: false) };
+            while (isUnion && tokens.At("union") && tokens.Peek(1).Is("all") == isAll)
+            {
+                tokens.Take();
+                ParseQuantifier(tokens);
+                operands.Add(ParseIntersections(tokens, isFirst: false));
+            }
+            left = new SetOperationSyntax(isUnion ? SetOperator.Union : SetOperator.Except, isAll, [.. operands], keyword.Offset);
+        }
+        return left;
+    }
+
+    private static QuerySyntax ParseIntersections(TokenCursor tokens, bool isFirst)
+    {
+        int? entered = isFirst ? null : tokens.Nesting.Enter(tokens.Offset);
+        var left = ParseOperand(tokens);
+        while (tokens.At("intersect"))
+        {
+            var offset = tokens.Take().Offset;
+            var isAll = ParseQuantifier(tokens);
+            left = new SetOperationSyntax(SetOperator.Intersect, isAll, [left, ParseOperand(tokens)], offset);
+            tokens.Nesting.Wrap(offset);
+        }
+        if (entered is { } level)
+            tokens.Nesting.Leave(level);
+        return left;
+    }
+
+    private static bool ParseQuantifier(TokenCursor tokens) => !tokens.Accept("distinct") && tokens.Accept("all");
+
+    private static QuerySyntax ParseOperand(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        if (tokens.At("("))
+            return ParseInParentheses(tokens);
+        if (tokens.Accept("values"))
+            return new ValuesSyntax(tokens.TakeList(static t => t.TakeListInParentheses(ExpressionParser.Parse)), offset);
+        if (tokens.Accept("table"))
+            return new SelectSyntax([new(new StarSyntax([], offset), null)], offset) { From = FromParser.ParseTableName(tokens) };
+        return SelectParser.Parse(tokens);
+    }
+
+    private static QuerySyntax ParseEnding(TokenCursor tokens, QuerySyntax query)
+    {
+        if (ParseOrderBy(tokens) is [var first, ..] orderBy)
+            query = query.OrderBy.IsEmpty ? query with { OrderBy = orderBy } : throw Repeated("ORDER BY", first.Expression.Offset);
+        ExpressionSyntax? limit = null, skip = null;
+        while (true)
+        {
+            if (limit is null && tokens.At("limit"))
+                limit = ParseLimit(tokens);
+            else if (limit is null && tokens.At("fetch"))
+                limit = ParseFetch(tokens);
+            else if (skip is null && tokens.Accept("offset"))
+            {
+                skip = ExpressionParser.Parse(tokens);
+                _ = tokens.Accept("rows") || tokens.Accept("row");
+            }
+            else
+                break;
+        }
+        ParseLocking(tokens);
+        if (skip is not null)
+            query = query.Skip is null ? query with { Skip = skip } : throw Repeated("OFFSET", skip.Offset);
+        if (limit is not null)
+            query = query.Limit is null ? query with { Limit = limit } : throw Repeated("LIMIT", limit.Offset);
+        return query;
+    }
+
+    private static OrderSyntax ParseOrder(TokenCursor tokens)
+    {
+        var expression = ExpressionParser.Parse(tokens);
+        var isDescending = tokens.Accept("desc") || tokens.Accept("using", ">");
+        if (!isDescending && !tokens.Accept("asc") && !tokens.Accept("using", "<"))
+            tokens.Refuse("ORDER BY with USING", "using");
+        var nullsFirst = tokens.Accept("nulls", "first") || (!tokens.Accept("nulls", "last") && isDescending);
+        return new(expression, isDescending, nullsFirst);
+    }
+
+    private static ExpressionSyntax ParseLimit(TokenCursor tokens)
+    {
+        var offset = tokens.Take().Offset;
+        var limit = tokens.At("all") ? new LiteralSyntax(LiteralKind.Null, "", tokens.Take().Offset) : ExpressionParser.Parse(tokens);
+        return tokens.At(",") ? throw new SqlException(SqlStates.SyntaxError, "LIMIT #,# is not allowed; use OFFSET", offset) : limit;
+    }
+
+    private static ExpressionSyntax ParseFetch(TokenCursor tokens)
+    {
+        var offset = tokens.Take().Offset;
+        if (!tokens.Accept("first"))
+            tokens.Expect("next");
+        var count = tokens.Current.Word is "row" or "rows"
+            ? new LiteralSyntax(LiteralKind.Number, "1", offset)
+            : ExpressionParser.ParseSigned(tokens);
+        if (!tokens.Accept("row"))
+            tokens.Expect("rows");
+        tokens.Refuse("FETCH with WITH TIES", "with", "ties");
+        tokens.Expect("only");
+        return count;
+    }
+
+    private static void ParseLocking(TokenCursor tokens)
+    {
+        tokens.Refuse("FOR UPDATE", "for", "update");
+        tokens.Refuse("FOR NO KEY UPDATE", "for", "no", "key", "update");
+        tokens.Refuse("FOR SHARE", "for", "share");
+        tokens.Refuse("FOR KEY SHARE", "for", "key", "share");
+        if (tokens.Accept("for"))
+            tokens.Expect("read", "only");
+    }
+}

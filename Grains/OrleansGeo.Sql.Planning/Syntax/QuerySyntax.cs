@@ -1,0 +1,96 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>A query as it was written. As in PostgreSQL, the clauses after a query in parentheses belong to that query.</summary>
+internal abstract record QuerySyntax(int Offset)
+{
+    public WithSyntax? With { get; init; }
+
+    public ImmutableArray<OrderSyntax> OrderBy { get; init; } = [];
+
+    public ExpressionSyntax? Limit { get; init; }
+
+    /// <summary>The argument of OFFSET.</summary>
+    public ExpressionSyntax? Skip { get; init; }
+}
+
+internal sealed record SelectSyntax(ImmutableArray<SelectItemSyntax> Items, int Offset) : QuerySyntax(Offset)
+{
+    public bool IsDistinct { get; init; }
+
+    public ImmutableArray<ExpressionSyntax> DistinctOn { get; init; } = [];
+
+    /// <summary>The FROM clause. Its commas are cross joins.</summary>
+    public FromSyntax? From { get; init; }
+
+    public ExpressionSyntax? AsOfSystemTime { get; init; }
+
+    public ExpressionSyntax? Where { get; init; }
+
+    public ImmutableArray<ExpressionSyntax> GroupBy { get; init; } = [];
+
+    public ExpressionSyntax? Having { get; init; }
+
+    public ImmutableArray<NamedWindowSyntax> Windows { get; init; } = [];
+}
+
+internal sealed record ValuesSyntax(ImmutableArray<ImmutableArray<ExpressionSyntax>> Rows, int Offset) : QuerySyntax(Offset);
+
+internal enum SetOperator
+{
+    Union,
+    Intersect,
+    Except,
+}
+
+/// <summary>A set operation. Only a union has more than two operands; they associate to the left.</summary>
+internal sealed record SetOperationSyntax(SetOperator Operator, bool IsAll, ImmutableArray<QuerySyntax> Operands, int Offset)
+    : QuerySyntax(Offset);
+
+internal sealed record SelectItemSyntax(ExpressionSyntax Expression, Identifier? Alias);
+
+internal sealed record OrderSyntax(ExpressionSyntax Expression, bool IsDescending, bool NullsFirst);
+
+/// <summary>A window. <c>OVER w</c> is a reference to a named window, and <c>OVER (w)</c> is a new one that extends it.</summary>
+internal sealed record WindowSyntax(
+    Identifier? Base, bool IsReference, ImmutableArray<ExpressionSyntax> PartitionBy, ImmutableArray<OrderSyntax> OrderBy, int Offset);
+
+internal sealed record NamedWindowSyntax(Identifier Name, WindowSyntax Window);
+
+internal sealed record WithSyntax(bool IsRecursive, ImmutableArray<CommonTableSyntax> Tables, int Offset);
+
+/// <summary>A query of a WITH clause. <paramref name="IsMaterialized"/> is null if the text does not say it.</summary>
+internal sealed record CommonTableSyntax(Identifier Name, ImmutableArray<Identifier> Columns, bool? IsMaterialized, QuerySyntax Query);
+
+internal sealed record AliasSyntax(Identifier Name, ImmutableArray<Identifier> Columns);
+
+internal abstract record FromSyntax(int Offset)
+{
+    public AliasSyntax? Alias { get; init; }
+}
+
+internal sealed record TableSyntax(Identifier? Schema, Identifier Name, int Offset) : FromSyntax(Offset);
+
+internal sealed record DerivedTableSyntax(QuerySyntax Query, bool IsLateral, int Offset) : FromSyntax(Offset);
+
+internal sealed record FunctionTableSyntax(ExpressionSyntax Call, bool HasOrdinality, int Offset) : FromSyntax(Offset);
+
+internal enum JoinForm
+{
+    /// <summary>A comma, which is a cross join that binds less tightly than JOIN.</summary>
+    Comma,
+    Inner,
+    Left,
+    Right,
+    Full,
+}
+
+internal sealed record JoinSyntax(JoinForm Form, FromSyntax Left, FromSyntax Right, int Offset) : FromSyntax(Offset)
+{
+    public bool IsNatural { get; init; }
+
+    public ExpressionSyntax? On { get; init; }
+
+    public ImmutableArray<Identifier> Using { get; init; } = [];
+
+    public Identifier? UsingAlias { get; init; }
+}

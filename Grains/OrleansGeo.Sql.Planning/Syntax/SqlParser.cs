@@ -1,0 +1,85 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses statements by recursive descent, without backtracking.</summary>
+internal static class SqlParser
+{
+    /// <summary>Returns the statements of a text, without the empty ones.</summary>
+    /// <exception cref="SqlException">42601 for a mistake, 0A000 for SQL that is not supported, 54000 or 54001 above a limit.</exception>
+    public static ImmutableArray<SqlStatement> Parse(string text)
+    {
+        var tokens = new TokenCursor(text);
+        var statements = ImmutableArray.CreateBuilder<SqlStatement>();
+        while (tokens.Current.Kind != TokenKind.End)
+        {
+            if (tokens.Accept(";"))
+                continue;
+            statements.Add(tokens.At("explain") ? ParseExplain(tokens) : ParseQuery(tokens));
+            if (tokens.Current.Kind != TokenKind.End)
+                tokens.Expect(";");
+        }
+        return statements.DrainToImmutable();
+    }
+
+    private static QueryStatement ParseQuery(TokenCursor tokens)
+    {
+        var start = tokens.Offset;
+        if (Keywords.BeginsOtherStatement(tokens.Current))
+            throw SqlException.Unsupported(NameStatement(tokens), start);
+        var query = QueryParser.Parse(tokens);
+        return new(query, start, tokens.TakenEnd - start);
+    }
+
+    private static string NameStatement(TokenCursor tokens)
+    {
+        var verb = tokens.Current.Word;
+        var subject = tokens.Peek(1).Word;
+        var hasSubject = verb is "create" or "alter" or "drop" && subject is "table" or "index" or "database" or "view" or "schema"
+            or "sequence" or "function" or "trigger" or "type" or "extension" or "role";
+        return (hasSubject ? $"{verb} {subject}" : verb).ToUpperInvariant();
+    }
+
+    private static ExplainStatement ParseExplain(TokenCursor tokens)
+    {
+        var start = tokens.Take().Offset;
+        var analyze = false;
+        if (tokens.At("(") && !tokens.AtQueryInParentheses)
+        {
+            foreach (var option in tokens.TakeListInParentheses(ParseExplainOption))
+                analyze = option ?? analyze;
+        }
+        else
+        {
+            analyze = tokens.Accept("analyze") || tokens.Accept("analyse");
+            tokens.Accept("verbose");
+        }
+        var statement = ParseQuery(tokens);
+        return new(statement, analyze, start, tokens.TakenEnd - start);
+    }
+
+    // Returns the value of ANALYZE, or null for an option that changes nothing here.
+    private static bool? ParseExplainOption(TokenCursor tokens)
+    {
+        var name = tokens.TakeLabel();
+        var value = tokens.At(",") || tokens.At(")") ? "true" : tokens.Take().Text.ToLowerInvariant();
+        bool IsOn() => value switch
+        {
+            "true" or "on" or "1" => true,
+            "false" or "off" or "0" => false,
+            _ => throw new SqlException(SqlStates.SyntaxError, $"{name.Text} requires a Boolean value", name.Offset),
+        };
+        switch (name.Text)
+        {
+            case "analyze" or "analyse":
+                return IsOn();
+            case "verbose" or "costs" or "timing" or "summary":
+                _ = IsOn();
+                return null;
+            case "buffers" or "wal" or "settings":
+                return IsOn() ? throw SqlException.Unsupported($"the option {name.Text.ToUpperInvariant()} of EXPLAIN", name.Offset) : null;
+            case "format":
+                return value == "text" ? null : throw SqlException.Unsupported("a format of EXPLAIN other than TEXT", name.Offset);
+            default:
+                throw new SqlException(SqlStates.SyntaxError, $"unrecognized EXPLAIN option \"{name.Text}\"", name.Offset);
+        }
+    }
+}

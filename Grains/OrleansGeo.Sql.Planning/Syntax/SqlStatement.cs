@@ -1,0 +1,17 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>One statement of a text. All offsets, also those of errors, count UTF-16 units from the start of the whole text.</summary>
+/// <param name="Offset">The index of the statement's first character.</param>
+/// <param name="Length">The length without the semicolon.</param>
+internal abstract record SqlStatement(int Offset, int Length);
+
+/// <summary>SELECT, VALUES, TABLE or WITH.</summary>
+internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length) : SqlStatement(Offset, Length)
+{
+    /// <summary>The argument of AS OF SYSTEM TIME. Only the first SELECT of the main query may have one, and it holds for all.</summary>
+    public ExpressionSyntax? AsOfSystemTime => FirstOperand(Query) is SelectSyntax select ? select.AsOfSystemTime : null;
+
+    private static QuerySyntax FirstOperand(QuerySyntax query) => query is SetOperationSyntax set ? FirstOperand(set.Operands[0]) : query;
+}
+
+internal sealed record ExplainStatement(QueryStatement Statement, bool Analyze, int Offset, int Length) : SqlStatement(Offset, Length);

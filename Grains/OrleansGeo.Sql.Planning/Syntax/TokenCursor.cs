@@ -1,0 +1,135 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>The position of the parser in the tokens of a text. It only moves forward.</summary>
+internal sealed class TokenCursor
+{
+    private const int QuotedLengthMax = 60;
+
+    private readonly string _text;
+    private readonly List<Token> _tokens;
+    private readonly bool[] _opensQuery;
+    private int _next;
+
+    public TokenCursor(string text)
+    {
+        _text = text;
+        _tokens = Lexer.Split(text);
+        _opensQuery = FindQueries(_tokens);
+    }
+
+    public Nesting Nesting { get; } = new();
+
+    public Token Current => _tokens[_next];
+
+    public int Offset => Current.Offset;
+
+    /// <summary>The index after the last character of the token that was taken last.</summary>
+    public int TakenEnd => _tokens[_next - 1].End;
+
+    /// <summary>Tells whether the current token is a parenthesis around a query, and not around an expression or a join.</summary>
+    public bool AtQueryInParentheses => _opensQuery[_next];
+
+    public Token Peek(int ahead) => _tokens[Math.Min(_next + ahead, _tokens.Count - 1)];
+
+    public Token Take() => Current.Kind == TokenKind.End ? throw Unexpected() : _tokens[_next++];
+
+    /// <summary>Returns the text from the offset to the end of the token that was taken last.</summary>
+    public ReadOnlyMemory<char> TextFrom(int offset) => _text.AsMemory(offset, TakenEnd - offset);
+
+    public bool At(params ReadOnlySpan<string> sequence)
+    {
+        for (var i = 0; i < sequence.Length; i++)
+        {
+            if (!Peek(i).Is(sequence[i]))
+                return false;
+        }
+        return true;
+    }
+
+    /// <summary>Takes all tokens of the sequence, or none.</summary>
+    public bool Accept(params ReadOnlySpan<string> sequence)
+    {
+        if (!At(sequence))
+            return false;
+        _next += sequence.Length;
+        return true;
+    }
+
+    public void Expect(params ReadOnlySpan<string> sequence)
+    {
+        foreach (var text in sequence)
+        {
+            if (!Accept(text))
+                throw Unexpected();
+        }
+    }
+
+    /// <summary>Fails with 0A000 if the sequence comes next.</summary>
+    public void Refuse(string feature, params ReadOnlySpan<string> sequence)
+    {
+        if (At(sequence))
+            throw SqlException.Unsupported(feature, Offset);
+    }
+
+    public Identifier TakeName() => Keywords.IsName(Current) ? TakeLabel() : throw Unexpected();
+
+    /// <summary>Takes a name at a place where reserved words are names too: after AS in a select list, or after a dot.</summary>
+    public Identifier TakeLabel()
+    {
+        if (Current.Kind is not (TokenKind.Word or TokenKind.QuotedName))
+            throw Unexpected();
+        var token = Take();
+        return new(token.Text, token.Kind == TokenKind.QuotedName, token.Offset);
+    }
+
+    /// <summary>Takes one or more items that are separated by commas.</summary>
+    public ImmutableArray<T> TakeList<T>(Func<TokenCursor, T> takeItem)
+    {
+        var items = ImmutableArray.CreateBuilder<T>();
+        do
+            items.Add(takeItem(this));
+        while (Accept(","));
+        return items.DrainToImmutable();
+    }
+
+    public ImmutableArray<T> TakeListInParentheses<T>(Func<TokenCursor, T> takeItem)
+    {
+        Expect("(");
+        var items = TakeList(takeItem);
+        Expect(")");
+        return items;
+    }
+
+    public SqlException Unexpected()
+    {
+        if (Current.Kind == TokenKind.End)
+            return new(SqlStates.SyntaxError, "syntax error at end of input", Offset);
+        var length = Math.Min(Current.End - Offset, QuotedLengthMax);
+        if (char.IsHighSurrogate(_text[Offset + length - 1]))
+            length++;
+        return new(SqlStates.SyntaxError, $"syntax error at or near \"{_text.AsSpan(Offset, length)}\"", Offset);
+    }
+
+    // "((SELECT 1) + 1)" and "((SELECT 1) UNION SELECT 2)" differ only after the inner parenthesis. One pass decides this for all
+    // parentheses, because backtracking would take exponential time.
+    private static bool[] FindQueries(List<Token> tokens)
+    {
+        var opensQuery = new bool[tokens.Count];
+        var open = new Stack<int>();
+        for (var i = 0; i < tokens.Count - 1; i++)
+        {
+            var next = tokens[i + 1];
+            if (tokens[i].Is("("))
+            {
+                open.Push(i);
+                opensQuery[i] = next.Word is "select" or "with" or "table" || (next.Is("values") && tokens[i + 2].Is("("));
+            }
+            else if (tokens[i].Is(")") && open.TryPop(out var start) && opensQuery[start] && start > 0 && tokens[start - 1].Is("("))
+            {
+                opensQuery[start - 1] = next.Is(")")
+                    || next.Word is "union" or "intersect" or "except" or "order" or "limit" or "offset" or "fetch" or "for";
+            }
+        }
+        return opensQuery;
+    }
+}
