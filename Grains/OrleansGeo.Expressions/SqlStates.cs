@@ -11,8 +11,10 @@ internal static class SqlStates
     public const string NullNotAllowed = "22004";
     public const string InvalidDatetimeFormat = "22007";
     public const string DatetimeOverflow = "22008";
+    public const string InvalidTimeZoneOffset = "22009";
     public const string SubstringError = "22011";
     public const string DivisionByZero = "22012";
+    public const string IntervalFieldOverflow = "22015";
     public const string InvalidRegularExpression = "2201B";
     public const string InvalidPowerArgument = "2201F";
     public const string InvalidLimit = "2201W";
@@ -22,6 +24,7 @@ internal static class SqlStates
     public const string InvalidEscapeSequence = "22025";
     public const string ArraySubscriptError = "2202E";
     public const string InvalidTextRepresentation = "22P02";
+    public const string UntranslatableCharacter = "22P05";
     public const string SyntaxError = "42601";
     public const string AmbiguousColumn = "42702";
     public const string UndefinedColumn = "42703";

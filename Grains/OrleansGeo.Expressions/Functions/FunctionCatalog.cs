@@ -15,6 +15,11 @@ internal sealed class FunctionCatalog
         // Scalars.
 
         // Times, JSON and arrays.
+        TimeOperators.AddTo(this);
+        TimeFunctions.AddTo(this);
+        Series.AddTo(this);
+        JsonFunctions.AddTo(this);
+        ArrayFunctions.AddTo(this);
     }
 
     public static FunctionCatalog BuiltIn { get; } = new();

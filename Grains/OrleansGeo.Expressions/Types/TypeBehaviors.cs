@@ -15,9 +15,15 @@ internal static class TypeBehaviors
         TypeKind.Unknown => null!,
 
         // Types of time and JSON.
+        TypeKind.Date => new DateBehavior(),
+        TypeKind.Time => new TimeBehavior(),
+        TypeKind.Timestamp => new TimestampBehavior(hasZone: false),
+        TypeKind.TimestampTz => new TimestampBehavior(hasZone: true),
+        TypeKind.Interval => new IntervalBehavior(),
+        TypeKind.Jsonb => new JsonbBehavior(),
 
         _ => null!,
     };
 
-    private static TypeBehavior CreateArray(TypeBehavior element) => element;
+    private static TypeBehavior CreateArray(TypeBehavior element) => new ArrayBehavior(element);
 }

@@ -1,0 +1,167 @@
+using System.Text;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>The operators, functions and the aggregate of arrays. An array has one dimension and begins at 1; an empty one has none.</summary>
+internal static class ArrayFunctions
+{
+    private const FunctionTraits AcceptsNulls = FunctionTraits.AcceptsNulls;
+
+    public static void AddTo(FunctionCatalog catalog)
+    {
+        AddShape(catalog);
+        AddEdits(catalog);
+        AddSearches(catalog);
+        var (array, text) = (SqlType.AnyArray, SqlType.Text);
+        catalog.Add("array_to_string", [array, text], text, Join);
+        catalog.Add("array_to_string", [array, text, text], text, Join, AcceptsNulls);
+        catalog.Add("string_to_array", [text, text], text.ToArray(), Split, AcceptsNulls);
+        catalog.Add("string_to_array", [text, text, text], text.ToArray(), Split, AcceptsNulls);
+        catalog.AddTable("unnest", [array], SqlType.AnyElement, call => call[0].AsArray);
+        catalog.AddAggregate("array_agg", [SqlType.AnyNonArray], array, _ => new Collected());
+        catalog.AddUnsupported("array_agg", array);
+    }
+
+    private static void AddShape(FunctionCatalog catalog)
+    {
+        var (array, integer) = (SqlType.AnyArray, SqlType.Integer);
+        catalog.Add("cardinality", array, integer, a => SqlValue.Int64(a.AsArray.Length));
+        catalog.Add("array_ndims", array, integer, a => Bound(a, 1, 1));
+        catalog.Add("array_lower", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, 1));
+        catalog.Add("array_upper", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
+        catalog.Add("array_length", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
+
+        static SqlValue Bound(SqlValue a, long dimension, int bound) => dimension == 1 && a.AsArray.Length > 0 ? SqlValue.Int64(bound) : default;
+    }
+
+    private static void AddEdits(FunctionCatalog catalog)
+    {
+        var (array, element) = (SqlType.AnyCompatibleArray, SqlType.AnyCompatible);
+        AddWithOperator("array_append", [array, element], call => Concatenate(ElementsOf(call[0]), [call[1]]));
+        AddWithOperator("array_prepend", [element, array], call => Concatenate([call[0]], ElementsOf(call[1])));
+        AddWithOperator("array_cat", [array, array],
+            call => call[0].IsNull && call[1].IsNull ? default : Concatenate(ElementsOf(call[0]), ElementsOf(call[1])));
+        AddSearch(catalog, "array_remove", [array, element], array,
+            (call, matches) => SqlValue.Array(Array.FindAll(call[0].AsArray, item => !matches(item))));
+        AddSearch(catalog, "array_replace", [array, element, element], array, (call, matches) =>
+        {
+            var replaced = SqlValue.Array(Array.ConvertAll(call[0].AsArray, item => matches(item) ? call[2] : item));
+            ValueLimits.CheckLength(call[0].AsArray.Count(matches) * call[2].Bytes / 4);
+            return replaced;
+        });
+
+        void AddWithOperator(string name, ImmutableArray<SqlType> parameters, FunctionBody body)
+        {
+            catalog.Add(name, parameters, array, body, AcceptsNulls);
+            catalog.Add("||", parameters, array, body, AcceptsNulls);
+        }
+    }
+
+    private static void AddSearches(FunctionCatalog catalog)
+    {
+        var (array, element, integer) = (SqlType.AnyCompatibleArray, SqlType.AnyCompatible, SqlType.Integer);
+        AddSearch(catalog, "array_position", [array, element], integer, (call, matches) => Positions(call[0], matches).FirstOrDefault());
+        AddSearch(catalog, "array_position", [array, element, integer], integer, (call, matches) => call[2].IsNull && call[0].AsArray.Length > 0
+            ? throw new SqlException(SqlStates.NullNotAllowed, "initial position must not be null")
+            : Positions(call[0], matches).FirstOrDefault(position => position.AsInt64 >= call[2].AsInt64));
+        AddSearch(catalog, "array_positions", [array, element], integer.ToArray(), (call, matches) => SqlValue.Array([.. Positions(call[0], matches)]));
+
+        ImmutableArray<SqlType> pair = [SqlType.AnyArray, SqlType.AnyArray];
+        catalog.Add("@>", pair, SqlType.Boolean, call => SqlValue.Boolean(call[1].AsArray.All(MembershipIn(call, 0))));
+        catalog.Add("<@", pair, SqlType.Boolean, call => SqlValue.Boolean(call[0].AsArray.All(MembershipIn(call, 1))));
+        catalog.Add("&&", pair, SqlType.Boolean, call => SqlValue.Boolean(call[1].AsArray.Any(MembershipIn(call, 0))));
+    }
+
+    // The body gets a test for the elements that equal the second argument, which may be null.
+    private static void AddSearch(
+        FunctionCatalog catalog, string name, ImmutableArray<SqlType> parameters, SqlType result,
+        Func<Invocation, Func<SqlValue, bool>, SqlValue> body) =>
+        catalog.Add(name, parameters, result, call =>
+        {
+            var (behavior, sought) = (call.TypeOf(1).Behavior, call[1]);
+            return call[0].IsNull ? default : body(call, item => ArrayBehavior.CompareElements(behavior, item, sought) == 0);
+        }, AcceptsNulls);
+
+    private static IEnumerable<SqlValue> Positions(SqlValue array, Func<SqlValue, bool> matches) =>
+        array.AsArray.Index().Where(entry => matches(entry.Item)).Select(entry => SqlValue.Int64(entry.Index + 1));
+
+    // A null is a member of no array.
+    private static Func<SqlValue, bool> MembershipIn(Invocation call, int index)
+    {
+        var behavior = call.TypeOf(index).Element!.Behavior;
+        var members = call[index].AsArray.Where(item => !item.IsNull)
+            .ToHashSet(EqualityComparer<SqlValue>.Create((a, b) => behavior.Compare(a, b) == 0, behavior.Hash));
+        return item => !item.IsNull && members.Contains(item);
+    }
+
+    private static SqlValue[] ElementsOf(SqlValue array) => array.IsNull ? [] : array.AsArray;
+
+    private static SqlValue Concatenate(SqlValue[] left, SqlValue[] right)
+    {
+        ValueLimits.CheckArrayLength(left.Length + right.Length);
+        return SqlValue.Array([.. left, .. right]);
+    }
+
+    private static SqlValue Join(Invocation call)
+    {
+        if (call[0].IsNull || call[1].IsNull)
+        {
+            return default;
+        }
+
+        var (behavior, text, separator) = (call.TypeOf(0).Element!.Behavior, new StringBuilder(), "");
+        var forNull = call.Count == 3 ? call[2].AsText : null;
+        foreach (var item in call[0].AsArray)
+        {
+            if ((item.IsNull ? forNull : behavior.Format(item)) is { } part)
+            {
+                ValueLimits.CheckLength((long)text.Length + separator.Length + part.Length);
+                text.Append(separator).Append(part);
+                separator = call[1].AsText;
+            }
+        }
+
+        return SqlValue.Text(text.ToString());
+    }
+
+    private static SqlValue Split(Invocation call)
+    {
+        if (call[0].IsNull)
+        {
+            return default;
+        }
+
+        var (parts, forNull) = (new List<SqlValue>(), call.Count == 3 ? call[2].AsText : null);
+        foreach (var part in PartsOf(call[0].AsText, call[1].AsText))
+        {
+            ValueLimits.CheckArrayLength(parts.Count + 1);
+            parts.Add(part == forNull ? default : SqlValue.Text(part));
+        }
+
+        return SqlValue.Array([.. parts]);
+    }
+
+    private static IEnumerable<string> PartsOf(string text, string? separator) =>
+        text.Length == 0 ? []
+        : separator is null ? text.EnumerateRunes().Select(rune => rune.ToString())
+        : separator.Length == 0 ? [text]
+        : (long)text.Length * separator.Length > 16 * ValueLimits.StepsMax ? throw ValueLimits.TooManySteps("string_to_array")
+        : text.Split(separator, ValueLimits.ArrayLengthMax + 1);
+
+    private sealed class Collected : AggregateState
+    {
+        private readonly List<SqlValue> _elements = [];
+        private long _bytes;
+
+        public override long Bytes => base.Bytes + _bytes;
+
+        public override void Add(ReadOnlySpan<SqlValue> arguments)
+        {
+            ValueLimits.CheckArrayLength(_elements.Count + 1);
+            _elements.Add(arguments[0]);
+            _bytes += arguments[0].Bytes;
+        }
+
+        public override SqlValue Result() => _elements.Count == 0 ? default : SqlValue.Array([.. _elements]);
+    }
+}

@@ -1,0 +1,96 @@
+using System.Buffers;
+using System.Text;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>The text form of arrays of one dimension: <c>{a,"b c",NULL}</c>.</summary>
+internal static class ArrayText
+{
+    private const string Spaces = " \t\n\r\v\f";
+
+    private static readonly SearchValues<char> s_needsQuotes = SearchValues.Create(Spaces + "{},\"\\");
+
+    /// <summary>Returns the texts of the elements.</summary>
+    public static List<string?> Parse(string text)
+    {
+        var rest = text.AsSpan().Trim(Spaces);
+        if (rest is ['[', ..] && rest.Contains("]=", StringComparison.Ordinal))
+        {
+            throw SqlException.Unsupported("an array with bounds");
+        }
+
+        rest = rest is ['{', .., '}'] ? rest[1..^1].TrimStart(Spaces) : throw Malformed(text);
+        if (rest is ['{', ..])
+        {
+            throw SqlException.Unsupported("an array of more than one dimension");
+        }
+
+        var elements = new List<string?>();
+        var element = new StringBuilder();
+        while (!rest.IsEmpty)
+        {
+            ValueLimits.CheckArrayLength(elements.Count + 1);
+            elements.Add(rest[0] == '"' ? ReadQuoted(ref rest, element.Clear(), text) : ReadBare(ref rest, element.Clear(), text));
+            if (!rest.IsEmpty)
+            {
+                rest = rest[0] == ',' && rest[1..].TrimStart(Spaces) is { IsEmpty: false } next ? next : throw Malformed(text);
+            }
+        }
+
+        return elements;
+    }
+
+    public static string Format(IEnumerable<string?> elements)
+    {
+        var text = new StringBuilder("{");
+        foreach (var element in elements)
+        {
+            text.Append(text.Length > 1 ? "," : "");
+            if (element is null || !(element.Length == 0 || IsNullWord(element) || element.AsSpan().ContainsAny(s_needsQuotes)))
+            {
+                text.Append(element ?? "NULL");
+            }
+            else
+            {
+                text.Append('"').Append(element.Replace("\\", "\\\\").Replace("\"", "\\\"")).Append('"');
+            }
+
+            ValueLimits.CheckLength(text.Length);
+        }
+
+        return text.Append('}').ToString();
+    }
+
+    private static string ReadQuoted(ref ReadOnlySpan<char> rest, StringBuilder element, string text)
+    {
+        for (rest = rest[1..]; rest is not ['"', ..]; rest = rest[1..])
+        {
+            rest = rest is ['\\', ..] ? rest[1..] : rest;
+            element.Append(rest.IsEmpty ? throw Malformed(text) : rest[0]);
+        }
+
+        rest = rest[1..].TrimStart(Spaces);
+        return element.ToString();
+    }
+
+    private static string? ReadBare(ref ReadOnlySpan<char> rest, StringBuilder element, string text)
+    {
+        var (length, hasEscape) = (0, false);
+        for (; rest is [not ',', ..]; rest = rest[1..])
+        {
+            var isEscaped = rest[0] == '\\';
+            rest = rest is ['{' or '}' or '"', ..] or ['\\'] ? throw Malformed(text) : isEscaped ? rest[1..] : rest;
+            element.Append(rest[0]);
+            length = isEscaped || !Spaces.Contains(rest[0]) ? element.Length : length;
+            hasEscape |= isEscaped;
+        }
+
+        var value = length > 0 ? element.ToString(0, length) : throw Malformed(text);
+        return !hasEscape && IsNullWord(value) ? null : value;
+    }
+
+    private static bool IsNullWord(string text) => text.Equals("NULL", StringComparison.OrdinalIgnoreCase);
+
+    private static SqlException Malformed(string text) =>
+        new(SqlStates.InvalidTextRepresentation, $"malformed array literal: \"{ValueLimits.Excerpt(text)}\"");
+}

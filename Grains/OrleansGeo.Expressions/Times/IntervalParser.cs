@@ -1,0 +1,195 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>Reads <c>1 year 2 mons -3 days 04:05:06 ago</c>, <c>1-2 3 4:05</c> and <c>P1Y2M3DT4H5M6S</c>.</summary>
+internal sealed class IntervalParser
+{
+    private readonly TimeScanner _scanner;
+    private Int128 _years;
+    private Int128 _months;
+    private Int128 _days;
+    private Int128 _microseconds;
+    private int _seenUnits;
+
+    private IntervalParser(string text) => _scanner = new(text, "interval");
+
+    public static Interval Parse(string text)
+    {
+        var parser = new IntervalParser(text);
+        if (parser._scanner.Take('P'))
+        {
+            parser.ReadIso();
+        }
+        else
+        {
+            parser.ReadFields();
+        }
+
+        return Interval.Checked((parser._years * 12) + parser._months, parser._days, parser._microseconds);
+    }
+
+    private void ReadIso()
+    {
+        var inTime = false;
+        do
+        {
+            if (_scanner.Take('T'))
+            {
+                inTime = true;
+                continue;
+            }
+
+            var sign = _scanner.Take('-') ? -1 : 1;
+            var (whole, fraction) = ReadAmount();
+            var unit = (_scanner.Peek(), inTime) switch
+            {
+                ('Y', false) => TimeField.Year,
+                ('M', false) => TimeField.Month,
+                ('W', false) => TimeField.Week,
+                ('D', false) => TimeField.Day,
+                ('H', true) => TimeField.Hour,
+                ('M', true) => TimeField.Minute,
+                ('S', true) => TimeField.Second,
+                ('-' or ':' or 'T' or 'e' or 'E' or '\0', _) => throw _scanner.Unsupported(),
+                _ => throw _scanner.Invalid(),
+            };
+            _scanner.Position++;
+            Add(unit, sign * whole, sign * fraction);
+        }
+        while (!_scanner.IsAtEnd);
+    }
+
+    private void ReadFields()
+    {
+        _scanner.SkipSpaces();
+        _scanner.Take('@');
+        _scanner.SkipSpaces();
+        while (!_scanner.IsAtEnd && !_scanner.IsAtLetter)
+        {
+            ReadField();
+            _scanner.SkipSpacesAndCommas();
+        }
+
+        var last = _scanner.Word();
+        _scanner.SkipSpaces();
+        if (_seenUnits == 0 || !_scanner.IsAtEnd || last is not ("" or "ago"))
+        {
+            throw _scanner.Invalid();
+        }
+
+        if (last == "ago")
+        {
+            (_years, _months, _days, _microseconds) = (-_years, -_months, -_days, -_microseconds);
+        }
+    }
+
+    private void ReadField()
+    {
+        var sign = _scanner.Sign();
+        _scanner.SkipSpaces();
+        if (_scanner.IsAtDigit && _scanner.Peek(_scanner.DigitCount) is ':' or '-')
+        {
+            var first = _scanner.Number();
+            _scanner.Position++;
+            if (_scanner.Peek(-1) == ':')
+            {
+                ReadClock(sign, first);
+            }
+            else
+            {
+                var months = _scanner.Number();
+                MarkSeen(TimeField.Month, TimeField.Month);
+                Add(TimeField.Month, months < 12 ? sign * ((first * 12) + months) : throw FieldOverflow(), 0);
+            }
+
+            if (_scanner.Peek() is '.' or ':' or '-')
+            {
+                throw _scanner.Invalid();
+            }
+
+            return;
+        }
+
+        var (whole, fraction) = ReadAmount();
+        _scanner.SkipSpaces();
+        var unit = _scanner.IsAtEnd ? TimeField.Second
+            : _scanner.IsAtLetter ? ReadUnit()
+            : IsAtTime() ? TimeField.Day : throw _scanner.Invalid();
+        MarkSeen(unit == TimeField.Second && fraction != 0 ? TimeField.Microsecond : unit, unit);
+        Add(unit, sign * whole, sign * fraction);
+    }
+
+    private void ReadClock(int sign, long first)
+    {
+        var (hours, minutes, microseconds) = _scanner.Clock(first);
+        MarkSeen(TimeField.Microsecond, TimeField.Hour);
+        if (minutes > 59 || microseconds > Calendar.Minute + Calendar.Second)
+        {
+            throw FieldOverflow();
+        }
+
+        Add(TimeField.Microsecond, sign * (((Int128)hours * Calendar.Hour) + (minutes * Calendar.Minute) + microseconds), 0);
+    }
+
+    private (Int128 Whole, double Fraction) ReadAmount() =>
+        (_scanner.Peek() == '.' && char.IsAsciiDigit(_scanner.Peek(1)) ? 0 : _scanner.WideNumber(), _scanner.Fraction());
+
+    private TimeField ReadUnit() =>
+        TimeFields.Find(_scanner.Word()) is <= TimeField.Millennium and not TimeField.Quarter and var unit && _scanner.Peek() is not ('-' or '.')
+            ? unit
+            : throw _scanner.Invalid();
+
+    // A number without a unit counts days if a clock time or hours follow it.
+    private bool IsAtTime()
+    {
+        var start = _scanner.Position;
+        _scanner.Sign();
+        ReadAmount();
+        var isClock = _scanner.Peek() == ':';
+        _scanner.SkipSpaces();
+        var isTime = isClock || TimeFields.Find(_scanner.Word()) == TimeField.Hour;
+        _scanner.Position = start;
+        return isTime;
+    }
+
+    private void MarkSeen(TimeField first, TimeField last)
+    {
+        var units = (2 << (int)last) - (1 << (int)first);
+        _seenUnits = (_seenUnits & units) == 0 ? _seenUnits | units : throw _scanner.Invalid();
+    }
+
+    private void Add(TimeField unit, Int128 whole, double fraction)
+    {
+        if (unit >= TimeField.Year)
+        {
+            var years = TimeFields.MonthsOf(unit) / 12;
+            _years += whole * years;
+            _months += (long)Math.Round(fraction * years * 12);
+        }
+        else if (unit >= TimeField.Day)
+        {
+            var daysPerUnit = unit == TimeField.Month ? Interval.DaysPerMonth : unit == TimeField.Week ? 7 : 1;
+            var days = fraction * daysPerUnit;
+            _months += unit == TimeField.Month ? whole : 0;
+            _days += (unit == TimeField.Month ? 0 : whole * daysPerUnit) + (long)days;
+            AddMicroseconds((days - Math.Truncate(days)) * Calendar.Day);
+        }
+        else
+        {
+            _microseconds += whole * TimeFields.MicrosecondsOf(unit);
+            AddMicroseconds(fraction * TimeFields.MicrosecondsOf(unit));
+        }
+
+        if (!FitsInteger(_years) || !FitsInteger(_months) || !FitsInteger(_days) || _microseconds != (long)_microseconds)
+        {
+            throw FieldOverflow();
+        }
+
+        static bool FitsInteger(Int128 value) => value == (int)value;
+    }
+
+    // An exact half is rounded towards zero.
+    private void AddMicroseconds(double amount) =>
+        _microseconds += (long)amount + (Math.Abs(amount - Math.Truncate(amount)) > 0.5 ? Math.Sign(amount) : 0);
+
+    private SqlException FieldOverflow() => _scanner.OutOfRange(SqlStates.IntervalFieldOverflow, "interval field value");
+}

@@ -1,0 +1,134 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>The named functions of dates, times and intervals. Those that need a named time zone are stable, because its rules change.</summary>
+internal static class TimeFunctions
+{
+    private static readonly SqlType[] s_timestamps = [SqlType.Timestamp, SqlType.TimestampTz];
+
+    public static void AddTo(FunctionCatalog catalog)
+    {
+        AddClock(catalog);
+        AddFields(catalog);
+        AddZones(catalog);
+        AddConstructors(catalog);
+        foreach (var type in s_timestamps)
+        {
+            var hasZone = type == SqlType.TimestampTz;
+            catalog.Add("to_char", type, SqlType.Text, SqlType.Text, (a, b) => SqlValue.Text(TimePattern.Format(a.AsInt64, b.AsText, hasZone)));
+            catalog.Add("date_bin", SqlType.Interval, type, type, type, (a, b, c) => SqlValue.Int64(Bin(Interval.Of(a), b.AsInt64, c.AsInt64)));
+            catalog.Add("isfinite", type, SqlType.Boolean, a => SqlValue.Boolean(!Calendar.IsInfinite(a.AsInt64)));
+            catalog.Add("age", type, type, SqlType.Interval, (a, b) => Interval.Age(a.AsInt64, b.AsInt64).ToValue());
+            catalog.Add("age", [type], SqlType.Interval,
+                call => Interval.Age(Calendar.MidnightOf(Calendar.DateOf(call.Context.NowUnixMicroseconds)), call[0].AsInt64).ToValue(),
+                FunctionTraits.Stable);
+        }
+
+        var interval = SqlType.Interval;
+        catalog.Add("to_char", interval, SqlType.Text, SqlType.Text, (a, b) => SqlValue.Text(TimePattern.Format(Interval.Of(a), b.AsText)));
+        catalog.Add("isfinite", SqlType.Date, SqlType.Boolean, a => SqlValue.Boolean(!Calendar.IsInfinite(a.AsInt64)));
+        catalog.Add("isfinite", interval, SqlType.Boolean, _ => SqlValue.True);
+        catalog.Add("justify_hours", interval, interval, a => Interval.Of(a).JustifyHours().ToValue());
+        catalog.Add("justify_days", interval, interval, a => Interval.Of(a).JustifyDays().ToValue());
+        catalog.Add("justify_interval", interval, interval, a => Interval.Of(a).Justify().ToValue());
+        foreach (var number in new[] { SqlType.Integer, SqlType.BigInt, SqlType.Real, SqlType.Double, SqlType.Numeric })
+        {
+            catalog.AddUnsupported("to_char", number, SqlType.Text);
+        }
+    }
+
+    private static void AddClock(FunctionCatalog catalog)
+    {
+        foreach (var name in new[] { "now", "current_timestamp", "transaction_timestamp", "statement_timestamp" })
+        {
+            Add(name, SqlType.TimestampTz, now => now);
+        }
+
+        Add("localtimestamp", SqlType.Timestamp, now => now);
+        Add("current_date", SqlType.Date, Calendar.DateOf);
+        Add("localtime", SqlType.Time, Calendar.TimeOf);
+
+        void Add(string name, SqlType type, Func<long, long> part) =>
+            catalog.Add(name, [], type, call => SqlValue.Int64(part(call.Context.NowUnixMicroseconds)), FunctionTraits.Stable);
+    }
+
+    private static void AddFields(FunctionCatalog catalog)
+    {
+        var text = SqlType.Text;
+        foreach (var type in new[] { SqlType.Date, SqlType.Time, SqlType.Timestamp, SqlType.TimestampTz, SqlType.Interval })
+        {
+            catalog.Add("extract", text, type, SqlType.Numeric, (a, b) => Extraction.Of(a.AsText, b, type)?.Exact.ToValue() ?? default);
+            catalog.Add("date_part", text, type, SqlType.Double, type == SqlType.Date
+                ? (a, b) => DatePart(a, SqlValue.Int64(Calendar.MidnightOf(b.AsInt64)), SqlType.Timestamp)
+                : (a, b) => DatePart(a, b, type));
+        }
+
+        catalog.Add("date_trunc", text, SqlType.Timestamp, SqlType.Timestamp,
+            (a, b) => SqlValue.Int64(Truncation.OfTimestamp(a.AsText, b.AsInt64)));
+        catalog.Add("date_trunc", text, SqlType.TimestampTz, SqlType.TimestampTz,
+            (a, b) => SqlValue.Int64(Truncation.OfInstant(a.AsText, b.AsInt64, Zone.Utc)));
+        catalog.Add("date_trunc", text, SqlType.Interval, SqlType.Interval, (a, b) => Truncation.OfInterval(a.AsText, Interval.Of(b)).ToValue());
+        catalog.Add("date_trunc", [text, SqlType.TimestampTz, text], SqlType.TimestampTz,
+            call => SqlValue.Int64(Truncation.OfInstant(call[0].AsText, call[1].AsInt64, ZoneOf(call, 2))), FunctionTraits.Stable);
+
+        static SqlValue DatePart(SqlValue name, SqlValue source, SqlType type) =>
+            Extraction.Of(name.AsText, source, type) is { } field ? SqlValue.Double(field.Approximate) : default;
+    }
+
+    private static void AddZones(FunctionCatalog catalog)
+    {
+        foreach (var (zone, traits) in new[] { (SqlType.Text, FunctionTraits.Stable), (SqlType.Interval, FunctionTraits.None) })
+        {
+            catalog.Add("timezone", [zone, SqlType.TimestampTz], SqlType.Timestamp,
+                call => SqlValue.Int64(ZoneOf(call, 0).ToLocal(call[1].AsInt64)), traits);
+            catalog.Add("timezone", [zone, SqlType.Timestamp], SqlType.TimestampTz,
+                call => SqlValue.Int64(ZoneOf(call, 0).ToInstant(call[1].AsInt64)), traits);
+            catalog.AddUnsupported("timezone", zone, SqlType.Time);
+        }
+    }
+
+    private static void AddConstructors(FunctionCatalog catalog)
+    {
+        var integer = SqlType.Integer;
+        ImmutableArray<SqlType> fields = [integer, integer, integer, integer, integer, SqlType.Double];
+        catalog.Add("make_date", fields[..3], SqlType.Date, call => SqlValue.Int64(DateOf(call)));
+        catalog.Add("make_time", fields[3..], SqlType.Time, call => SqlValue.Int64(TimeOf(call, 0)));
+        catalog.Add("make_timestamp", fields, SqlType.Timestamp, call => SqlValue.Int64(TimestampOf(call)));
+        catalog.Add("make_timestamptz", fields, SqlType.TimestampTz, call => SqlValue.Int64(TimestampOf(call)));
+        catalog.AddUnsupported("make_timestamptz", [.. fields, SqlType.Text]);
+        catalog.Add("to_timestamp", SqlType.Double, SqlType.TimestampTz, seconds => SqlValue.Int64(FromEpoch(seconds.AsDouble)));
+        catalog.AddUnsupported("to_timestamp", SqlType.Text, SqlType.Text);
+
+        static long DateOf(Invocation call) => Calendar.CheckedDate(call[0].AsInt64, call[1].AsInt64, call[2].AsInt64);
+
+        static long TimeOf(Invocation call, int first) => Calendar.CheckedTime(call[first].AsInt64, call[first + 1].AsInt64,
+            Math.Round(call[first + 2].AsDouble * Calendar.Second) is >= 0 and <= Calendar.Minute and var seconds ? (long)seconds : -1);
+
+        static long TimestampOf(Invocation call) => Calendar.CheckedTimestamp(Calendar.MidnightOf(DateOf(call)) + TimeOf(call, 3));
+    }
+
+    private static Zone ZoneOf(Invocation call, int index) =>
+        call.TypeOf(index).Kind != TypeKind.Interval ? Zone.Of(call[index].AsText, call.Context.TimeZones)
+        : Interval.Of(call[index]) is { Months: 0, Days: 0, Microseconds: var offset } ? Zone.Fixed(offset - (offset % Calendar.Second))
+        : throw new SqlException(SqlStates.InvalidParameterValue, "an interval that is a time zone must not include months or days");
+
+    // The seconds are counted from 2000 before they are rounded, as in PostgreSQL.
+    private static long FromEpoch(double seconds) =>
+        double.IsInfinity(seconds) ? seconds > 0 ? Calendar.Infinity : Calendar.MinusInfinity
+        : Math.Abs(seconds) < 1e12
+            ? Calendar.CheckedTimestamp((long)Math.Round((seconds - (Calendar.Year2000 / Calendar.Second)) * Calendar.Second) + Calendar.Year2000)
+            : throw Calendar.OutOfRange("timestamp");
+
+    private static long Bin(Interval stride, long timestamp, long origin)
+    {
+        if (Calendar.IsInfinite(timestamp))
+        {
+            return timestamp;
+        }
+
+        var length = stride.Months != 0 ? throw SqlException.Unsupported("date_bin with an interval of months or years")
+            : stride.Length <= 0 ? throw new SqlException(SqlStates.DatetimeOverflow, "stride must be greater than zero")
+            : stride.Length;
+        var distance = (Int128)timestamp - Calendar.CheckedTimestamp(origin);
+        return Calendar.CheckedTimestamp(timestamp - (((distance % length) + length) % length));
+    }
+}

@@ -1,0 +1,97 @@
+using Npgsql;
+
+namespace OrleansGeo.Tests.Sql.Transcripts;
+
+/// <summary>A new database of a PostgreSQL server, with the collation and time zone that OrleansGeo has.</summary>
+internal sealed class ReferenceDatabase : IAsyncDisposable
+{
+    private const string TablesQuery = """
+        SELECT c.oid::regclass::text, json_build_object('name', relname,
+            'columns', (SELECT jsonb_agg(jsonb_build_object('name', attname, 'type', format_type(atttypid, atttypmod),
+                    'nullable', NOT attnotnull) ORDER BY attnum)
+                FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
+            'indexes', (SELECT coalesce(jsonb_agg(jsonb_build_object('name', indexrelid::regclass::text, 'primary', indisprimary,
+                    'unique', indisunique, 'keys', ARRAY(SELECT pg_get_indexdef(indexrelid, n, true) FROM generate_series(1, indnkeyatts) n))
+                    ORDER BY indexrelid), '[]')
+                FROM pg_index WHERE indrelid = c.oid)),
+            (SELECT string_agg(format('CASE WHEN %1$I IS NOT NULL THEN concat(%1$I) END', attname), ', ' ORDER BY attnum)
+                FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped)
+        FROM pg_class c WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace ORDER BY relname
+        """;
+
+    private readonly string _name = $"transcript_{Guid.NewGuid():N}";
+    private readonly NpgsqlConnection _server;
+    private readonly NpgsqlConnection _database;
+    private Dictionary<uint, string> _typeNames = [];
+
+    private ReferenceDatabase(string server)
+    {
+        _server = new($"{server};Pooling=false");
+        _database = new($"{server};Pooling=false;Database={_name};Timezone=UTC");
+    }
+
+    public static async Task<ReferenceDatabase> CreateAsync(string server, string script)
+    {
+        var database = new ReferenceDatabase(server);
+        await database._server.OpenAsync();
+        await QueryAsync(database._server, $"CREATE DATABASE {database._name} TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C.utf8'");
+        await database._database.OpenAsync();
+        await QueryAsync(database._database, $"{script};\nSET jit = off");
+        var types = await QueryAsync(database._database, "SELECT oid, format_type(oid, NULL) FROM pg_type");
+        database._typeNames = types.Rows.ToDictionary(row => uint.Parse(row[0]!), row => row[1]!);
+        return database;
+    }
+
+    public async Task<List<string>> RunAsync(string sql)
+    {
+        try
+        {
+            var (columns, rows) = await QueryAsync(_database, sql);
+            return ResultText.Rows(sql, columns.Select(column => (column.Name, _typeNames[column.Type])), rows);
+        }
+        catch (PostgresException error)
+        {
+            return ResultText.Error(error.SqlState, error.MessageText);
+        }
+    }
+
+    /// <summary>Returns the lines that <see cref="RecordedTable.Parse"/> reads.</summary>
+    public async Task<List<string>> ReadTablesAsync()
+    {
+        var lines = new List<string>();
+        foreach (var table in (await QueryAsync(_database, TablesQuery)).Rows)
+        {
+            var rows = await QueryAsync(_database, $"SELECT to_json(ARRAY[{table[2]}]) FROM {table[0]}");
+            lines.AddRange([table[1]!, .. rows.Rows.Select(row => row[0]!)]);
+        }
+
+        return lines;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _database.DisposeAsync();
+        await QueryAsync(_server, $"DROP DATABASE {_name} WITH (FORCE)");
+        await _server.DisposeAsync();
+    }
+
+    private static async Task<(List<(string Name, uint Type)> Columns, List<string?[]> Rows)> QueryAsync(NpgsqlConnection connection, string sql)
+    {
+        await using var command = new NpgsqlCommand(sql, connection) { AllResultTypesAreUnknown = true };
+        await using var reader = await command.ExecuteReaderAsync();
+        var ordinals = Enumerable.Range(0, reader.FieldCount).ToList();
+        var columns = ordinals.ConvertAll(index => (reader.GetName(index), reader.GetDataTypeOID(index)));
+        var rows = new List<string?[]>();
+        while (await reader.ReadAsync())
+        {
+            rows.Add([.. ordinals.Select(index => reader.IsDBNull(index) ? null : reader.GetString(index))]);
+        }
+
+        while (await reader.NextResultAsync())
+        {
+            // A later statement of a script may still fail.
+        }
+
+        return (columns, rows);
+    }
+}

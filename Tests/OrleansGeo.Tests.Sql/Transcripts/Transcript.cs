@@ -1,0 +1,138 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace OrleansGeo.Tests.Sql.Transcripts;
+
+/// <summary>
+/// A file of statements with the results that PostgreSQL gave. A statement ends with a semicolon at the end of a line. Its result follows
+/// in lines that begin with <c>&gt;</c>, which the recording writes. Lines that begin with <c>--</c> are comments, except for these:
+/// <list type="bullet">
+/// <item><c>-- schema: Schemas/library.sql</c> names the script that creates the tables, relative to the file.</item>
+/// <item><c>-- refused: 0A000</c> says that OrleansGeo answers the next statement with this error, unlike PostgreSQL.</item>
+/// </list>
+/// </summary>
+internal sealed class Transcript
+{
+    private const string SchemaPrefix = "-- schema: ";
+    private const string RefusedPrefix = "-- refused: ";
+
+    private readonly string _path;
+    private readonly List<string> _lastLines = [];
+
+    public Transcript(string path)
+    {
+        _path = path;
+        var sql = new List<string>();
+        var number = 0;
+        foreach (var line in File.ReadLines(path))
+        {
+            number++;
+            if (sql.Count == 0 && line.StartsWith('>'))
+            {
+                Entries[^1].Result.Add(line[Math.Min(2, line.Length)..]);
+            }
+            else if (sql.Count == 0 && (line.Length == 0 || line.StartsWith("--")))
+            {
+                _lastLines.Add(line);
+            }
+            else
+            {
+                sql.Add(line);
+                if (line.EndsWith(';'))
+                {
+                    Entries.Add(new(number, [.. _lastLines], string.Join('\n', sql), Directive(_lastLines, RefusedPrefix)));
+                    sql.Clear();
+                    _lastLines.Clear();
+                }
+            }
+        }
+
+        Assert.True(sql.Count == 0 && Entries.Count > 0, $"{path} does not end with a statement and its semicolon");
+        SchemaPath = Directive(Entries[0].Comments, SchemaPrefix) is { } schema ? Path.Combine(Path.GetDirectoryName(path)!, schema) : null;
+    }
+
+    public List<TranscriptEntry> Entries { get; } = [];
+
+    public string? SchemaPath { get; }
+
+    /// <summary>The file with the tables that PostgreSQL had after the script of the schema.</summary>
+    public string? TablesPath => Path.ChangeExtension(SchemaPath, ".tables");
+
+    /// <summary>Fails with every statement whose result differs from the expected one.</summary>
+    public async Task CheckAsync(Func<string, Task<List<string>>> run, Func<TranscriptEntry, List<string>> expect)
+    {
+        var report = new StringBuilder();
+        foreach (var entry in Entries)
+        {
+            var (expected, actual) = (expect(entry), await run(entry.Sql));
+            if (!expected.SequenceEqual(actual.Select(WithoutMessage)))
+            {
+                report.AppendLine($"{Path.GetFileName(_path)}:{entry.Line}: {entry.Sql}");
+                report.AppendJoin("", expected.Take(12).Select(line => $"  expected {line}\n"));
+                report.AppendJoin("", actual.Take(12).Select(line => $"  actual   {line}\n"));
+            }
+        }
+
+        Assert.True(report.Length == 0, report.ToString());
+    }
+
+    public async Task RecordAsync(Func<string, Task<List<string>>> run)
+    {
+        var lines = new List<string>();
+        foreach (var entry in Entries)
+        {
+            lines.AddRange([.. entry.Comments, entry.Sql, .. (await run(entry.Sql)).Select(line => $"> {WithoutMessage(line)}".TrimEnd())]);
+        }
+
+        await File.WriteAllLinesAsync(_path, [.. lines, .. _lastLines]);
+    }
+
+    private static string WithoutMessage(string line) => line.StartsWith(ResultText.ErrorPrefix) ? line[..(ResultText.ErrorPrefix.Length + 5)] : line;
+
+    private static string? Directive(IEnumerable<string> comments, string prefix) =>
+        comments.FirstOrDefault(line => line.StartsWith(prefix))?[prefix.Length..];
+}
+
+/// <summary>A statement of a transcript, with the lines before it and the lines of its result.</summary>
+internal sealed record TranscriptEntry(int Line, ImmutableArray<string> Comments, string Sql, string? RefusedState)
+{
+    public List<string> Result { get; } = [];
+}
+
+/// <summary>The lines of a result: the columns with their types, and then the rows.</summary>
+internal static class ResultText
+{
+    public const string ErrorPrefix = "ERROR ";
+
+    public static List<string> Error(string state, string message = "") => [$"{ErrorPrefix}{state} {message}".TrimEnd()];
+
+    /// <summary>Prints rows. They are sorted, unless the statement orders them itself.</summary>
+    public static List<string> Rows(string sql, IEnumerable<(string Name, string Type)> columns, IEnumerable<IEnumerable<string?>> rows)
+    {
+        var lines = rows.Select(row => string.Join(" | ", row.Select(Cell)));
+        var header = string.Join(" | ", columns.Select(column => $"{column.Name}: {column.Type}"));
+        return [header, .. IsOrdered(sql) ? lines : lines.Order(StringComparer.Ordinal)];
+    }
+
+    // Quotes keep the text NULL, empty text and outer spaces visible.
+    private static string Cell(string? value) =>
+        value is null ? "NULL"
+        : value is "" or "NULL" or ['\'', ..] || value != value.Trim() || value.Any(char.IsControl) || value.StartsWith(ErrorPrefix)
+            ? $"'{string.Concat(value.Select(c => char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString()))}'"
+            : value;
+
+    private static bool IsOrdered(string sql)
+    {
+        var depth = 0;
+        foreach (Match token in Regex.Matches(sql, @"'[^']*'|[()]|\bORDER\s+BY\b", RegexOptions.IgnoreCase))
+        {
+            depth += token.Value switch { "(" => 1, ")" => -1, _ => 0 };
+            if (depth == 0 && char.IsLetter(token.Value[0]))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}
