@@ -16,6 +16,7 @@ internal static class SqlStates
     public const string DivisionByZero = "22012";
     public const string IntervalFieldOverflow = "22015";
     public const string InvalidRegularExpression = "2201B";
+    public const string InvalidLogarithmArgument = "2201E";
     public const string InvalidPowerArgument = "2201F";
     public const string InvalidLimit = "2201W";
     public const string InvalidOffset = "2201X";

@@ -12,7 +12,16 @@ internal sealed class FunctionCatalog
 
     private FunctionCatalog()
     {
-        // Scalars.
+        ScalarCasts.AddTo(this);
+        ComparisonOverload.AddTo(this);
+        IntegerFunctions.AddTo(this);
+        FloatFunctions.AddTo(this);
+        NumericFunctions.AddTo(this);
+        TextFunctions.AddTo(this);
+        PatternFunctions.AddTo(this);
+        ByteaFunctions.AddTo(this);
+        SystemFunctions.AddTo(this);
+        ScalarAggregates.AddTo(this);
 
         // Times, JSON and arrays.
         TimeOperators.AddTo(this);

@@ -94,7 +94,9 @@ internal static class Overloads
     private static bool IsUnknown(SqlType type) => type.Kind == TypeKind.Unknown;
 
     private static SqlException Missing(string name, SqlType[] arguments, bool isOperator) =>
-        new(SqlStates.UndefinedFunction, $"{Describe(name, arguments, isOperator)} does not exist");
+        FunctionCatalog.BuiltIn.Find(name).Count == 0 && PostgresNames.Contains(name)
+            ? SqlException.Unsupported($"the {(isOperator ? "operator" : "function")} {name}")
+            : new(SqlStates.UndefinedFunction, $"{Describe(name, arguments, isOperator)} does not exist");
 
     private static string Describe(string name, SqlType[] arguments, bool isOperator) =>
         !isOperator ? $"function {name}({string.Join(", ", arguments.Select(type => type.Name))})"

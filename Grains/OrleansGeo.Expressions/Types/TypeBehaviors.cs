@@ -12,7 +12,15 @@ internal static class TypeBehaviors
 
     private static TypeBehavior Create(TypeKind kind) => kind switch
     {
-        TypeKind.Unknown => null!,
+        TypeKind.Unknown or TypeKind.Text or TypeKind.VarChar => new TextBehavior(isPadded: false),
+        TypeKind.Char => new TextBehavior(isPadded: true),
+        TypeKind.Boolean => new BooleanBehavior(),
+        TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => new IntegerBehavior(new(kind)),
+        TypeKind.Real or TypeKind.Double => new FloatBehavior(new(kind)),
+        TypeKind.Numeric => new NumericBehavior(),
+        TypeKind.Bytea => new ByteaBehavior(),
+        TypeKind.Uuid => new UuidBehavior(),
+        TypeKind.RegType => new RegTypeBehavior(),
 
         // Types of time and JSON.
         TypeKind.Date => new DateBehavior(),

@@ -1,0 +1,123 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>The operators of LIKE, and the operators and functions of regular expressions.</summary>
+internal static class PatternFunctions
+{
+    private const int CachedPatternsMax = 16;
+
+    public static void AddTo(FunctionCatalog catalog)
+    {
+        var (text, integer, bytea) = (SqlType.Text, SqlType.Integer, SqlType.Bytea);
+        foreach (var (prefix, expected) in new[] { ("", true), ("!", false) })
+        {
+            // A char(n) keeps its padding here.
+            foreach (var type in new[] { text, SqlType.Char })
+            {
+                AddLike(catalog, $"{prefix}~~", [type, text], expected, value => value.AsText);
+                AddLike(catalog, $"{prefix}~~*", [type, text], expected, value => CodePoints.ToLower(value.AsText));
+                foreach (var (suffix, flags) in new[] { ("", default), ("*", default(RegexFlags) with { IgnoresCase = true }) })
+                {
+                    AddRegex(catalog, $"{prefix}~{suffix}", [type, text], SqlType.Boolean, _ => flags, (call, pattern, _) =>
+                        SqlValue.Boolean(pattern.IsMatch(call[0].AsText, call.Context) == expected));
+                }
+            }
+
+            AddLike(catalog, $"{prefix}~~", [bytea, bytea], expected, Latin1);
+        }
+
+        catalog.Add("like_escape", text, text, text, (a, b) => SqlValue.Text(LikePattern.WithBackslash(a.AsText, b.AsText)));
+        catalog.Add("like_escape", bytea, bytea, bytea, (a, b) =>
+            SqlValue.Bytea(Encoding.Latin1.GetBytes(LikePattern.WithBackslash(Latin1(a), Latin1(b)))));
+        AddRegex(catalog, "substring", [text, text], text, _ => default, (call, pattern, _) =>
+            FirstMatch(call, pattern) is { } match ? SqlValue.Text(RegexPattern.Capture(match, Math.Min(pattern.Captures, 1))) : default);
+        foreach (var flags in new SqlType[][] { [], [text] })
+        {
+            AddRegex(catalog, "regexp_replace", [text, text, text, .. flags], text, call => FlagsAt(call, 3, allowsGlobal: true), Replace);
+            AddRegex(catalog, "regexp_match", [text, text, .. flags], text.ToArray(), call => FlagsAt(call, 2, allowsGlobal: false), Captures);
+            AddRegex(catalog, "regexp_like", [text, text, .. flags], SqlType.Boolean, call => FlagsAt(call, 2, allowsGlobal: false),
+                (call, pattern, _) => SqlValue.Boolean(pattern.IsMatch(call[0].AsText, call.Context)));
+            catalog.AddUnsupported("regexp_replace", [text, text, text, integer, integer, .. flags]);
+        }
+
+        catalog.AddUnsupported("regexp_replace", text, text, text, integer);
+        catalog.AddUnsupported("substring", text, text, text);
+    }
+
+    private static void AddLike(
+        FunctionCatalog catalog, string symbol, ImmutableArray<SqlType> parameters, bool expected, Func<SqlValue, string> read) =>
+        catalog.Add(symbol, parameters, SqlType.Boolean, call =>
+            SqlValue.Boolean(LikePattern.Matches(read(call[0]), read(call[1]), call.Context) == expected));
+
+    /// <summary>Adds a function whose second argument is a pattern. Each call in a statement keeps the patterns that it compiled.</summary>
+    private static void AddRegex(
+        FunctionCatalog catalog, string name, ImmutableArray<SqlType> parameters, SqlType result, Func<Invocation, RegexFlags> flagsOf,
+        Func<Invocation, RegexPattern, RegexFlags, SqlValue> body) =>
+        catalog.Add(new ScalarFunction(name, parameters, result, FunctionTraits.None, _ =>
+        {
+            Dictionary<(string Text, RegexFlags Flags), RegexPattern> cache = [];
+            return call =>
+            {
+                var key = (Text: call[1].AsText, Flags: flagsOf(call));
+                if (!cache.TryGetValue(key, out var pattern))
+                {
+                    if (cache.Count == CachedPatternsMax)
+                    {
+                        cache.Clear();
+                    }
+
+                    cache[key] = pattern = new(key.Text, key.Flags);
+                }
+
+                return body(call, pattern, key.Flags);
+            };
+        }));
+
+    private static string Latin1(SqlValue value) => Encoding.Latin1.GetString(value.AsBytes);
+
+    private static RegexFlags FlagsAt(Invocation call, int index, bool allowsGlobal) => index >= call.Count ? default
+        : default(RegexFlags).With(call[index].AsText) is { } flags && (allowsGlobal || !flags.IsGlobal) ? flags
+        : throw new SqlException(
+            SqlStates.InvalidParameterValue, $"invalid regular expression options: \"{ValueLimits.Excerpt(call[index].AsText)}\"");
+
+    private static Match? FirstMatch(Invocation call, RegexPattern pattern) => pattern.Matches(call[0].AsText, call.Context).FirstOrDefault();
+
+    private static SqlValue Captures(Invocation call, RegexPattern pattern, RegexFlags flags)
+    {
+        if (FirstMatch(call, pattern) is not { } match)
+        {
+            return default;
+        }
+
+        var numbers = pattern.Captures == 0 ? [0] : Enumerable.Range(1, pattern.Captures);
+        ValueLimits.CheckLength(match.Groups.Values.Skip(1).Sum(group => (long)group.Length));
+        return SqlValue.Array([.. numbers.Select(number => SqlValue.Text(RegexPattern.Capture(match, number)))]);
+    }
+
+    private static SqlValue Replace(Invocation call, RegexPattern pattern, RegexFlags flags)
+    {
+        var (text, replacement, result, copied) = (call[0].AsText, call[2].AsText, new StringBuilder(), 0);
+        foreach (var match in pattern.Matches(text, call.Context).Take(flags.IsGlobal ? int.MaxValue : 1))
+        {
+            result.AppendBounded(text.AsSpan(copied..match.Index));
+            copied = match.Index + match.Length;
+            call.Context.WorkBytes += 16L * replacement.Length;
+            for (var rest = replacement.AsSpan(); !rest.IsEmpty;)
+            {
+                var (part, width) = rest switch
+                {
+                    ['\\', >= '1' and <= '9' and var digit, ..] => (RegexPattern.Capture(match, digit - '0') ?? "", 2),
+                    ['\\', '&', ..] => (match.Value, 2),
+                    ['\\', '\\', ..] => (@"\", 2),
+                    _ => (null, 1),
+                };
+                result.AppendBounded(part is null ? rest[..1] : part);
+                rest = rest[width..];
+            }
+        }
+
+        return SqlValue.Text(result.AppendBounded(text.AsSpan(copied)).ToString());
+    }
+}

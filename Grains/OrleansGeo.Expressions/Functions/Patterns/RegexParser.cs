@@ -1,0 +1,266 @@
+using System.Globalization;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>Reads PostgreSQL's advanced regular expressions (section 9.7.3 of its manual), without those that need backtracking.</summary>
+internal sealed class RegexParser(string pattern, RegexFlags flags)
+{
+    private const int DepthMax = 50;
+    private const int RepeatMax = 255;
+    private const int NamedClassesMax = 100;
+
+    private static readonly RegexNode.Anchor s_wordStart = new(@"\b");
+    private static readonly RegexNode.Anchor s_wordEnd = new(@"\b");
+
+    private RegexFlags _flags = flags;
+    private int _position;
+    private int _namedClasses;
+
+    public int Captures { get; private set; }
+
+    public ClassUse ClassUse { get; private set; }
+
+    private ReadOnlySpan<char> Rest => pattern.AsSpan(_position);
+
+    public static SqlException TooComplex() => new(SqlStates.TooComplex, "the regular expression is too complex");
+
+    public RegexNode.Group Parse()
+    {
+        if (Rest is ['*', '*', '*', ':' or '=', ..])
+        {
+            throw Unsupported("a prefix of three stars");
+        }
+
+        if (Rest is ['(', '?', var letter, ..] && char.IsLetter(letter))
+        {
+            var end = pattern.IndexOf(')');
+            _flags = (end < 0 || Rest[..end].Contains('g') ? null : _flags.With(Rest[2..end])) ?? throw Invalid("invalid embedded option");
+            _position = end + 1;
+        }
+
+        var root = ParseBranches(number: 0, depth: 0);
+        return Rest.IsEmpty ? root : throw Invalid("parentheses () not balanced");
+    }
+
+    private static SqlException Invalid(string reason) => new(SqlStates.InvalidRegularExpression, $"invalid regular expression: {reason}");
+
+    private static SqlException Unsupported(string feature) => SqlException.Unsupported($"{feature} in a regular expression");
+
+    /// <summary>.NET has only one anchor for both ends of a word. It means the same beside a part that must be in a word.</summary>
+    private static bool IsInWord(RegexNode? node, Index side) => node switch
+    {
+        RegexNode.Character character => !character.Set.Overlaps(CharacterClasses.Word.Complement()),
+        RegexNode.Repeat repeat => repeat.Min > 0 && IsInWord(repeat.Body, side),
+        RegexNode.Group group => group.Branches.TrueForAll(branch => IsInWord(branch.Items.ElementAtOrDefault(side), side)),
+        _ => false,
+    };
+
+    private RegexNode.Group ParseBranches(int number, int depth)
+    {
+        List<RegexNode.Sequence> branches = depth <= DepthMax ? [] : throw TooComplex();
+        do
+        {
+            List<RegexNode> items = [];
+            while (Rest is [not ('|' or ')'), ..])
+            {
+                var atom = ParseAtom(depth);
+                items.Add(atom is RegexNode.Anchor ? atom : ParseQuantifier(atom));
+            }
+
+            if (items.Where((item, i) => ReferenceEquals(item, s_wordStart) ? !IsInWord(items.ElementAtOrDefault(i + 1), 0)
+                : ReferenceEquals(item, s_wordEnd) && !IsInWord(items.ElementAtOrDefault(i - 1), ^1)).Any())
+            {
+                throw Unsupported(@"\m or \M beside a part that can be outside a word");
+            }
+
+            branches.Add(new(items));
+        }
+        while (Take("|"));
+        return new(branches, number);
+    }
+
+    private RegexNode ParseAtom(int depth)
+    {
+        if (Rest is ['*' or '+' or '?', ..] or ['{', >= '0' and <= '9', ..])
+        {
+            throw Invalid("quantifier operand invalid");
+        }
+
+        if (Rest is ['(', '?', '=' or '!' or '#', ..] or ['(', '?', '<', '=' or '!', ..])
+        {
+            throw Unsupported("lookahead, lookbehind or a comment");
+        }
+
+        if (Take("("))
+        {
+            var group = ParseBranches(Take("?:") ? 0 : ++Captures, depth + 1);
+            return Take(")") ? group : throw Invalid("parentheses () not balanced");
+        }
+
+        return ParseAnchor() ?? (RegexNode)new RegexNode.Character(
+            Take(".") ? Negate(CharacterSet.Empty) : Take("[") ? ParseBracket() : ParseClassEscape() ?? Cased(CharacterSet.Of(ParseCharacter())));
+    }
+
+    private RegexNode.Anchor? ParseAnchor()
+    {
+        var boundary = Take(@"\m") || Take("[[:<:]]") ? s_wordStart : Take(@"\M") || Take("[[:>:]]") ? s_wordEnd : Take(@"\y") ? new(@"\b") : null;
+        if (boundary is not null)
+        {
+            ClassUse |= ClassUse.WordBoundaries;
+            return boundary;
+        }
+
+        return Take(@"\Y") ? throw Unsupported(@"\Y") : Take(@"\A") ? new(@"\A") : Take(@"\Z") ? new(@"\z")
+            : Take("^") ? new(_flags.AnchorsAtNewline ? "(?m:^)" : @"\A") : Take("$") ? new(_flags.AnchorsAtNewline ? "(?m:$)" : @"\z") : null;
+    }
+
+    private RegexNode ParseQuantifier(RegexNode atom)
+    {
+        if (Rest is ['*' or '+' or '?', ..])
+        {
+            var symbol = pattern[_position++];
+            return new RegexNode.Repeat(atom, symbol == '+' ? 1 : 0, symbol == '?' ? 1 : null, Take("?"));
+        }
+
+        if (Rest is not ['{', >= '0' and <= '9', ..])
+        {
+            return atom;
+        }
+
+        _position++;
+        var (min, isRange) = (ParseCount()!.Value, Take(","));
+        var max = isRange ? ParseCount() : min;
+        if (!Take("}") || min > max)
+        {
+            throw Invalid("invalid repetition count(s)");
+        }
+
+        var isLazy = Take("?");
+        return new RegexNode.Repeat(atom, min, max, isRange ? isLazy : null);
+    }
+
+    private int? ParseCount()
+    {
+        var rest = Rest;
+        var digits = NumericText.TakeDigits(ref rest);
+        _position += digits.Length;
+        return digits.IsEmpty ? null : int.TryParse(digits, CultureInfo.InvariantCulture, out var count) && count <= RepeatMax ? count
+            : throw Invalid("invalid repetition count(s)");
+    }
+
+    private CharacterSet ParseBracket()
+    {
+        var (isNegated, classes, start) = (Take("^"), CharacterSet.Empty, _position);
+        List<(int, int)> ranges = [];
+        while (_position == start || !Take("]"))
+        {
+            if (_position > start && StartsRange())
+            {
+                throw Invalid("invalid character range");
+            }
+
+            if ((ParseNamedClass() ?? ParseClassEscape()) is { } named)
+            {
+                classes = classes.Union(named);
+                continue;
+            }
+
+            var first = ParseBracketCharacter();
+            var last = StartsRange() && Take("-") ? ParseBracketCharacter() : first;
+            ranges.Add(first <= last ? (first, last) : throw Invalid("invalid character range"));
+        }
+
+        var set = classes.Union(Cased(new(ranges)));
+        return isNegated ? Negate(set) : set;
+    }
+
+    private bool StartsRange() => Rest is ['-', not ']', ..];
+
+    private int ParseBracketCharacter() => Rest switch
+    {
+        [] => throw Invalid("brackets [] not balanced"),
+        ['[', ':', ..] => throw Invalid("invalid character range"),
+        ['[', '.' or '=', ..] => throw Unsupported("a collating element"),
+        _ => ParseCharacter(),
+    };
+
+    private CharacterSet? ParseNamedClass()
+    {
+        if (!Take("[:"))
+        {
+            return null;
+        }
+
+        var name = Rest.IndexOf(":]") is >= 0 and var end ? Rest[..end].ToString() : throw Invalid("brackets [] not balanced");
+        _position += name.Length + 2;
+        return Class(name);
+    }
+
+    private CharacterSet? ParseClassEscape()
+    {
+        if (Rest is not ['\\', ('d' or 's' or 'w' or 'D' or 'S' or 'W') and var letter, ..])
+        {
+            return null;
+        }
+
+        _position += 2;
+        var set = Class(letter is 'd' or 'D' ? "digit" : letter is 's' or 'S' ? "space" : "word");
+        return char.IsUpper(letter) ? set.Complement() : set;
+    }
+
+    private CharacterSet Class(string name)
+    {
+        var (set, use) = CharacterClasses.Find(name, _flags.IgnoresCase) ?? throw Invalid("invalid character class");
+        ClassUse |= use;
+        return use == ClassUse.None || ++_namedClasses <= NamedClassesMax ? set : throw TooComplex();
+    }
+
+    private int ParseCharacter()
+    {
+        var isEscaped = Take(@"\");
+        var character = Rest.IsEmpty ? throw Invalid(@"invalid escape \ sequence") : CodePoints.At(pattern, _position);
+        _position += CodePoints.WidthAt(pattern, _position);
+        return !isEscaped || character > 'z' || !char.IsAsciiLetterOrDigit((char)character) ? character : character switch
+        {
+            'a' => '\a',
+            'b' => '\b',
+            'B' => '\\',
+            'e' => '\e',
+            'f' => '\f',
+            'n' => '\n',
+            'r' => '\r',
+            't' => '\t',
+            'v' => '\v',
+            'u' => ParseHex(4, 4),
+            'U' => ParseHex(8, 8),
+            'x' => ParseHex(1, RepeatMax),
+            'c' => throw Unsupported(@"\c"),
+            <= '9' => throw Unsupported("a back reference or an octal escape"),
+            _ => throw Invalid(@"invalid escape \ sequence"),
+        };
+    }
+
+    private int ParseHex(int digitsMin, int digitsMax)
+    {
+        var start = _position;
+        while (_position - start < digitsMax && Rest is [var digit, ..] && char.IsAsciiHexDigit(digit))
+        {
+            _position++;
+        }
+
+        return _position - start < digitsMin ? throw Invalid(@"invalid escape \ sequence")
+            : uint.TryParse(pattern.AsSpan(start.._position), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value)
+                && value <= 0x10FFFF ? (int)value : throw Unsupported("a character beyond Unicode");
+    }
+
+    private CharacterSet Cased(CharacterSet set) => _flags.IgnoresCase ? set.WithOtherCases() : set;
+
+    private CharacterSet Negate(CharacterSet set) => (_flags.StopsAtNewline ? set.Union(CharacterSet.Of('\n')) : set).Complement();
+
+    private bool Take(string token)
+    {
+        var found = Rest.StartsWith(token, StringComparison.Ordinal);
+        _position += found ? token.Length : 0;
+        return found;
+    }
+}

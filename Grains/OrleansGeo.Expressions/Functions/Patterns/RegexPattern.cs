@@ -1,0 +1,107 @@
+using System.Text.RegularExpressions;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>A regular expression of PostgreSQL, translated for the engine of .NET that does not backtrack.</summary>
+internal sealed class RegexPattern
+{
+    private const int LengthMax = 2000;
+    private const int SizeMax = 1000;
+    private const int BranchesMax = 64;
+
+    /// <summary>Building an automaton takes about as long as reading this many bytes.</summary>
+    private const int BuildWorkBytes = 4 << 20;
+
+    private readonly RegexNode.Group _root;
+    private readonly ClassUse _classUse;
+    private readonly bool _readsAhead;
+    private Regex? _whole;
+    private Regex[]? _branches;
+
+    public RegexPattern(string pattern, RegexFlags flags)
+    {
+        var parser = new RegexParser(pattern, flags);
+        _root = pattern.Length <= LengthMax && parser.Parse() is { Size: <= SizeMax } root ? root : throw RegexParser.TooComplex();
+        (Captures, _classUse) = (parser.Captures, parser.ClassUse);
+        _readsAhead = (_root.Branches.Count > 1 || !RegexAmbiguity.IsChain(_root))
+            && _root.WithAllParts.Any(part => part is RegexNode.Repeat { Max: null });
+    }
+
+    public int Captures { get; }
+
+    /// <summary>Returns a capture, or the whole match for 0. It is null if the capture took no part in the match.</summary>
+    public static string? Capture(Match match, int number) =>
+        number == 0 ? match.Value : match.Groups[$"g{number}"] is { Success: true } group ? group.Value : null;
+
+    public bool IsMatch(string text, EvaluationContext context)
+    {
+        Admit(text, context);
+        return (_whole ??= Build(_root, context)).IsMatch(text);
+    }
+
+    /// <summary>Returns the matches that PostgreSQL finds from the left. Each branch searches alone, and the longest match wins.</summary>
+    public IEnumerable<Match> Matches(string text, EvaluationContext context)
+    {
+        Admit(text, context);
+        _branches ??= BuildBranches(context);
+        var (next, workMax) = (new Match?[_branches.Length], context.WorkBytes + ValueLimits.StepsMax);
+        for (var start = 0; start <= text.Length;)
+        {
+            Match? best = null;
+            for (var i = 0; i < next.Length; i++)
+            {
+                var match = next[i] = next[i] is { } kept && (!kept.Success || kept.Index >= start) ? kept : _branches[i].Match(text, start);
+                best = match.Success && (best is null || (match.Index, -match.Length).CompareTo((best.Index, -best.Length)) < 0) ? match : best;
+            }
+
+            if (best is null)
+            {
+                yield break;
+            }
+
+            yield return best;
+            start = best.Index + (best.Length > 0 ? best.Length : CodePoints.WidthAt(text, best.Index));
+
+            // To rule out a longer match, each search can read the whole rest of the text.
+            if ((context.WorkBytes += (128 * next.Length) + (_readsAhead ? (text.Length - start) / 4 : 0)) > workMax)
+            {
+                throw ValueLimits.TooManySteps("the regular expression");
+            }
+        }
+    }
+
+    private static Regex Build(RegexNode node, EvaluationContext context)
+    {
+        context.WorkBytes += BuildWorkBytes;
+        try
+        {
+            return new(node.ToPattern(), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, Regex.InfiniteMatchTimeout);
+        }
+        catch (NotSupportedException)
+        {
+            throw RegexParser.TooComplex();
+        }
+    }
+
+    private Regex[] BuildBranches(EvaluationContext context)
+    {
+        if (RegexAmbiguity.HasSameMatch(new([_root]), allowsLazy: true))
+        {
+            return [Build(_root, context)];
+        }
+
+        // Parentheses around the whole expression belong to each of its branches.
+        var group = _root.Branches is [{ Items: [RegexNode.Group inner] }] ? inner : _root;
+        return group.Branches.Count > BranchesMax ? throw RegexParser.TooComplex()
+            : group.Branches.TrueForAll(branch => RegexAmbiguity.HasSameMatch(branch, allowsLazy: false))
+                ? [.. group.Branches.Select(branch => Build(new RegexNode.Group([branch], group.Number), context))]
+                : throw SqlException.Unsupported("extracting or replacing with a regular expression that can match in several ways");
+    }
+
+    private void Admit(string text, EvaluationContext context)
+    {
+        var steps = (long)_root.Size * text.Length;
+        context.WorkBytes += steps <= ValueLimits.StepsMax ? steps : throw ValueLimits.TooManySteps("the regular expression");
+        CharacterClasses.RequireCertain(text, _classUse);
+    }
+}

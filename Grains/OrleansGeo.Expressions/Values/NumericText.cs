@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Numerics;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>The text form of numeric.</summary>
+internal static class NumericText
+{
+    /// <summary>The characters that PostgreSQL allows around a number or a boolean.</summary>
+    public const string Spaces = " \t\n\r\v\f";
+
+    public static Numeric Parse(string text)
+    {
+        var number = text.AsSpan().Trim(Spaces);
+        if (number.Equals("nan", StringComparison.OrdinalIgnoreCase))
+        {
+            return Numeric.NaN;
+        }
+
+        var sign = TakeSign(ref number);
+        if (IsInfinity(number))
+        {
+            return Numeric.Infinite(sign);
+        }
+
+        var whole = TakeDigits(ref number);
+        var fraction = ReadOnlySpan<char>.Empty;
+        if (number is ['.', ..])
+        {
+            number = number[1..];
+            fraction = TakeDigits(ref number);
+        }
+
+        if (whole.Length + fraction.Length == 0 || ParseExponent(number) is not { } exponent)
+        {
+            throw new SqlException(
+                SqlStates.InvalidTextRepresentation, $"invalid input syntax for type numeric: \"{ValueLimits.Excerpt(text)}\"");
+        }
+
+        var digits = string.Concat(whole, fraction).AsSpan().TrimStart('0');
+        var scale = fraction.Length - exponent;
+        if (Math.Abs(exponent) >= int.MaxValue / 2 || scale > Numeric.ScaleMax
+            || (!digits.IsEmpty && digits.Length - scale > Numeric.IntegerDigitsMax))
+        {
+            throw Numeric.Overflow();
+        }
+
+        var unscaled = digits.IsEmpty ? 0 : sign * BigInteger.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture);
+        return new(scale >= 0 || digits.IsEmpty ? unscaled : unscaled * Numeric.PowerOfTen((int)-scale), (int)Math.Max(scale, 0));
+    }
+
+    public static string Format(Numeric number)
+    {
+        if (!number.IsFinite)
+        {
+            return number.IsNaN ? "NaN" : number.Sign > 0 ? "Infinity" : "-Infinity";
+        }
+
+        var digits = BigInteger.Abs(number.Unscaled).ToString(CultureInfo.InvariantCulture).PadLeft(number.Scale + 1, '0').AsSpan();
+        return string.Concat(number.Sign < 0 ? "-" : "", digits[..^number.Scale], number.Scale > 0 ? "." : "", digits[^number.Scale..]);
+    }
+
+    public static bool IsInfinity(ReadOnlySpan<char> word) =>
+        word.Equals("inf", StringComparison.OrdinalIgnoreCase) || word.Equals("infinity", StringComparison.OrdinalIgnoreCase);
+
+    public static int TakeSign(ref ReadOnlySpan<char> text)
+    {
+        var sign = text is ['-', ..] ? -1 : 1;
+        text = text is ['-' or '+', ..] ? text[1..] : text;
+        return sign;
+    }
+
+    public static ReadOnlySpan<char> TakeDigits(scoped ref ReadOnlySpan<char> text)
+    {
+        var digits = text.IndexOfAnyExceptInRange('0', '9') is >= 0 and var end ? text[..end] : text;
+        text = text[digits.Length..];
+        return digits;
+    }
+
+    private static long? ParseExponent(ReadOnlySpan<char> text)
+    {
+        if (text is not ['e' or 'E', .. var rest])
+        {
+            return text.IsEmpty ? 0 : null;
+        }
+
+        rest = rest.TrimStart(Spaces);
+        var sign = TakeSign(ref rest);
+        var digits = TakeDigits(ref rest);
+        return digits.IsEmpty || !rest.IsEmpty ? null
+            : sign * (int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var exponent) ? exponent : int.MaxValue);
+    }
+}
