@@ -52,7 +52,8 @@ internal static class ScalarAggregates
         }
     }
 
-    private static void AddFold(FunctionCatalog catalog, string name, SqlType type, SqlType result, Func<SqlValue, SqlValue, SqlValue> fold) =>
+    private static void AddFold(
+        FunctionCatalog catalog, string name, SqlType type, SqlType result, Func<SqlValue, SqlValue, SqlValue> fold) =>
         catalog.AddAggregate(name, [type], result, _ => new FoldState(fold));
 
     private static void AddExtreme(FunctionCatalog catalog, string name, SqlType type, ComparisonOperator stays) =>

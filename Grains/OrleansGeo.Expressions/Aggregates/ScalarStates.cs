@@ -63,7 +63,8 @@ internal sealed class ExactSumState(bool isInteger, bool isAverage) : AggregateS
         }
     }
 
-    public override SqlValue Result() => _count == 0 ? default : (isAverage ? NumericArithmetic.Divide(Sum(), new(_count, 0)) : Sum()).ToValue();
+    public override SqlValue Result() =>
+        _count == 0 ? default : (isAverage ? NumericArithmetic.Divide(Sum(), new(_count, 0)) : Sum()).ToValue();
 
     private Numeric Sum() => NumericArithmetic.Add(_others, new Numeric(_small, _smallScale));
 }

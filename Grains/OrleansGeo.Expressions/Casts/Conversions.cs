@@ -51,11 +51,12 @@ internal static class Conversions
 
     private static SqlValue ConvertAll(SqlValue array, Conversion convert, EvaluationContext context)
     {
-        var (elements, bytes) = ((SqlValue[])array.AsArray.Clone(), 0L);
+        var elements = (SqlValue[])array.AsArray.Clone();
         foreach (ref var element in elements.AsSpan())
         {
-            element = element.IsNull ? element : convert(element, context);
-            ValueLimits.CheckLength((bytes += element.Bytes) / 4);
+            var converted = element.IsNull ? element : convert(element, context);
+            context.Spend(element.WorkBytes + converted.WorkBytes);
+            element = converted;
         }
 
         return SqlValue.Array(elements);

@@ -24,7 +24,8 @@ internal static class ScalarCasts
             catalog.AddCast(SqlType.Boolean, to, CastContext.Assignment, (value, _) => SqlValue.Text(value.IsTrue ? "true" : "false"));
             foreach (var from in strings.Where(from => from != to))
             {
-                catalog.AddCast(from, to, CastContext.Implicit, from == SqlType.Char ? (value, _) => SqlValue.Text(value.AsText.TrimEnd(' ')) : null);
+                catalog.AddCast(
+                    from, to, CastContext.Implicit, from == SqlType.Char ? (value, _) => SqlValue.Text(value.AsText.TrimEnd(' ')) : null);
             }
         }
 

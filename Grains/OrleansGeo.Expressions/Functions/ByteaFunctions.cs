@@ -67,7 +67,8 @@ internal static class ByteaFunctions
         var parts = format.ToLowerInvariant() switch
         {
             "hex" => bytes.Chunk(1024).Select(chunk => Convert.ToHexStringLower(chunk)),
-            "base64" => bytes.Chunk(Base64LineBytes).Select(line => Convert.ToBase64String(line) + (line.Length == Base64LineBytes ? "\n" : "")),
+            "base64" => bytes.Chunk(Base64LineBytes)
+                .Select(line => Convert.ToBase64String(line) + (line.Length == Base64LineBytes ? "\n" : "")),
             "escape" => bytes.Select(b => b is 0 or > 127 ? $@"\{b >> 6}{(b >> 3) & 7}{b & 7}" : b == '\\' ? @"\\" : ((char)b).ToString()),
             _ => throw UnknownFormat(format),
         };

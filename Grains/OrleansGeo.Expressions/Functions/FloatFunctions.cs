@@ -60,7 +60,8 @@ internal static class FloatFunctions
         catalog.Add("-", left, right, result, (a, b) => width.Checked(a.AsDouble - b.AsDouble, HasInfinity(a, b), mayBeZero: true));
         catalog.Add("*", left, right, result, (a, b) =>
             width.Checked(a.AsDouble * b.AsDouble, HasInfinity(a, b), a.AsDouble == 0 || b.AsDouble == 0));
-        catalog.Add("/", left, right, result, (a, b) => b.AsDouble == 0 && !double.IsNaN(a.AsDouble) ? throw NumericArithmetic.DivisionByZero()
+        catalog.Add("/", left, right, result, (a, b) =>
+            b.AsDouble == 0 && !double.IsNaN(a.AsDouble) ? throw NumericArithmetic.DivisionByZero()
             : width.Checked(a.AsDouble / b.AsDouble, HasInfinity(a, b), a.AsDouble == 0 || double.IsInfinity(b.AsDouble)));
     }
 

@@ -18,11 +18,13 @@ internal static class IntegerFunctions
                 catalog.Add("+", left, right, result, (a, b) => width.Checked((Int128)a.AsInt64 + b.AsInt64));
                 catalog.Add("-", left, right, result, (a, b) => width.Checked((Int128)a.AsInt64 - b.AsInt64));
                 catalog.Add("*", left, right, result, (a, b) => width.Checked(Math.BigMul(a.AsInt64, b.AsInt64)));
-                catalog.Add("/", left, right, result, (a, b) => width.Checked(b.AsInt64 == -1 ? -(Int128)a.AsInt64 : a.AsInt64 / Divisor(b)));
+                catalog.Add("/", left, right, result, (a, b) =>
+                    width.Checked(b.AsInt64 == -1 ? -(Int128)a.AsInt64 : a.AsInt64 / Divisor(b)));
             }
         }
 
-        catalog.Add("to_hex", SqlType.Integer, SqlType.Text, a => SqlValue.Text(((int)a.AsInt64).ToString("x", CultureInfo.InvariantCulture)));
+        catalog.Add("to_hex", SqlType.Integer, SqlType.Text, a =>
+            SqlValue.Text(((int)a.AsInt64).ToString("x", CultureInfo.InvariantCulture)));
         catalog.Add("to_hex", SqlType.BigInt, SqlType.Text, a => SqlValue.Text(a.AsInt64.ToString("x", CultureInfo.InvariantCulture)));
     }
 

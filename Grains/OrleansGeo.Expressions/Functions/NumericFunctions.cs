@@ -59,7 +59,7 @@ internal static class NumericFunctions
             catalog.Add(name, parameters, SqlType.Numeric, call =>
             {
                 var result = body(call);
-                call.Context.WorkBytes += SeriesWorkPerDigit * (result.Scale + (result.Unscaled.GetBitLength() / 3));
+                call.Context.Spend(SeriesWorkPerDigit * (result.Scale + (result.Unscaled.GetBitLength() / 3)));
                 return result.ToValue();
             });
         }

@@ -31,7 +31,8 @@ internal static class Overloads
         }
 
         var binding = PolymorphicBinding.Find(chosen, arguments)!;
-        var parameters = arguments.Select((type, i) => chosen.ParameterAt(i) == SqlType.Any ? type : binding.Replace(chosen.ParameterAt(i)));
+        var parameters =
+            arguments.Select((type, i) => chosen.ParameterAt(i) == SqlType.Any ? type : binding.Replace(chosen.ParameterAt(i)));
         return (chosen, [.. parameters], binding.Replace(chosen.Result));
     }
 
@@ -44,7 +45,8 @@ internal static class Overloads
 
     private static bool Accepts(Routine routine, SqlType[] arguments) =>
         Count(routine, arguments, (argument, parameter) =>
-            parameter.Category() == TypeCategory.Pseudo || Conversions.Exists(argument, parameter, CastContext.Implicit)) == arguments.Length
+            parameter.Category() == TypeCategory.Pseudo
+                || Conversions.Exists(argument, parameter, CastContext.Implicit)) == arguments.Length
         && PolymorphicBinding.Find(routine, arguments) is not null;
 
     private static Routine? FindBest(List<Routine> candidates, SqlType[] arguments)
@@ -76,7 +78,8 @@ internal static class Overloads
             }
 
             var hasPreferred = offered.Exists(type => type.Category() == category && type.IsPreferred());
-            kept.RemoveAll(routine => routine.ParameterAt(i).Category() != category || (hasPreferred && !routine.ParameterAt(i).IsPreferred()));
+            kept.RemoveAll(routine =>
+                routine.ParameterAt(i).Category() != category || (hasPreferred && !routine.ParameterAt(i).IsPreferred()));
         }
 
         return kept.Count > 0 ? kept : candidates;

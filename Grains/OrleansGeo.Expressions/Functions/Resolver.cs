@@ -43,12 +43,13 @@ internal sealed class Resolver(EvaluationContext context)
         {
             var plain = type.WithoutModifiers;
             return literal.IsNull ? new Constant(literal, type)
-                : Cast(new Constant(plain.Parse(literal.AsText, context), plain), type, castContext);
+                : Cast(new Constant(context.EvaluateBounded((_, _) => plain.Parse(literal.AsText, context), []), plain), type, castContext);
         }
 
         // An implicit cast of an integer cannot fail, and the planner needs constants to find spans.
         var cast = new Cast(operand, type, castContext == CastContext.Explicit && (type.Element ?? type).Length is not null);
-        return operand is Constant { Type.IsInteger: true } && !type.HasModifiers && Conversions.Exists(operand.Type, type, CastContext.Implicit)
+        return operand is Constant { Type.IsInteger: true } && !type.HasModifiers
+            && Conversions.Exists(operand.Type, type, CastContext.Implicit)
             ? new Constant(ExpressionCompiler.Evaluate(cast, context), type) : cast;
     }
 
@@ -162,7 +163,7 @@ internal sealed class Resolver(EvaluationContext context)
     {
         operand = operand is null ? null : Known(operand);
         var whens = branches.Select(branch =>
-            operand is null ? Require(branch.When, SqlType.Boolean, "CASE/WHEN") : Equal(operand, branch.When).Right).ToList();
+            operand is null ? Require(branch.When, SqlType.Boolean, "CASE/WHEN") : CaseValue(operand, branch.When)).ToList();
         var (results, type) = Unify([otherwise ?? Constant.Null, .. branches.Select(branch => branch.Then)], "CASE");
         return new Case(operand, [.. whens.Select((when, i) => new CaseBranch(when, results[i + 1]))], results[0], type);
     }
@@ -225,15 +226,24 @@ internal sealed class Resolver(EvaluationContext context)
         return new(function, unified, type);
     }
 
+    /// <summary>Where the operand needs a cast, the value gets the same type, from which the node learns that cast.</summary>
+    private Expression CaseValue(Expression operand, Expression when)
+    {
+        var equal = Equal(operand, when);
+        return equal.Left.Type == operand.Type ? equal.Right : Pass(equal.Right, equal.Left.Type);
+    }
+
     private Comparison Equal(Expression left, Expression right) => (Comparison)Operator("=", left, right);
 
-    private (Routine Routine, ImmutableArray<Expression> Arguments, SqlType Result) Resolve(string name, ImmutableArray<Expression> arguments)
+    private (Routine Routine, ImmutableArray<Expression> Arguments, SqlType Result) Resolve(
+        string name, ImmutableArray<Expression> arguments)
     {
         var (routine, parameters, result) = Overloads.Choose(name, [.. arguments.Select(argument => argument.Type)], isOperator: false);
         return (routine, Pass(arguments, parameters), result);
     }
 
-    private Expression Comparable(Expression operand, SqlType type) => operand.Type.SharesBehaviorWith(type) ? operand : Pass(operand, type);
+    private Expression Comparable(Expression operand, SqlType type) =>
+        operand.Type.SharesBehaviorWith(type) ? operand : Pass(operand, type);
 
     private ImmutableArray<Expression> Pass(ImmutableArray<Expression> arguments, SqlType[] parameters) =>
         [.. arguments.Select((argument, i) => Pass(argument, parameters[i]))];

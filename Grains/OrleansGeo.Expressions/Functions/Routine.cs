@@ -65,7 +65,7 @@ internal sealed class ScalarFunction(
     public FunctionBody CreateBody(Call call) => createBody(call);
 }
 
-/// <summary>An overload that PostgreSQL has and OrleansGeo lacks. It takes part in resolution, so that no other is chosen wrongly.</summary>
+/// <summary>An overload that PostgreSQL has and OrleansGeo lacks. Without it, another could be chosen wrongly.</summary>
 internal sealed class UnsupportedRoutine(string name, ImmutableArray<SqlType> parameters)
     : Routine(name, parameters, SqlType.Text, FunctionTraits.None);
 

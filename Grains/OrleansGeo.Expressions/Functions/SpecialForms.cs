@@ -37,17 +37,18 @@ internal static class SpecialForms
         });
 
     private static ScalarFunction Quantify(ScalarFunction test, bool isAll) =>
-        new($"{test.Name} {(isAll ? "ALL" : "ANY")}", [SqlType.Any, SqlType.AnyArray], SqlType.Boolean, FunctionTraits.AcceptsNulls, site =>
+        new($"{test.Name} {(isAll ? "ALL" : "ANY")}", [SqlType.Any, SqlType.AnyArray], test.Result, FunctionTraits.AcceptsNulls, site =>
         {
-            var single = new Call(test, [new ColumnRef(0, site.Arguments[0].Type), new ColumnRef(1, site.Arguments[1].Type.Element!)], site.Type);
-            var (evaluate, pair) = (ExpressionCompiler.Compile(single, column => column), new SqlValue[2]);
+            var single = new Call(test, [site.Arguments[0], new Constant(SqlValue.Null, site.Arguments[1].Type.Element!)], site.Type);
+            var (body, pair) = (test.CreateBody(single), new SqlValue[2]);
             return call =>
             {
-                var (result, workMax) = (call[1].IsNull ? default : SqlValue.Boolean(isAll), call.Context.WorkBytes + ValueLimits.StepsMax);
+                var result = call[1].IsNull ? default : SqlValue.Boolean(isAll);
                 foreach (var element in call[1].IsNull ? [] : call[1].AsArray)
                 {
                     (pair[0], pair[1]) = (call[0], element);
-                    var holds = call.Context.WorkBytes <= workMax ? evaluate(pair, call.Context) : throw ValueLimits.TooManySteps(test.Name);
+                    call.Context.Spend(call[0].WorkBytes);
+                    var holds = call[0].IsNull || element.IsNull ? default : body(new(pair, single.Arguments, site.Type, call.Context));
                     if (!holds.IsNull && holds.IsTrue != isAll)
                     {
                         return holds;

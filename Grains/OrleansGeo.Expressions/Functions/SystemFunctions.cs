@@ -9,11 +9,13 @@ internal static class SystemFunctions
         catalog.Add("gen_random_uuid", [], SqlType.Uuid, call => RandomUuid(call.Context.Random), FunctionTraits.Volatile);
         catalog.Add("gateway_region", [], SqlType.Text, call => SqlValue.Text(call.Context.GatewayRegion), FunctionTraits.Stable);
         catalog.Add(
-            "pg_typeof", [SqlType.Any], SqlType.RegType, call => SqlValue.Int64(TypeNames.Oid(call.TypeOf(0))), FunctionTraits.AcceptsNulls);
+            "pg_typeof", [SqlType.Any], SqlType.RegType, call => SqlValue.Int64(TypeNames.Oid(call.TypeOf(0))),
+                FunctionTraits.AcceptsNulls);
         foreach (var (name, isNull) in new[] { ("num_nulls", true), ("num_nonnulls", false) })
         {
             catalog.Add(
-                name, [SqlType.Any], SqlType.Integer, call => SqlValue.Int64(Enumerable.Range(0, call.Count).Count(i => call[i].IsNull == isNull)),
+                name, [SqlType.Any], SqlType.Integer,
+                    call => SqlValue.Int64(Enumerable.Range(0, call.Count).Count(i => call[i].IsNull == isNull)),
                 FunctionTraits.AcceptsNulls | FunctionTraits.Variadic);
         }
     }

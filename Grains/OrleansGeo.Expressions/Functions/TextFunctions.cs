@@ -32,7 +32,7 @@ internal static class TextFunctions
         }
     }
 
-    /// <summary>Returns the part of "substring(x FROM start FOR count)" as counts of the items before its start and before its end.</summary>
+    /// <summary>Returns the counts of the items before the start of a substring, and before its end.</summary>
     public static (long Start, long End) SubstringBounds(long start, long count) => count >= 0
         ? (Math.Max(start - 1, 0), Math.Max(start - 1 + count, 0))
         : throw new SqlException(SqlStates.SubstringError, "negative substring length not allowed");
@@ -93,7 +93,8 @@ internal static class TextFunctions
         catalog.Add("||", [SqlType.AnyNonArray, text], text, call => Concatenate(CastToText(call, 0), call[1].AsText));
         const FunctionTraits Traits = FunctionTraits.AcceptsNulls | FunctionTraits.Variadic;
         catalog.Add("concat", [SqlType.Any], text, call => Join("", call, first: 0), Traits);
-        catalog.Add("concat_ws", [text, SqlType.Any], text, call => call[0].IsNull ? default : Join(call[0].AsText, call, first: 1), Traits);
+        catalog.Add(
+            "concat_ws", [text, SqlType.Any], text, call => call[0].IsNull ? default : Join(call[0].AsText, call, first: 1), Traits);
     }
 
     private static string First(string text, long count) => text[..CodePoints.Skip(text, count)];
@@ -160,11 +161,12 @@ internal static class TextFunctions
     }
 
     /// <summary>Repeats the text until the result has so many UTF-16 units.</summary>
-    private static string Repeat(string text, long length) => string.Create(ValueLimits.CheckLength(length), text, (rest, part) =>
+    private static string Repeat(string text, long length) => string.Create(ValueLimits.CheckLength(length), text, (result, part) =>
     {
-        for (; !rest.IsEmpty; rest = rest[Math.Min(part.Length, rest.Length)..])
+        part.AsSpan(0, Math.Min(part.Length, result.Length)).CopyTo(result);
+        for (var filled = part.Length; filled < result.Length; filled *= 2)
         {
-            part.AsSpan(0, Math.Min(part.Length, rest.Length)).CopyTo(rest);
+            result[..Math.Min(filled, result.Length - filled)].CopyTo(result[filled..]);
         }
     });
 

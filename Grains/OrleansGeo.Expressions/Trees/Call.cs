@@ -3,9 +3,6 @@ namespace OrleansGeo.Expressions;
 /// <summary>A call of a function or an operator. The operator of LIKE is "~~", and its escape character is the backslash.</summary>
 internal sealed record Call(ScalarFunction Function, ImmutableArray<Expression> Arguments, SqlType Type) : Expression(Type)
 {
-    /// <summary>The memory of the arguments of one call, or of the elements of one array.</summary>
-    private const long ArgumentBytesMax = (4L * ValueLimits.LengthMax) + (1 << 20);
-
     public override ImmutableArray<Expression> Children => Arguments;
 
     public override Volatility OwnVolatility => Function.Volatility;
@@ -13,18 +10,14 @@ internal sealed record Call(ScalarFunction Function, ImmutableArray<Expression> 
     /// <summary>Fills <paramref name="values"/>, and tells if one of them is null.</summary>
     public static bool EvaluateAll(Evaluator[] evaluators, SqlValue[] values, SqlValue[] row, EvaluationContext context)
     {
-        var (hasNull, bytes) = (false, 0L);
+        var hasNull = false;
         for (var i = 0; i < evaluators.Length; i++)
         {
             values[i] = evaluators[i](row, context);
             hasNull |= values[i].IsNull;
-            if ((bytes += values[i].Bytes) > ArgumentBytesMax)
-            {
-                throw new SqlException(SqlStates.LimitExceeded, $"the operands of an expression exceed {ArgumentBytesMax >> 20} MiB");
-            }
+            context.Spend(values[i].WorkBytes);
         }
 
-        context.WorkBytes += bytes;
         return hasNull;
     }
 
@@ -49,7 +42,7 @@ internal sealed record Call(ScalarFunction Function, ImmutableArray<Expression> 
         return (row, context) =>
         {
             var result = EvaluateAll(arguments, values, row, context) && isStrict ? default : body(new(values, Arguments, Type, context));
-            context.WorkBytes += result.Bytes;
+            context.Spend(result.WorkBytes);
 
             // Otherwise each call in a statement would keep its last arguments alive.
             values.AsSpan().Clear();
@@ -78,7 +71,7 @@ internal sealed record Cast(Expression Operand, SqlType Type, bool Truncates = f
         {
             var value = operand(row, context);
             var result = value.IsNull ? value : convert(value, context);
-            context.WorkBytes += value.Bytes + result.Bytes;
+            context.Spend(value.WorkBytes + result.WorkBytes);
             return result;
         };
     }

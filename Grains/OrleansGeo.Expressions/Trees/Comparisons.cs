@@ -132,7 +132,7 @@ internal sealed record Quantified(ComparisonOperator Operator, Expression Left, 
                 (previous, sorted) = (elements, null);
             }
 
-            context.WorkBytes += 16L * elements.Length;
+            context.Spend(16L * elements.Length);
             return value.IsNull && elements.Length > 0 ? default : Scan(value, elements, behavior);
         };
     }

@@ -11,6 +11,7 @@ internal interface ITimeZones
 internal sealed class EvaluationContext
 {
     private SqlValue[] _outer = [];
+    private long _workLeftBytes = long.MaxValue;
 
     public IReadOnlyList<SqlValue> Parameters { get; set; } = [];
 
@@ -29,6 +30,26 @@ internal sealed class EvaluationContext
     /// also yield by this number.
     /// </summary>
     public long WorkBytes { get; set; }
+
+    /// <summary>Adds to <see cref="WorkBytes"/>, and fails with 54000 if one evaluation needs more than its limit.</summary>
+    public void Spend(long bytes)
+    {
+        WorkBytes += bytes;
+        if ((_workLeftBytes -= bytes) < 0)
+        {
+            _workLeftBytes = long.MaxValue;
+            throw new SqlException(SqlStates.LimitExceeded, "an expression needs too much work for one row; use smaller values");
+        }
+    }
+
+    /// <summary>Evaluates with a limit of work, because an evaluation cannot yield.</summary>
+    public SqlValue EvaluateBounded(Evaluator evaluator, SqlValue[] row)
+    {
+        _workLeftBytes = ValueLimits.StepsMax;
+        var value = evaluator(row, this);
+        _workLeftBytes = long.MaxValue;
+        return value;
+    }
 
     /// <summary>Returns the value of a column of an enclosing query.</summary>
     public SqlValue Outer(int column) => _outer[column];

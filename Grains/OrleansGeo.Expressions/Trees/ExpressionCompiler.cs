@@ -28,8 +28,7 @@ internal sealed class ExpressionCompiler(Func<int, int> slotOf)
         }
 
         var evaluator = expression.CreateEvaluator(this);
-        _depth--;
-        return evaluator;
+        return --_depth > 0 || expression.Children.IsEmpty ? evaluator : (row, context) => context.EvaluateBounded(evaluator, row);
     }
 
     public Evaluator[] Compile(ImmutableArray<Expression> expressions) => [.. expressions.Select(Compile)];

@@ -4,7 +4,8 @@ namespace OrleansGeo.Expressions;
 
 internal sealed class IntegerBehavior(SqlType type) : TypeBehavior
 {
-    private readonly long _max = type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
+    private readonly long _max =
+        type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
 
     public static IntegerBehavior Of(SqlType type) => (IntegerBehavior)type.Behavior;
 
@@ -22,10 +23,12 @@ internal sealed class IntegerBehavior(SqlType type) : TypeBehavior
         var rest = text.AsSpan().Trim(NumericText.Spaces);
         var sign = NumericText.TakeSign(ref rest);
         var digits = NumericText.TakeDigits(ref rest);
-        var fits = ulong.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var magnitude) && magnitude <= (ulong)_max + 1;
+        var fits = ulong.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var magnitude)
+            && magnitude <= (ulong)_max + 1;
         return digits.IsEmpty || (fits && !rest.IsEmpty) ? throw InvalidText(type.Name, text)
             : fits && (sign < 0 || magnitude <= (ulong)_max) ? SqlValue.Int64(sign * (long)magnitude)
-            : throw new SqlException(SqlStates.NumericOutOfRange, $"value \"{ValueLimits.Excerpt(text)}\" is out of range for type {type.Name}");
+            : throw new SqlException(
+                SqlStates.NumericOutOfRange, $"value \"{ValueLimits.Excerpt(text)}\" is out of range for type {type.Name}");
     }
 
     public override string Format(SqlValue value) => value.AsInt64.ToString(CultureInfo.InvariantCulture);
@@ -93,7 +96,13 @@ internal sealed class NumericBehavior : TypeBehavior
         return scale >= 0 ? HashCode.Combine((int)unscaled, (int)(unscaled >> 32), scale) : value.AsNumeric.GetHashCode();
     }
 
-    public override SqlValue Parse(string text, EvaluationContext context) => Numeric.Parse(text).ToValue();
+    public override SqlValue Parse(string text, EvaluationContext context)
+    {
+        // A short text such as 1e100000 is a large number, and an array can have many.
+        var value = Numeric.Parse(text).ToValue();
+        context.Spend(value.WorkBytes);
+        return value;
+    }
 
     public override string Format(SqlValue value) => value.AsNumeric.ToString();
 
@@ -103,6 +112,7 @@ internal sealed class NumericBehavior : TypeBehavior
         var rounded = value.AsNumeric.Round(scale);
         return rounded.IsNaN || (rounded.IsFinite
             && System.Numerics.BigInteger.Abs(rounded.Unscaled) < Numeric.PowerOfTen(precision - scale + rounded.Scale))
-            ? rounded.ToValue() : throw new SqlException(SqlStates.NumericOutOfRange, $"numeric field overflow: the value does not fit {type}");
+            ? rounded.ToValue()
+            : throw new SqlException(SqlStates.NumericOutOfRange, $"numeric field overflow: the value does not fit {type}");
     }
 }

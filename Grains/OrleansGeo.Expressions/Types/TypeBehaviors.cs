@@ -8,7 +8,8 @@ internal static class TypeBehaviors
 
     private static readonly TypeBehavior[] s_ofArrays = [.. s_ofScalars.Select(CreateArray)];
 
-    public static TypeBehavior Of(SqlType type) => type.Element is { } element ? s_ofArrays[(int)element.Kind] : s_ofScalars[(int)type.Kind];
+    public static TypeBehavior Of(SqlType type) =>
+        type.Element is { } element ? s_ofArrays[(int)element.Kind] : s_ofScalars[(int)type.Kind];
 
     private static TypeBehavior Create(TypeKind kind) => kind switch
     {

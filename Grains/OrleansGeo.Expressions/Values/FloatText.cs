@@ -34,7 +34,8 @@ internal static class FloatText
     {
         if (value < (isReal ? 1L << 24 : 1L << 53))
         {
-            return Numeric.Parse(isReal ? ((float)value).ToString(CultureInfo.InvariantCulture) : value.ToString(CultureInfo.InvariantCulture));
+            return Numeric.Parse(
+                isReal ? ((float)value).ToString(CultureInfo.InvariantCulture) : value.ToString(CultureInfo.InvariantCulture));
         }
 
         // A large float can have a short text exactly half way to its neighbor. .NET prints that text, and PostgreSQL never does.

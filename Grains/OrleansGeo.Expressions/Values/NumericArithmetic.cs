@@ -10,7 +10,8 @@ internal static class NumericArithmetic
 
     public const int InexactScaleMax = 1000;
 
-    private static readonly long[] s_powersOfTen = [.. Enumerable.Range(0, Numeric.SmallScaleMax + 1).Select(n => (long)Numeric.PowerOfTen(n))];
+    private static readonly long[] s_powersOfTen =
+        [.. Enumerable.Range(0, Numeric.SmallScaleMax + 1).Select(n => (long)Numeric.PowerOfTen(n))];
 
     public static SqlException DivisionByZero() => new(SqlStates.DivisionByZero, "division by zero");
 
@@ -80,7 +81,7 @@ internal static class NumericArithmetic
     public static int InexactScale(int exponent, int inputScale) =>
         Math.Min(Math.Max(SignificantDigits - exponent, inputScale), InexactScaleMax);
 
-    /// <summary>PostgreSQL stores groups of four digits, and estimates the size of a result from the first group that is not zero.</summary>
+    /// <summary>PostgreSQL stores groups of four digits, and estimates the size of a result from the first group.</summary>
     public static (int Position, int Digits) LeadingGroup(Numeric number)
     {
         var position = number.IsZero ? 0 : number.Exponent >> 2;

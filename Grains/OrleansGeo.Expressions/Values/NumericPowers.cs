@@ -17,7 +17,8 @@ internal static class NumericPowers
     {
         if (sign <= 0)
         {
-            throw new SqlException(SqlStates.InvalidLogarithmArgument, $"cannot take logarithm of {(sign == 0 ? "zero" : "a negative number")}");
+            throw new SqlException(
+                SqlStates.InvalidLogarithmArgument, $"cannot take logarithm of {(sign == 0 ? "zero" : "a negative number")}");
         }
     }
 

@@ -58,6 +58,9 @@ internal readonly struct SqlValue : IEquatable<SqlValue>
     /// <summary>An estimate of the memory that the value holds, with this struct.</summary>
     public long Bytes => OwnBytes + (Reference is null || ReferenceEquals(Reference, s_inline) ? 0 : ReferencedBytes());
 
+    /// <summary>An estimate of the work to read or produce the value.</summary>
+    public long WorkBytes => Bytes + Expressions.Numeric.ExtraWorkBytes(this);
+
     public static bool operator ==(SqlValue left, SqlValue right) => left.Equals(right);
 
     public static bool operator !=(SqlValue left, SqlValue right) => !left.Equals(right);

@@ -91,7 +91,8 @@ public sealed class ExpressionTests
     public void Random_uuids_follow_the_seed_and_have_version_four()
     {
         var uuids = new ulong[] { 1, 1, 2 }
-            .Select(seed => SqlType.Uuid.Format(ExpressionCompiler.Evaluate(Call("gen_random_uuid"), new() { Random = new(seed) }))).ToList();
+            .Select(seed => SqlType.Uuid.Format(ExpressionCompiler.Evaluate(Call("gen_random_uuid"), new() { Random = new(seed) })))
+            .ToList();
         Assert.Equal([true, true, false], uuids.Select(uuid => uuid == uuids[0]));
         Assert.All(uuids, uuid => Assert.Matches("^.{14}4...-[89ab]", uuid));
     }

@@ -58,7 +58,8 @@ internal sealed class RandomExpressions(Prng random)
         'N' or 'T' or 'B' when depth > 0 && random.Chance(0.5) =>
             $"({Expand(Pick(kind == 'N' ? s_numbers : kind == 'T' ? s_texts : s_booleans), depth - 1)})",
         'N' => $"({Number()})",
-        'T' => random.Chance(0.04) ? "NULL::text" : $"'{Join(5, () => Pick(s_characters))}'{Pick(["", "::text", "::varchar", "::char(4)"])}",
+        'T' => random.Chance(0.04) ? "NULL::text"
+            : $"'{Join(5, () => Pick(s_characters))}'{Pick(["", "::text", "::varchar", "::char(4)"])}",
         'B' => Pick(["true", "false", "NULL::boolean"]),
         'I' => $"({random.Between(-3, 7)})",
         'D' => $"({Decimal()}::numeric)",
@@ -87,9 +88,11 @@ internal sealed class RandomExpressions(Prng random)
         _ => Pick(s_atoms) + Quantifier(),
     });
 
-    private string Quantifier() => random.Chance(0.6) ? "" : Pick(["*", "+", "?", "*", "+", "?", "{2}", "{1,2}", "{1,1}", "{0}", "*?", "+?", "??"]);
+    private string Quantifier() =>
+        random.Chance(0.6) ? "" : Pick(["*", "+", "?", "*", "+", "?", "{2}", "{1,2}", "{1,1}", "{0}", "*?", "+?", "??"]);
 
-    private string Join(int countMax, Func<string> next) => string.Concat(Enumerable.Range(0, random.Below(countMax + 1)).Select(_ => next()));
+    private string Join(int countMax, Func<string> next) =>
+        string.Concat(Enumerable.Range(0, random.Below(countMax + 1)).Select(_ => next()));
 
     private T Pick<T>(T[] list) => list[random.Below(list.Length)];
 }

@@ -9,7 +9,8 @@ public sealed class ScalarLimitTests
     [Fact]
     public void A_text_above_the_limit_is_refused_before_it_is_allocated()
     {
-        Expression[] huge = [Call("repeat", "x", ValueLimits.LengthMax + 1), Call("lpad", "x", int.MaxValue), Call("rpad", "x", 1 << 30, "ab")];
+        Expression[] huge =
+            [Call("repeat", "x", ValueLimits.LengthMax + 1), Call("lpad", "x", int.MaxValue), Call("rpad", "x", 1 << 30, "ab")];
         var before = GC.GetAllocatedBytesForCurrentThread();
         Assert.All(huge, expression => Assert.Equal("54000", Outcome(() => expression)));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
@@ -62,6 +63,16 @@ public sealed class ScalarLimitTests
     [InlineData("a", 100_000)]
     public void A_huge_regular_expression_is_refused(string part, int count) =>
         Assert.Equal("54001", Outcome(() => Call("~", "a", Call("repeat", part, count))));
+
+    [Fact]
+    public void The_limit_of_work_holds_for_each_row()
+    {
+        var (part, context) = (Call("=", Call("length", Call("repeat", "x", 1 << 20)), 0), new EvaluationContext());
+        Assert.Equal("54000", Outcome(() => Or.Of(Enumerable.Repeat(part, 100))));
+        var evaluate = ExpressionCompiler.Compile(part, _ => -1);
+        Assert.All(Enumerable.Range(0, 100), _ => Assert.True(evaluate([], context).IsFalse));
+        Assert.InRange(context.WorkBytes, ValueLimits.StepsMax, 2 * ValueLimits.StepsMax);
+    }
 
     [Fact]
     public void A_deep_expression_is_refused() => Assert.Equal("54001", Outcome(() =>

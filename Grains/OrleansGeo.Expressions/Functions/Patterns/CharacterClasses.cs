@@ -42,7 +42,8 @@ internal static class CharacterClasses
         "lower" => (CharacterSet.Where(c => char.IsLower(c) || c is 'ª' or 'º'), ClassUse.CaseOrPunctuation),
         "print" => (CharacterSet.Where(IsPrintable), ClassUse.CaseOrPunctuation),
         "graph" => (CharacterSet.Where(c => IsPrintable(c) && !IsSpace(c)), ClassUse.CaseOrPunctuation),
-        "punct" => (CharacterSet.Where(c => IsPrintable(c) && !IsSpace(c) && !IsAlpha(c) && !char.IsAsciiDigit(c)), ClassUse.CaseOrPunctuation),
+        "punct" =>
+            (CharacterSet.Where(c => IsPrintable(c) && !IsSpace(c) && !IsAlpha(c) && !char.IsAsciiDigit(c)), ClassUse.CaseOrPunctuation),
         _ => null,
     };
 
@@ -83,5 +84,6 @@ internal static class CharacterClasses
     private static bool IsSpace(char c) => char.IsWhiteSpace(c) && c is not ('\u0085' or '\u00A0' or '\u2007' or '\u202F');
 
     private static bool IsPrintable(char c) => char.GetUnicodeCategory(c)
-        is not (UnicodeCategory.Control or UnicodeCategory.OtherNotAssigned or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
+        is not (UnicodeCategory.Control or UnicodeCategory.OtherNotAssigned or UnicodeCategory.LineSeparator
+            or UnicodeCategory.ParagraphSeparator);
 }

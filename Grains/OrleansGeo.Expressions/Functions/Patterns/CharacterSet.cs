@@ -28,10 +28,13 @@ internal sealed class CharacterSet
         }
     }
 
+    public int Count => _ranges.Sum(range => range.Last - range.First + 1);
+
     public static CharacterSet Of(int codePoint) => new([(codePoint, codePoint)]);
 
     /// <summary>Returns the matching characters of the basic plane.</summary>
-    public static CharacterSet Where(Func<char, bool> matches) => new(Enumerable.Range(0, 0x10000).Where(c => matches((char)c)).Select(c => (c, c)));
+    public static CharacterSet Where(Func<char, bool> matches) =>
+        new(Enumerable.Range(0, 0x10000).Where(c => matches((char)c)).Select(c => (c, c)));
 
     public CharacterSet Union(CharacterSet other) => new(_ranges.Concat(other._ranges));
 
@@ -57,9 +60,10 @@ internal sealed class CharacterSet
 
     public CharacterSet WithOtherCases()
     {
-        var cased = string.Concat(_ranges.SelectMany(range => Enumerable.Range(range.First, Math.Max(Math.Min(range.Last, LastWithCase) - range.First + 1, 0)))
-            .Where(Rune.IsValid).Select(c => new Rune(c)).Where(rune => Rune.ToUpperInvariant(rune) != Rune.ToLowerInvariant(rune) || rune.Value < 0x180));
-        return Union(new((CodePoints.ToLower(cased) + CodePoints.ToUpper(cased)).EnumerateRunes().Select(rune => (rune.Value, rune.Value))));
+        var cased = string.Concat(Within(0, LastWithCase).SelectMany(range => Enumerable.Range(range.First, range.Last - range.First + 1))
+            .Where(Rune.IsValid).Select(char.ConvertFromUtf32));
+        var (lower, upper) = (CodePoints.ToLower(cased), CodePoints.ToUpper(cased));
+        return Union(new((lower + upper).EnumerateRunes().Select(rune => (rune.Value, rune.Value))));
     }
 
     /// <summary>Returns a pattern of .NET that matches one code point of the set, and never half of a surrogate pair.</summary>
@@ -86,5 +90,6 @@ internal sealed class CharacterSet
     private static string Units(int first, int last) => first == last ? $@"\u{first:X4}" : $@"\u{first:X4}-\u{last:X4}";
 
     private IEnumerable<(int First, int Last)> Within(int first, int last) =>
-        _ranges.Select(range => (First: Math.Max(range.First, first), Last: Math.Min(range.Last, last))).Where(range => range.First <= range.Last);
+        _ranges.Select(range => (First: Math.Max(range.First, first), Last: Math.Min(range.Last, last)))
+            .Where(range => range.First <= range.Last);
 }

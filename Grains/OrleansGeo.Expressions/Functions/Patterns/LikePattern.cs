@@ -6,19 +6,14 @@ namespace OrleansGeo.Expressions;
 internal static class LikePattern
 {
     /// <summary>One step takes about as long as reading this many bytes.</summary>
-    private const int StepBytes = 4;
+    private const int StepBytes = 8;
 
     public static bool Matches(string text, string pattern, EvaluationContext context)
     {
-        var workMax = context.WorkBytes + ValueLimits.StepsMax;
         var (t, p, retryText, retryPattern) = (0, 0, 0, -1);
         while (t < text.Length)
         {
-            if ((context.WorkBytes += StepBytes) > workMax)
-            {
-                throw ValueLimits.TooManySteps("LIKE");
-            }
-
+            context.Spend(StepBytes);
             if (p < pattern.Length && pattern[p] == '%')
             {
                 (retryText, retryPattern) = (t, ++p);

@@ -36,7 +36,8 @@ internal static class PatternFunctions
         foreach (var flags in new SqlType[][] { [], [text] })
         {
             AddRegex(catalog, "regexp_replace", [text, text, text, .. flags], text, call => FlagsAt(call, 3, allowsGlobal: true), Replace);
-            AddRegex(catalog, "regexp_match", [text, text, .. flags], text.ToArray(), call => FlagsAt(call, 2, allowsGlobal: false), Captures);
+            AddRegex(
+                catalog, "regexp_match", [text, text, .. flags], text.ToArray(), call => FlagsAt(call, 2, allowsGlobal: false), Captures);
             AddRegex(catalog, "regexp_like", [text, text, .. flags], SqlType.Boolean, call => FlagsAt(call, 2, allowsGlobal: false),
                 (call, pattern, _) => SqlValue.Boolean(pattern.IsMatch(call[0].AsText, call.Context)));
             catalog.AddUnsupported("regexp_replace", [text, text, text, integer, integer, .. flags]);
@@ -82,7 +83,8 @@ internal static class PatternFunctions
         : throw new SqlException(
             SqlStates.InvalidParameterValue, $"invalid regular expression options: \"{ValueLimits.Excerpt(call[index].AsText)}\"");
 
-    private static Match? FirstMatch(Invocation call, RegexPattern pattern) => pattern.Matches(call[0].AsText, call.Context).FirstOrDefault();
+    private static Match? FirstMatch(Invocation call, RegexPattern pattern) =>
+        pattern.Matches(call[0].AsText, call.Context).FirstOrDefault();
 
     private static SqlValue Captures(Invocation call, RegexPattern pattern, RegexFlags flags)
     {
@@ -103,7 +105,7 @@ internal static class PatternFunctions
         {
             result.AppendBounded(text.AsSpan(copied..match.Index));
             copied = match.Index + match.Length;
-            call.Context.WorkBytes += 16L * replacement.Length;
+            call.Context.Spend(8L * replacement.Length);
             for (var rest = replacement.AsSpan(); !rest.IsEmpty;)
             {
                 var (part, width) = rest switch

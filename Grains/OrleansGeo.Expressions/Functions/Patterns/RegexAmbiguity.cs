@@ -12,7 +12,8 @@ internal static class RegexAmbiguity
         var repeats = branch.WithAllParts.OfType<RegexNode.Repeat>().ToList();
 
         // PostgreSQL forgets the inner captures of earlier repetitions, and .NET keeps them.
-        if (repeats.Exists(repeat => repeat.Body.WithAllParts.Skip(1).Any(part => part is RegexNode.Group { Number: > 0 }) && repeat.Max != 1))
+        if (repeats.Exists(repeat =>
+            repeat.Body.WithAllParts.Skip(1).Any(part => part is RegexNode.Group { Number: > 0 }) && repeat.Max != 1))
         {
             return false;
         }

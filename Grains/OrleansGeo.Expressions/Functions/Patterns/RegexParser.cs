@@ -8,6 +8,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
     private const int DepthMax = 50;
     private const int RepeatMax = 255;
     private const int NamedClassesMax = 100;
+    private const int CasedCharactersMax = 100_000;
 
     private static readonly RegexNode.Anchor s_wordStart = new(@"\b");
     private static readonly RegexNode.Anchor s_wordEnd = new(@"\b");
@@ -15,6 +16,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
     private RegexFlags _flags = flags;
     private int _position;
     private int _namedClasses;
+    private int _casedCharacters;
 
     public int Captures { get; private set; }
 
@@ -98,12 +100,14 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         }
 
         return ParseAnchor() ?? (RegexNode)new RegexNode.Character(
-            Take(".") ? Negate(CharacterSet.Empty) : Take("[") ? ParseBracket() : ParseClassEscape() ?? Cased(CharacterSet.Of(ParseCharacter())));
+            Take(".") ? Negate(CharacterSet.Empty) : Take("[") ? ParseBracket()
+            : ParseClassEscape() ?? Cased(CharacterSet.Of(ParseCharacter())));
     }
 
     private RegexNode.Anchor? ParseAnchor()
     {
-        var boundary = Take(@"\m") || Take("[[:<:]]") ? s_wordStart : Take(@"\M") || Take("[[:>:]]") ? s_wordEnd : Take(@"\y") ? new(@"\b") : null;
+        var boundary = Take(@"\m") || Take("[[:<:]]") ? s_wordStart : Take(@"\M") || Take("[[:>:]]") ? s_wordEnd
+            : Take(@"\y") ? new(@"\b") : null;
         if (boundary is not null)
         {
             ClassUse |= ClassUse.WordBoundaries;
@@ -111,7 +115,8 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
         }
 
         return Take(@"\Y") ? throw Unsupported(@"\Y") : Take(@"\A") ? new(@"\A") : Take(@"\Z") ? new(@"\z")
-            : Take("^") ? new(_flags.AnchorsAtNewline ? "(?m:^)" : @"\A") : Take("$") ? new(_flags.AnchorsAtNewline ? "(?m:$)" : @"\z") : null;
+            : Take("^") ? new(_flags.AnchorsAtNewline ? "(?m:^)" : @"\A")
+            : Take("$") ? new(_flags.AnchorsAtNewline ? "(?m:$)" : @"\z") : null;
     }
 
     private RegexNode ParseQuantifier(RegexNode atom)
@@ -253,7 +258,8 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
                 && value <= 0x10FFFF ? (int)value : throw Unsupported("a character beyond Unicode");
     }
 
-    private CharacterSet Cased(CharacterSet set) => _flags.IgnoresCase ? set.WithOtherCases() : set;
+    private CharacterSet Cased(CharacterSet set) => !_flags.IgnoresCase ? set
+        : (_casedCharacters += set.Count) <= CasedCharactersMax ? set.WithOtherCases() : throw TooComplex();
 
     private CharacterSet Negate(CharacterSet set) => (_flags.StopsAtNewline ? set.Union(CharacterSet.Of('\n')) : set).Complement();
 

@@ -10,7 +10,7 @@ internal sealed class RegexPattern
     private const int BranchesMax = 64;
 
     /// <summary>Building an automaton takes about as long as reading this many bytes.</summary>
-    private const int BuildWorkBytes = 4 << 20;
+    private const int BuildWorkBytes = 2 << 20;
 
     private readonly RegexNode.Group _root;
     private readonly ClassUse _classUse;
@@ -44,14 +44,16 @@ internal sealed class RegexPattern
     {
         Admit(text, context);
         _branches ??= BuildBranches(context);
-        var (next, workMax) = (new Match?[_branches.Length], context.WorkBytes + ValueLimits.StepsMax);
+        var next = new Match?[_branches.Length];
         for (var start = 0; start <= text.Length;)
         {
             Match? best = null;
             for (var i = 0; i < next.Length; i++)
             {
-                var match = next[i] = next[i] is { } kept && (!kept.Success || kept.Index >= start) ? kept : _branches[i].Match(text, start);
-                best = match.Success && (best is null || (match.Index, -match.Length).CompareTo((best.Index, -best.Length)) < 0) ? match : best;
+                var match = next[i] = next[i] is { } kept && (!kept.Success || kept.Index >= start)
+                    ? kept : _branches[i].Match(text, start);
+                best = match.Success && (best is null || (match.Index, -match.Length).CompareTo((best.Index, -best.Length)) < 0)
+                    ? match : best;
             }
 
             if (best is null)
@@ -63,16 +65,13 @@ internal sealed class RegexPattern
             start = best.Index + (best.Length > 0 ? best.Length : CodePoints.WidthAt(text, best.Index));
 
             // To rule out a longer match, each search can read the whole rest of the text.
-            if ((context.WorkBytes += (128 * next.Length) + (_readsAhead ? (text.Length - start) / 4 : 0)) > workMax)
-            {
-                throw ValueLimits.TooManySteps("the regular expression");
-            }
+            context.Spend((128 * next.Length) + (_readsAhead ? (text.Length - start) / 4 : 0));
         }
     }
 
     private static Regex Build(RegexNode node, EvaluationContext context)
     {
-        context.WorkBytes += BuildWorkBytes;
+        context.Spend(BuildWorkBytes);
         try
         {
             return new(node.ToPattern(), RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, Regex.InfiniteMatchTimeout);
@@ -100,8 +99,7 @@ internal sealed class RegexPattern
 
     private void Admit(string text, EvaluationContext context)
     {
-        var steps = (long)_root.Size * text.Length;
-        context.WorkBytes += steps <= ValueLimits.StepsMax ? steps : throw ValueLimits.TooManySteps("the regular expression");
+        context.Spend((long)_root.Size * text.Length);
         CharacterClasses.RequireCertain(text, _classUse);
     }
 }
