@@ -77,7 +77,8 @@ internal readonly struct SqlValue : IEquatable<SqlValue>
 
     public static SqlValue Uuid(UInt128 value) => new(value, 0);
 
-    public static SqlValue Array(SqlValue[] elements) => new(elements, 0);
+    /// <summary>The value keeps the size of the elements, so that <see cref="Bytes"/> does not read them again.</summary>
+    public static SqlValue Array(SqlValue[] elements) => new(elements, elements.Sum(element => element.Bytes));
 
     public static SqlValue Numeric(Numeric value) => value.ToValue();
 
@@ -99,7 +100,7 @@ internal readonly struct SqlValue : IEquatable<SqlValue>
         string text => ObjectBytes + (2L * text.Length),
         ISizedValue sized => sized.Bytes,
         byte[] bytes => ObjectBytes + bytes.Length,
-        SqlValue[] elements => ObjectBytes + elements.Sum(element => element.Bytes),
+        SqlValue[] => ObjectBytes + AsInt64,
         _ => ObjectBytes + 8,
     };
 }
