@@ -69,7 +69,7 @@ internal sealed class FunctionCatalog
     /// <summary>Declares an overload of PostgreSQL that fails with 0A000.</summary>
     public void AddUnsupported(string name, params ImmutableArray<SqlType> parameters) => Add(new UnsupportedRoutine(name, parameters));
 
-    /// <param name="convert">Null if both types have the same representation.</param>
+    /// <summary>Declares a cast. It needs no conversion if both types have the same representation.</summary>
     public void AddCast(SqlType from, SqlType to, CastContext context, Conversion? convert) =>
         _casts.Add((from.Kind, to.Kind), (context, convert));
 }

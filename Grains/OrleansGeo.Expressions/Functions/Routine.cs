@@ -54,6 +54,7 @@ internal abstract class Routine(string name, ImmutableArray<SqlType> parameters,
     public override string ToString() => $"{name}({string.Join(", ", parameters)})";
 }
 
+/// <summary>A function or operator with one result.</summary>
 /// <param name="createBody">Runs once for each compiled call, so a body can keep state, such as a compiled pattern.</param>
 internal sealed class ScalarFunction(
     string name, ImmutableArray<SqlType> parameters, SqlType result, FunctionTraits traits, Func<Call, FunctionBody> createBody)

@@ -61,7 +61,7 @@ internal sealed record Constant(SqlValue Value, SqlType Type) : Expression(Type)
     }
 }
 
-/// <param name="Column">An id that is unique in the statement.</param>
+/// <summary>A column, by an id that is unique in the statement.</summary>
 internal sealed record ColumnRef(int Column, SqlType Type) : Expression(Type)
 {
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
@@ -71,7 +71,7 @@ internal sealed record ColumnRef(int Column, SqlType Type) : Expression(Type)
     }
 }
 
-/// <param name="Index">The index in <see cref="EvaluationContext.Parameters"/>: 0 for $1.</param>
+/// <summary>A parameter, by its index in <see cref="EvaluationContext.Parameters"/>: 0 for $1.</summary>
 internal sealed record Parameter(int Index, SqlType Type) : Expression(Type)
 {
     public override Volatility OwnVolatility => Volatility.Stable;

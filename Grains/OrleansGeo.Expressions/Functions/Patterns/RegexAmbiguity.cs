@@ -6,6 +6,7 @@ namespace OrleansGeo.Expressions;
 /// </summary>
 internal static class RegexAmbiguity
 {
+    /// <summary>Tells if both engines find the same match of a branch.</summary>
     /// <param name="allowsLazy">PostgreSQL prefers the longest match of an expression with several branches, whatever they contain.</param>
     public static bool HasSameMatch(RegexNode.Sequence branch, bool allowsLazy)
     {

@@ -81,7 +81,7 @@ internal abstract record RegexNode
             $"(?{(Number > 0 ? $"<g{Number}>" : ":")}{string.Join('|', Branches.Select(branch => branch.ToPattern()))})";
     }
 
-    /// <param name="IsLazy">Null for {n}, which has no preference.</param>
+    /// <summary>A part with a quantifier. <paramref name="IsLazy"/> is null for {n}, which has no preference.</summary>
     internal sealed record Repeat(RegexNode Body, int Min, int? Max, bool? IsLazy) : RegexNode
     {
         public override long? Width => Min == Max ? Min * Body.Width : null;
