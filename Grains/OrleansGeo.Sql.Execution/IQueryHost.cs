@@ -1,0 +1,14 @@
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>Shares the processor between statements.</summary>
+internal interface IQueryHost
+{
+    /// <summary>Called after each bounded amount of work. It lets other work run, and throws to end the statement.</summary>
+    ValueTask YieldAsync();
+}
+
+internal sealed record QueryLimits
+{
+    /// <summary>The bytes that sorts, hash tables and stored rows of one statement may hold together.</summary>
+    public long MemoryBytesMax { get; init; } = 64L << 20;
+}

@@ -1,0 +1,58 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>The tables of one statement, all at one timestamp. A statement makes one call at a time, but may keep several cursors open.</summary>
+internal interface IRowSource
+{
+    /// <summary>Opens a cursor. The first <see cref="IRowCursor.NextAsync"/> starts the work.</summary>
+    IRowCursor Open(TableRead read);
+}
+
+/// <summary>The rows of one read. The statement may dispose it before its end.</summary>
+internal interface IRowCursor : IAsyncDisposable
+{
+    /// <summary>Returns the next rows, at most about 1,024 and possibly none, or null at the end. Neither side changes them later.</summary>
+    ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync();
+
+    /// <summary>Tells that no more rows of a span are needed, because its limit is reached. The cursor may ignore this.</summary>
+    /// <param name="span">An index into <see cref="TableRead.Spans"/>.</param>
+    void Abandon(int span);
+}
+
+/// <summary>
+/// A request for the rows in some spans of a key or index. The source returns each of these rows exactly once. It may return other rows
+/// too, each at most once, because the statement evaluates its filter again. Rows of different spans may come in any order.
+/// </summary>
+/// <param name="Index">The index, or null for the primary key.</param>
+/// <param name="Spans">At least one. They do not overlap, and their prefixes have the same length.</param>
+/// <param name="Columns">The positions in the table of the values of each returned row.</param>
+internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<KeySpan> Spans, ImmutableArray<int> Columns)
+{
+    /// <summary>The order that the rows within each span must have.</summary>
+    public ReadOrder Order { get; init; }
+
+    /// <summary>How many rows of each span will probably be enough. The cursor must continue if more are asked for.</summary>
+    public int? LimitHint { get; init; }
+
+    /// <summary>Conditions that each needed row meets. The source may ignore them.</summary>
+    public IReadOnlyList<ColumnCondition> Hints { get; init; } = [];
+}
+
+/// <summary>
+/// The entries whose first columns equal <paramref name="Prefix"/>, and whose next column lies within the bounds. A span with a bound needs
+/// no entries whose next column is null. Values have the kind of their column, but may exceed its length, precision or scale.
+/// </summary>
+/// <param name="Prefix">A null stands for IS NULL. For <c>lower(c)</c> the value is the text that <c>lower(c)</c> must equal.</param>
+internal sealed record KeySpan(ImmutableArray<SqlValue> Prefix, SpanBound? Lower = null, SpanBound? Upper = null)
+{
+    public static KeySpan All { get; } = new([]);
+}
+
+/// <param name="Value">Never null.</param>
+internal readonly record struct SpanBound(SqlValue Value, bool Inclusive);
+
+/// <param name="Column">The position of the column in the table.</param>
+/// <param name="Values">Not null. There is one, except that an equality may have several, of which the column equals any.</param>
+internal sealed record ColumnCondition(int Column, KeyComparison Comparison, ImmutableArray<SqlValue> Values);

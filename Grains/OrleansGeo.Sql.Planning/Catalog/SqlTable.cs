@@ -1,0 +1,30 @@
+namespace OrleansGeo.Sql.Planning.Catalog;
+
+/// <summary>The tables that a statement can name.</summary>
+internal interface ISqlCatalog
+{
+    /// <summary>Returns the table with exactly this name, or null.</summary>
+    SqlTable? FindTable(string name);
+}
+
+internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable);
+
+/// <param name="Column">The position of the column in its table.</param>
+/// <param name="IsLower">Whether the index holds <c>lower(column)</c>. Such a column serves only equality, and gives no order.</param>
+internal readonly record struct SqlIndexColumn(int Column, bool IsLower = false);
+
+/// <summary>A primary key or a secondary index. Its entries ascend, with nulls first.</summary>
+internal sealed record SqlIndex(string Name, ImmutableArray<SqlIndexColumn> Columns, bool IsUnique)
+{
+    /// <summary>The row source's own description of the index.</summary>
+    public object? Tag { get; init; }
+}
+
+/// <param name="PrimaryKey">The positions of the columns of the primary key. It is empty if the table has none.</param>
+/// <param name="Indexes">The secondary indexes that can be read.</param>
+internal sealed record SqlTable(
+    string Name, ImmutableArray<SqlColumn> Columns, ImmutableArray<int> PrimaryKey, ImmutableArray<SqlIndex> Indexes)
+{
+    /// <summary>The row source's own description of the table.</summary>
+    public object? Tag { get; init; }
+}

@@ -1,0 +1,67 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql.Planning.Plans;
+
+internal enum ReadOrder
+{
+    Any,
+    Forward,
+    Backward,
+}
+
+internal enum KeyComparison
+{
+    Equal,
+    Less,
+    LessOrEqual,
+    Greater,
+    GreaterOrEqual,
+}
+
+/// <summary>How the expressions of a <see cref="KeyCondition"/> give its values.</summary>
+internal enum KeyForm
+{
+    /// <summary>Each expression gives a value. Only an equality has more than one.</summary>
+    Values,
+
+    /// <summary>The one expression gives an array of values.</summary>
+    Array,
+
+    /// <summary>There is no expression: the column is null.</summary>
+    Null,
+
+    /// <summary>The one expression gives a LIKE pattern. The column starts with its constant beginning.</summary>
+    Pattern,
+}
+
+/// <summary>Compares a column with values that are known before the table is read. Their type may be wider than the column's.</summary>
+internal sealed record KeyCondition(SqlIndexColumn Column, KeyComparison Comparison, KeyForm Form, ImmutableArray<Expression> Values)
+{
+    public bool IsSingleValue => Comparison == KeyComparison.Equal && Form is KeyForm.Values or KeyForm.Null && Values.Length <= 1;
+
+    public KeyCondition Map(Func<Expression, Expression> map) => this with { Values = [.. Values.Select(map)] };
+}
+
+/// <summary>The way to the rows of a scan. Spans are computed at execution, because lists and patterns can be parameters.</summary>
+/// <param name="Index">The index, or null for the primary key.</param>
+/// <param name="Prefix">An equality for each of the first columns of the index.</param>
+/// <param name="Bounds">The conditions on the next column.</param>
+/// <param name="Hints">Other conditions that the row source can use.</param>
+internal sealed record AccessPath(
+    SqlIndex? Index,
+    ImmutableArray<KeyCondition> Prefix,
+    ImmutableArray<KeyCondition> Bounds,
+    ImmutableArray<KeyCondition> Hints,
+    ReadOrder Order)
+{
+    public static AccessPath WholeTable { get; } = new(null, [], [], [], ReadOrder.Any);
+
+    public bool IsFullScan => Prefix.IsEmpty && Bounds.IsEmpty;
+
+    public AccessPath Map(Func<Expression, Expression> map) => this with
+    {
+        Prefix = [.. Prefix.Select(condition => condition.Map(map))],
+        Bounds = [.. Bounds.Select(condition => condition.Map(map))],
+        Hints = [.. Hints.Select(condition => condition.Map(map))],
+    };
+}

@@ -1,0 +1,61 @@
+namespace OrleansGeo.Sql.Planning.Plans;
+
+internal enum JoinKind
+{
+    Inner,
+    Left,
+    Right,
+    Full,
+
+    /// <summary>The left rows that have a match, without the right columns.</summary>
+    Semi,
+
+    /// <summary>The left rows that have no match, without the right columns.</summary>
+    Anti,
+}
+
+/// <summary>Joins two inputs that do not refer to each other. A cross join has no condition.</summary>
+internal sealed record JoinNode(JoinKind Kind, PlanNode Left, PlanNode Right, Expression? Condition) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns =>
+        Kind is JoinKind.Semi or JoinKind.Anti ? Left.Columns : [.. Left.Columns, .. Right.Columns];
+
+    public override ImmutableArray<PlanNode> Inputs => [Left, Right];
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        new JoinNode(Kind, input(Left), input(Right), MapOptional(Condition, expression));
+}
+
+/// <summary>
+/// A lateral join: <paramref name="Right"/> runs for each left row, and may refer to its columns. The left rows keep their order. The kind
+/// is neither right nor full. The optimiser makes it a plain join if the right side does not refer to the left.
+/// </summary>
+internal sealed record ApplyNode(JoinKind Kind, PlanNode Left, PlanNode Right, Expression? Condition) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns =>
+        Kind is JoinKind.Semi or JoinKind.Anti ? Left.Columns : [.. Left.Columns, .. Right.Columns];
+
+    public override ImmutableArray<PlanNode> Inputs => [Left, Right];
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        new ApplyNode(Kind, input(Left), input(Right), MapOptional(Condition, expression));
+}
+
+internal enum SetOperator
+{
+    Union,
+    Intersect,
+    Except,
+}
+
+/// <summary>The columns of both inputs match <paramref name="Output"/> in order and type.</summary>
+internal sealed record SetOperationNode(SetOperator Operator, bool All, ImmutableArray<PlanColumn> Output, PlanNode Left, PlanNode Right)
+    : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns => Output;
+
+    public override ImmutableArray<PlanNode> Inputs => [Left, Right];
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        this with { Left = input(Left), Right = input(Right) };
+}

@@ -1,0 +1,90 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql.Planning.Plans;
+
+/// <summary>Reads a table.</summary>
+/// <param name="Alias">The table's name in the statement.</param>
+/// <param name="Output">The binder gives one column for each column of the table, in the table's order.</param>
+internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<PlanColumn> Output) : PlanNode
+{
+    /// <summary>The position in the table of each column of <see cref="Output"/>.</summary>
+    public ImmutableArray<int> Positions { get; init; } = [.. Enumerable.Range(0, Output.Length)];
+
+    /// <summary>The part of the table that is read. The scan may return more rows, so a filter above it repeats the conditions.</summary>
+    public AccessPath Access { get; init; } = AccessPath.WholeTable;
+
+    public override ImmutableArray<PlanColumn> Columns => Output;
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        this with { Access = Access.Map(expression) };
+}
+
+/// <summary>Rows of expressions, which have the types of the columns. A query without FROM has one row without columns.</summary>
+internal sealed record ValuesNode(ImmutableArray<PlanColumn> Output, ImmutableArray<ImmutableArray<Expression>> Rows) : PlanNode
+{
+    public static ValuesNode OneRow => new([], [[]]);
+
+    public override ImmutableArray<PlanColumn> Columns => Output;
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        this with { Rows = [.. Rows.Select(row => MapAll(row, expression))] };
+}
+
+/// <summary>Runs table functions side by side until the longest ends. A function that has ended gives nulls.</summary>
+/// <param name="Ordinality">A last column of type bigint that counts the rows from 1, or null.</param>
+internal sealed record TableFunctionNode(ImmutableArray<TableFunctionColumn> Calls, PlanColumn? Ordinality) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns =>
+        [.. Calls.Select(call => call.Column), .. Ordinality is null ? [] : new[] { Ordinality }];
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this with
+    {
+        Calls = [.. Calls.Select(item => item with { Call = item.Call with { Arguments = MapAll(item.Call.Arguments, expression) } })],
+    };
+}
+
+internal sealed record TableFunctionColumn(PlanColumn Column, TableCall Call);
+
+/// <summary>Defines a common table expression for <paramref name="Body"/>. It runs at most once, and only as far as it is read.</summary>
+/// <param name="Id">Unique among the common table expressions of the statement.</param>
+/// <param name="Materialized">Whether the statement says MATERIALIZED.</param>
+internal sealed record WithNode(int Id, string Name, PlanNode Definition, PlanNode Body, bool Materialized = false) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns => Body.Columns;
+
+    public override ImmutableArray<PlanNode> Inputs => [Definition, Body];
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        this with { Definition = input(Definition), Body = input(Body) };
+}
+
+/// <summary>Reads the rows of the enclosing <see cref="WithNode"/> with this id.</summary>
+/// <param name="Output">New columns, one for each column of the definition, in its order.</param>
+internal sealed record CteScanNode(int Id, string Name, ImmutableArray<PlanColumn> Output) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns => Output;
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this;
+}
+
+/// <summary>
+/// The definition of a recursive common table expression. It returns the rows of <paramref name="Anchor"/>, and then runs
+/// <paramref name="Step"/> on the newest rows until there are none. The columns of both match <paramref name="Output"/> in order and type.
+/// </summary>
+internal sealed record RecursiveUnionNode(int Id, ImmutableArray<PlanColumn> Output, PlanNode Anchor, PlanNode Step, bool All) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns => Output;
+
+    public override ImmutableArray<PlanNode> Inputs => [Anchor, Step];
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        this with { Anchor = input(Anchor), Step = input(Step) };
+}
+
+/// <summary>Reads the newest rows of the enclosing <see cref="RecursiveUnionNode"/> with this id, as new columns.</summary>
+internal sealed record WorkTableNode(int Id, string Name, ImmutableArray<PlanColumn> Output) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns => Output;
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this;
+}
