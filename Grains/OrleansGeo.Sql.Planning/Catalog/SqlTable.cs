@@ -27,4 +27,8 @@ internal sealed record SqlTable(
 {
     /// <summary>The row source's own description of the table.</summary>
     public object? Tag { get; init; }
+
+    /// <summary>Returns the columns of an index, or of the primary key for null.</summary>
+    public ImmutableArray<SqlIndexColumn> KeyOf(SqlIndex? index) =>
+        index?.Columns ?? [.. PrimaryKey.Select(column => new SqlIndexColumn(column))];
 }

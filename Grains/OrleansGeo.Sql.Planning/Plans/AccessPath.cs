@@ -56,6 +56,9 @@ internal sealed record AccessPath(
 {
     public static AccessPath WholeTable { get; } = new(null, [], [], [], ReadOrder.Any);
 
+    /// <summary>Whether the nulls of the column after the prefix are read separately, to come at the other end than in the index.</summary>
+    public bool MovesNulls { get; init; }
+
     public bool IsFullScan => Prefix.IsEmpty && Bounds.IsEmpty;
 
     public AccessPath Map(Func<Expression, Expression> map) => this with

@@ -17,13 +17,16 @@ internal enum JoinKind
 /// <summary>Joins two inputs that do not refer to each other. A cross join has no condition.</summary>
 internal sealed record JoinNode(JoinKind Kind, PlanNode Left, PlanNode Right, Expression? Condition) : PlanNode
 {
+    /// <summary>The equalities of the condition by which a hash table finds candidates. The optimiser sets them last.</summary>
+    public ImmutableArray<EquiJoin> Keys { get; init; } = [];
+
     public override ImmutableArray<PlanColumn> Columns =>
         Kind is JoinKind.Semi or JoinKind.Anti ? Left.Columns : [.. Left.Columns, .. Right.Columns];
 
     public override ImmutableArray<PlanNode> Inputs => [Left, Right];
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
-        new JoinNode(Kind, input(Left), input(Right), MapOptional(Condition, expression));
+        this with { Left = input(Left), Right = input(Right), Condition = MapOptional(Condition, expression) };
 }
 
 /// <summary>

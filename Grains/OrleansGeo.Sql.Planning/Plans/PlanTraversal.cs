@@ -47,9 +47,15 @@ internal static class PlanTraversal
     /// <summary>Returns the node and all below it, parents first.</summary>
     public static IEnumerable<PlanNode> Descendants(this PlanNode root, bool entersSubqueries = true)
     {
-        var pending = new Stack<PlanNode>([root]);
+        // A filter and the spans of its scan can share a subquery.
+        var (pending, seen) = (new Stack<PlanNode>([root]), new HashSet<PlanNode>(ReferenceEqualityComparer.Instance));
         while (pending.TryPop(out var node))
         {
+            if (!seen.Add(node))
+            {
+                continue;
+            }
+
             yield return node;
             foreach (var child in node.Inputs.Concat(entersSubqueries ? node.Subqueries().Select(query => query.Plan) : []).Reverse())
             {
@@ -91,7 +97,7 @@ internal static class PlanTraversal
         var inputs = plan.Inputs;
         for (var i = 0; i < inputs.Length; i++)
         {
-            var left = i == 1 && plan is ApplyNode ? inputs[0].ColumnIds() : [];
+            var left = i == 1 && plan is ApplyNode or LookupJoinNode ? inputs[0].ColumnIds() : [];
             found.AddRange(inputs[i].FindOuterColumns().Where(column => !left.Contains(column.Column)));
         }
 

@@ -85,8 +85,11 @@ internal sealed record WindowColumn(
 /// <summary>Sorts rows. Rows with equal keys keep their order.</summary>
 internal sealed record SortNode(PlanNode Input, ImmutableArray<SortKey> Keys) : UnaryNode(Input)
 {
+    /// <summary>The number of the first keys by which the input is already sorted.</summary>
+    public int Presorted { get; init; }
+
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
-        new SortNode(input(Input), MapKeys(Keys, expression));
+        this with { Input = input(Input), Keys = MapKeys(Keys, expression) };
 }
 
 /// <summary>Both numbers are bigint, and do not depend on the input. Null, or a null value, means that the clause is absent.</summary>

@@ -1,0 +1,100 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>Compiles expressions, with their outer columns and subqueries.</summary>
+internal sealed class CalculationCompiler(StatementRun run, Invariance invariance, OperatorCompiler operators)
+{
+    private const int NodeWorkBytes = 24;
+
+    private readonly Dictionary<PlanNode, SubqueryRunner> _runners = new(ReferenceEqualityComparer.Instance);
+    private int _lastColumnId;
+
+    /// <summary>Returns a column whose id is negative, so that it differs from all of the plan.</summary>
+    public PlanColumn CreateColumn(SqlType type) => new(--_lastColumnId, type, "");
+
+    public Calculation Compile(IEnumerable<Expression> expressions, Scope scope)
+    {
+        var (slots, nodes) = (0, 1L);
+        var evaluators = new List<Evaluator>();
+        foreach (var expression in expressions)
+        {
+            nodes += expression.Descendants().Count();
+            var hasSubquery = expression.HasSubquery();
+            evaluators.Add(ExpressionCompiler.Compile(Lower(expression, scope, hasSubquery ? () => slots++ : null), scope.SlotOf));
+        }
+
+        return new([.. evaluators], slots, nodes * NodeWorkBytes);
+    }
+
+    /// <summary>Compiles expressions without subqueries.</summary>
+    public KeyReader CompileKey(IEnumerable<Expression> parts, Scope scope) =>
+        new([.. parts.Select(part => ExpressionCompiler.Compile(Lower(part, scope, takeSlot: null), scope.SlotOf))]);
+
+    private Expression Lower(Expression expression, Scope scope, Func<int>? takeSlot) => expression.Rewrite(node => node switch
+    {
+        ColumnRef column when scope.SlotOf(column.Column) < 0 => new OuterValue(run, FindOuter(column, scope), column.Type),
+        Subquery query => LowerSubquery(query, scope, takeSlot!),
+        { OwnVolatility: Volatility.Volatile } when takeSlot is not null =>
+            new RememberedValue(run, node.WithChildren([.. node.Children.Select(child => Lower(child, scope, takeSlot))]), takeSlot()),
+        _ => null,
+    });
+
+    private static int FindOuter(ColumnRef column, Scope scope) => scope.Outer.IndexOf(column.Column) is >= 0 and var index ? index
+        : throw new InvalidOperationException($"The plan reads the column {column.Column}, which no node provides.");
+
+    private Expression LowerSubquery(Subquery query, Scope scope, Func<int> takeSlot)
+    {
+        var isInvariant = invariance.IsInvariant(query.Plan);
+        if (query.Test is not null)
+        {
+            return LowerAny(query, isInvariant, scope, takeSlot);
+        }
+
+        if (!_runners.TryGetValue(query.Plan, out var runner))
+        {
+            Reduction reduce = query.Kind switch
+            {
+                SubqueryKind.Scalar => Reductions.ScalarAsync,
+                SubqueryKind.Exists => Reductions.ExistsAsync,
+                _ => Reductions.ArrayAsync,
+            };
+            var plan = operators.Compile(query.Plan, [.. query.OuterColumns.Select(column => column.Column)]);
+            _runners[query.Plan] = runner = new(plan, reduce, isInvariant ? Repetition.Once : RepetitionOf(query));
+        }
+
+        return new SubqueryValue(run, runner, [.. query.OuterColumns.Select(column => Lower(column, scope, takeSlot))], takeSlot(), query.Type);
+    }
+
+    private static Repetition RepetitionOf(Subquery query) =>
+        query.OwnVolatility == Volatility.Volatile ? Repetition.PerRow : Repetition.PerArguments;
+
+    private Expression LowerAny(Subquery query, bool isInvariant, Scope scope, Func<int> takeSlot)
+    {
+        var own = query.Plan.ColumnIds();
+        if (isInvariant && EquiJoin.Split(query.Test!, id => !own.Contains(id), own.Contains) is var (operand, element))
+        {
+            var elements = operators.Compile(new ProjectNode(query.Plan, [new(CreateColumn(element.Type), element)]), []);
+            var collector = new SubqueryRunner(elements, ValueSet.Collect(element.Type), Repetition.Once);
+            return new InValueSet(Lower(operand, scope, takeSlot), new(run, collector, [], takeSlot(), SqlType.Boolean));
+        }
+
+        // The operands from the outer row are evaluated once, and become outer values of the test.
+        var arguments = query.OuterColumns.Select(column => (Id: column.Column, Value: (Expression)column)).ToList();
+        var test = query.Test!.Rewrite(node =>
+        {
+            if (node is Constant || node.FindColumns().Exists(column => own.Contains(column.Column)))
+            {
+                return null;
+            }
+
+            var column = CreateColumn(node.Type);
+            arguments.Add((column.Id, node));
+            return column.Reference;
+        });
+        var tests = new ProjectNode(isInvariant ? new CacheNode(query.Plan, [], []) : query.Plan, [new(CreateColumn(test.Type), test)]);
+        var plan = operators.Compile(tests, [.. arguments.Select(argument => argument.Id)]);
+        var runner = new SubqueryRunner(plan, Reductions.AnyAsync, RepetitionOf(query));
+        return new SubqueryValue(run, runner, [.. arguments.Select(argument => Lower(argument.Value, scope, takeSlot))], takeSlot(), query.Type);
+    }
+}

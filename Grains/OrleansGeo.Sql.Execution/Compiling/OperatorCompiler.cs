@@ -1,0 +1,196 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>Turns a plan into operators. It executes a plan as the binder made it as well as an optimised one.</summary>
+internal sealed class OperatorCompiler
+{
+    private readonly Invariance _invariance;
+    private readonly CalculationCompiler _calculations;
+    private readonly Dictionary<PlanNode, long>? _rowCounts;
+
+    /// <param name="rowCounts">Receives the number of rows of each node that runs, if it is given.</param>
+    public OperatorCompiler(StatementRun run, PlanNode root, Dictionary<PlanNode, long>? rowCounts)
+    {
+        (_invariance, _rowCounts) = (new(root), rowCounts);
+        _calculations = new(run, _invariance, this);
+    }
+
+    /// <param name="outer">The ids of the outer values of the frames in which the operator runs.</param>
+    /// <param name="isBounded">Whether the caller never needs more rows than its goal.</param>
+    public Operator Compile(PlanNode node, ImmutableArray<int> outer, bool isBounded = false)
+    {
+        PlanTraversal.CheckStack();
+        var compiled = node switch
+        {
+            ScanNode scan => CompileScan(scan, outer),
+            ValuesNode values => new ValuesOperator([.. values.Rows.Select(row => Calculate(row, [], outer))]),
+            TableFunctionNode functions => new TableFunctionOperator(
+                [.. functions.Calls.Select(item => item.Call)],
+                [.. functions.Calls.Select(item => Calculate(item.Call.Arguments, [], outer))],
+                functions.Ordinality is not null),
+            FilterNode filter =>
+                new CalculateOperator(Compile(filter.Input, outer), Calculate([filter.Condition], filter.Columns, outer), isFilter: true),
+            ProjectNode project => CompileProject(project, outer, isBounded),
+            AggregateNode aggregate => CompileAggregate(aggregate, outer),
+            WindowNode window => CompileWindow(window, outer),
+            SortNode sort => CompileSort(sort, outer, isBounded),
+            LimitNode limit => new LimitOperator(
+                Compile(limit.Input, outer, isBounded: true), Calculate([limit.Offset ?? Constant.Null, limit.Count ?? Constant.Null], [], outer)),
+            DistinctNode distinct => CompileDistinct(distinct, outer),
+            JoinNode join => CompileJoin(join, outer),
+            LookupJoinNode join => new LookupJoinOperator(
+                Compile(join.Left, outer),
+                CompileReads(join.Right, join.Left.Columns, outer),
+                CompileShape(join.Kind, join.Left, join.Right, join.Condition, outer),
+                join.KeepsOrder),
+            ApplyNode apply => CompileApply(apply, outer),
+            SetOperationNode set => CompileSetOperation(set, outer),
+            WithNode with =>
+                new WithOperator(with.Id, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition)),
+            CteScanNode scan => new CteScanOperator(scan.Id),
+            RecursiveUnionNode union => new RecursiveUnionOperator(
+                union.Id, Compile(union.Anchor, outer), Compile(union.Step, outer), union.All ? null : CompareRows(union)),
+            WorkTableNode table => new WorkTableOperator(table.Id),
+            CacheNode cache => new CacheOperator(
+                Compile(cache.Input, outer),
+                CompareKeys(cache.Keys),
+                _calculations.CompileKey(cache.Keys, new(cache.Columns, outer)),
+                _calculations.CompileKey(cache.Probes, new([], outer))),
+            _ => throw new InvalidOperationException($"{node.GetType().Name} has no operator."),
+        };
+        return _rowCounts is not { } counts ? compiled
+            : new CountingOperator(compiled, rows => counts[node] = counts.GetValueOrDefault(node) + rows);
+    }
+
+    private static KeyComparer CompareRows(PlanNode node) => new(node.Columns.Select(column => column.Type));
+
+    private static KeyComparer CompareKeys(IEnumerable<Expression> keys) => new(keys.Select(key => key.Type));
+
+    private Calculation Calculate(IEnumerable<Expression> expressions, IEnumerable<PlanColumn> row, ImmutableArray<int> outer) =>
+        _calculations.Compile(expressions, new(row, outer));
+
+    private SlottedInput CompileInput(UnaryNode node, ImmutableArray<int> outer) =>
+        new(Compile(node.Input, outer), node.Input.Columns, outer, _calculations);
+
+    private ScanOperator CompileScan(ScanNode scan, ImmutableArray<int> outer)
+    {
+        var access = scan.Access;
+        var movedNulls = access.MovesNulls ? scan.Positions.IndexOf(scan.Table.KeyOf(access.Index)[access.Prefix.Length].Column) : -1;
+        return new(CompileReads(scan, [], outer), movedNulls);
+    }
+
+    private ReadBuilder CompileReads(ScanNode scan, ImmutableArray<PlanColumn> row, ImmutableArray<int> outer)
+    {
+        return new(scan, CompileAll(scan.Access.Prefix), CompileAll(scan.Access.Bounds), CompileAll(scan.Access.Hints));
+
+        KeyValues[] CompileAll(ImmutableArray<KeyCondition> conditions) =>
+            [.. conditions.Select(key => new KeyValues(key, scan.Table.Columns[key.Column.Column].Type, Calculate(key.Values, row, outer)))];
+    }
+
+    private Operator CompileProject(ProjectNode project, ImmutableArray<int> outer, bool isBounded)
+    {
+        var (input, columns) = (Compile(project.Input, outer, isBounded), project.Input.Columns);
+        var values = project.Items.Select(item => item.Value).ToList();
+        return values.Select(value => (value as ColumnRef)?.Column).SequenceEqual(columns.Select(column => (int?)column.Id)) ? input
+            : new CalculateOperator(input, Calculate(values, columns, outer), isFilter: false);
+    }
+
+    private Operator CompileSort(SortNode sort, ImmutableArray<int> outer, bool isBounded)
+    {
+        var input = CompileInput(sort, outer);
+        var order = new RowOrder(input.SlotsOf(sort.Keys));
+        return input.Trim(new SortOperator(input.Build(), order, order.Take(sort.Presorted), isBounded));
+    }
+
+    private Operator CompileDistinct(DistinctNode distinct, ImmutableArray<int> outer)
+    {
+        var input = CompileInput(distinct, outer);
+        var slots = input.SlotsOf(distinct.Keys);
+        return input.Trim(new DistinctOperator(input.Build(), slots, CompareKeys(distinct.Keys)));
+    }
+
+    private static int[] BuildFilters(SlottedInput input, IEnumerable<Expression?> filters)
+    {
+        int[] slots = [.. filters.Select(filter => filter is null ? -1 : input.SlotOf(filter))];
+        input.Build();
+        return slots;
+    }
+
+    private AggregateOperator CompileAggregate(AggregateNode node, ImmutableArray<int> outer)
+    {
+        var input = CompileInput(node, outer);
+        var filters = BuildFilters(input, node.Aggregates.Select(aggregate => aggregate.Filter));
+        var keys = node.Keys.Select(key => key.Value).ToList();
+        var slots = input.SlotsOf(keys);
+        AggregateSlots[] aggregates = [.. node.Aggregates.Select((aggregate, index) => CompileAggregate(aggregate, input, filters[index]))];
+        return new(input.Build(), slots, CompareKeys(keys), aggregates);
+    }
+
+    private static AggregateSlots CompileAggregate(AggregateColumn aggregate, SlottedInput input, int filter)
+    {
+        var arguments = aggregate.Call.Arguments;
+        var slots = input.SlotsOf(arguments.Select(argument => input.Guard(argument, filter)));
+        var order = input.SlotsOf(aggregate.Order.Select(key => key with { Value = input.Guard(key.Value, filter) }));
+
+        // PostgreSQL finds distinct values by sorting them, and the results of array_agg and the like show that order.
+        if (aggregate.Distinct && aggregate.Call.Function.Name.EndsWith("_agg", StringComparison.Ordinal))
+        {
+            order = [.. order, .. slots.Select((slot, i) => new SortSlot(slot, arguments[i].Type.Behavior, false, NullsFirst: false))];
+        }
+
+        return new(aggregate.Call, slots, filter, aggregate.Distinct ? CompareKeys(arguments) : null, order.Length == 0 ? null : new(order));
+    }
+
+    private WindowOperator CompileWindow(WindowNode node, ImmutableArray<int> outer)
+    {
+        var input = CompileInput(node, outer);
+        var filters = BuildFilters(input, node.Functions.Select(function => function.Filter));
+        var order = new RowOrder(input.SlotsOf([.. node.Partition.Select(value => new SortKey(value, false, false)), .. node.Order]));
+        WindowSlots[] functions = [.. node.Functions.Select((function, index) =>
+        {
+            var slots = input.SlotsOf(function.Arguments.Select(argument => input.Guard(argument, filters[index])));
+            var call = function.Aggregate is null ? null : new AggregateCall(function.Aggregate, function.Arguments, function.Column.Type);
+            return new WindowSlots(function.Kind, slots, call is null ? null : new(call, slots, filters[index], null, null));
+        })];
+        var sorted = order.KeyCount == 0 ? input.Build() : new SortOperator(input.Build(), order, order.Take(0), isBounded: false);
+        return new(sorted, node.Input.Columns.Length, order.Take(node.Partition.Length), order, functions);
+    }
+
+    private JoinShape CompileShape(JoinKind kind, PlanNode left, PlanNode right, Expression? condition, ImmutableArray<int> outer)
+    {
+        var (leftColumns, rightColumns) = (left.Columns, right.Columns);
+        return new(kind, leftColumns.Length, rightColumns.Length,
+            condition is null ? null : Calculate([condition], [.. leftColumns, .. rightColumns], outer));
+    }
+
+    private HashJoinOperator CompileJoin(JoinNode join, ImmutableArray<int> outer) => new(
+        new(Compile(join.Left, outer), _calculations.CompileKey(join.Keys.Select(key => key.Left), new(join.Left.Columns, outer))),
+        new(Compile(join.Right, outer), _calculations.CompileKey(join.Keys.Select(key => key.Right), new(join.Right.Columns, outer))),
+        CompareKeys(join.Keys.Select(key => key.Left)),
+        CompileShape(join.Kind, join.Left, join.Right, join.Condition, outer));
+
+    private ApplyOperator CompileApply(ApplyNode apply, ImmutableArray<int> outer)
+    {
+        var right = apply.Condition is null ? apply.Right : new FilterNode(apply.Right, apply.Condition);
+        var arguments = right.FindOuterColumns();
+        return new(
+            Compile(apply.Left, outer),
+            Compile(right, [.. arguments.Select(column => column.Column)]),
+            Calculate(arguments, apply.Left.Columns, outer),
+            CompileShape(apply.Kind, apply.Left, right, condition: null, outer),
+            right.IsVolatile() ? Repetition.PerRow : Repetition.PerArguments,
+            right.Descendants().Count(node => node is ScanNode)
+                > right.Descendants().OfType<CacheNode>().SelectMany(cache => cache.Descendants()).Count(node => node is ScanNode));
+    }
+
+    private Operator CompileSetOperation(SetOperationNode set, ImmutableArray<int> outer)
+    {
+        var (left, right) = (Compile(set.Left, outer), Compile(set.Right, outer));
+        return set.Operator == SetOperator.Union ? Deduplicate(new UnionAllOperator(left, right))
+            : new PairingOperator(Deduplicate(left), right, CompareRows(set), keepsPaired: set.Operator == SetOperator.Intersect);
+
+        Operator Deduplicate(Operator input) =>
+            set.All ? input : new DistinctOperator(input, [.. Enumerable.Range(0, set.Output.Length)], CompareRows(set));
+    }
+}

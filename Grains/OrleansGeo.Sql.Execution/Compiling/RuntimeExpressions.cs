@@ -1,0 +1,61 @@
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>A column of an enclosing query.</summary>
+internal sealed record OuterValue(StatementRun Run, int Index, SqlType Type) : Expression(Type)
+{
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => (_, _) => Run.Outer[Index];
+}
+
+/// <summary>The value of a subquery. If it is not known yet, this notes the request for <see cref="Calculation"/>.</summary>
+internal sealed record SubqueryValue(StatementRun Run, SubqueryRunner Runner, ImmutableArray<Expression> Arguments, int Slot, SqlType Type)
+    : Expression(Type)
+{
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
+    {
+        var arguments = compiler.Compile(Arguments);
+        return (row, context) =>
+        {
+            var progress = Run.Progress!;
+            if ((Runner.Shared ?? progress.Known[Slot]) is { } outcome)
+            {
+                return outcome.Get();
+            }
+
+            var values = new SqlValue[arguments.Length];
+            Call.EvaluateAll(arguments, values, row, context);
+            progress.Missing ??= new(Runner, values, progress, Slot);
+            return default;
+        };
+    }
+}
+
+/// <summary>IN over the <see cref="ValueSet"/> of a subquery.</summary>
+internal sealed record InValueSet(Expression Operand, SubqueryValue Set) : Expression(SqlType.Boolean)
+{
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
+    {
+        var (operand, set) = (compiler.Compile(Operand), compiler.Compile(Set));
+        return (row, context) =>
+            set(row, context).Reference is ValueSet { IsEmpty: false } values ? values.Contains(operand(row, context)) : SqlValue.False;
+    }
+}
+
+/// <summary>A volatile call beside a subquery. It keeps its value when the expression is evaluated again for the same row.</summary>
+internal sealed record RememberedValue(StatementRun Run, Expression Operand, int Slot) : Expression(Operand.Type)
+{
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
+    {
+        var operand = compiler.Compile(Operand);
+        return (row, context) =>
+        {
+            var progress = Run.Progress!;
+            var value = progress.Known[Slot]?.Value ?? operand(row, context);
+            if (progress.Missing is null)
+            {
+                progress.Known[Slot] = new(value);
+            }
+
+            return value;
+        };
+    }
+}

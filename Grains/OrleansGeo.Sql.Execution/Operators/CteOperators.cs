@@ -1,0 +1,69 @@
+namespace OrleansGeo.Sql.Execution;
+
+/// <param name="isInvariant">Whether the definition has the same rows in every run of this operator.</param>
+internal sealed class WithOperator(int id, Operator definition, Operator body, bool isInvariant) : Operator
+{
+    private Spool? _shared;
+
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        await using var own = isInvariant ? null : new Spool(definition, frame);
+        var spool = own ?? (_shared ??= frame.Run.Keep(new Spool(definition, frame.Detach())));
+        await foreach (var batch in body.RunAsync(frame with { Tables = frame.Tables.SetItem(id, spool) }, goal))
+        {
+            yield return batch;
+        }
+    }
+}
+
+internal sealed class CteScanOperator(int id) : Operator
+{
+    public override IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal) => frame.Tables[id].ReadAsync();
+}
+
+internal sealed class WorkTableOperator(int id) : Operator
+{
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        foreach (var batch in Split(frame.WorkTables[id]))
+        {
+            await frame.Run.SpendAsync(batch.Count * StatementRun.RowWorkBytes);
+            yield return batch;
+        }
+    }
+}
+
+/// <param name="distinct">The equality of rows, or null for UNION ALL.</param>
+internal sealed class RecursiveUnionOperator(int id, Operator anchor, Operator step, KeyComparer? distinct) : Operator
+{
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        using var memory = frame.Run.Memory.Reserve();
+        var seen = distinct is null ? null : new HashSet<SqlValue[]>(distinct);
+        var (input, olderBytes) = (anchor.RunAsync(frame, AllRows), 0L);
+        while (true)
+        {
+            var newest = new Batch();
+            await foreach (var batch in input)
+            {
+                var added = seen is null ? batch : batch.FindAll(seen.Add);
+                if (added.Count > 0)
+                {
+                    memory.Add(added.Sum(MemoryBudget.BytesOf) + (seen is null ? 0 : added.Count * KeyComparer.EntryBytes));
+                    newest.AddRange(added);
+                    yield return added;
+                }
+            }
+
+            if (newest.Count == 0)
+            {
+                yield break;
+            }
+
+            memory.Add(seen is null ? -olderBytes : 0);
+            olderBytes = memory.Bytes;
+            await frame.Run.SpendAsync(8 * StatementRun.RowWorkBytes);
+            input = step.RunAsync(frame with { WorkTables = frame.WorkTables.SetItem(id, newest) }, AllRows);
+        }
+    }
+}

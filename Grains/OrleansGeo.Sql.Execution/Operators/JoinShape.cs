@@ -1,0 +1,75 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>The part of a join that does not depend on its algorithm: which pairs match, and which rows result.</summary>
+internal sealed class JoinShape(JoinKind kind, int leftWidth, int rightWidth, Calculation? condition)
+{
+    private readonly SqlValue[] _pair = new SqlValue[leftWidth + rightWidth];
+
+    public JoinKind Kind => kind;
+
+    public bool ReturnsPairs => kind is not (JoinKind.Semi or JoinKind.Anti);
+
+    public ValueTask<bool> MatchesAsync(Frame frame, SqlValue[] left, SqlValue[] right)
+    {
+        if (frame.Run.Spend((condition?.WorkBytes ?? 0) + (16 * (_pair.Length + 1))) || condition is { HasSubqueries: true })
+        {
+            return MatchesSlowlyAsync(frame, Combine(left, right));
+        }
+
+        left.CopyTo(_pair, 0);
+        right.CopyTo(_pair, leftWidth);
+        return new(condition?.Test(frame, _pair) ?? true);
+    }
+
+    public SqlValue[] Combine(SqlValue[]? left, SqlValue[]? right)
+    {
+        var row = new SqlValue[_pair.Length];
+        left?.CopyTo(row, 0);
+        right?.CopyTo(row, leftWidth);
+        return row;
+    }
+
+    /// <summary>Returns the row that a left row gives after all its pairs, if any.</summary>
+    public SqlValue[]? FinishLeft(SqlValue[] row, bool isMatched) => (kind, isMatched) switch
+    {
+        (JoinKind.Left or JoinKind.Full, false) => Combine(row, null),
+        (JoinKind.Semi, true) or (JoinKind.Anti, false) => row,
+        _ => null,
+    };
+
+    public SqlValue[]? FinishRight(SqlValue[] row, bool isMatched) =>
+        !isMatched && kind is JoinKind.Right or JoinKind.Full ? Combine(null, row) : null;
+
+    private async ValueTask<bool> MatchesSlowlyAsync(Frame frame, SqlValue[] pair)
+    {
+        await frame.Run.SpendAsync(0);
+        return condition is null || (await condition.EvaluateAsync(frame, pair))[0].IsTrue;
+    }
+}
+
+/// <summary>Collects rows into batches.</summary>
+internal sealed class BatchBuilder
+{
+    private Batch _rows = [];
+
+    public bool HasRows => _rows.Count > 0;
+
+    /// <summary>Adds a row unless it is null, and tells if the batch is full.</summary>
+    public bool Add(SqlValue[]? row)
+    {
+        if (row is not null)
+        {
+            _rows.Add(row);
+        }
+
+        return _rows.Count >= Operator.BatchRowsMax;
+    }
+
+    public Batch Take()
+    {
+        (var rows, _rows) = (_rows, []);
+        return rows;
+    }
+}

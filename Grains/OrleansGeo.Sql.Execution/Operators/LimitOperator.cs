@@ -1,0 +1,37 @@
+namespace OrleansGeo.Sql.Execution;
+
+/// <param name="numbers">The offset and the count.</param>
+internal sealed class LimitOperator(Operator input, Calculation numbers) : Operator
+{
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        var values = await numbers.EvaluateAsync(frame, []);
+        var (skipped, left) = (values[0].IsNull ? 0 : values[0].AsInt64, values[1].IsNull ? long.MaxValue : values[1].AsInt64);
+        if (skipped < 0 || left < 0)
+        {
+            throw skipped < 0 ? new SqlException(SqlStates.InvalidOffset, "OFFSET must not be negative")
+                : new SqlException(SqlStates.InvalidLimit, "LIMIT must not be negative");
+        }
+
+        if (left == 0)
+        {
+            yield break;
+        }
+
+        await foreach (var batch in input.RunAsync(frame, (int)Int128.Min((Int128)skipped + left, AllRows)))
+        {
+            var start = (int)Math.Min(skipped, batch.Count);
+            var count = (int)Math.Min(left, batch.Count - start);
+            (skipped, left) = (skipped - start, left - count);
+            if (count > 0)
+            {
+                yield return count == batch.Count ? batch : batch.GetRange(start, count);
+            }
+
+            if (left == 0)
+            {
+                yield break;
+            }
+        }
+    }
+}

@@ -1,0 +1,69 @@
+namespace OrleansGeo.Sql.Execution;
+
+internal sealed class ValuesOperator(Calculation[] rows) : Operator
+{
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        foreach (var row in rows)
+        {
+            yield return [await row.EvaluateAsync(frame, [])];
+        }
+    }
+}
+
+/// <param name="arguments">The arguments of each call.</param>
+internal sealed class TableFunctionOperator(TableCall[] calls, Calculation[] arguments, bool hasOrdinality) : Operator
+{
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        // The functions are iterators over values in memory, and hold nothing to dispose.
+        var running = new IEnumerator<SqlValue>?[calls.Length];
+        using var memory = frame.Run.Memory.Reserve();
+        for (var i = 0; i < calls.Length; i++)
+        {
+            var values = await arguments[i].EvaluateAsync(frame, []);
+            memory.Add(values);
+            running[i] = calls[i].Run(values, frame.Run.Context).GetEnumerator();
+        }
+
+        var batch = new Batch();
+        for (var ordinal = 1L; Next(running, ordinal) is { } row; ordinal++)
+        {
+            batch.Add(row);
+            if (frame.Run.Spend(MemoryBudget.BytesOf(row)) || batch.Count == BatchRowsMax || ordinal == goal)
+            {
+                await frame.Run.SpendAsync(0);
+                yield return batch;
+                batch = [];
+            }
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return batch;
+        }
+    }
+
+    private SqlValue[]? Next(IEnumerator<SqlValue>?[] running, long ordinal)
+    {
+        var (row, hasValue) = (new SqlValue[calls.Length + (hasOrdinality ? 1 : 0)], false);
+        for (var i = 0; i < running.Length; i++)
+        {
+            if (running[i] is { } function && function.MoveNext())
+            {
+                (row[i], hasValue) = (function.Current, true);
+            }
+            else
+            {
+                running[i] = null;
+            }
+        }
+
+        if (hasOrdinality)
+        {
+            row[^1] = SqlValue.Int64(ordinal);
+        }
+
+        return hasValue ? row : null;
+    }
+}

@@ -1,0 +1,44 @@
+namespace OrleansGeo.Sql.Planning.Plans;
+
+/// <summary>Tells which parts of a statement have the same rows each time they run.</summary>
+internal sealed class Invariance
+{
+    private readonly HashSet<int> _varyingTables = [];
+
+    public Invariance(PlanNode root)
+    {
+        // Parents come first, and a definition reads only the tables of its parents and its own.
+        foreach (var with in root.Descendants().OfType<WithNode>().Where(with => !IsInvariant(with.Definition)))
+        {
+            _varyingTables.Add(with.Id);
+        }
+    }
+
+    /// <summary>Tells if the plan reads no outer column, and no table that depends on one or on a step of an enclosing recursion.</summary>
+    public bool IsInvariant(PlanNode plan)
+    {
+        if (!plan.FindOuterColumns().IsEmpty)
+        {
+            return false;
+        }
+
+        var (tables, recursions) = (new HashSet<int>(), new HashSet<int>());
+        foreach (var node in plan.Descendants())
+        {
+            switch (node)
+            {
+                case WithNode with:
+                    tables.Add(with.Id);
+                    break;
+                case RecursiveUnionNode union:
+                    recursions.Add(union.Id);
+                    break;
+                case CteScanNode scan when _varyingTables.Contains(scan.Id) && !tables.Contains(scan.Id):
+                case WorkTableNode work when !recursions.Contains(work.Id):
+                    return false;
+            }
+        }
+
+        return true;
+    }
+}

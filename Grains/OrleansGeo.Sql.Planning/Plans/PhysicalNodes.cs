@@ -1,0 +1,39 @@
+namespace OrleansGeo.Sql.Planning.Plans;
+
+/// <summary>A join whose right side is a table with spans that depend on the left row. The kind is neither right nor full.</summary>
+/// <param name="KeepsOrder">Whether the result must have the order of the left rows.</param>
+internal sealed record LookupJoinNode(JoinKind Kind, PlanNode Left, ScanNode Right, Expression Condition, bool KeepsOrder) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns =>
+        Kind is JoinKind.Semi or JoinKind.Anti ? Left.Columns : [.. Left.Columns, .. Right.Columns];
+
+    public override ImmutableArray<PlanNode> Inputs => [Left, Right];
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        this with { Left = input(Left), Right = (ScanNode)input(Right), Condition = expression(Condition) };
+}
+
+/// <summary>
+/// Stores an input that is the same in each run of a repeated plan. It returns at least the rows whose keys equal the probes, which are
+/// outer values. So a filter above it repeats the equalities.
+/// </summary>
+internal sealed record CacheNode(PlanNode Input, ImmutableArray<Expression> Keys, ImmutableArray<Expression> Probes) : UnaryNode(Input)
+{
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        new CacheNode(input(Input), MapAll(Keys, expression), MapAll(Probes, expression));
+}
+
+/// <summary>An equality between a value of one side and a value of the other.</summary>
+internal sealed record EquiJoin(Expression Left, Expression Right)
+{
+    /// <summary>Returns the operands if the condition is such an equality, and its right operand reads a column.</summary>
+    public static EquiJoin? Split(Expression condition, Func<int, bool> isLeft, Func<int, bool> isRight)
+    {
+        return Prefilter.Unwrap(condition) is not Comparison { Operator: ComparisonOperator.Equal } equal ? null
+            : Fits(equal.Left, equal.Right) ? new(equal.Left, equal.Right)
+            : Fits(equal.Right, equal.Left) ? new(equal.Right, equal.Left) : null;
+
+        bool Fits(Expression left, Expression right) => left.FindColumns().TrueForAll(column => isLeft(column.Column))
+            && right.FindColumns() is { Count: > 0 } columns && columns.TrueForAll(column => isRight(column.Column));
+    }
+}
