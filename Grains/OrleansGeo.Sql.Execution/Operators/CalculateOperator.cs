@@ -54,7 +54,7 @@ internal sealed class CalculateOperator(Operator input, Calculation calculation,
     {
         await foreach (var batch in GatherAsync(input, frame, goal))
         {
-            var (results, error) = await calculation.EvaluateAsync(frame, batch);
+            var (results, error) = await calculation.EvaluateAllAsync(frame, batch);
             var output = isFilter ? [.. batch.Take(results.Count).Where((_, index) => results[index][0].IsTrue)] : results;
             if (output.Count > 0)
             {

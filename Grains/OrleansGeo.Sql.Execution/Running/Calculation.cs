@@ -65,12 +65,12 @@ internal sealed class Calculation(Evaluator[] evaluators, int slotCount, long wo
             return Evaluate(frame, row);
         }
 
-        var (results, error) = await EvaluateAsync(frame, new Batch { row });
+        var (results, error) = await EvaluateAllAsync(frame, [row]);
         return error is null ? results[0] : throw error;
     }
 
     /// <summary>Returns the results of the rows before the first that fails, and that row's error.</summary>
-    public async ValueTask<(Batch Results, SqlException? Error)> EvaluateAsync(Frame frame, Batch rows)
+    public async ValueTask<(Batch Results, SqlException? Error)> EvaluateAllAsync(Frame frame, Batch rows)
     {
         using var memory = frame.Run.Memory.Reserve();
         memory.Add(rows.Count * 32L * (slotCount + evaluators.Length));

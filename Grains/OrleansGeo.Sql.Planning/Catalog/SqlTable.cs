@@ -5,6 +5,9 @@ internal interface ISqlCatalog
 {
     /// <summary>Returns the table with exactly this name, or null.</summary>
     SqlTable? FindTable(string name);
+
+    /// <summary>The names of all tables, for suggestions in error messages.</summary>
+    IEnumerable<string> TableNames => [];
 }
 
 internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable);

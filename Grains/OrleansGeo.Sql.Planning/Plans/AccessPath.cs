@@ -59,6 +59,9 @@ internal sealed record AccessPath(
     /// <summary>Whether the nulls of the column after the prefix are read separately, to come at the other end than in the index.</summary>
     public bool MovesNulls { get; init; }
 
+    /// <summary>Whether a limit ends the scan, and no filter or sort stands between them.</summary>
+    public bool EndsEarly { get; init; }
+
     public bool IsFullScan => Prefix.IsEmpty && Bounds.IsEmpty;
 
     public AccessPath Map(Func<Expression, Expression> map) => this with

@@ -1,0 +1,141 @@
+using System.Text;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Explaining;
+
+/// <summary>Writes expressions for EXPLAIN. The text resembles SQL, and long lists are cut off.</summary>
+internal sealed class ExpressionPrinter
+{
+    private const int ListLengthMax = 1000;
+
+    private readonly Dictionary<int, string> _names = [];
+
+    public ExpressionPrinter(PlanNode root)
+    {
+        // Inputs come first, so that a column that is only passed on has the name of its origin.
+        var nodes = root.Descendants().Reverse().ToList();
+        var qualifies = nodes.Count(node => node.Inputs.IsEmpty && node is not ValuesNode) > 1;
+        foreach (var node in nodes.Where(node => node.Inputs.IsEmpty))
+        {
+            var table = node switch { ScanNode scan => scan.Alias, CteScanNode scan => scan.Name, WorkTableNode work => work.Name, _ => null };
+            foreach (var column in node.Columns)
+            {
+                _names.TryAdd(column.Id, qualifies && table is not null ? $"{table}.{column.Name}" : column.Name);
+            }
+        }
+
+        foreach (var node in nodes)
+        {
+            var items = node switch { ProjectNode project => project.Items, AggregateNode aggregate => aggregate.Keys, _ => [] };
+            foreach (var item in items.Where(item => item.Value is ColumnRef column && _names.ContainsKey(column.Column)))
+            {
+                _names.TryAdd(item.Column.Id, _names[((ColumnRef)item.Value).Column]);
+            }
+
+            foreach (var column in node.Columns)
+            {
+                _names.TryAdd(column.Id, column.Name is "" or "?column?" ? $"column{column.Id}" : column.Name);
+            }
+        }
+    }
+
+    /// <summary>The subqueries that were printed so far. Their numbers count from 1.</summary>
+    public List<Subquery> Subqueries { get; } = [];
+
+    public static string Join(string separator, IEnumerable<string> items)
+    {
+        var text = new StringBuilder();
+        foreach (var item in items)
+        {
+            text.Append(text.Length == 0 ? "" : separator);
+            if (text.Length > ListLengthMax)
+            {
+                return text.Append("...").ToString();
+            }
+
+            text.Append(item);
+        }
+
+        return text.ToString();
+    }
+
+    public string Print(Expression expression) => expression switch
+    {
+        Constant constant => PrintConstant(constant),
+        ColumnRef column => _names.GetValueOrDefault(column.Column, "?"),
+        Parameter parameter => $"${parameter.Index + 1}",
+        Prefilter prefilter => $"possibly({Print(prefilter.Condition)})",
+        Comparison comparison => $"{Operand(comparison.Left)} {comparison.Operator.Symbol()} {Operand(comparison.Right)}",
+        Junction junction =>
+            Join(junction is And ? " AND " : " OR ", junction.Operands.Select(item => item is Junction ? Operand(item) : Print(item))),
+        Not { Operand: IsNull test } => $"{Operand(test.Operand)} IS NOT NULL",
+        Not not => $"NOT {Operand(not.Operand)}",
+        IsNull test => $"{Operand(test.Operand)} IS NULL",
+        IsDistinct test => $"{Operand(test.Left)} IS DISTINCT FROM {Operand(test.Right)}",
+        InList list => Print($"{Operand(list.Operand)} IN ", list.Items),
+        Quantified test => $"{Operand(test.Left)} {test.Operator.Symbol()} {(test.IsAll ? "ALL" : "ANY")} ({Print(test.Array)})",
+        Cast cast => $"{Operand(cast.Operand)}::{cast.Type}",
+        Call { Function.IsOperator: true, Arguments: [var left, var right] } call => $"{Operand(left)} {call.Function.Name} {Operand(right)}",
+        Call call => Print(call.Function.Name, call.Arguments),
+        Case choice => $"CASE {(choice.Operand is null ? "" : $"{Operand(choice.Operand)} ")}"
+            + $"{Join(" ", choice.Branches.Select(branch => $"WHEN {Print(branch.When)} THEN {Print(branch.Then)}"))} ELSE {Print(choice.Else)} END",
+        ArrayConstructor array => $"ARRAY[{Join(", ", array.Elements.Select(Print))}]",
+        Subquery query => PrintSubquery(query),
+        _ => Print(expression.GetType().Name.ToLowerInvariant(), expression.Children),
+    };
+
+    public string Print(string function, ImmutableArray<Expression> arguments) => $"{function}({Join(", ", arguments.Select(Print))})";
+
+    public string Print(SortKey key) =>
+        $"{Print(key.Value)}{(key.Descending ? " DESC" : "")}{(key.NullsFirst == key.Descending ? "" : key.NullsFirst ? " NULLS FIRST" : " NULLS LAST")}";
+
+    public string Print(AggregateColumn aggregate)
+    {
+        var arguments = aggregate.Call.Arguments.IsEmpty ? "*" : Join(", ", aggregate.Call.Arguments.Select(Print));
+        var order = aggregate.Order.IsEmpty ? "" : $" ORDER BY {Join(", ", aggregate.Order.Select(Print))}";
+        return $"{aggregate.Call.Function.Name}({(aggregate.Distinct ? "DISTINCT " : "")}{arguments}{order}){PrintFilter(aggregate.Filter)}";
+    }
+
+    public string Print(WindowColumn window)
+    {
+        var name = window.Kind switch
+        {
+            WindowKind.RowNumber => "row_number",
+            WindowKind.DenseRank => "dense_rank",
+            _ => window.Aggregate?.Name ?? window.Kind.ToString().ToLowerInvariant(),
+        };
+        return Print(name, window.Arguments) + PrintFilter(window.Filter);
+    }
+
+    private static string PrintConstant(Constant constant) => constant switch
+    {
+        { Value.IsNull: true } => "NULL",
+        { Type.Kind: TypeKind.Boolean } => constant.Value.IsTrue ? "true" : "false",
+        { Type: { IsInteger: true } or { IsFloat: true } or { Kind: TypeKind.Numeric } } => ValueLimits.Excerpt(constant.Type.Format(constant.Value)),
+        _ => $"'{ValueLimits.Excerpt(constant.Type.Format(constant.Value)).Replace("'", "''").ReplaceLineEndings(" ")}'",
+    };
+
+    private string PrintFilter(Expression? filter) => filter is null ? "" : $" FILTER (WHERE {Print(filter)})";
+
+    private string Operand(Expression operand) =>
+        operand is Comparison or Junction or Not or IsNull or IsDistinct or InList or Quantified or Call { Function.IsOperator: true }
+            ? $"({Print(operand)})" : Print(operand);
+
+    private string PrintSubquery(Subquery query)
+    {
+        var index = Subqueries.FindIndex(other => ReferenceEquals(other.Plan, query.Plan));
+        if (index < 0)
+        {
+            index = Subqueries.Count;
+            Subqueries.Add(query);
+        }
+
+        return query.Kind switch
+        {
+            SubqueryKind.Scalar => $"(subquery {index + 1})",
+            SubqueryKind.Exists => $"EXISTS (subquery {index + 1})",
+            SubqueryKind.Array => $"ARRAY(subquery {index + 1})",
+            _ => $"ANY (subquery {index + 1}: {Print(query.Test!)})",
+        };
+    }
+}

@@ -1,0 +1,145 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Explaining;
+
+/// <summary>Writes a plan as the lines of EXPLAIN: a tree with the result at the top, and the details of each node below its name.</summary>
+internal sealed class PlanPrinter
+{
+    /// <summary>Bounds the indentation, which would otherwise grow with the square of a plan's depth.</summary>
+    private const int IndentMax = 200;
+
+    private readonly List<string> _lines = [];
+    private readonly Func<ScanNode, string?>? _describeScan;
+    private readonly IReadOnlyDictionary<PlanNode, long>? _rowCounts;
+    private readonly ExpressionPrinter _text;
+
+    private PlanPrinter(PlanNode root, Func<ScanNode, string?>? describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts) =>
+        (_text, _describeScan, _rowCounts) = (new(root), describeScan, rowCounts);
+
+    /// <param name="rowCounts">The rows that each node has returned, for EXPLAIN ANALYZE.</param>
+    public static List<string> Print(PlanNode root, Func<ScanNode, string?>? describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts)
+    {
+        var printer = new PlanPrinter(root, describeScan, rowCounts);
+        printer.Write(root, indent: 0, arrow: "");
+        for (var index = 0; index < printer._text.Subqueries.Count; index++)
+        {
+            var query = printer._text.Subqueries[index];
+            printer._lines.Add($"Subquery {index + 1}{(query.OuterColumns.IsEmpty ? "" : ", for batches of outer rows")}");
+            printer.Write(query.Plan, indent: 2, "-> ");
+        }
+
+        return printer._lines;
+    }
+
+    private void Write(PlanNode node, int indent, string arrow)
+    {
+        PlanTraversal.CheckStack();
+        if (node is ProjectNode project && project.Items.All(item => item.Value is ColumnRef))
+        {
+            Write(project.Input, indent, arrow);
+            return;
+        }
+
+        // A filter is a detail of the node whose rows it tests.
+        var filter = node is FilterNode { Input: not (FilterNode or ProjectNode) } own ? own : null;
+        var shown = filter?.Input ?? node;
+        var count = _rowCounts is null || !_rowCounts.TryGetValue(node, out var rows) ? "" : $" (rows: {rows})";
+        _lines.Add($"{new string(' ', indent)}{arrow}{Title(shown)}{count}");
+        indent = Math.Min(indent + arrow.Length + 2, IndentMax);
+        foreach (var detail in Details(shown).Concat(filter is null ? [] : Optional("Filter", filter.Condition)))
+        {
+            _lines.Add(new string(' ', indent) + detail);
+        }
+
+        foreach (var input in shown.Inputs)
+        {
+            Write(input, indent, "-> ");
+        }
+    }
+
+    private static string Title(PlanNode node) => node switch
+    {
+        ScanNode scan => $"Scan {scan.Table.Name}{(scan.Alias == scan.Table.Name ? "" : $" {scan.Alias}")} by "
+            + (scan.Access.Index is { } index ? $"index {index.Name}" : "primary key"),
+        ValuesNode values => $"Values: {values.Rows.Length} {(values.Rows.Length == 1 ? "row" : "rows")}",
+        TableFunctionNode => "Table function",
+        FilterNode => "Filter",
+        ProjectNode => "Compute",
+        AggregateNode => "Aggregate",
+        WindowNode => "Window",
+        SortNode => "Sort",
+        LimitNode => "Limit",
+        DistinctNode => "Distinct",
+        JoinNode join => $"{(join.Keys.IsEmpty ? "Nested loop" : "Hash")} join ({Lower(join.Kind)})",
+        LookupJoinNode join => $"Look-up join ({Lower(join.Kind)})",
+        ApplyNode apply => $"Lateral join ({Lower(apply.Kind)})",
+        SetOperationNode set => $"{set.Operator}{(set.All ? " all" : "")}",
+        WithNode with => $"With {with.Name}",
+        CteScanNode scan => $"Stored rows of {scan.Name}",
+        RecursiveUnionNode union => $"Recursive union{(union.All ? " all" : "")}",
+        WorkTableNode table => $"Newest rows of {table.Name}",
+        CacheNode => "Cache",
+        _ => throw new InvalidOperationException($"{node.GetType().Name} has no title."),
+    };
+
+    private static string Lower(JoinKind kind) => kind.ToString().ToLowerInvariant();
+
+    private IEnumerable<string> Details(PlanNode node) => node switch
+    {
+        ScanNode scan => DescribeAccess(scan),
+        TableFunctionNode functions => List("Calls", functions.Calls.Select(item => _text.Print(item.Call.Function.Name, item.Call.Arguments))),
+        FilterNode filter => Optional("Filter", filter.Condition),
+        ProjectNode project => List("Values", project.Items.Where(item => item.Value is not ColumnRef).Select(item => _text.Print(item.Value))),
+        AggregateNode aggregate => [
+            .. List("Group by", aggregate.Keys.Select(key => _text.Print(key.Value))),
+            .. List("Functions", aggregate.Aggregates.Select(_text.Print))],
+        WindowNode window => [
+            .. List("Partition by", window.Partition.Select(_text.Print)),
+            .. List("Order by", window.Order.Select(_text.Print)),
+            .. List("Functions", window.Functions.Select(_text.Print))],
+        SortNode sort => [
+            .. List("Order by", sort.Keys.Select(_text.Print)), .. List("Already sorted by", sort.Keys[..sort.Presorted].Select(_text.Print))],
+        LimitNode limit => [.. Optional("Count", limit.Count), .. Optional("Offset", limit.Offset)],
+        DistinctNode distinct => List("On", distinct.Keys.Select(_text.Print)),
+        JoinNode join => Optional("On", join.Condition),
+        LookupJoinNode join => Optional("On", join.Condition),
+        ApplyNode apply => Optional("On", apply.Condition),
+        CacheNode cache => List("Keys", cache.Keys.Select(_text.Print)),
+        _ => [],
+    };
+
+    private static IEnumerable<string> List(string label, IEnumerable<string> items, string separator = ", ") =>
+        ExpressionPrinter.Join(separator, items) is { Length: > 0 } text ? [$"{label}: {text}"] : [];
+
+    private IEnumerable<string> Optional(string label, Expression? value) => value is null ? [] : [$"{label}: {_text.Print(value)}"];
+
+    private IEnumerable<string> DescribeAccess(ScanNode scan)
+    {
+        var access = scan.Access;
+        var order = access.Order == ReadOrder.Any ? null : access.Order == ReadOrder.Forward ? "ascending" : "descending";
+        return [
+            .. List("Spans", access.Prefix.Concat(access.Bounds).Select(condition => Describe(scan, condition)), " AND "),
+            .. order is null ? [] : new[] { $"Order: {order}{(access.MovesNulls ? ", with a second read for nulls" : "")}" },
+            .. _describeScan?.Invoke(scan)?.Split('\n') ?? [],
+            .. access.IsFullScan && !access.EndsEarly ? new[] { $"Warning: full scan of {scan.Table.Name}" } : [],
+        ];
+    }
+
+    private string Describe(ScanNode scan, KeyCondition condition)
+    {
+        var name = scan.Table.Columns[condition.Column.Column].Name;
+        var column = condition.Column.IsLower ? $"lower({name})" : name;
+        var values = ExpressionPrinter.Join(", ", condition.Values.Select(_text.Print));
+        return (condition.Form, condition.Comparison) switch
+        {
+            (KeyForm.Null, _) => $"{column} IS NULL",
+            (KeyForm.Array, _) => $"{column} = ANY ({values})",
+            (KeyForm.Pattern, _) => $"{column} has the prefix of {values}",
+            (_, KeyComparison.Equal) => condition.Values.Length == 1 ? $"{column} = {values}" : $"{column} IN ({values})",
+            (_, KeyComparison.Less) => $"{column} < {values}",
+            (_, KeyComparison.LessOrEqual) => $"{column} <= {values}",
+            (_, KeyComparison.Greater) => $"{column} > {values}",
+            _ => $"{column} >= {values}",
+        };
+    }
+}
