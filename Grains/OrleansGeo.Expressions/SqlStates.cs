@@ -26,7 +26,9 @@ internal static class SqlStates
     public const string ArraySubscriptError = "2202E";
     public const string InvalidTextRepresentation = "22P02";
     public const string UntranslatableCharacter = "22P05";
+    public const string UndefinedSchema = "3F000";
     public const string SyntaxError = "42601";
+    public const string DuplicateColumn = "42701";
     public const string AmbiguousColumn = "42702";
     public const string UndefinedColumn = "42703";
     public const string UndefinedObject = "42704";
@@ -39,6 +41,7 @@ internal static class SqlStates
     public const string UndefinedFunction = "42883";
     public const string UndefinedTable = "42P01";
     public const string UndefinedParameter = "42P02";
+    public const string AmbiguousAlias = "42P09";
     public const string InvalidColumnReference = "42P10";
     public const string IndeterminateDatatype = "42P18";
     public const string InvalidRecursion = "42P19";
@@ -46,6 +49,7 @@ internal static class SqlStates
     public const string OutOfMemory = "53200";
     public const string LimitExceeded = "54000";
     public const string TooComplex = "54001";
+    public const string TooManyColumns = "54011";
     public const string TooManyArguments = "54023";
     public const string QueryCanceled = "57014";
 }

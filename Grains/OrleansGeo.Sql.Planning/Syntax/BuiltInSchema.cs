@@ -3,14 +3,12 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>The schema <c>pg_catalog</c>, which has all functions and types.</summary>
 internal static class BuiltInSchema
 {
-    private const string UndefinedSchema = "3F000";
-
     /// <summary>Returns the name under which a qualified function or type is looked up. A name in <c>public</c> finds nothing.</summary>
     public static string Resolve(Token schema, string name) => schema.Text switch
     {
         "pg_catalog" => name,
         "public" => $"public.{name}",
         "information_schema" => throw SqlException.Unsupported("the schema information_schema", schema.Offset),
-        _ => throw new SqlException(UndefinedSchema, $"schema \"{schema.Text}\" does not exist", schema.Offset),
+        _ => throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist", schema.Offset),
     };
 }

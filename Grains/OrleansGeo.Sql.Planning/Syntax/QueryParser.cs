@@ -74,7 +74,7 @@ internal static class QueryParser
                 ParseQuantifier(tokens);
                 operands.Add(ParseIntersections(tokens, isFirst: false));
             }
-            left = new SetOperationSyntax(isUnion ? SetOperator.Union : SetOperator.Except, isAll, [.. operands], keyword.Offset);
+            left = new SetOperationSyntax(isUnion ? SetForm.Union : SetForm.Except, isAll, [.. operands], keyword.Offset);
         }
         return left;
     }
@@ -87,7 +87,7 @@ internal static class QueryParser
         {
             var offset = tokens.Take().Offset;
             var isAll = ParseQuantifier(tokens);
-            left = new SetOperationSyntax(SetOperator.Intersect, isAll, [left, ParseOperand(tokens)], offset);
+            left = new SetOperationSyntax(SetForm.Intersect, isAll, [left, ParseOperand(tokens)], offset);
             tokens.Nesting.Wrap(offset);
         }
         if (entered is { } level)

@@ -35,7 +35,7 @@ internal sealed record SelectSyntax(ImmutableArray<SelectItemSyntax> Items, int 
 
 internal sealed record ValuesSyntax(ImmutableArray<ImmutableArray<ExpressionSyntax>> Rows, int Offset) : QuerySyntax(Offset);
 
-internal enum SetOperator
+internal enum SetForm
 {
     Union,
     Intersect,
@@ -43,7 +43,7 @@ internal enum SetOperator
 }
 
 /// <summary>A set operation. Only a union has more than two operands; they associate to the left.</summary>
-internal sealed record SetOperationSyntax(SetOperator Operator, bool IsAll, ImmutableArray<QuerySyntax> Operands, int Offset)
+internal sealed record SetOperationSyntax(SetForm Form, bool IsAll, ImmutableArray<QuerySyntax> Operands, int Offset)
     : QuerySyntax(Offset);
 
 internal sealed record SelectItemSyntax(ExpressionSyntax Expression, Identifier? Alias);

@@ -1,0 +1,28 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>
+/// Resolves the names and types of a statement, and builds its logical plan. Errors have PostgreSQL's SQLSTATE and an offset.
+/// </summary>
+internal static class Binder
+{
+    /// <summary>Binds a query. The plan holds only for these parameters and this time, because literals are read now.</summary>
+    /// <param name="parameterTypes">
+    /// The types of the parameters of <paramref name="context"/>. One of the type unknown is read like a quoted literal with its text.
+    /// </param>
+    public static BoundQuery Bind(
+        QueryStatement statement, ISqlCatalog catalog, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context)
+    {
+        var binding = new BindingContext(catalog, parameterTypes, context) { AsOfSystemTime = statement.AsOfSystemTime };
+        var query = QueryBinder.Bind(statement.Query, Scope.Outermost(binding));
+        binding.Budget.Measure(query.Plan, statement.Offset);
+        return new(query.Plan, query.Columns, binding.Columns.Count);
+    }
+
+    /// <summary>Binds the argument of AS OF SYSTEM TIME, which may have neither columns nor subqueries.</summary>
+    public static Expression BindAsOfSystemTime(ExpressionSyntax time, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context) =>
+        ExpressionBinder.Bind(time, Scope.Outermost(new(catalog: null, parameterTypes, context)) with { Clause = Clause.AsOfSystemTime });
+}

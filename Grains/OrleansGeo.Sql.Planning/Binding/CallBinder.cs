@@ -1,0 +1,109 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>Binds calls. It decides whether a name is a function, an aggregate, a window function or a table function.</summary>
+internal static class CallBinder
+{
+    public static Expression Bind(CallSyntax call, Scope scope)
+    {
+        var arguments = ExpressionBinder.BindAll(call.Arguments, scope);
+        var isAggregate = Resolver.IsAggregate(call.Name);
+        var isWindowFunction = WindowBinder.IsWindowFunction(call.Name);
+        if (isAggregate || isWindowFunction)
+        {
+            return call.Over is { } over ? WindowBinder.Bind(call, over, arguments, scope)
+                : !isWindowFunction ? AggregateBinder.Bind(call, arguments, scope)
+                : throw new SqlException(SqlStates.WrongObjectType, $"window function {call.Name} requires an OVER clause");
+        }
+        if (Resolver.IsTableFunction(call.Name))
+            return BindSetFunction(call, arguments, scope);
+        var function = scope.Resolver.Function(call.Name, arguments);
+        RequirePlain(call);
+        return function;
+    }
+
+    /// <summary>Binds a table function in FROM. There, unnest of several arrays is one call for each.</summary>
+    public static ImmutableArray<TableCall> BindTableCalls(CallSyntax call, Scope scope)
+    {
+        var arguments = ExpressionBinder.BindAll(call.Arguments, scope);
+        try
+        {
+            RequirePlain(call);
+            BindingBudget.CheckListLength(arguments.Length, call.Offset);
+            return call.Name == "unnest" && arguments.Length > 1
+                ? [.. arguments.Select(array => scope.Resolver.Table(call.Name, array))]
+                : [scope.Resolver.Table(call.Name, arguments)];
+        }
+        catch (SqlException error)
+        {
+            throw error.At(call.Offset);
+        }
+    }
+
+    public static Expression BindKeyword(KeywordCallSyntax call, Scope scope)
+    {
+        var resolver = scope.Resolver;
+        var arguments = ExpressionBinder.BindAll(call.Arguments, scope);
+        return call.Keyword switch
+        {
+            "coalesce" => RefuseSetFunction(resolver.Coalesce(arguments), "COALESCE", scope),
+            "nullif" => resolver.NullIf(arguments[0], arguments[1]),
+            "greatest" => resolver.Greatest(arguments),
+            "least" => resolver.Least(arguments),
+            "current_date" => Now("date"),
+            "current_timestamp" => Now("timestamptz"),
+            "localtimestamp" => Now("timestamp"),
+            "localtime" => Now("time"),
+            _ => throw SqlException.Unsupported(call.Keyword.ToUpperInvariant()),
+        };
+
+        Expression Now(string type) => resolver.Cast(resolver.Function("now"), WithPrecision(type), CastContext.Explicit);
+
+        SqlType WithPrecision(string type) => arguments switch
+        {
+            [] => SqlType.Named(type),
+            [Constant { Type.Kind: TypeKind.Integer } digits] => SqlType.Named(type, (int)digits.Value.AsInt64),
+            _ => throw new SqlException(SqlStates.SyntaxError, "the precision of a time must be a whole number"),
+        };
+    }
+
+    /// <summary>Returns the expression, unless it has a table function. That would run even if the construct skips it.</summary>
+    public static Expression RefuseSetFunction(Expression value, string construct, Scope scope) =>
+        scope.Level.SetFunctions.Count > 0 && scope.Columns.Find(value, scope.Level, ColumnRole.SetFunction) is { } column
+            ? throw SqlException.Unsupported($"a set-returning function in {construct}", scope.Columns.OffsetOf(column))
+            : value;
+
+    private static Expression BindSetFunction(CallSyntax syntax, ImmutableArray<Expression> arguments, Scope scope)
+    {
+        var call = scope.Resolver.Table(syntax.Name, arguments);
+        RequirePlain(syntax);
+        if (!scope.Clause.AllowsSetFunctions)
+            throw SqlException.Unsupported($"a set-returning function in {scope.Clause.Name}");
+        foreach (var argument in arguments)
+            RefuseSetFunction(argument, "the argument of another", scope);
+        var isShared = scope.Clause != Clause.Select || !arguments.Any(argument => argument.IsVolatile);
+        var column = scope.Level.FindOrAdd([call.Function, .. call.Arguments], isShared, () =>
+        {
+            var added = scope.AddColumn(syntax.Name, call.Type, ColumnRole.SetFunction);
+            scope.Level.SetFunctions.Add(new(added, call));
+            return added;
+        });
+        return scope.Columns.Place(column, syntax.Offset);
+    }
+
+    private static void RequirePlain(CallSyntax call)
+    {
+        var part = call switch
+        {
+            { HasStar: true } => "*",
+            { IsDistinct: true } => "DISTINCT",
+            { OrderBy.IsEmpty: false } => "ORDER BY",
+            { Filter: not null } => "FILTER",
+            { Over: not null } => "OVER",
+            _ => null,
+        };
+        if (part is not null)
+            throw new SqlException(SqlStates.WrongObjectType, $"{part} specified, but {call.Name} is not an aggregate function");
+    }
+}

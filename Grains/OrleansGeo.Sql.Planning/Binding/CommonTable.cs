@@ -1,0 +1,108 @@
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>A query of a WITH clause. It is bound when it is first needed, because in WITH RECURSIVE one can read a later one.</summary>
+internal sealed class CommonTable
+{
+    private readonly CommonTableSyntax _syntax;
+    private readonly List<CommonTable> _finished;
+    private Scope? _scope;
+    private bool _isStarted;
+    private PlanNode? _definition;
+
+    // Those of the non-recursive term while the recursive term is bound, and those of the result afterwards.
+    private ImmutableArray<PlanColumn>? _columns;
+
+    private CommonTable(CommonTableSyntax syntax, int id, List<CommonTable> finished) => (_syntax, Id, _finished) = (syntax, id, finished);
+
+    public int Id { get; }
+
+    public string Name => _syntax.Name.Text;
+
+    /// <summary>Whether the definition has referred to itself.</summary>
+    public bool IsRecursive { get; private set; }
+
+    /// <summary>Binds a WITH clause, and the query that it is for.</summary>
+    public static BoundRows BindWith(WithSyntax with, Scope outer, Func<Scope, BoundRows> bindBody)
+    {
+        BindingBudget.CheckTables(with.Tables.Length, "WITH", with.Offset);
+        var finished = new List<CommonTable>();
+        var tables = with.Tables.Select(table => new CommonTable(table, outer.Statement.NextCommonTableId(), finished)).ToImmutableArray();
+        var scope = new Scope(outer.Statement, outer, outer.Level) { Clause = outer.Clause, CommonTables = tables };
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var (index, table) in tables.Index())
+        {
+            var name = table._syntax.Name;
+            if (!names.Add(name.Text))
+                throw new SqlException(SqlStates.DuplicateAlias, $"WITH query name \"{name.Text}\" specified more than once", name.Offset);
+            table._scope = scope with { CommonTables = with.IsRecursive ? tables : tables[..index], Defines = table };
+        }
+        foreach (var table in tables)
+            table.Define();
+        var body = bindBody(scope);
+        var plan = body.Plan;
+        foreach (var table in Enumerable.Reverse(finished))
+            plan = new WithNode(table.Id, table.Name, table._definition!, plan, table._syntax.IsMaterialized == true);
+        return body with { Plan = plan };
+    }
+
+    /// <summary>Returns a node that reads the visible query with this name, or null if there is none.</summary>
+    public static PlanNode? TryRead(Identifier name, Scope scope)
+    {
+        string? barrier = null;
+        foreach (var outer in scope.Outwards())
+        {
+            if (outer.CommonTables.FirstOrDefault(table => table.Name == name.Text) is { } found)
+                return outer.Defines == found ? found.ReadItself(scope, barrier, name.Offset) : found.Read(scope, name.Offset);
+            barrier ??= outer.RecursionBarrier;
+        }
+        return null;
+    }
+
+    /// <summary>Lets the last operand of the union read the query itself, with the columns of the operands before it.</summary>
+    public void AllowRecursion(ImmutableArray<PlanColumn> columns) => _columns = Rename(columns);
+
+    private void Define()
+    {
+        if (_isStarted)
+            return;
+        _isStarted = true;
+        var query = QueryBinder.Bind(_syntax.Query, _scope!, defined: this);
+        _scope!.Budget.MeasureCommonTable(Id, query.Plan, _syntax.Name.Offset);
+        (_definition, _columns) = (query.Plan, Rename(query.Columns));
+        _finished.Add(this);
+    }
+
+    private ImmutableArray<PlanColumn> Rename(ImmutableArray<PlanColumn> columns)
+    {
+        var names = FromBinder.RenameColumns([.. columns.Select(column => column.Name)], new(_syntax.Name, _syntax.Columns));
+        return [.. columns.Zip(names, (column, name) => column with { Name = name })];
+    }
+
+    private CteScanNode Read(Scope scope, int offset)
+    {
+        Define();
+        return _definition is null
+            ? throw SqlException.Unsupported("mutual recursion between WITH items", offset)
+            : new(Id, Name, CopyColumns(scope));
+    }
+
+    private WorkTableNode ReadItself(Scope scope, string? barrier, int offset)
+    {
+        var mistake = _syntax.Query is not SetOperationSyntax { Form: SetForm.Union } ? "outside of a UNION"
+            : _columns is null ? "within its non-recursive term"
+            : barrier is not null ? $"within {barrier}"
+            : IsRecursive ? "more than once"
+            : null;
+        if (mistake is not null)
+            throw new SqlException(SqlStates.InvalidRecursion, $"the recursive query \"{Name}\" must not appear {mistake}", offset);
+        IsRecursive = true;
+        scope.Level.SelfReferenceOffset = offset;
+        return new(Id, Name, CopyColumns(scope));
+    }
+
+    private ImmutableArray<PlanColumn> CopyColumns(Scope scope) =>
+        [.. _columns!.Value.Select(column => scope.AddColumn(column.Name, column.Type))];
+}

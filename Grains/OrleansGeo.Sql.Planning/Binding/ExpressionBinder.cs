@@ -1,0 +1,168 @@
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>Binds an expression. <see cref="Resolver"/> decides about types; this gives its errors their offset.</summary>
+internal static class ExpressionBinder
+{
+    /// <summary>Binds an expression. A quoted literal or NULL keeps the type unknown.</summary>
+    public static Expression Bind(ExpressionSyntax syntax, Scope scope)
+    {
+        scope.Budget.Enter(syntax.Offset, isLeaf: syntax is LiteralSyntax or ParameterSyntax or ColumnSyntax);
+        try
+        {
+            return BindNode(syntax, scope);
+        }
+        catch (SqlException error) when (error.Offset is null)
+        {
+            throw error.At(syntax is CastSyntax { Operand: LiteralSyntax { Kind: LiteralKind.String } text } ? text.Offset : syntax.Offset);
+        }
+        finally
+        {
+            scope.Budget.Leave();
+        }
+    }
+
+    public static ImmutableArray<Expression> BindAll(ImmutableArray<ExpressionSyntax> list, Scope scope)
+    {
+        var bound = ImmutableArray.CreateBuilder<Expression>(list.Length);
+        foreach (var syntax in list)
+            bound.Add(Bind(syntax, scope));
+        return bound.MoveToImmutable();
+    }
+
+    public static Expression BindKnown(ExpressionSyntax syntax, Scope scope) => scope.Resolver.Known(Bind(syntax, scope));
+
+    public static Expression BindCondition(ExpressionSyntax syntax, Scope scope, string construct) =>
+        BindAs(syntax, scope, SqlType.Boolean, construct);
+
+    public static Expression BindAs(ExpressionSyntax syntax, Scope scope, SqlType type, string construct)
+    {
+        var value = Bind(syntax, scope);
+        try
+        {
+            return scope.Resolver.Require(value, type, construct);
+        }
+        catch (SqlException error)
+        {
+            throw error.At(syntax.Offset);
+        }
+    }
+
+    /// <summary>
+    /// Binds a value that is only sorted or compared. It may have the collation "C", which orders as ours does. Elsewhere that collation
+    /// would change upper, lower and ILIKE.
+    /// </summary>
+    public static Expression BindSortValue(ExpressionSyntax syntax, Scope scope) =>
+        Bind(syntax is CollateSyntax { Collation: "C" or "POSIX" } collate ? collate with { Collation = "default" } : syntax, scope);
+
+    private static Expression BindNode(ExpressionSyntax syntax, Scope scope) => syntax switch
+    {
+        LiteralSyntax literal => BindLiteral(literal, scope),
+        ParameterSyntax parameter => scope.Statement.BindParameter(parameter),
+        ColumnSyntax column => NameResolution.BindColumn(column, scope),
+        OperatorSyntax operation => BindOperator(operation, scope),
+        LogicalSyntax logical => BindLogical(logical, scope),
+        NotSyntax not => new Not(BindCondition(not.Operand, scope, "NOT")),
+        IsSyntax test => PredicateBinder.BindIs(test, scope),
+        IsDistinctSyntax test => PredicateBinder.BindIsDistinct(test, scope),
+        BetweenSyntax between => PredicateBinder.BindBetween(between, scope),
+        InListSyntax list => PredicateBinder.BindIn(list, scope),
+        QuantifiedArraySyntax test => PredicateBinder.BindQuantified(test, scope),
+        QuantifiedQuerySyntax test => SubqueryBinder.BindQuantified(test, scope),
+        SubquerySyntax subquery => SubqueryBinder.Bind(subquery, scope),
+        CaseSyntax choice => BindCase(choice, scope),
+        CastSyntax cast => BindCast(cast, scope),
+        CollateSyntax collate => BindCollate(collate, scope),
+        CallSyntax call => CallBinder.Bind(call, scope),
+        KeywordCallSyntax call => CallBinder.BindKeyword(call, scope),
+        ArraySyntax array => scope.Resolver.Array(BindAll(array.Elements, scope)),
+        SubscriptSyntax { Operand: not SubscriptSyntax } subscript =>
+            scope.Resolver.Subscript(Bind(subscript.Operand, scope), Bind(subscript.Index, scope)),
+        SubscriptSyntax => throw SqlException.Unsupported("more than one subscript"),
+        SliceSyntax => throw SqlException.Unsupported("a slice of an array"),
+        _ => throw SqlException.Unsupported("a row as a value"),
+    };
+
+    private static Constant BindLiteral(LiteralSyntax literal, Scope scope)
+    {
+        var constant = literal.Kind switch
+        {
+            LiteralKind.Null => Constant.Null,
+            LiteralKind.Boolean => literal.Text == "true" ? Constant.True : Constant.False,
+            LiteralKind.Number => Constant.Number(literal.Text),
+            _ => Constant.Unknown(literal.Text),
+        };
+        scope.Budget.Measure(constant, literal.Offset);
+        return constant;
+    }
+
+    private static Expression BindOperator(OperatorSyntax operation, Scope scope) => operation switch
+    {
+        { Left: null } => scope.Resolver.Operator(operation.Symbol, Bind(operation.Right, scope)),
+        { Left: RowSyntax row, Right: SubquerySyntax { Form: SubqueryForm.Scalar } query } =>
+            SubqueryBinder.BindRowComparison(operation.Symbol, row, query, scope),
+        { Left: RowSyntax left, Right: RowSyntax right } =>
+            RowComparison.Build(operation.Symbol, BindAll(left.Fields, scope), BindAll(right.Fields, scope), scope, operation.Offset),
+        _ when ComparisonOperators.Find(operation.Symbol) is not null =>
+            scope.Resolver.Operator(operation.Symbol, BindSortValue(operation.Left, scope), BindSortValue(operation.Right, scope)),
+        _ => scope.Resolver.Operator(operation.Symbol, Bind(operation.Left, scope), Bind(operation.Right, scope)),
+    };
+
+    private static Expression BindLogical(LogicalSyntax logical, Scope scope)
+    {
+        var operands = new List<Expression>();
+        foreach (var operand in logical.Operands)
+            operands.Add(BindCondition(operand, scope, logical.IsAnd ? "AND" : "OR"));
+        return logical.IsAnd ? And.Of(operands) : Or.Of(operands);
+    }
+
+    private static Expression BindCase(CaseSyntax choice, Scope scope)
+    {
+        var operand = choice.Operand is null ? null : Bind(choice.Operand, scope);
+        var branches = new List<CaseBranch>();
+        foreach (var branch in choice.Branches)
+        {
+            var when = operand is null ? BindCondition(branch.Condition, scope, "CASE/WHEN") : Bind(branch.Condition, scope);
+            branches.Add(new(when, Bind(branch.Result, scope)));
+        }
+        var otherwise = choice.Else is null ? null : Bind(choice.Else, scope);
+        return CallBinder.RefuseSetFunction(scope.Resolver.Case(operand, branches, otherwise), "CASE", scope);
+    }
+
+    private static Expression BindCast(CastSyntax cast, Scope scope)
+    {
+        var type = BindType(cast.Type);
+        var operand = cast.Operand is ArraySyntax array && type.Element is not null
+            ? scope.Resolver.Array(BindAll(array.Elements, scope), type)
+            : Bind(cast.Operand, scope);
+        return scope.Resolver.Cast(operand, type, CastContext.Explicit);
+    }
+
+    private static SqlType BindType(TypeSyntax syntax)
+    {
+        try
+        {
+            var type = SqlType.Named(syntax.Name, syntax.Modifiers.AsSpan());
+            return syntax.IsArray ? type.ToArray() : type;
+        }
+        catch (SqlException error)
+        {
+            throw error.At(syntax.Offset);
+        }
+    }
+
+    private static Expression BindCollate(CollateSyntax collate, Scope scope)
+    {
+        var operand = Bind(collate.Operand, scope);
+        if ((operand.Type.Element ?? operand.Type) is { IsString: false, Kind: not TypeKind.Unknown })
+            throw new SqlException(SqlStates.DatatypeMismatch, $"collations are not supported by type {operand.Type.Name}");
+        return collate.Collation switch
+        {
+            "default" or "C.utf8" => operand,
+            "C" or "POSIX" => throw SqlException.Unsupported($"the collation \"{collate.Collation}\" outside of a sort key or comparison"),
+            _ => throw SqlException.Unsupported($"the collation \"{collate.Collation}\""),
+        };
+    }
+}

@@ -1,0 +1,99 @@
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>An item of FROM with its plan, and the relations that it makes visible.</summary>
+/// <param name="IsLateral">Whether the plan may refer to items before it.</param>
+/// <param name="TableCount">The tables, queries and functions that the item joins.</param>
+internal sealed record BoundFrom(PlanNode Plan, ImmutableArray<Relation> Relations, bool IsLateral = false, int TableCount = 1);
+
+/// <summary>Binds the items of FROM. The relations of the scope are the items before this one, which only LATERAL can see.</summary>
+internal static class FromBinder
+{
+    public static BoundFrom Bind(FromSyntax from, Scope scope)
+    {
+        scope.Budget.Enter(from.Offset);
+        var bound = from switch
+        {
+            TableSyntax table => BindTable(table, scope),
+            DerivedTableSyntax derived => BindDerived(derived, scope),
+            FunctionTableSyntax function => BindFunction(function, scope),
+            _ => JoinBinder.Bind((JoinSyntax)from, scope),
+        };
+        scope.Budget.Leave();
+        return bound;
+    }
+
+    /// <summary>Makes the columns of a plan those of the scope's query, under the names that the alias gives.</summary>
+    public static Relation Expose(string? name, ImmutableArray<PlanColumn> columns, AliasSyntax? alias, Scope scope, int offset)
+    {
+        scope.Budget.Spend(columns.Length, offset);
+        var relation = Rename(name, [.. columns.Select(column => new NamedValue(column.Name, column.Reference))], alias);
+        foreach (var (column, named) in columns.Zip(relation.Columns))
+            scope.Columns[column.Id] = new(column, scope.Level, ColumnRole.Input) { Label = $"{relation.Name}.{named.Name}" };
+        return relation;
+    }
+
+    public static Relation Rename(string? name, ImmutableArray<NamedValue> columns, AliasSyntax? alias)
+    {
+        if (alias is null)
+            return new(name, columns);
+        var names = RenameColumns([.. columns.Select(column => column.Name)], alias);
+        return new(alias.Name.Text, [.. columns.Zip(names, (column, renamed) => column with { Name = renamed })]);
+    }
+
+    public static ImmutableArray<string> RenameColumns(ImmutableArray<string> names, AliasSyntax alias) =>
+        alias.Columns.Length <= names.Length
+            ? [.. alias.Columns.Select(column => column.Text), .. names[alias.Columns.Length..]]
+            : throw new SqlException(
+                SqlStates.InvalidColumnReference,
+                $"\"{alias.Name.Text}\" has {names.Length} columns available but {alias.Columns.Length} columns specified",
+                alias.Name.Offset);
+
+    private static BoundFrom BindTable(TableSyntax syntax, Scope scope)
+    {
+        if (syntax.Schema is null && CommonTable.TryRead(syntax.Name, scope) is { } common)
+            return new(common, [Expose(syntax.Name.Text, common.Columns, syntax.Alias, scope, syntax.Offset)]);
+        var table = TableResolution.Find(syntax, scope.Statement.Catalog);
+        ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
+        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset) with { IsTable = syntax.Alias is null };
+        ImmutableArray<int> primaryKey = [.. table.PrimaryKey.Select(position => columns[position].Id)];
+        foreach (var column in columns)
+            scope.Columns[column.Id] = scope.Columns[column.Id] with { PrimaryKey = primaryKey };
+        return new(new ScanNode(table, syntax.Alias?.Name.Text ?? table.Name, columns), [relation]);
+    }
+
+    private static BoundFrom BindDerived(DerivedTableSyntax syntax, Scope scope)
+    {
+        var query = QueryBinder.Bind(syntax.Query, syntax.IsLateral ? scope : scope with { Relations = [] });
+        return new(query.Plan, [Expose(null, query.Columns, syntax.Alias, scope, syntax.Offset)], syntax.IsLateral);
+    }
+
+    private static BoundFrom BindFunction(FunctionTableSyntax syntax, Scope scope)
+    {
+        var value = syntax.Call is CallSyntax named && Resolver.IsTableFunction(named.Name)
+            ? null
+            : ExpressionBinder.BindKnown(syntax.Call, scope);
+        var name = ResultNames.Of(syntax.Call, scope.Statement);
+        var columnName = syntax.Alias?.Name.Text ?? name;
+        var ordinality = syntax.HasOrdinality ? scope.AddColumn("ordinality", SqlType.BigInt) : null;
+        PlanNode plan;
+        if (value is null)
+        {
+            var calls = CallBinder.BindTableCalls((CallSyntax)syntax.Call, scope);
+            PlanColumn ColumnOf(TableCall bound) =>
+                scope.AddColumn(bound.Function.ColumnName ?? (calls.Length == 1 ? columnName : name), bound.Type);
+            plan = new TableFunctionNode([.. calls.Select(bound => new TableFunctionColumn(ColumnOf(bound), bound))], ordinality);
+        }
+        else
+        {
+            var column = scope.AddColumn(columnName, value.Type);
+            plan = ordinality is null
+                ? new ValuesNode([column], [[value]])
+                : new ValuesNode([column, ordinality], [[value, new Constant(SqlValue.Int64(1), SqlType.BigInt)]]);
+        }
+        var relation = Expose(name, plan.Columns, syntax.Alias, scope, syntax.Offset);
+        return new(plan, [relation with { IsScalar = relation.Columns.Length == 1 }], IsLateral: true);
+    }
+}

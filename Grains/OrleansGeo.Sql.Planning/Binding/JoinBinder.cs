@@ -1,0 +1,121 @@
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>Binds a join with its condition, and merges the columns of USING and NATURAL.</summary>
+internal static class JoinBinder
+{
+    public static BoundFrom Bind(JoinSyntax join, Scope scope)
+    {
+        var kind = join.Form switch
+        {
+            JoinForm.Left => JoinKind.Left,
+            JoinForm.Right => JoinKind.Right,
+            JoinForm.Full => JoinKind.Full,
+            _ => JoinKind.Inner,
+        };
+        var keepsRight = kind is JoinKind.Right or JoinKind.Full;
+        var nullable = scope with { RecursionBarrier = "an outer join" };
+        var left = FromBinder.Bind(join.Left, keepsRight ? nullable : scope);
+        var before = scope.Relations.AddRange(left.Relations.Select(relation => relation with { IsForbidden = keepsRight }));
+        var right = FromBinder.Bind(join.Right, (kind is JoinKind.Left or JoinKind.Full ? nullable : scope) with { Relations = before });
+        BindingBudget.CheckTables(left.TableCount + right.TableCount, "FROM", join.Offset);
+        var (condition, relations) = BindCondition(join, left.Relations, right.Relations, scope);
+        if (join.Alias is not null)
+        {
+            relations = [FromBinder.Rename(null, NameResolution.VisibleColumns(relations), join.Alias)];
+            scope.Budget.Spend(relations[0].Columns.Length, join.Offset);
+        }
+        PlanNode plan = right.IsLateral && !keepsRight
+            ? new ApplyNode(kind, left.Plan, right.Plan, condition)
+            : new JoinNode(kind, left.Plan, right.Plan, condition);
+        return new(plan, relations, left.IsLateral || right.IsLateral, left.TableCount + right.TableCount);
+    }
+
+    private static (Expression? Condition, ImmutableArray<Relation> Relations) BindCondition(
+        JoinSyntax join, ImmutableArray<Relation> left, ImmutableArray<Relation> right, Scope scope)
+    {
+        var relations = Concatenate(left, right, join.Offset);
+        if (join.On is { } on)
+            return (ExpressionBinder.BindCondition(on, scope with { Relations = relations, Clause = Clause.On }, "JOIN/ON"), relations);
+        if (!join.IsNatural && join.Using.IsEmpty)
+            return (null, relations);
+        var (condition, merged, others) = Merge(join, Flatten(left, scope, join), Flatten(right, scope, join), scope);
+        relations = [.. relations.Where(relation => relation.Name is not null).Select(relation => relation with { NeedsQualifier = true })];
+        if (join.UsingAlias is { } alias)
+            relations = Concatenate(relations, [new(alias.Text, merged) { NeedsQualifier = true }], alias.Offset);
+        return (condition, relations.Add(new(null, [.. merged, .. others])));
+    }
+
+    private static ImmutableArray<Relation> Concatenate(ImmutableArray<Relation> left, ImmutableArray<Relation> right, int offset)
+    {
+        var names = left.Select(relation => relation.Name).ToHashSet(StringComparer.Ordinal);
+        return right.FirstOrDefault(relation => relation.Name is not null && names.Contains(relation.Name)) is { } repeated
+            ? throw new SqlException(SqlStates.DuplicateAlias, $"table name \"{repeated.Name}\" specified more than once", offset)
+            : left.AddRange(right);
+    }
+
+    private static Relation Flatten(ImmutableArray<Relation> side, Scope scope, JoinSyntax join)
+    {
+        var columns = NameResolution.VisibleColumns(side);
+        scope.Budget.Spend(columns.Length, join.Offset);
+        return new(null, columns);
+    }
+
+    private static (Expression? Condition, ImmutableArray<NamedValue> Merged, IEnumerable<NamedValue> Others) Merge(
+        JoinSyntax join, Relation left, Relation right, Scope scope)
+    {
+        var names = !join.IsNatural ? join.Using : left.Columns
+            .Where(column => right.Find(column.Name, ignoresCase: false).Any())
+            .Select(column => new Identifier(column.Name, IsQuoted: true, join.Offset));
+        var used = new HashSet<NamedValue>(ReferenceEqualityComparer.Instance);
+        var equalities = new List<Expression>();
+        var merged = ImmutableArray.CreateBuilder<NamedValue>();
+        foreach (var name in names)
+        {
+            var (first, second) = (FindShared(left, name, "left"), FindShared(right, name, "right"));
+            if (!used.Add(first))
+                throw new SqlException(SqlStates.DuplicateColumn, $"column \"{name.Text}\" appears more than once in USING", name.Offset);
+            used.Add(second);
+            try
+            {
+                merged.Add(first with { Value = MergeValues(join.Form, first.Value, second.Value, scope.Resolver) });
+                equalities.Add(scope.Resolver.Operator("=", first.Value, second.Value));
+            }
+            catch (SqlException error)
+            {
+                throw error.At(name.Offset);
+            }
+        }
+        var others = left.Columns.Concat(right.Columns).Where(column => !used.Contains(column));
+        return (equalities.Count == 0 ? null : And.Of(equalities), merged.DrainToImmutable(), others);
+    }
+
+    private static NamedValue FindShared(Relation side, Identifier name, string sideName)
+    {
+        var ignoresCase = !name.IsQuoted && !side.Find(name.Text, ignoresCase: false).Any();
+        return side.Find(name.Text, ignoresCase).Take(2).ToList() switch
+        {
+            [var single] => single,
+            [] => throw new SqlException(
+                SqlStates.UndefinedColumn, $"column \"{name.Text}\" of USING does not exist in the {sideName} table", name.Offset),
+            _ => throw new SqlException(
+                SqlStates.AmbiguousColumn, $"common column \"{name.Text}\" appears more than once in the {sideName} table", name.Offset),
+        };
+    }
+
+    // Casts and COALESCE give null for nulls. So the value can be computed above later outer joins, and needs no column of its own.
+    private static Expression MergeValues(JoinForm form, Expression left, Expression right, Resolver resolver)
+    {
+        var type = Resolver.CommonType([left.Type, right.Type], "JOIN/USING");
+        Expression Convert(Expression value) => resolver.Cast(value, type, CastContext.Implicit);
+        return form switch
+        {
+            JoinForm.Full => new Coalesce([Convert(left), Convert(right)], type),
+            JoinForm.Right => Convert(right),
+            JoinForm.Inner when left.Type != type && right.Type == type => right,
+            _ => Convert(left),
+        };
+    }
+}

@@ -1,0 +1,126 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>
+/// Finds the columns and relations that names mean. Unlike in PostgreSQL, a name without quotes that matches nothing in any scope takes the
+/// one that differs only in case, because tables that the SDK creates have names such as <c>createdAt</c>.
+/// </summary>
+internal static class NameResolution
+{
+    private const int RelationsPerStep = 16;
+
+    public static Expression BindColumn(ColumnSyntax column, Scope scope)
+    {
+        var found = column.Qualifier.IsEmpty ? FindUnqualified(column, scope) : FindQualified(column, scope);
+        scope.Statement.ResolvedNames[column.Offset] = found.Name;
+        return Use(found.Value, scope, column.Offset);
+    }
+
+    public static ImmutableArray<NamedValue> ExpandStar(StarSyntax star, Scope scope)
+    {
+        if (star.Qualifier.IsEmpty && scope.Relations.IsEmpty)
+            throw new SqlException(SqlStates.SyntaxError, "SELECT * with no tables specified is not valid", star.Offset);
+        var columns = star.Qualifier.IsEmpty ? VisibleColumns(scope.Relations) : FindRelation(star.Qualifier, scope).Columns;
+        return [.. columns.Select(column => column with { Value = Use(column.Value, scope, star.Offset) })];
+    }
+
+    public static ImmutableArray<NamedValue> VisibleColumns(ImmutableArray<Relation> relations) =>
+        [.. relations.Where(relation => !relation.NeedsQualifier).SelectMany(relation => relation.Columns)];
+
+    /// <summary>Tells whether the FROM clause of the innermost query has a column with exactly this name.</summary>
+    public static bool IsLocalColumn(Identifier name, Scope scope) => FindIn(scope, name, ignoresCase: false) is not null;
+
+    /// <summary>Tells whether any visible FROM clause has a column with exactly this name.</summary>
+    public static bool IsColumn(Identifier name, Scope scope) => FindOutwards(scope, name, ignoresCase: false) is not null;
+
+    private static Expression Use(Expression value, Scope scope, int offset)
+    {
+        scope.Budget.Measure(value, offset);
+        return scope.Columns.Place(value, offset);
+    }
+
+    private static NamedValue FindUnqualified(ColumnSyntax column, Scope scope)
+    {
+        var name = column.Name;
+        if (FindOutwards(scope, name, ignoresCase: false) is { } exact)
+            return exact;
+        if (FindRelation(name, scope, ignoresCase: false) is { } relation)
+        {
+            return relation.IsScalar
+                ? relation.Columns[0] with { Name = name.Text }
+                : throw SqlException.Unsupported($"the whole row of \"{name.Text}\" as a value", name.Offset);
+        }
+        return (name.IsQuoted ? null : FindOutwards(scope, name, ignoresCase: true)) ?? throw Missing(column, $"\"{name.Text}\"");
+    }
+
+    private static NamedValue? FindOutwards(Scope scope, Identifier name, bool ignoresCase) =>
+        scope.Outwards().Select(outer => FindIn(outer, name, ignoresCase)).FirstOrDefault(found => found is not null);
+
+    private static NamedValue? FindIn(Scope scope, Identifier name, bool ignoresCase)
+    {
+        scope.Budget.Spend(scope.Relations.Length / RelationsPerStep, name.Offset);
+        NamedValue? found = null;
+        foreach (var relation in scope.Relations)
+        {
+            foreach (var column in relation.NeedsQualifier ? [] : relation.Find(name.Text, ignoresCase))
+            {
+                RequireAllowed(relation, name);
+                found = found is null ? column : throw Ambiguous(name);
+            }
+        }
+        return found;
+    }
+
+    private static NamedValue FindQualified(ColumnSyntax column, Scope scope)
+    {
+        var name = column.Name;
+        var relation = FindRelation(column.Qualifier, scope);
+        var found = relation.Find(name.Text, ignoresCase: false).Take(2).ToList();
+        if (found.Count == 0 && !name.IsQuoted)
+            found = [.. relation.Find(name.Text, ignoresCase: true).Take(2)];
+        return found switch
+        {
+            [] => throw Missing(column, $"{relation.Name}.{name.Text}"),
+            [var single] => single,
+            _ => throw Ambiguous(name with { Offset = column.Offset }),
+        };
+    }
+
+    private static Relation FindRelation(ImmutableArray<Identifier> qualifier, Scope scope)
+    {
+        var name = qualifier[^1];
+        var found = FindRelation(name, scope, ignoresCase: false) ?? (name.IsQuoted ? null : FindRelation(name, scope, ignoresCase: true));
+        return found is not null && (qualifier.Length == 1 || (found.IsTable && qualifier[0].Text == TableResolution.Schema))
+            ? found
+            : throw new SqlException(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{name.Text}\"", qualifier[0].Offset);
+    }
+
+    private static Relation? FindRelation(Identifier name, Scope scope, bool ignoresCase)
+    {
+        var comparison = ignoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+        foreach (var outer in scope.Outwards().Where(outer => !outer.Relations.IsEmpty))
+        {
+            scope.Budget.Spend(outer.Relations.Length / RelationsPerStep, name.Offset);
+            var found = outer.Relations.RemoveAll(relation => !name.Text.Equals(relation.Name, comparison));
+            if (found.Length > 1)
+                throw new SqlException(SqlStates.AmbiguousAlias, $"table reference \"{name.Text}\" is ambiguous", name.Offset);
+            if (found is [var relation])
+                return RequireAllowed(relation, name);
+        }
+        return null;
+    }
+
+    private static Relation RequireAllowed(Relation relation, Identifier name) => !relation.IsForbidden
+        ? relation
+        : throw new SqlException(
+            SqlStates.InvalidColumnReference, $"a lateral reference to \"{name.Text}\" needs an inner or left join", name.Offset);
+
+    private static SqlException Ambiguous(Identifier name) =>
+        new(SqlStates.AmbiguousColumn, $"column reference \"{name.Text}\" is ambiguous", name.Offset);
+
+    private static SqlException Missing(ColumnSyntax column, string label) =>
+        column.Name.Text is "ctid" or "xmin" or "xmax" or "cmin" or "cmax" or "tableoid"
+            ? SqlException.Unsupported($"the system column {column.Name.Text}", column.Offset)
+            : new(SqlStates.UndefinedColumn, $"column {label} does not exist", column.Offset);
+}

@@ -1,0 +1,68 @@
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>The arguments of LIMIT and OFFSET.</summary>
+internal readonly record struct RowLimit(Expression? Count, Expression? Skip);
+
+/// <summary>ORDER BY and DISTINCT of a query, as indexes into its <see cref="TargetList"/>.</summary>
+internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)> Keys, ImmutableArray<int> Distinct, bool IsDistinctOn)
+{
+    public static Ordering Bind(QuerySyntax query, TargetList targets)
+    {
+        var keys = query.OrderBy.Select(key => (Target: targets.FindOrAdd(key.Expression, Clause.OrderBy), Syntax: key));
+        var ordering = new Ordering([.. keys.DistinctBy(key => key.Target)], [], IsDistinctOn: false);
+        return query switch
+        {
+            SelectSyntax { IsDistinct: true } => ordering.WithDistinct(targets),
+            SelectSyntax { DistinctOn.IsEmpty: false } select => ordering.WithDistinctOn(select.DistinctOn, targets),
+            _ => ordering,
+        };
+    }
+
+    public static RowLimit BindLimit(QuerySyntax query, Scope scope) => new(
+        Skip: BindCount(query.Skip, scope with { Clause = Clause.Offset }),
+        Count: BindCount(query.Limit, scope with { Clause = Clause.Limit }));
+
+    /// <summary>Sorts the rows of the plan, and removes duplicates.</summary>
+    /// <param name="columns">The column of each target.</param>
+    public PlanNode Apply(PlanNode plan, ImmutableArray<PlanColumn> columns)
+    {
+        PlanNode Sort(PlanNode input) => Keys.IsEmpty ? input : new SortNode(
+            input, [.. Keys.Select(key => new SortKey(columns[key.Target].Reference, key.Syntax.IsDescending, key.Syntax.NullsFirst))]);
+        PlanNode Deduplicate(PlanNode input) =>
+            Distinct.IsEmpty ? input : new DistinctNode(input, [.. Distinct.Select(target => columns[target].Reference)]);
+        return IsDistinctOn ? Deduplicate(Sort(plan)) : Sort(Deduplicate(plan));
+    }
+
+    private static Expression? BindCount(ExpressionSyntax? syntax, Scope scope)
+    {
+        if (syntax is null)
+            return null;
+        var count = ExpressionBinder.BindAs(syntax, scope, SqlType.BigInt, scope.Clause.Name);
+        return scope.Columns.Find(count, scope.Level, ColumnRole.Input) is null ? count : throw new SqlException(
+            SqlStates.InvalidColumnReference, $"argument of {scope.Clause.Name} must not contain variables", syntax.Offset);
+    }
+
+    private Ordering WithDistinct(TargetList targets)
+    {
+        if (Keys.FirstOrDefault(key => key.Target >= targets.VisibleCount).Syntax is { Expression.Offset: var offset })
+        {
+            throw new SqlException(
+                SqlStates.InvalidColumnReference, "for SELECT DISTINCT, ORDER BY expressions must appear in select list", offset);
+        }
+        return this with { Distinct = [.. Enumerable.Range(0, targets.VisibleCount).Select(targets.MakeKnown)] };
+    }
+
+    private Ordering WithDistinctOn(ImmutableArray<ExpressionSyntax> keys, TargetList targets)
+    {
+        ImmutableArray<int> distinct = [.. keys.Select(key => targets.FindOrAdd(key, Clause.DistinctOn)).Distinct()];
+        if (!Keys.Take(distinct.Length).All(key => distinct.Contains(key.Target)))
+        {
+            throw new SqlException(
+                SqlStates.InvalidColumnReference, "SELECT DISTINCT ON expressions must match initial ORDER BY expressions", keys[0].Offset);
+        }
+        return this with { Distinct = distinct, IsDistinctOn = true };
+    }
+}

@@ -1,0 +1,25 @@
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>A column that a name can mean. A column of USING can be computed from both sides of its join.</summary>
+internal sealed record NamedValue(string Name, Expression Value);
+
+/// <summary>An item of FROM as names see it.</summary>
+/// <param name="Name">Null for the columns of a join without an alias.</param>
+internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns)
+{
+    private readonly ILookup<string, NamedValue> _byName = Columns.ToLookup(column => column.Name, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Whether the relation is a table under its own name, so that a schema may qualify it.</summary>
+    public bool IsTable { get; init; }
+
+    /// <summary>Whether its columns need its name, because a join with USING offers them instead.</summary>
+    public bool NeedsQualifier { get; init; }
+
+    /// <summary>Whether this is the left side of a right or full join as the right side sees it: it may not refer to it.</summary>
+    public bool IsForbidden { get; init; }
+
+    /// <summary>Whether this is a function with one column. Then the relation's name also means that column.</summary>
+    public bool IsScalar { get; init; }
+
+    public IEnumerable<NamedValue> Find(string name, bool ignoresCase) => _byName[name].Where(column => ignoresCase || column.Name == name);
+}

@@ -1,0 +1,78 @@
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>Binds a SELECT. It binds the clauses in PostgreSQL's order, so that the same one of several mistakes is reported.</summary>
+internal static class SelectBinder
+{
+    public static BoundRows Bind(SelectSyntax select, Scope scope)
+    {
+        if (select.AsOfSystemTime is { } time && !ReferenceEquals(time, scope.Statement.AsOfSystemTime))
+            throw SqlException.Unsupported("AS OF SYSTEM TIME anywhere but in the first SELECT of the main query", time.Offset);
+        PlanNode plan = ValuesNode.OneRow;
+        if (select.From is not null)
+        {
+            var from = FromBinder.Bind(select.From, scope);
+            (plan, scope) = (from.Plan, scope with { Relations = from.Relations });
+        }
+        WindowBinder.Define(select.Windows, scope);
+        var targets = TargetList.Bind(select.Items, scope);
+        if (select.Where is { } where)
+            plan = new FilterNode(plan, ExpressionBinder.BindCondition(where, scope with { Clause = Clause.Where }, "WHERE"));
+        var having = select.Having is null
+            ? null
+            : ExpressionBinder.BindCondition(select.Having, scope with { Clause = Clause.Having }, "HAVING");
+        var ordering = Ordering.Bind(select, targets);
+        ImmutableArray<Expression> keys = [.. Flatten(select.GroupBy).Select(targets.BindGroupKey)];
+        var limit = Ordering.BindLimit(select, scope);
+        if (scope.Level is { SelfReferenceOffset: { } offset, Aggregates.Count: > 0 })
+            throw new SqlException(SqlStates.InvalidRecursion, "aggregate functions are not allowed in a recursive term", offset);
+        if (ordering.IsDistinctOn && scope.Level.SetFunctions.Count > 0)
+            throw SqlException.Unsupported("a set-returning function in a query with DISTINCT ON", select.DistinctOn[0].Offset);
+        var grouping = new Grouping(scope, select.GroupBy.IsEmpty && having is null ? null : keys);
+        return Finish(plan, grouping, having, targets, ordering, limit);
+    }
+
+    /// <summary>Builds the plan from the filtered rows of FROM to the result.</summary>
+    public static BoundRows Finish(
+        PlanNode plan, Grouping grouping, Expression? having, TargetList targets, Ordering ordering, RowLimit limit)
+    {
+        // All expressions are lifted first, because lifting can add keys to the grouping.
+        var scope = targets.Scope;
+        var values = targets.Items.Select(item => grouping.Lift(scope.Resolver.Known(item.Value))).ToList();
+        having = having is null ? null : grouping.Lift(having);
+        var windows = WindowBinder.Lift(scope.Level, grouping);
+        var setFunctions = grouping.LiftSetFunctions();
+
+        plan = grouping.Apply(plan);
+        plan = having is null ? plan : new FilterNode(plan, having);
+        plan = windows.Aggregate(plan, (input, window) => window with { Input = input });
+        plan = Grouping.Expand(plan, setFunctions);
+        var items = Project(targets, values);
+        ImmutableArray<PlanColumn> columns = [.. items.Select(item => item.Column)];
+        plan = ordering.Apply(new ProjectNode(plan, items), columns);
+        if (limit is not { Count: null, Skip: null })
+            plan = new LimitNode(plan, limit.Count, limit.Skip);
+        var visible = columns[..targets.VisibleCount];
+        if (visible.Length < columns.Length)
+            plan = new ProjectNode(plan, [.. visible.Select(Projection.Keep)]);
+        var literals = targets.Items.Select(item => item.Value.Type.Kind == TypeKind.Unknown ? item.Value as Constant : null);
+        return new(plan, visible) { Literals = [.. literals.Take(visible.Length)] };
+    }
+
+    // GROUP BY (a, b) means GROUP BY a, b.
+    private static IEnumerable<ExpressionSyntax> Flatten(ImmutableArray<ExpressionSyntax> keys) =>
+        keys.SelectMany(key => key is RowSyntax { HasKeyword: false } row ? Flatten(row.Fields) : [key]);
+
+    private static ImmutableArray<Projection> Project(TargetList targets, List<Expression> values)
+    {
+        var scope = targets.Scope;
+        var kept = new HashSet<int>();
+        PlanColumn ColumnOf(string name, Expression value) =>
+            value is ColumnRef column && scope.Columns[column.Column].Level == scope.Level && kept.Add(column.Column)
+                ? new(column.Column, column.Type, name)
+                : scope.AddColumn(name, value.Type);
+        return [.. targets.Items.Zip(values, (item, value) => new Projection(ColumnOf(item.Name, value), value))];
+    }
+}

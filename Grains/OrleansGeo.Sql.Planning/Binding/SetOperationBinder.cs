@@ -1,0 +1,113 @@
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>Binds UNION, INTERSECT and EXCEPT, and the union that defines a recursive query.</summary>
+internal sealed class SetOperationBinder
+{
+    private readonly SetOperationSyntax _syntax;
+    private readonly Scope _scope;
+
+    // Operands whose union has the types below. They wait, so that a long chain becomes a balanced tree.
+    private readonly List<BoundRows> _operands = [];
+    private ImmutableArray<SqlType> _types;
+
+    private SetOperationBinder(SetOperationSyntax syntax, Scope scope) => (_syntax, _scope) = (syntax, scope);
+
+    private string Keyword => _syntax.Form.ToString().ToUpperInvariant();
+
+    public static BoundRows Bind(SetOperationSyntax syntax, Scope scope, CommonTable? defined) =>
+        new SetOperationBinder(syntax, scope).Bind(syntax.Form == SetForm.Union ? defined : null);
+
+    private static ImmutableArray<SqlType> TypesOf(BoundRows rows) => [.. rows.Columns.Select((_, index) => rows.ValueAt(index).Type)];
+
+    private static SqlType KnownType(SqlType type) => type.Kind == TypeKind.Unknown ? SqlType.Text : type;
+
+    private BoundRows Bind(CommonTable? defined)
+    {
+        foreach (var (index, syntax) in _syntax.Operands.Index())
+        {
+            if (defined is not null && index == _syntax.Operands.Length - 1)
+                defined.AllowRecursion([.. _operands[0].Columns.Zip(_types, (column, type) => column with { Type = KnownType(type) })]);
+            var forbidsRecursion = _syntax.Form != SetForm.Union && (_syntax.IsAll || (_syntax.Form == SetForm.Except && index > 0));
+            var operand = QueryBinder.Bind(syntax, _scope with { RecursionBarrier = forbidsRecursion ? Keyword : null });
+            if (defined is { IsRecursive: true })
+                return Recurse(defined, operand, syntax.Offset);
+            Add(operand, syntax.Offset);
+        }
+        return Collapse();
+    }
+
+    // PostgreSQL finds the types pair by pair from the left. So the operands so far are united before their type changes.
+    private void Add(BoundRows operand, int offset)
+    {
+        var types = _operands.Count == 0 ? TypesOf(operand) : CommonTypes(operand, offset);
+        if (_operands.Count > 1 && types.Zip(_types).Any(pair => pair.First.WithoutModifiers != pair.Second.WithoutModifiers))
+        {
+            var united = Collapse();
+            _operands.Clear();
+            _operands.Add(united);
+        }
+        _operands.Add(operand);
+        _types = types;
+    }
+
+    private ImmutableArray<SqlType> CommonTypes(BoundRows operand, int offset)
+    {
+        if (operand.Columns.Length != _types.Length)
+            throw new SqlException(SqlStates.SyntaxError, $"each {Keyword} query must have the same number of columns", offset);
+        return [.. _types.Zip(TypesOf(operand), (left, right) => Resolver.CommonType([left, right], Keyword))];
+    }
+
+    private BoundRows Collapse() => Combine(0, _operands.Count, _syntax.IsAll);
+
+    private BoundRows Combine(int start, int end, bool isAll)
+    {
+        if (end - start == 1)
+            return Convert(_operands[start]);
+        var middle = (start + end) / 2;
+        var (left, right) = (Combine(start, middle, isAll: true), Combine(middle, end, isAll: true));
+        var kind = _syntax.Form switch
+        {
+            SetForm.Union => SetOperator.Union,
+            SetForm.Intersect => SetOperator.Intersect,
+            _ => SetOperator.Except,
+        };
+        var output = AddColumnsLike(left);
+        return new(new SetOperationNode(kind, isAll, output, left.Plan, right.Plan), output);
+    }
+
+    private BoundRows Recurse(CommonTable defined, BoundRows step, int offset)
+    {
+        var types = CommonTypes(step, offset);
+        foreach (var (index, (own, common)) in _types.Select(KnownType).Zip(types).Index())
+        {
+            if (own != common)
+            {
+                throw new SqlException(
+                    SqlStates.DatatypeMismatch,
+                    $"recursive query \"{defined.Name}\" column {index + 1} has type {own} in non-recursive term but type {common} overall",
+                    _syntax.Operands[0].Offset);
+            }
+        }
+        _types = types;
+        var anchor = Collapse();
+        var output = AddColumnsLike(anchor);
+        return new(new RecursiveUnionNode(defined.Id, output, anchor.Plan, Convert(step).Plan, _syntax.IsAll), output);
+    }
+
+    private ImmutableArray<PlanColumn> AddColumnsLike(BoundRows rows) =>
+        [.. rows.Columns.Select(column => _scope.AddColumn(column.Name, column.Type))];
+
+    private BoundRows Convert(BoundRows rows)
+    {
+        if (rows.Columns.Select(column => column.Type).SequenceEqual(_types))
+            return rows;
+        Projection ConvertAt(SqlType type, int index) => rows.Columns[index].Type == type
+            ? Projection.Keep(rows.Columns[index])
+            : new(_scope.AddColumn(rows.Columns[index].Name, type), _scope.Resolver.Cast(rows.ValueAt(index), type, CastContext.Implicit));
+        ImmutableArray<Projection> items = [.. _types.Select(ConvertAt)];
+        return new(new ProjectNode(rows.Plan, items), [.. items.Select(item => item.Column)]);
+    }
+}

@@ -1,0 +1,112 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>The select list, followed by the further expressions that ORDER BY and DISTINCT ON need.</summary>
+internal sealed class TargetList
+{
+    private const int ItemsPerStep = 16;
+
+    private readonly List<NamedValue> _items;
+
+    public TargetList(IEnumerable<NamedValue> items, Scope scope)
+    {
+        _items = [.. items];
+        (Scope, VisibleCount) = (scope, _items.Count);
+    }
+
+    public Scope Scope { get; }
+
+    /// <summary>The number of items that are in the result.</summary>
+    public int VisibleCount { get; }
+
+    public int Count => _items.Count;
+
+    public IReadOnlyList<NamedValue> Items => _items;
+
+    public static TargetList Bind(ImmutableArray<SelectItemSyntax> items, Scope scope)
+    {
+        var bound = new List<NamedValue>();
+        foreach (var item in items)
+        {
+            bound.AddRange(BindItem(item, scope with { Clause = Clause.Select }));
+            BindingBudget.CheckListLength(bound.Count, item.Expression.Offset);
+        }
+        return new(bound, scope);
+    }
+
+    public static ImmutableArray<NamedValue> BindItem(SelectItemSyntax item, Scope scope)
+    {
+        if (item.Expression is StarSyntax star)
+            return NameResolution.ExpandStar(star, scope);
+        var value = ExpressionBinder.Bind(item.Expression, scope);
+        return [new(item.Alias?.Text ?? ResultNames.Of(item.Expression, scope.Statement), value)];
+    }
+
+    /// <summary>Returns the index of the item that a key of ORDER BY or DISTINCT ON means. A new expression becomes an item.</summary>
+    public int FindOrAdd(ExpressionSyntax key, Clause clause)
+    {
+        if (FindByNameOrPosition(key, clause) is { } named)
+            return MakeKnown(named);
+        var value = ExpressionBinder.BindSortValue(key, Scope with { Clause = clause });
+        Scope.Budget.Spend(Count / ItemsPerStep, key.Offset);
+        if (_items.FindIndex(item => item.Value == value) is >= 0 and var index)
+            return MakeKnown(index);
+        _items.Add(new(ResultNames.Unnamed, value));
+        BindingBudget.CheckListLength(Count, key.Offset);
+        return MakeKnown(Count - 1);
+    }
+
+    /// <summary>Binds a key of GROUP BY. Unlike in ORDER BY, a column of FROM wins against the name of an item.</summary>
+    public Expression BindGroupKey(ExpressionSyntax key)
+    {
+        var isInput = key is ColumnSyntax { Qualifier.IsEmpty: true } column && NameResolution.IsLocalColumn(column.Name, Scope);
+        if (isInput || FindByNameOrPosition(key, Clause.GroupBy) is not { } index)
+            return ExpressionBinder.BindKnown(key, Scope with { Clause = Clause.GroupBy });
+        var value = _items[MakeKnown(index)].Value;
+        Scope.Budget.Measure(value, key.Offset);
+        if (Scope.Columns.Find(value, Scope.Level, ColumnRole.Aggregate) is { } aggregate)
+            throw AggregateBinder.NotAllowed(Clause.GroupBy, Scope.Columns.OffsetOf(aggregate));
+        if (Scope.Columns.Find(value, Scope.Level, ColumnRole.Window) is { } window)
+            throw WindowBinder.NotAllowed(Clause.GroupBy, Scope.Columns.OffsetOf(window));
+        return value;
+    }
+
+    /// <summary>Gives the item the type text if it is a literal without a type.</summary>
+    public int MakeKnown(int index)
+    {
+        _items[index] = _items[index] with { Value = Scope.Resolver.Known(_items[index].Value) };
+        return index;
+    }
+
+    private int? FindByNameOrPosition(ExpressionSyntax key, Clause clause)
+    {
+        if (key is LiteralSyntax literal)
+        {
+            if (literal.Kind != LiteralKind.Number || !int.TryParse(literal.Text, provider: null, out var position))
+                throw new SqlException(SqlStates.SyntaxError, $"non-integer constant in {clause.Name}", key.Offset);
+            return position >= 1 && position <= VisibleCount ? position - 1 : throw new SqlException(
+                SqlStates.InvalidColumnReference, $"{clause.Name} position {position} is not in select list", key.Offset);
+        }
+        if (key is not ColumnSyntax { Qualifier.IsEmpty: true, Name: var name })
+            return null;
+        Scope.Budget.Spend(VisibleCount / ItemsPerStep, key.Offset);
+        var exact = FindByName(name, StringComparison.Ordinal, clause);
+        return exact is not null || name.IsQuoted || NameResolution.IsColumn(name, Scope)
+            ? exact
+            : FindByName(name, StringComparison.OrdinalIgnoreCase, clause);
+    }
+
+    private int? FindByName(Identifier name, StringComparison comparison, Clause clause)
+    {
+        int? found = null;
+        foreach (var index in Enumerable.Range(0, VisibleCount).Where(index => name.Text.Equals(_items[index].Name, comparison)))
+        {
+            found ??= index;
+            Scope.Budget.Measure(_items[index].Value, name.Offset);
+            if (_items[found.Value].Value != _items[index].Value)
+                throw new SqlException(SqlStates.AmbiguousColumn, $"{clause.Name} \"{name.Text}\" is ambiguous", name.Offset);
+        }
+        return found;
+    }
+}
