@@ -1,0 +1,58 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Tests.Sql.Execution;
+
+/// <summary>The columns of a result, and its rows in their text forms.</summary>
+internal sealed record TextResult(List<(string Name, string Type)> Columns, List<string?[]> Rows);
+
+/// <summary>Runs statements over <see cref="MemoryTables"/>.</summary>
+internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
+{
+    public MemoryTables Tables => tables;
+
+    public QueryOptions Options { get; set; } = new();
+
+    /// <summary>Creates the context of each statement.</summary>
+    public Func<EvaluationContext> CreateContext { get; set; } = () => new();
+
+    /// <summary>The yields of the last statement.</summary>
+    public int Yields { get; private set; }
+
+    /// <summary>A statement is cancelled after this many yields, as by a deadline.</summary>
+    public int YieldsMax { get; set; } = 20_000;
+
+    public PreparedQuery Prepare(string sql, params (SqlType Type, SqlValue Value)[] parameters)
+    {
+        var context = CreateContext();
+        context.Parameters = [.. parameters.Select(parameter => parameter.Value)];
+        return new(SqlParser.Parse(sql).Single(), tables, [.. parameters.Select(parameter => parameter.Type)], context, Options);
+    }
+
+    /// <summary>Runs one statement. The counts of the tables begin at zero.</summary>
+    public async Task<TextResult> RunAsync(string sql, params (SqlType Type, SqlValue Value)[] parameters)
+    {
+        tables.ResetCounts();
+        Yields = 0;
+        var query = Prepare(sql, parameters);
+        var result = new TextResult([.. query.Columns.Select(column => (column.Name, column.Type.Name))], []);
+        try
+        {
+            await foreach (var batch in query.RunAsync(tables, this))
+            {
+                result.Rows.AddRange(batch.Select(row =>
+                    row.Select((value, index) => value.IsNull ? null : query.Columns[index].Type.Format(value)).ToArray()));
+            }
+        }
+        finally
+        {
+            Assert.Equal(0, tables.OpenCursors);
+        }
+
+        Assert.True(!query.ReadsAtMostOnce || tables.Reads.Count <= 1, $"The plan promised one read: {sql}");
+        return result;
+    }
+
+    public ValueTask YieldAsync() =>
+        ++Yields <= YieldsMax ? default : throw new SqlException(SqlStates.QueryCanceled, "the statement yielded too often");
+}
