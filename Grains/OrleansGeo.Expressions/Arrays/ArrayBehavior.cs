@@ -20,7 +20,8 @@ internal sealed class ArrayBehavior(TypeBehavior element) : TypeBehavior
         return a.Length.CompareTo(b.Length);
     }
 
-    public override int Hash(SqlValue value) => value.AsArray.Aggregate(0, (hash, item) => HashCode.Combine(hash, item.IsNull ? 0 : element.Hash(item)));
+    public override int Hash(SqlValue value) =>
+        value.AsArray.Aggregate(0, (hash, item) => HashCode.Combine(hash, item.IsNull ? 0 : element.Hash(item)));
 
     public override SqlValue Parse(string text, EvaluationContext context)
     {
@@ -34,5 +35,6 @@ internal sealed class ArrayBehavior(TypeBehavior element) : TypeBehavior
         })]);
     }
 
-    public override string Format(SqlValue value) => ArrayText.Format(value.AsArray.Select(item => item.IsNull ? null : element.Format(item)));
+    public override string Format(SqlValue value) =>
+        ArrayText.Format(value.AsArray.Select(item => item.IsNull ? null : element.Format(item)));
 }

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>The operators, functions and the aggregate of arrays. An array has one dimension and begins at 1; an empty one has none.</summary>
+/// <summary>
+/// The operators, functions and the aggregate of arrays. An array has one dimension and begins at 1; an empty one has none.
+/// </summary>
 internal static class ArrayFunctions
 {
     private const FunctionTraits AcceptsNulls = FunctionTraits.AcceptsNulls;
@@ -31,7 +33,8 @@ internal static class ArrayFunctions
         catalog.Add("array_upper", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
         catalog.Add("array_length", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
 
-        static SqlValue Bound(SqlValue a, long dimension, int bound) => dimension == 1 && a.AsArray.Length > 0 ? SqlValue.Int64(bound) : default;
+        static SqlValue Bound(SqlValue a, long dimension, int bound) =>
+            dimension == 1 && a.AsArray.Length > 0 ? SqlValue.Int64(bound) : default;
     }
 
     private static void AddEdits(FunctionCatalog catalog)
@@ -45,9 +48,8 @@ internal static class ArrayFunctions
             (call, matches) => SqlValue.Array(Array.FindAll(call[0].AsArray, item => !matches(item))));
         AddSearch(catalog, "array_replace", [array, element, element], array, (call, matches) =>
         {
-            var replaced = SqlValue.Array(Array.ConvertAll(call[0].AsArray, item => matches(item) ? call[2] : item));
             ValueLimits.CheckLength(call[0].AsArray.Count(matches) * call[2].Bytes / 4);
-            return replaced;
+            return SqlValue.Array(Array.ConvertAll(call[0].AsArray, item => matches(item) ? call[2] : item));
         });
 
         void AddWithOperator(string name, ImmutableArray<SqlType> parameters, FunctionBody body)
@@ -61,10 +63,12 @@ internal static class ArrayFunctions
     {
         var (array, element, integer) = (SqlType.AnyCompatibleArray, SqlType.AnyCompatible, SqlType.Integer);
         AddSearch(catalog, "array_position", [array, element], integer, (call, matches) => Positions(call[0], matches).FirstOrDefault());
-        AddSearch(catalog, "array_position", [array, element, integer], integer, (call, matches) => call[2].IsNull && call[0].AsArray.Length > 0
-            ? throw new SqlException(SqlStates.NullNotAllowed, "initial position must not be null")
-            : Positions(call[0], matches).FirstOrDefault(position => position.AsInt64 >= call[2].AsInt64));
-        AddSearch(catalog, "array_positions", [array, element], integer.ToArray(), (call, matches) => SqlValue.Array([.. Positions(call[0], matches)]));
+        AddSearch(catalog, "array_position", [array, element, integer], integer, (call, matches) =>
+            call[2].IsNull && call[0].AsArray.Length > 0
+                ? throw new SqlException(SqlStates.NullNotAllowed, "initial position must not be null")
+                : Positions(call[0], matches).FirstOrDefault(position => position.AsInt64 >= call[2].AsInt64));
+        AddSearch(catalog, "array_positions", [array, element], integer.ToArray(),
+            (call, matches) => SqlValue.Array([.. Positions(call[0], matches)]));
 
         ImmutableArray<SqlType> pair = [SqlType.AnyArray, SqlType.AnyArray];
         catalog.Add("@>", pair, SqlType.Boolean, call => SqlValue.Boolean(call[1].AsArray.All(MembershipIn(call, 0))));

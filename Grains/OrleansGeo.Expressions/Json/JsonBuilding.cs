@@ -8,12 +8,10 @@ internal static class JsonBuilding
         const FunctionTraits Variadic = FunctionTraits.Variadic | FunctionTraits.AcceptsNulls;
         var jsonb = SqlType.Jsonb;
         catalog.Add("to_jsonb", [SqlType.AnyElement], jsonb, call => From(call[0], call.TypeOf(0)).ToValue());
-        foreach (var (name, body) in new (string, FunctionBody)[] { ("jsonb_build_array", BuildArray), ("jsonb_build_object", BuildObject) })
-        {
-            catalog.Add(name, [], jsonb, body);
-            catalog.Add(name, [SqlType.Any], jsonb, body, Variadic);
-        }
-
+        catalog.Add("jsonb_build_array", [], jsonb, BuildArray);
+        catalog.Add("jsonb_build_array", [SqlType.Any], jsonb, BuildArray, Variadic);
+        catalog.Add("jsonb_build_object", [], jsonb, BuildObject);
+        catalog.Add("jsonb_build_object", [SqlType.Any], jsonb, BuildObject, Variadic);
         catalog.AddAggregate("jsonb_agg", [SqlType.AnyElement], jsonb, call => new Collected(null, call.Arguments[0].Type));
         catalog.AddAggregate("jsonb_object_agg", [SqlType.Any, SqlType.Any], jsonb,
             call => new Collected(call.Arguments[0].Type, call.Arguments[1].Type));

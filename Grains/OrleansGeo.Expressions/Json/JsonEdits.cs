@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>Follows paths into JSON values, and builds changed values. A step of a path is a text: a key, or the index in an array.</summary>
+/// <summary>
+/// Follows paths into JSON values, and builds changed values. A step of a path is a text: a key, or the index in an array.
+/// </summary>
 internal static class JsonEdits
 {
     public static Jsonb? Find(Jsonb root, IEnumerable<SqlValue> path)
@@ -37,7 +39,9 @@ internal static class JsonEdits
             ? throw new SqlException(SqlStates.InvalidParameterValue, "cannot delete from object using integer index")
             : root.Element(index) is null ? root : root.WithoutItem((int)(index < 0 ? index + root.Items.Length : index));
 
-    /// <summary>Replaces the value at a path, or removes it if <paramref name="value"/> is null. Only the last step can be created.</summary>
+    /// <summary>
+    /// Replaces the value at a path, or removes it if <paramref name="value"/> is null. Only the last step can be created.
+    /// </summary>
     public static Jsonb Set(Jsonb root, SqlValue[] path, Jsonb? value, bool creates) =>
         (Container(root, value is null ? "delete path in" : "set path in").Items.IsEmpty && !creates) || path.Length == 0
             ? root

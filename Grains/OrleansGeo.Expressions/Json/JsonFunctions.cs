@@ -15,8 +15,10 @@ internal static class JsonFunctions
         JsonBuilding.AddTo(catalog);
         var jsonb = SqlType.Jsonb;
         catalog.Add("jsonb_typeof", jsonb, SqlType.Text, a => SqlValue.Text(Jsonb.Of(a).TypeName));
-        catalog.Add("jsonb_array_length", jsonb, SqlType.Integer, a => SqlValue.Int64(Expect(a, "array", "get the length of").Items.Length));
-        catalog.AddTable("jsonb_object_keys", [jsonb], SqlType.Text, call => Expect(call[0], "object", "get the keys of").Keys.Select(SqlValue.Text));
+        catalog.Add("jsonb_array_length", jsonb, SqlType.Integer,
+            a => SqlValue.Int64(Expect(a, "array", "get the length of").Items.Length));
+        catalog.AddTable("jsonb_object_keys", [jsonb], SqlType.Text,
+            call => Expect(call[0], "object", "get the keys of").Keys.Select(SqlValue.Text));
     }
 
     // Each way to get a part has one form that returns JSON, and one that returns text.
@@ -27,10 +29,12 @@ internal static class JsonFunctions
 
         // PostgreSQL stores a scalar as an array of one element, and this operator shows it.
         catalog.Add($"->{arrow}", jsonb, SqlType.Integer, result,
-            (a, index) => output(Jsonb.Of(a) is var root && root.IsScalar && index.AsInt64 is 0 or -1 ? root : root.Element(index.AsInt64)));
+            (a, index) => output(Jsonb.Of(a) is var root && root.IsScalar && index.AsInt64 is 0 or -1
+                ? root : root.Element(index.AsInt64)));
         catalog.Add($"#>{arrow}", jsonb, s_texts, result, (a, path) => output(JsonEdits.Find(Jsonb.Of(a), path.AsArray)));
         catalog.Add($"jsonb_extract_path{suffix}", [jsonb, SqlType.Text], result,
-            call => output(JsonEdits.Find(Jsonb.Of(call[0]), Enumerable.Range(1, call.Count - 1).Select(i => call[i]))), FunctionTraits.Variadic);
+            call => output(JsonEdits.Find(Jsonb.Of(call[0]), Enumerable.Range(1, call.Count - 1).Select(i => call[i]))),
+                FunctionTraits.Variadic);
         catalog.AddTable($"jsonb_array_elements{suffix}", [jsonb], result,
             call => Expect(call[0], "array", "extract elements from").Items.Select(output), columnName: "value");
     }
@@ -38,8 +42,10 @@ internal static class JsonFunctions
     private static void AddTests(FunctionCatalog catalog)
     {
         var (jsonb, boolean) = (SqlType.Jsonb, SqlType.Boolean);
-        catalog.Add("@>", [jsonb, jsonb], boolean, call => SqlValue.Boolean(JsonOrder.Contains(Jsonb.Of(call[0]), Jsonb.Of(call[1]), call.Context)));
-        catalog.Add("<@", [jsonb, jsonb], boolean, call => SqlValue.Boolean(JsonOrder.Contains(Jsonb.Of(call[1]), Jsonb.Of(call[0]), call.Context)));
+        catalog.Add("@>", [jsonb, jsonb], boolean,
+            call => SqlValue.Boolean(JsonOrder.Contains(Jsonb.Of(call[0]), Jsonb.Of(call[1]), call.Context)));
+        catalog.Add("<@", [jsonb, jsonb], boolean,
+            call => SqlValue.Boolean(JsonOrder.Contains(Jsonb.Of(call[1]), Jsonb.Of(call[0]), call.Context)));
         catalog.Add("?", jsonb, SqlType.Text, boolean, (a, key) => SqlValue.Boolean(KeysOf(Jsonb.Of(a)).Contains(key.AsText)));
         catalog.Add("?|", jsonb, s_texts, boolean, (a, keys) => SqlValue.Boolean(TextsOf(keys).Intersect(KeysOf(Jsonb.Of(a))).Any()));
         catalog.Add("?&", jsonb, s_texts, boolean, (a, keys) => SqlValue.Boolean(!TextsOf(keys).Except(KeysOf(Jsonb.Of(a))).Any()));
@@ -90,5 +96,6 @@ internal static class JsonFunctions
 
     private static Jsonb Expect(SqlValue value, string typeName, string action) => Jsonb.Of(value) is var json && json.TypeName == typeName
         ? json
-        : throw new SqlException(SqlStates.InvalidParameterValue, $"cannot {action} a jsonb {json.TypeName}; it must be of type {typeName}");
+        : throw new SqlException(SqlStates.InvalidParameterValue,
+            $"cannot {action} a jsonb {json.TypeName}; it must be of type {typeName}");
 }

@@ -18,7 +18,8 @@ internal static class JsonOrder
     {
         JsonKind.String => StringComparer.Ordinal.GetHashCode(value.Text),
         JsonKind.Number => value.Number.HashOfNumber(),
-        _ => value.Items.Select(Hash).Concat(value.Keys.Select(StringComparer.Ordinal.GetHashCode)).Aggregate((int)value.Kind, HashCode.Combine),
+        _ => value.Items.Select(Hash).Concat(value.Keys.Select(StringComparer.Ordinal.GetHashCode))
+            .Aggregate((int)value.Kind, HashCode.Combine),
     };
 
     /// <summary>The operator <c>@&gt;</c>. Only at the top does an array contain a bare scalar.</summary>
@@ -39,7 +40,8 @@ internal static class JsonOrder
                 };
         }
 
-        bool HasMembers(Jsonb outer, Jsonb inner) => inner.Members.All(member => outer.Member(member.Key) is { } own && Has(own, member.Value));
+        bool HasMembers(Jsonb outer, Jsonb inner) =>
+            inner.Members.All(member => outer.Member(member.Key) is { } own && Has(own, member.Value));
 
         bool HasElements(Jsonb outer, Jsonb inner) => inner.Items.All(element => HasElement(outer, element));
 

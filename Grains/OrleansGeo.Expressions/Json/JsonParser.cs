@@ -113,7 +113,8 @@ internal sealed class JsonParser
     {
         var digits = _text.AsSpan(_position, Math.Min(4, _text.Length - _position));
         _position += digits.Length;
-        return digits is [_, _, _, not '\0'] && ushort.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit)
+        return digits is [_, _, _, not '\0']
+            && ushort.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var unit)
             ? (char)unit
             : throw Invalid();
     }
@@ -153,5 +154,6 @@ internal sealed class JsonParser
     }
 
     private SqlException Invalid() => new(
-        SqlStates.InvalidTextRepresentation, $"invalid input syntax for type json at character {_position + 1}: {ValueLimits.Excerpt(_text)}");
+        SqlStates.InvalidTextRepresentation,
+            $"invalid input syntax for type json at character {_position + 1}: {ValueLimits.Excerpt(_text)}");
 }

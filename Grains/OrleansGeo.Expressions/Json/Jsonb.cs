@@ -27,7 +27,8 @@ internal sealed class Jsonb : ISizedValue, IEquatable<Jsonb>
     private const int ScannedKeysMax = 16;
 
     private static readonly Comparer<string> s_keyOrder = Comparer<string>.Create((left, right) =>
-        Encoding.UTF8.GetByteCount(left) - Encoding.UTF8.GetByteCount(right) is not 0 and var order ? order : JsonOrder.Compare(left, right));
+        Encoding.UTF8.GetByteCount(left) - Encoding.UTF8.GetByteCount(right) is not 0 and var order
+            ? order : JsonOrder.Compare(left, right));
 
     private readonly SqlValue _scalar;
     private readonly int _depth;
@@ -111,7 +112,8 @@ internal sealed class Jsonb : ISizedValue, IEquatable<Jsonb>
 
     /// <summary>Returns an element of an array. A negative index counts from the end.</summary>
     public Jsonb? Element(long index) =>
-        Kind == JsonKind.Array && index >= -Items.Length && index < Items.Length ? Items[(int)(index < 0 ? index + Items.Length : index)] : null;
+        Kind == JsonKind.Array && index >= -Items.Length && index < Items.Length
+            ? Items[(int)(index < 0 ? index + Items.Length : index)] : null;
 
     public Jsonb WithItem(int index, Jsonb item) => new(Kind, Keys, Items.SetItem(index, item));
 

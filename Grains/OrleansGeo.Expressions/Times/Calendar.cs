@@ -65,7 +65,8 @@ internal static class Calendar
         hour is >= 0 and <= 24 && minute is >= 0 and < 60 && microseconds is >= 0 and <= Minute + Second
         && (hour * Hour) + (minute * Minute) + microseconds is <= Day and var time
             ? time
-            : throw new SqlException(SqlStates.DatetimeOverflow, $"time field value out of range: {hour}:{minute:00}:{microseconds / Second:00}");
+            : throw new SqlException(SqlStates.DatetimeOverflow,
+                $"time field value out of range: {hour}:{minute:00}:{microseconds / Second:00}");
 
     public static (int Year, int Month, int Day) Split(long date)
     {

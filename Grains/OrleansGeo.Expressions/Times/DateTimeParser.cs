@@ -56,7 +56,7 @@ internal sealed class DateTimeParser
     {
         for (var index = 0; index < names.Length; index++)
         {
-            if ((word.Length == 3 || word.Length == names[index].Length) && names[index].StartsWith(word, StringComparison.OrdinalIgnoreCase))
+            if (word.Equals(word.Length == 3 ? names[index][..3] : names[index], StringComparison.OrdinalIgnoreCase))
             {
                 return index;
             }

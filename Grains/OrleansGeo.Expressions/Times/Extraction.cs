@@ -92,7 +92,9 @@ internal static class Extraction
     private static FieldValue OfInterval(TimeField field, Interval interval)
     {
         var (years, months) = Math.DivRem(interval.Months, 12);
-        var (ofYears, ofMonths, ofDays) = (years * SecondsPerYear, months * Interval.DaysPerMonth * SecondsPerDay, interval.Days * SecondsPerDay);
+        var ofYears = years * SecondsPerYear;
+        var ofMonths = months * Interval.DaysPerMonth * SecondsPerDay;
+        var ofDays = interval.Days * SecondsPerDay;
         return field switch
         {
             <= TimeField.Hour => OfTime(field, interval.Microseconds),

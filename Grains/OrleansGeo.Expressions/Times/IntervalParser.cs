@@ -134,7 +134,8 @@ internal sealed class IntervalParser
         (_scanner.Peek() == '.' && char.IsAsciiDigit(_scanner.Peek(1)) ? 0 : _scanner.WideNumber(), _scanner.Fraction());
 
     private TimeField ReadUnit() =>
-        TimeFields.Find(_scanner.Word()) is <= TimeField.Millennium and not TimeField.Quarter and var unit && _scanner.Peek() is not ('-' or '.')
+        TimeFields.Find(_scanner.Word()) is <= TimeField.Millennium and not TimeField.Quarter and var unit
+            && _scanner.Peek() is not ('-' or '.')
             ? unit
             : throw _scanner.Invalid();
 

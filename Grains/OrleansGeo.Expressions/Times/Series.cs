@@ -15,10 +15,12 @@ internal static class Series
 
         var numeric = SqlType.Numeric;
         catalog.AddTable(Name, [numeric, numeric], numeric, call => Numerics(call[0].AsNumeric, call[1].AsNumeric, new(1, 0)));
-        catalog.AddTable(Name, [numeric, numeric, numeric], numeric, call => Numerics(call[0].AsNumeric, call[1].AsNumeric, call[2].AsNumeric));
+        catalog.AddTable(Name, [numeric, numeric, numeric], numeric,
+            call => Numerics(call[0].AsNumeric, call[1].AsNumeric, call[2].AsNumeric));
         foreach (var type in new[] { SqlType.Timestamp, SqlType.TimestampTz })
         {
-            catalog.AddTable(Name, [type, type, SqlType.Interval], type, call => Timestamps(call[0].AsInt64, call[1].AsInt64, Interval.Of(call[2])));
+            catalog.AddTable(Name, [type, type, SqlType.Interval], type,
+                call => Timestamps(call[0].AsInt64, call[1].AsInt64, Interval.Of(call[2])));
         }
     }
 

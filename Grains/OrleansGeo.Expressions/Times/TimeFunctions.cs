@@ -1,6 +1,8 @@
 namespace OrleansGeo.Expressions;
 
-/// <summary>The named functions of dates, times and intervals. Those that need a named time zone are stable, because its rules change.</summary>
+/// <summary>
+/// The named functions of dates, times and intervals. Those that need a named time zone are stable, because its rules change.
+/// </summary>
 internal static class TimeFunctions
 {
     private static readonly SqlType[] s_timestamps = [SqlType.Timestamp, SqlType.TimestampTz];
@@ -14,8 +16,10 @@ internal static class TimeFunctions
         foreach (var type in s_timestamps)
         {
             var hasZone = type == SqlType.TimestampTz;
-            catalog.Add("to_char", type, SqlType.Text, SqlType.Text, (a, b) => SqlValue.Text(TimePattern.Format(a.AsInt64, b.AsText, hasZone)));
-            catalog.Add("date_bin", SqlType.Interval, type, type, type, (a, b, c) => SqlValue.Int64(Bin(Interval.Of(a), b.AsInt64, c.AsInt64)));
+            catalog.Add("to_char", type, SqlType.Text, SqlType.Text,
+                (a, b) => SqlValue.Text(TimePattern.Format(a.AsInt64, b.AsText, hasZone)));
+            catalog.Add("date_bin", SqlType.Interval, type, type, type,
+                (a, b, c) => SqlValue.Int64(Bin(Interval.Of(a), b.AsInt64, c.AsInt64)));
             catalog.Add("isfinite", type, SqlType.Boolean, a => SqlValue.Boolean(!Calendar.IsInfinite(a.AsInt64)));
             catalog.Add("age", type, type, SqlType.Interval, (a, b) => Interval.Age(a.AsInt64, b.AsInt64).ToValue());
             catalog.Add("age", [type], SqlType.Interval,
@@ -66,7 +70,8 @@ internal static class TimeFunctions
             (a, b) => SqlValue.Int64(Truncation.OfTimestamp(a.AsText, b.AsInt64)));
         catalog.Add("date_trunc", text, SqlType.TimestampTz, SqlType.TimestampTz,
             (a, b) => SqlValue.Int64(Truncation.OfInstant(a.AsText, b.AsInt64, Zone.Utc)));
-        catalog.Add("date_trunc", text, SqlType.Interval, SqlType.Interval, (a, b) => Truncation.OfInterval(a.AsText, Interval.Of(b)).ToValue());
+        catalog.Add("date_trunc", text, SqlType.Interval, SqlType.Interval,
+            (a, b) => Truncation.OfInterval(a.AsText, Interval.Of(b)).ToValue());
         catalog.Add("date_trunc", [text, SqlType.TimestampTz, text], SqlType.TimestampTz,
             call => SqlValue.Int64(Truncation.OfInstant(call[0].AsText, call[1].AsInt64, ZoneOf(call, 2))), FunctionTraits.Stable);
 
@@ -115,7 +120,7 @@ internal static class TimeFunctions
     private static long FromEpoch(double seconds) =>
         double.IsInfinity(seconds) ? seconds > 0 ? Calendar.Infinity : Calendar.MinusInfinity
         : Math.Abs(seconds) < 1e12
-            ? Calendar.CheckedTimestamp((long)Math.Round((seconds - (Calendar.Year2000 / Calendar.Second)) * Calendar.Second) + Calendar.Year2000)
+            ? Calendar.CheckedTimestamp((long)Math.Round((seconds - (Calendar.Year2000 / 1e6)) * 1e6) + Calendar.Year2000)
             : throw Calendar.OutOfRange("timestamp");
 
     private static long Bin(Interval stride, long timestamp, long origin)

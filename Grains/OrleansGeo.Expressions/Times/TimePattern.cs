@@ -11,16 +11,18 @@ internal static class TimePattern
     // A keyword comes before the shorter ones with which it begins. Each is also accepted in lower case.
     private static readonly string[] s_keywords =
     [
-        "A.D.", "A.M.", "AD", "AM", "B.C.", "BC", "CC", "DAY", "Day", "DDD", "DD", "DY", "Dy", "D", "FF1", "FF2", "FF3", "FF4", "FF5", "FF6",
-        "FX", "HH24", "HH12", "HH", "IDDD", "ID", "IW", "IYYY", "IYY", "IY", "I", "J", "MI", "MM", "MONTH", "Month", "MON", "Mon", "MS",
-        "OF", "P.M.", "PM", "Q", "RM", "SSSSS", "SSSS", "SS", "TZH", "TZM", "TZ", "US", "WW", "W", "Y,YYY", "YYYY", "YYY", "YY", "Y",
+        "A.D.", "A.M.", "AD", "AM", "B.C.", "BC", "CC", "DAY", "Day", "DDD", "DD", "DY", "Dy", "D", "FF1", "FF2", "FF3", "FF4", "FF5",
+        "FF6", "FX", "HH24", "HH12", "HH", "IDDD", "ID", "IW", "IYYY", "IYY", "IY", "I", "J", "MI", "MM", "MONTH", "Month", "MON", "Mon",
+        "MS", "OF", "P.M.", "PM", "Q", "RM", "SSSSS", "SSSS", "SS", "TZH", "TZM", "TZ", "US", "WW", "W", "Y,YYY", "YYYY", "YYY",
+        "YY", "Y",
     ];
 
     private static readonly string[] s_romanMonths = ["I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"];
 
     public static string? Format(long timestamp, string pattern, bool hasZone) => Calendar.IsInfinite(timestamp)
         ? null
-        : Format(pattern, field => OfTime(field, Calendar.TimeOf(timestamp)) ?? OfZone(field, hasZone) ?? OfDate(field, Calendar.DateOf(timestamp)));
+        : Format(pattern, field => OfTime(field, Calendar.TimeOf(timestamp)) ?? OfZone(field, hasZone)
+            ?? OfDate(field, Calendar.DateOf(timestamp)));
 
     public static string? Format(Interval interval, string pattern) =>
         Format(pattern, field => OfTime(field, interval.Microseconds) ?? OfInterval(field, interval));
@@ -49,7 +51,8 @@ internal static class TimePattern
             var suffix = rest.StartsWith("TH") || rest.StartsWith("th") || rest.StartsWith("SP") ? rest[..2] : [];
             rest = rest[suffix.Length..];
             var value = print(field);
-            text.Append(value).Append(suffix is "TH" ? Ordinal(field, value).ToUpperInvariant() : suffix is "th" ? Ordinal(field, value) : "");
+            var ordinal = suffix is "TH" or "th" ? Ordinal(field, value) : "";
+            text.Append(value).Append(suffix is "TH" ? ordinal.ToUpperInvariant() : ordinal);
         }
 
         return pattern.Length == 0 ? null : text.ToString();
@@ -173,7 +176,8 @@ internal static class TimePattern
             Number(Keyword.Length == 4 ? year : year % (int)Math.Pow(10, Keyword.Length), Keyword.Length, year < 0 && Keyword.Length > 1);
 
         /// <summary>Returns a word in the case in which the keyword is spelled.</summary>
-        public string Word(string word) => Spelling == Keyword ? word.ToUpperInvariant() : char.IsLower(Spelling[0]) ? word.ToLowerInvariant() : word;
+        public string Word(string word) =>
+            Spelling == Keyword ? word.ToUpperInvariant() : char.IsLower(Spelling[0]) ? word.ToLowerInvariant() : word;
 
         public string Name(string name) => Word(name).PadRight(IsCompact || IsTranslated ? 0 : NameWidth);
     }

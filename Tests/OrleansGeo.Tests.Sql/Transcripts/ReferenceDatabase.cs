@@ -11,7 +11,8 @@ internal sealed class ReferenceDatabase : IAsyncDisposable
                     'nullable', NOT attnotnull) ORDER BY attnum)
                 FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
             'indexes', (SELECT coalesce(jsonb_agg(jsonb_build_object('name', indexrelid::regclass::text, 'primary', indisprimary,
-                    'unique', indisunique, 'keys', ARRAY(SELECT pg_get_indexdef(indexrelid, n, true) FROM generate_series(1, indnkeyatts) n))
+                    'unique', indisunique,
+                    'keys', ARRAY(SELECT pg_get_indexdef(indexrelid, n, true) FROM generate_series(1, indnkeyatts) n))
                     ORDER BY indexrelid), '[]')
                 FROM pg_index WHERE indrelid = c.oid)),
             (SELECT string_agg(format('CASE WHEN %1$I IS NOT NULL THEN concat(%1$I) END', attname), ', ' ORDER BY attnum)
@@ -75,7 +76,8 @@ internal sealed class ReferenceDatabase : IAsyncDisposable
         await _server.DisposeAsync();
     }
 
-    private static async Task<(List<(string Name, uint Type)> Columns, List<string?[]> Rows)> QueryAsync(NpgsqlConnection connection, string sql)
+    private static async Task<(List<(string Name, uint Type)> Columns, List<string?[]> Rows)> QueryAsync(
+        NpgsqlConnection connection, string sql)
     {
         await using var command = new NpgsqlCommand(sql, connection) { AllResultTypesAreUnknown = true };
         await using var reader = await command.ExecuteReaderAsync();

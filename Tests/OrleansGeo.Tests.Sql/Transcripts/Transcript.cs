@@ -87,7 +87,8 @@ internal sealed class Transcript
         await File.WriteAllLinesAsync(_path, [.. lines, .. _lastLines]);
     }
 
-    private static string WithoutMessage(string line) => line.StartsWith(ResultText.ErrorPrefix) ? line[..(ResultText.ErrorPrefix.Length + 5)] : line;
+    private static string WithoutMessage(string line) =>
+        line.StartsWith(ResultText.ErrorPrefix) ? line[..(ResultText.ErrorPrefix.Length + 5)] : line;
 
     private static string? Directive(IEnumerable<string> comments, string prefix) =>
         comments.FirstOrDefault(line => line.StartsWith(prefix))?[prefix.Length..];
