@@ -16,7 +16,11 @@ internal sealed class DateTimeParser
     {
         (_scanner, _context) = (new(text, type), context);
         _scanner.SkipSpaces();
-        ReadDateOrWord();
+        if (type != "time" || !IsAtPackedClock())
+        {
+            ReadDateOrWord();
+        }
+
         ReadTime();
         ReadZone();
         if (!_scanner.IsAtEnd)
@@ -95,6 +99,8 @@ internal sealed class DateTimeParser
 
     private bool IsAtClock() => _scanner.IsAtDigit && _scanner.Peek(_scanner.DigitCount) == ':';
 
+    private bool IsAtPackedClock() => _scanner.DigitCount is 4 or 6 && _scanner.Peek(_scanner.DigitCount) is '\0' or 'Z' or '+' or ' ';
+
     private long ReadDate()
     {
         if (_scanner.DigitCount == 8)
@@ -150,7 +156,7 @@ internal sealed class DateTimeParser
             _scanner.Take(':');
             (hours, minutes, microseconds) = _scanner.Clock(first);
         }
-        else if (_scanner.DigitCount is 4 or 6 && _scanner.Peek(_scanner.DigitCount) is '\0' or 'Z' or '+' or ' ')
+        else if (IsAtPackedClock())
         {
             var packed = _scanner.DigitCount == 4 ? _scanner.Number() * 100 : _scanner.Number();
             (hours, minutes, microseconds) = (packed / 10_000, packed / 100 % 100, packed % 100 * Calendar.Second);

@@ -6,6 +6,9 @@ public sealed class TextFormTests
 {
     private static readonly EvaluationContext s_context = new() { TimeZones = SystemTimeZones.Instance };
 
+    // The first unknown name loads all zones. That memory must not count for a parser.
+    public TextFormTests() => Assert.Null(SystemTimeZones.Instance.OffsetSeconds("Mars/Olympus", 0));
+
     [Theory]
     [InlineData("date", "2024-02-29", "Friday, Jan 8 1999", "20240229", "-infinity", "08-Jan-1999 10:00")]
     [InlineData("time", "04:05:06.789", "4:05 PM", "24:00", "040506", "2024-01-01 10:00+02")]
