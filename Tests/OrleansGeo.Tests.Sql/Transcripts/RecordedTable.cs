@@ -1,4 +1,7 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Tests.Sql.Execution;
 
 namespace OrleansGeo.Tests.Sql.Transcripts;
 
@@ -25,8 +28,28 @@ internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, Reco
         return tables;
     }
 
-    /// <summary>Returns the rows, each value in its text form.</summary>
-    public IReadOnlyList<string?[]> Rows() => _rows;
+    public void AddTo(MemoryTables tables, EvaluationContext context)
+    {
+        var columns = Columns.Select(column => new SqlColumn(column.Name, TypeOf(column.Type), column.Nullable)).ToImmutableArray();
+        var primaryKey = Indexes.Where(index => index.Primary).SelectMany(index => index.Keys).Select(key => KeyOf(key).Column);
+        var indexes = Indexes.Where(index => !index.Primary)
+            .Select(index => new SqlIndex(index.Name, [.. index.Keys.Select(KeyOf)], index.Unique));
+        tables.Add(
+            new(Name, columns, [.. primaryKey], [.. indexes]),
+            _rows.Select(row => row.Select((text, i) => text is null ? default : columns[i].Type.Parse(text, context)).ToArray()));
+    }
+
+    // The modifiers can be inside the name, as in "timestamp(3) with time zone".
+    private static SqlType TypeOf(string name) => name.EndsWith("[]")
+        ? TypeOf(name[..^2]).ToArray()
+        : SqlType.Named(Regex.Replace(name, @"\(.*\)", ""), [.. Regex.Matches(name, @"-?\d+").Select(number => int.Parse(number.Value))]);
+
+    private SqlIndexColumn KeyOf(string key)
+    {
+        var isLower = key.StartsWith("lower(");
+        var name = (isLower ? key["lower(".Length..^1].Replace("::text", "") : key).Trim('"');
+        return new(Columns.Index().Single(column => column.Item.Name == name).Index, isLower);
+    }
 }
 
 internal sealed record RecordedColumn(string Name, string Type, bool Nullable);

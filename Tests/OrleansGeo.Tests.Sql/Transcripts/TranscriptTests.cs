@@ -1,0 +1,49 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Tests.Sql.Execution;
+
+namespace OrleansGeo.Tests.Sql.Transcripts;
+
+/// <summary>Replays the transcripts over tables in memory.</summary>
+public sealed class TranscriptTests
+{
+    // 2025-06-15 15:06:40.123456. No recorded result depends on the time.
+    private const long NowUnixMicroseconds = 1_750_000_000_123_456;
+
+    public static TheoryData<string> Names => TranscriptFiles.Names();
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public async Task Statements_give_the_results_of_PostgreSQL(string name)
+    {
+        var transcript = TranscriptFiles.Read(name);
+        var engine = new MemoryEngine(new()) { CreateContext = CreateContext };
+        foreach (var table in RecordedTable.Parse(transcript.TablesPath is { } path ? File.ReadLines(path) : []))
+        {
+            table.AddTo(engine.Tables, CreateContext());
+        }
+
+        await transcript.CheckAsync(
+            sql => RunAsync(engine, sql), entry => entry.RefusedState is { } state ? ResultText.Error(state) : entry.Result);
+    }
+
+    private static EvaluationContext CreateContext() =>
+        new() { NowUnixMicroseconds = NowUnixMicroseconds, TimeZones = SystemTimeZones.Instance };
+
+    private static async Task<List<string>> RunAsync(MemoryEngine engine, string sql)
+    {
+        try
+        {
+            var result = await engine.RunAsync(sql);
+            return ResultText.Rows(sql, result.Columns, result.Rows);
+        }
+        catch (SqlException error)
+        {
+            return ResultText.Error(error.State, error.Message);
+        }
+        catch (Exception bug)
+        {
+            // As a result, the bug is reported with its statement, and hides no later difference.
+            return [.. bug.ToString().Split('\n')];
+        }
+    }
+}
