@@ -1,6 +1,6 @@
 namespace OrleansGeo.Tests.Sql.Transcripts;
 
-/// <summary>Finds the transcripts: the files <c>*.txt</c> of this folder, or the file or folder that GEO_TRANSCRIPTS names.</summary>
+/// <summary>Finds the transcripts: the files <c>*.txt</c> below this folder, or the file or folder that GEO_TRANSCRIPTS names.</summary>
 internal static class TranscriptFiles
 {
     private static readonly string s_place =
@@ -8,7 +8,8 @@ internal static class TranscriptFiles
 
     public static TheoryData<string> Names() => File.Exists(s_place)
         ? [Path.GetFileName(s_place)]
-        : [.. Directory.GetFiles(s_place, "*.txt").Select(file => Path.GetFileName(file)).Order()];
+        : [.. Directory.GetFiles(s_place, "*.txt", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(s_place, file)).Order()];
 
     public static Transcript Read(string name) => new(File.Exists(s_place) ? s_place : Path.Combine(s_place, name));
 }
