@@ -56,7 +56,7 @@ internal sealed class OperatorCompiler
                 Compile(cache.Input, outer),
                 CompareKeys(cache.Keys),
                 _calculations.CompileKey(cache.Keys, new(cache.Columns, outer)),
-                _calculations.CompileKey(cache.Probes, new([], outer))),
+                cache.Probes.IsEmpty ? null : _calculations.CompileKey(cache.Probes, new([], outer))),
             _ => throw new InvalidOperationException($"{node.GetType().Name} has no operator."),
         };
         return _rowCounts is not { } counts ? compiled
@@ -168,7 +168,8 @@ internal sealed class OperatorCompiler
         new(Compile(join.Left, outer), _calculations.CompileKey(join.Keys.Select(key => key.Left), new(join.Left.Columns, outer))),
         new(Compile(join.Right, outer), _calculations.CompileKey(join.Keys.Select(key => key.Right), new(join.Right.Columns, outer))),
         CompareKeys(join.Keys.Select(key => key.Left)),
-        CompileShape(join.Kind, join.Left, join.Right, join.Condition, outer));
+        CompileShape(join.Kind, join.Left, join.Right, join.Condition, outer),
+        isRightKeyed: join.Right is CacheNode { Keys.IsEmpty: false, Probes.IsEmpty: true });
 
     private ApplyOperator CompileApply(ApplyNode apply, ImmutableArray<int> outer)
     {

@@ -4,12 +4,13 @@ namespace OrleansGeo.Sql.Execution;
 /// Stores the rows of an input that is the same in every run, and returns those that may have the key of the outer values. If the input is
 /// too large or fails, the operator stores nothing and runs it each time.
 /// </summary>
-internal sealed class CacheOperator(Operator input, KeyComparer comparer, KeyReader keys, KeyReader probe) : Operator
+internal sealed class CacheOperator(Operator input, KeyComparer comparer, KeyReader keys, KeyReader? probe) : Operator
 {
     private KeyedRows? _stored;
     private bool _hasTried;
 
-    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    /// <summary>Returns the stored rows, or null if the input must run each time.</summary>
+    public async ValueTask<KeyedRows?> LoadAsync(Frame frame)
     {
         if (!_hasTried)
         {
@@ -17,7 +18,12 @@ internal sealed class CacheOperator(Operator input, KeyComparer comparer, KeyRea
             _stored = await StoreAsync(frame.Detach());
         }
 
-        if (_stored is null)
+        return _stored;
+    }
+
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        if (await LoadAsync(frame) is not { } stored)
         {
             await foreach (var batch in input.RunAsync(frame, goal))
             {
@@ -28,9 +34,9 @@ internal sealed class CacheOperator(Operator input, KeyComparer comparer, KeyRea
         }
 
         var found = new Batch();
-        foreach (var index in _stored.Find(probe.Read(frame, [])))
+        foreach (var index in stored.Find(probe?.Read(frame, [])))
         {
-            found.Add(_stored.Rows[index]);
+            found.Add(stored.Rows[index]);
             if (found.Count == BatchRowsMax || found.Count == goal)
             {
                 await frame.Run.SpendAsync(found.Count * StatementRun.RowWorkBytes);

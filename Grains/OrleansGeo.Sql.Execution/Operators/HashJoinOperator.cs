@@ -8,11 +8,22 @@ internal sealed record JoinInput(Operator Rows, KeyReader Keys);
 /// A hash join; without keys it is a nested loop. There are no statistics, so it reads both inputs in turn, and builds its table from the
 /// one that ends first.
 /// </summary>
-internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyComparer comparer, JoinShape shape) : Operator
+/// <param name="isRightKeyed">Whether the right input is a cache with the keys of this join. Its table then serves all runs.</param>
+internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyComparer comparer, JoinShape shape, bool isRightKeyed) : Operator
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
         await using var leftSide = new Side(left, frame, isLeft: true);
+        if (isRightKeyed && right.Rows is CacheOperator cache && await cache.LoadAsync(frame) is { } stored)
+        {
+            await foreach (var batch in ProbeAsync(frame, leftSide, stored, matched: null))
+            {
+                yield return batch;
+            }
+
+            yield break;
+        }
+
         await using var rightSide = new Side(right, frame, isLeft: false);
 
         // The right side has a head start, so that a small join returns its rows in the order of the left side.
@@ -54,7 +65,7 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
         }
     }
 
-    private async IAsyncEnumerable<Batch> ProbeAsync(Frame frame, Side probe, KeyedRows table, bool[] matched)
+    private async IAsyncEnumerable<Batch> ProbeAsync(Frame frame, Side probe, KeyedRows table, bool[]? matched)
     {
         var output = new BatchBuilder();
         await foreach (var batch in probe.ReadAllAsync())
@@ -66,12 +77,13 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
                 {
                     var (leftRow, rightRow) = probe.IsLeft ? (row, table.Rows[index]) : (table.Rows[index], row);
                     frame.Run.Spend(8);
-                    if ((!shape.ReturnsPairs && !probe.IsLeft && matched[index]) || !await shape.MatchesAsync(frame, leftRow, rightRow))
+                    if ((!shape.ReturnsPairs && !probe.IsLeft && matched![index]) || !await shape.MatchesAsync(frame, leftRow, rightRow))
                     {
                         continue;
                     }
 
-                    isMatched = matched[index] = true;
+                    isMatched = true;
+                    matched?[index] = true;
                     if (!shape.ReturnsPairs && probe.IsLeft)
                     {
                         break;

@@ -14,10 +14,13 @@ internal sealed class KeyValues
     private readonly Conversion? _toColumn;
     private readonly Conversion? _fromColumn;
     private readonly RowOrder _order;
+    private readonly bool _isConstant;
+    private ColumnCondition[]? _constant;
 
     public KeyValues(KeyCondition condition, SqlType column, Calculation values)
     {
         (_condition, _values, _order) = (condition, values, new([new(0, column.Behavior, Descending: false, NullsFirst: true)]));
+        _isConstant = !condition.Values.Any(value => value.Contains(node => node is ColumnRef or Subquery));
         _valueType = condition.Form switch
         {
             KeyForm.Values => condition.Values[0].Type.WithoutModifiers,
@@ -32,7 +35,10 @@ internal sealed class KeyValues
     }
 
     /// <summary>Returns conditions that each matching row meets, or null if no row can match. An equality gives at most one.</summary>
-    public async ValueTask<ColumnCondition[]?> EvaluateAsync(Frame frame, SqlValue[] row)
+    public async ValueTask<ColumnCondition[]?> EvaluateAsync(Frame frame, SqlValue[] row) =>
+        _isConstant ? _constant ??= await ComputeAsync(frame, row) : await ComputeAsync(frame, row);
+
+    private async ValueTask<ColumnCondition[]?> ComputeAsync(Frame frame, SqlValue[] row)
     {
         try
         {

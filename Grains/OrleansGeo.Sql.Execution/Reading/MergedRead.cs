@@ -81,7 +81,7 @@ internal sealed class MergedRead : IAsyncDisposable
     public ValueTask DisposeAsync() => _cursor.DisposeAsync();
 
     private static bool AreEqual(ColumnCondition x, ColumnCondition y) =>
-        x.Column == y.Column && x.Comparison == y.Comparison && x.Values.SequenceEqual(y.Values);
+        x.Column == y.Column && x.Comparison == y.Comparison && (x.Values == y.Values || x.Values.SequenceEqual(y.Values));
 
     private static Evaluator CompileKeyPart(TableRead read, SqlIndexColumn column, EvaluationContext context)
     {

@@ -2,12 +2,42 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
-/// <summary>Rewrites a bound query by rules. It uses no statistics, so a plan does not change with the data.</summary>
+/// <summary>
+/// Rewrites a bound query by rules. It uses no statistics, so a plan does not change with the data. A rule may reorder or add the columns of
+/// a join, because a projection stands between each join and a node that takes columns by position.
+/// </summary>
 internal static class Optimizer
 {
+    /// <summary>Planning cannot yield. Several rules look at a subtree once for each node above it, and this bounds that work.</summary>
+    private const long WorkMax = 2_000_000;
+
     /// <summary>Returns the plan with exactly the columns of the result, in their order.</summary>
     public static PlanNode AddResultProjection(BoundQuery query) => new ProjectNode(
-        query.Root, [.. query.Columns.Select((column, index) => new Projection(column with { Id = query.ColumnCount + index }, column.Reference))]);
+        query.Root,
+        [.. query.Columns.Select((column, index) => new Projection(column with { Id = query.ColumnCount + index }, column.Reference))]);
 
-    public static PlanNode Optimize(BoundQuery query) => AddResultProjection(query);
+    public static PlanNode Optimize(BoundQuery query)
+    {
+        var plan = CteInlining.Apply(AddResultProjection(query));
+        if (MeasureWork(plan, depth: 1) > WorkMax)
+        {
+            throw new SqlException(SqlStates.TooComplex, "the statement is too complex to plan; make it shorter, or nest it less deeply");
+        }
+
+        plan = new ConstantFolding().Apply(plan);
+        plan = RewriteBottomUp(plan, node => LateProjection.Apply(SemiJoins.Apply(JoinForms.Apply(node))));
+        plan = RewriteBottomUp(plan, FilterPushdown.Apply);
+        plan = new ColumnPruning().Apply(plan);
+        return PhysicalPlanner.PlanStatement(plan);
+    }
+
+    private static PlanNode RewriteBottomUp(PlanNode node, Func<PlanNode, PlanNode> rule) =>
+        rule(node.MapChildren(child => RewriteBottomUp(child, rule)));
+
+    private static long MeasureWork(PlanNode node, int depth)
+    {
+        PlanTraversal.CheckStack();
+        var parts = 1L + (node.Inputs.IsEmpty ? node.Columns.Length : 0) + node.Expressions().Sum(item => item.Descendants().Count());
+        return (parts * depth) + node.Inputs.Concat(node.Subqueries().Select(query => query.Plan)).Sum(child => MeasureWork(child, depth + 1));
+    }
 }

@@ -15,7 +15,7 @@ internal sealed record LookupJoinNode(JoinKind Kind, PlanNode Left, ScanNode Rig
 
 /// <summary>
 /// Stores an input that is the same in each run of a repeated plan. It returns at least the rows whose keys equal the probes, which are
-/// outer values. So a filter above it repeats the equalities.
+/// outer values. So a filter above it repeats the equalities. Keys without probes are those of the hash join above it.
 /// </summary>
 internal sealed record CacheNode(PlanNode Input, ImmutableArray<Expression> Keys, ImmutableArray<Expression> Probes) : UnaryNode(Input)
 {

@@ -1,0 +1,55 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>Removes the columns that nothing reads. It visits each reader of a column before the node that produces the column.</summary>
+internal sealed class ColumnPruning
+{
+    private readonly HashSet<int> _needed = [];
+
+    /// <summary>Prunes a plan whose own columns are all needed.</summary>
+    public PlanNode Apply(PlanNode plan)
+    {
+        _needed.UnionWith(plan.ColumnIds());
+        return Prune(plan);
+    }
+
+    private PlanNode Prune(PlanNode node)
+    {
+        PlanTraversal.CheckStack();
+        node = DropOwnColumns(node).Map(input => input, Visit);
+        switch (node)
+        {
+            case ApplyNode apply:
+                var right = Prune(apply.Right);
+                return apply with { Left = Prune(apply.Left), Right = right };
+            case WithNode with:
+                return with with { Definition = Apply(with.Definition), Body = Prune(with.Body) };
+            case WindowNode { Functions.IsEmpty: true } window:
+                return Prune(window.Input);
+            default:
+                return node.Map(node is SetOperationNode or RecursiveUnionNode ? Apply : Prune, expression => expression);
+        }
+    }
+
+    private PlanNode DropOwnColumns(PlanNode node) => node switch
+    {
+        ScanNode scan => scan with
+        {
+            Output = [.. scan.Output.Where(IsNeeded)],
+            Positions = [.. scan.Positions.Where((_, index) => IsNeeded(scan.Output[index]))],
+        },
+        ProjectNode project => project with { Items = [.. project.Items.Where(item => IsNeeded(item.Column))] },
+        AggregateNode aggregate => aggregate with { Aggregates = [.. aggregate.Aggregates.Where(item => IsNeeded(item.Column))] },
+        WindowNode window => window with { Functions = [.. window.Functions.Where(item => IsNeeded(item.Column))] },
+        _ => node,
+    };
+
+    private bool IsNeeded(PlanColumn column) => _needed.Contains(column.Id);
+
+    private Expression Visit(Expression expression)
+    {
+        _needed.UnionWith(expression.Descendants().OfType<ColumnRef>().Select(column => column.Column));
+        return expression.MapSubqueries(query => query.WithPlan(query.Kind == SubqueryKind.Exists ? Prune(query.Plan) : Apply(query.Plan)));
+    }
+}

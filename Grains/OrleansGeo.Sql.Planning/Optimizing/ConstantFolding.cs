@@ -1,0 +1,70 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>Computes immutable expressions of constants, and simplifies logic. An expression that fails stays, and fails if it is reached.</summary>
+internal sealed class ConstantFolding
+{
+    private const long WorkBytesMax = 4 << 20;
+    private const long ResultBytesMax = 64 << 10;
+    private const long FailureWorkBytes = 16 << 10;
+
+    private readonly EvaluationContext _context = new();
+
+    public PlanNode Apply(PlanNode node)
+    {
+        PlanTraversal.CheckStack();
+        return node.Map(Apply, Fold);
+    }
+
+    private static Expression Simplify(Expression expression) => expression switch
+    {
+        And and => and.Operands.Contains(Constant.False) ? Constant.False : And.Of(and.Operands.Where(item => item != Constant.True)),
+        Or or => or.Operands.Contains(Constant.True) ? Constant.True : Or.Of(or.Operands.Where(item => item != Constant.False)),
+        Not { Operand: Not twice } => twice.Operand,
+        Not { Operand: Comparison comparison } => comparison with { Operator = Negate(comparison.Operator) },
+        _ => expression,
+    };
+
+    private static ComparisonOperator Negate(ComparisonOperator comparison) => comparison switch
+    {
+        ComparisonOperator.Equal => ComparisonOperator.NotEqual,
+        ComparisonOperator.NotEqual => ComparisonOperator.Equal,
+        ComparisonOperator.Less => ComparisonOperator.GreaterOrEqual,
+        ComparisonOperator.LessOrEqual => ComparisonOperator.Greater,
+        ComparisonOperator.Greater => ComparisonOperator.LessOrEqual,
+        _ => ComparisonOperator.Less,
+    };
+
+    private Expression Fold(Expression expression)
+    {
+        if (expression is Subquery query)
+        {
+            expression = query.WithPlan(Apply(query.Plan));
+        }
+
+        if (expression.Children is not { IsEmpty: false } children)
+        {
+            return expression;
+        }
+
+        children = [.. children.Select(Fold)];
+        expression = expression.WithChildren(children);
+        return expression.OwnVolatility == Volatility.Immutable && children.All(child => child is Constant) && _context.WorkBytes < WorkBytesMax
+            ? Evaluate(expression) : Simplify(expression);
+    }
+
+    private Expression Evaluate(Expression expression)
+    {
+        try
+        {
+            var value = ExpressionCompiler.Evaluate(expression, _context);
+            return value.Bytes <= ResultBytesMax ? new Constant(value, expression.Type) : expression;
+        }
+        catch (SqlException)
+        {
+            _context.WorkBytes += FailureWorkBytes;
+            return expression;
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>The planned left side of a join.</summary>
+/// <param name="IsRestricted">Whether it has few rows, or a limit ends it early.</param>
+internal readonly record struct JoinStart(Planned Planned, bool IsRestricted)
+{
+    public static JoinStart Plan(PlanNode node, Goal goal)
+    {
+        // An unrestricted side goes into a hash join, which would lose its order.
+        var isRestricted = RowEstimate.Of(node).IsRestricted();
+        goal = isRestricted || goal.IsLimited ? goal.For(node.ColumnIds()) : Goal.None;
+        var planned = PhysicalPlanner.Plan(node, goal);
+        return new(planned, isRestricted || goal.EndsEarly(planned.Sorted));
+    }
+}
+
+/// <summary>Chooses a look-up if the left side is restricted and a key or index fits, else a hash join, else nested loops.</summary>
+internal static class JoinMethod
+{
+    public static Planned Plan(JoinKind kind, JoinStart start, PlanNode right, List<Expression> conjuncts)
+    {
+        var (left, ids) = (start.Planned, start.Planned.Node.ColumnIds());
+        if (kind == JoinKind.Full || !start.IsRestricted || FindLookup(right, conjuncts, ids) is null)
+        {
+            var keys = Conjuncts.FindKeys(conjuncts, ids.Contains, right.ColumnIds().Contains);
+            return new(new JoinNode(kind, left.Node, PhysicalPlanner.Plan(right, Goal.None).Node, Conjuncts.Combine(conjuncts)) { Keys = keys });
+        }
+
+        if (right.AsTable() is var (scan, own) && !own.Exists(Conjuncts.HasCorrelatedSubquery))
+        {
+            List<Expression> all = [.. own, .. conjuncts];
+            var path = AccessChoice.Choose(scan, all, []).Path;
+            path = path with { Hints = [.. path.Hints.Where(hint => !hint.Values.Any(value => value.Reads(ids)))] };
+
+            // The source may return other rows, so the keys must be tested before a condition that can fail.
+            var condition = And.Of(all.OrderBy(item => !item.IsMovable()));
+            return left with { Node = new LookupJoinNode(kind, left.Node, scan with { Access = path }, condition, left.Sorted > 0) };
+        }
+
+        // The keys go below GROUP BY, PARTITION BY and other joins, so that only the groups of the left rows are computed.
+        var correlated = PhysicalPlanner.Plan(FilterPushdown.Place(right, conjuncts), Goal.None).Node;
+        return left with { Node = new ApplyNode(kind, left.Node, correlated, null) };
+    }
+
+    /// <summary>Returns the reach of the best table of the right side whose spans would depend on the left row, or null.</summary>
+    public static Reach? FindLookup(PlanNode right, List<Expression> conjuncts, HashSet<int> left)
+    {
+        if (conjuncts.Count == 0 || RowEstimate.Of(right) == Reach.One || right.IsVolatile())
+        {
+            return null;
+        }
+
+        var filters = FilterPushdown.Place(right, conjuncts).Descendants(entersSubqueries: false).OfType<FilterNode>();
+        return filters.Min(filter => filter.AsTable() is var (scan, all) && AccessChoice.Choose(scan, all, []) is var access
+            && access.Path.Prefix.Any(condition => condition.Values.Any(value => value.Reads(left))) ? access.Reach : (Reach?)null);
+    }
+}

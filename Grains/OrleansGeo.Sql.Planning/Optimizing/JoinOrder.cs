@@ -1,0 +1,115 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>Orders adjacent inner joins. It begins at the most restricted table, and then prefers tables that it can look up.</summary>
+internal sealed class JoinOrder
+{
+    /// <summary>With more inputs than this, only the first so many that remain compete for each place.</summary>
+    private const int CandidatesMax = 8;
+
+    private readonly List<PlanNode> _inputs = [];
+    private readonly List<Expression> _conjuncts = [];
+
+    /// <summary>The conjuncts that can fail, inner ones first. They stand above all joins.</summary>
+    private readonly List<Expression> _last = [];
+
+    private readonly Dictionary<Expression, int[]> _columnsOf = new(ReferenceEqualityComparer.Instance);
+
+    public static Planned Plan(JoinNode join, Goal goal)
+    {
+        join = ReverseSemiJoin(join) ?? join;
+        if (join.Kind != JoinKind.Inner)
+        {
+            var start = JoinStart.Plan(join.Left, join.Kind == JoinKind.Full ? Goal.None : goal);
+            return JoinMethod.Plan(join.Kind, start, join.Right, Conjuncts.Of(join.Condition));
+        }
+
+        var order = new JoinOrder();
+        order.Collect(join);
+        return order.Build(goal);
+    }
+
+    /// <summary>Makes <c>x IN (few rows)</c> an inner join with the distinct values, so that the join can begin there.</summary>
+    private static JoinNode? ReverseSemiJoin(JoinNode join)
+    {
+        if (join.Kind != JoinKind.Semi || RowEstimate.Of(join.Right) is var right && (!right.IsRestricted() || right >= RowEstimate.Of(join.Left)))
+        {
+            return null;
+        }
+
+        var conjuncts = Conjuncts.Of(join.Condition);
+        var keys = Conjuncts.FindKeys(conjuncts, join.Left.ColumnIds().Contains, join.Right.ColumnIds().Contains);
+        return keys.IsEmpty || keys.Length < conjuncts.Count || conjuncts.Exists(item => item is Prefilter || !item.IsMovable()) ? null
+            : new(JoinKind.Inner, join.Left, new DistinctNode(join.Right, [.. keys.Select(key => key.Right)]), join.Condition);
+    }
+
+    private void Collect(PlanNode node)
+    {
+        PlanTraversal.CheckStack();
+        if (node is JoinNode { Kind: JoinKind.Inner } join)
+        {
+            Collect(join.Left);
+            Collect(join.Right);
+            _conjuncts.AddRange(Conjuncts.Of(join.Condition));
+        }
+        else if (node is FilterNode { Input: JoinNode { Kind: JoinKind.Inner }, Condition.IsVolatile: false } filter)
+        {
+            Collect(filter.Input);
+            _last.AddRange(Conjuncts.Of(filter.Condition));
+        }
+        else
+        {
+            _inputs.Add(node);
+        }
+    }
+
+    private Planned Build(Goal goal)
+    {
+        var remaining = _inputs.ConvertAll(input => new Candidate(input, input.ColumnIds(), RowEstimate.Of(input)));
+        var all = remaining.SelectMany(input => input.Columns).ToHashSet();
+        foreach (var conjunct in _conjuncts)
+        {
+            _columnsOf[conjunct] = [.. conjunct.FindColumns().Select(column => column.Column).Where(all.Contains).Distinct()];
+        }
+
+        var first = remaining.MinBy(input => input.Reach)!;
+        if (first.Reach > Reach.Few && goal is { IsLimited: true, Order.IsEmpty: false })
+        {
+            first = remaining.Find(input => GivesOrder(input.Node, goal)) ?? first;
+        }
+
+        var (start, joined) = (JoinStart.Plan(first.Node, goal), new HashSet<int>(first.Columns));
+        remaining.Remove(first);
+        while (remaining.Count > 0)
+        {
+            var next = remaining.Count == 1 ? remaining[0] : remaining.Take(CandidatesMax).MinBy(input => Rank(input, joined, start.IsRestricted))!;
+            var conjuncts = FindReady(next, joined);
+            start = start with { Planned = JoinMethod.Plan(JoinKind.Inner, start, next.Node, conjuncts) };
+            _conjuncts.RemoveAll(new HashSet<Expression>(conjuncts, ReferenceEqualityComparer.Instance).Contains);
+            joined.UnionWith(next.Columns);
+            remaining.Remove(next);
+        }
+
+        return start.Planned with { Node = Conjuncts.Attach(start.Planned.Node, _last) };
+    }
+
+    private static bool GivesOrder(PlanNode node, Goal goal) =>
+        goal.Order[0].Value is ColumnRef column && node.Descendants(entersSubqueries: false).Any(table =>
+            table.AsTable() is var (scan, conjuncts) && scan.ColumnIds().Contains(column.Column)
+            && AccessChoice.Choose(scan, conjuncts, goal.Order[..1]).Sorted > 0);
+
+    private List<Expression> FindReady(Candidate input, HashSet<int> joined) =>
+        _conjuncts.FindAll(item => Array.TrueForAll(_columnsOf[item], id => joined.Contains(id) || input.Columns.Contains(id)));
+
+    private (int Method, Reach Lookup, Reach Own) Rank(Candidate input, HashSet<int> joined, bool isRestricted)
+    {
+        var conjuncts = FindReady(input, joined);
+        return isRestricted && JoinMethod.FindLookup(input.Node, conjuncts, joined) is { } lookup ? (1, lookup, input.Reach)
+            : (input.Reach == Reach.One ? 0
+                : !Conjuncts.FindKeys(conjuncts, joined.Contains, input.Columns.Contains).IsEmpty ? 2
+                : conjuncts.Count > 0 ? 3 : 4, input.Reach, input.Reach);
+    }
+
+    private sealed record Candidate(PlanNode Node, HashSet<int> Columns, Reach Reach);
+}

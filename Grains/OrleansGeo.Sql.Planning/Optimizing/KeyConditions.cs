@@ -1,0 +1,97 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>Finds the conjuncts that compare a column of a scan with values that are known before the table is read.</summary>
+internal sealed class KeyConditions(ScanNode scan)
+{
+    private readonly HashSet<int> _own = scan.ColumnIds();
+
+    /// <summary>Returns the position in the table of a plain column of the scan, or null.</summary>
+    public int? PositionOf(Expression value)
+    {
+        for (var i = 0; value is ColumnRef column && i < scan.Output.Length; i++)
+        {
+            if (scan.Output[i].Id == column.Column)
+            {
+                return scan.Positions[i];
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns conditions that each row meets for which the conjunct is true.</summary>
+    public List<KeyCondition> Find(Expression conjunct) => Prefilter.Unwrap(conjunct) switch
+    {
+        And and => [.. and.Operands.SelectMany(Find)],
+        Or or => FindCommon(or),
+        Comparison { Operator: not ComparisonOperator.NotEqual } test => [
+            .. Create(test.Left, Convert(test.Operator), KeyForm.Values, [test.Right]),
+            .. Create(test.Right, Convert(test.Operator.Mirrored()), KeyForm.Values, [test.Left])],
+        InList list => Create(list.Operand, KeyComparison.Equal, KeyForm.Values, list.Items),
+        Quantified { Operator: ComparisonOperator.Equal, IsAll: false } any => Create(any.Left, KeyComparison.Equal, KeyForm.Array, [any.Array]),
+        IsNull { Operand: ColumnRef column } => Create(column, KeyComparison.Equal, KeyForm.Null, []),
+        ColumnRef flag => Create(flag, KeyComparison.Equal, KeyForm.Values, [Constant.True]),
+        Not { Operand: ColumnRef flag } => Create(flag, KeyComparison.Equal, KeyForm.Values, [Constant.False]),
+        Call { Function.Name: "~~", Arguments: [{ Type.Kind: TypeKind.Text } text, var pattern] }
+            when pattern is not Constant { Value.Reference: string and ['%' or '_', ..] } =>
+            Create(text, KeyComparison.GreaterOrEqual, KeyForm.Pattern, [pattern]),
+        _ => [],
+    };
+
+    private static KeyComparison Convert(ComparisonOperator comparison) => comparison switch
+    {
+        ComparisonOperator.Equal => KeyComparison.Equal,
+        ComparisonOperator.Less => KeyComparison.Less,
+        ComparisonOperator.LessOrEqual => KeyComparison.LessOrEqual,
+        ComparisonOperator.Greater => KeyComparison.Greater,
+        _ => KeyComparison.GreaterOrEqual,
+    };
+
+    /// <summary>Removes a cast that keeps the order of all values, and keeps different values apart.</summary>
+    private static Expression Uncast(Expression operand) =>
+        operand is Cast { Type.HasModifiers: false, Operand: ColumnRef column } cast && (column.Type.Kind, cast.Type.Kind) is
+            (TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt, TypeKind.BigInt or TypeKind.Numeric)
+            or (TypeKind.SmallInt or TypeKind.Integer, TypeKind.Integer or TypeKind.Double)
+            or (TypeKind.Date or TypeKind.Timestamp, TypeKind.Timestamp or TypeKind.TimestampTz)
+            or (TypeKind.Numeric, TypeKind.Numeric)
+            or (TypeKind.VarChar, TypeKind.Text)
+            ? column : operand;
+
+    private List<KeyCondition> Create(Expression operand, KeyComparison comparison, KeyForm form, ImmutableArray<Expression> values)
+    {
+        var lowered = comparison == KeyComparison.Equal && operand is Call { Function.Name: "lower", Arguments: [var text] } ? text : null;
+        var column = Uncast(lowered ?? operand);
+        return PositionOf(column) is { } position && column.Type.Kind is not (TypeKind.Jsonb or TypeKind.Array)
+            && !values.Any(value => value.IsVolatile || value.Reads(_own))
+            ? [new(new(position, lowered is not null), comparison, form, values)] : [];
+    }
+
+    /// <summary>Joins equalities to a list, and <c>a &lt; x OR a = x AND …</c> to a bound.</summary>
+    private List<KeyCondition> FindCommon(Or or)
+    {
+        var branches = or.Operands.Select(operand => Find(operand).FindAll(item => item.Form == KeyForm.Values)).ToList();
+        var common = new List<KeyCondition>();
+        foreach (var column in branches[0].Select(item => item.Column).Distinct())
+        {
+            var found = branches.ConvertAll(branch => branch.Where(item => item.Column == column).MinBy(item => item.Comparison));
+            if (found.Exists(item => item is null || !item.Values[0].Type.SharesBehaviorWith(found[0]!.Values[0].Type)))
+            {
+                continue;
+            }
+
+            ImmutableArray<Expression> values = [.. found.SelectMany(item => item!.Values).Distinct()];
+            var isBelow = found.Exists(item => item!.Comparison is KeyComparison.Less or KeyComparison.LessOrEqual);
+            var isAbove = found.Exists(item => item!.Comparison is KeyComparison.Greater or KeyComparison.GreaterOrEqual);
+            if ((!isBelow && !isAbove) || (isBelow != isAbove && values.Length == 1))
+            {
+                var comparison = isBelow ? KeyComparison.LessOrEqual : isAbove ? KeyComparison.GreaterOrEqual : KeyComparison.Equal;
+                common.Add(new(column, comparison, KeyForm.Values, values));
+            }
+        }
+
+        return common;
+    }
+}

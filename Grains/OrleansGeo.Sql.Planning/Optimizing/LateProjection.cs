@@ -1,0 +1,27 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>Runs the subqueries of a select list only for the rows that remain after ORDER BY and LIMIT.</summary>
+internal static class LateProjection
+{
+    public static PlanNode Apply(PlanNode node)
+    {
+        if (node is not LimitNode { Input: SortNode { Input: ProjectNode project } sort } limit)
+        {
+            return node;
+        }
+
+        var keys = sort.Keys.SelectMany(key => key.Value.FindColumns()).Select(column => column.Column).ToHashSet();
+        if (!project.Items.Any(IsLate))
+        {
+            return node;
+        }
+
+        var early = project.Items.Where(item => !IsLate(item)).Concat(project.Input.Columns.Select(Projection.Keep));
+        var rows = limit with { Input = sort with { Input = project with { Items = [.. early.DistinctBy(item => item.Column.Id)] } } };
+        return new ProjectNode(rows, [.. project.Items.Select(item => IsLate(item) ? item : Projection.Keep(item.Column))]);
+
+        bool IsLate(Projection item) => item.Value.HasSubquery() && !keys.Contains(item.Column.Id);
+    }
+}
