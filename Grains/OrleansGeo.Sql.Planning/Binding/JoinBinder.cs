@@ -28,6 +28,7 @@ internal static class JoinBinder
             scope.Budget.Spend(relations[0].Columns.Length, join.Offset);
         }
         PlanNode plan = right.IsLateral && !keepsRight
+            && left.Plan.ColumnIds().Overlaps(right.Plan.FindOuterColumns().Select(column => column.Column))
             ? new ApplyNode(kind, left.Plan, right.Plan, condition)
             : new JoinNode(kind, left.Plan, right.Plan, condition);
         return new(plan, relations, left.IsLateral || right.IsLateral, left.TableCount + right.TableCount);

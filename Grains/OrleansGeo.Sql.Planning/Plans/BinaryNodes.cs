@@ -31,7 +31,7 @@ internal sealed record JoinNode(JoinKind Kind, PlanNode Left, PlanNode Right, Ex
 
 /// <summary>
 /// A lateral join: <paramref name="Right"/> runs for each left row, and may refer to its columns. The left rows keep their order. The kind
-/// is neither right nor full. The optimiser makes it a plain join if the right side does not refer to the left.
+/// is neither right nor full.
 /// </summary>
 internal sealed record ApplyNode(JoinKind Kind, PlanNode Left, PlanNode Right, Expression? Condition) : PlanNode
 {
