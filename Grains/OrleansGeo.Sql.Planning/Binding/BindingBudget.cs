@@ -22,6 +22,9 @@ internal sealed class BindingBudget
 
     // In WITH RECURSIVE, a query can need a later one. So the binder can nest deeper than the text.
     private const int DepthMax = SyntaxLimits.NestingMax + 50;
+
+    // A window runs as several operators, and needs their stack.
+    private const int WindowHeight = 4;
     private const int StepsPerNode = 10;
     private const int BytesPerStep = 128;
 
@@ -84,13 +87,14 @@ internal sealed class BindingBudget
     private int HeightOf(PlanNode node, int room, int offset)
     {
         Spend(1, offset);
+        var own = node is WindowNode ? WindowHeight : 1;
         var below = node is CteScanNode scan ? _commonTableHeights[scan.Id] : 0;
-        if (below >= room)
+        if (below + own > room)
             throw TooHigh(offset);
         foreach (var input in node.Inputs)
-            below = Math.Max(below, HeightOf(input, room - 1, offset));
+            below = Math.Max(below, HeightOf(input, room - own, offset));
         foreach (var expression in node.Expressions())
-            below = Math.Max(below, HeightOf(expression, room - 1, offset));
-        return below + 1;
+            below = Math.Max(below, HeightOf(expression, room - own, offset));
+        return below + own;
     }
 }
