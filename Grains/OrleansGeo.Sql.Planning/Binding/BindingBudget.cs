@@ -26,6 +26,7 @@ internal sealed class BindingBudget
     // A window runs as several operators, and needs their stack.
     private const int WindowHeight = 4;
     private const int StepsPerNode = 10;
+    private const int StepsPerJoinedColumn = 4;
     private const int BytesPerStep = 128;
 
     private readonly Dictionary<int, int> _commonTableHeights = [];
@@ -49,6 +50,9 @@ internal sealed class BindingBudget
         if ((_steps += steps) > StepsMax)
             throw new SqlException(SqlStates.TooComplex, $"the statement is too complex: it expands to more than {StepsMax} parts", offset);
     }
+
+    /// <summary>Each join carries all columns of the joins below it, so a chain costs the square of its length.</summary>
+    public void SpendOnJoin(int columns, int offset) => Spend(StepsPerJoinedColumn * (long)columns, offset);
 
     public void SpendOnText(int length, int offset) => Spend(2L * length / BytesPerStep, offset);
 

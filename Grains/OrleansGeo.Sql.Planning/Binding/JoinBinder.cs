@@ -21,12 +21,10 @@ internal static class JoinBinder
         var before = scope.Relations.AddRange(left.Relations.Select(relation => relation with { IsForbidden = keepsRight }));
         var right = FromBinder.Bind(join.Right, (kind is JoinKind.Left or JoinKind.Full ? nullable : scope) with { Relations = before });
         BindingBudget.CheckTables(left.TableCount + right.TableCount, "FROM", join.Offset);
+        scope.Budget.SpendOnJoin(left.Relations.Concat(right.Relations).Sum(relation => relation.Columns.Length), join.Offset);
         var (condition, relations) = BindCondition(join, left.Relations, right.Relations, scope);
         if (join.Alias is not null)
-        {
             relations = [FromBinder.Rename(null, NameResolution.VisibleColumns(relations), join.Alias)];
-            scope.Budget.Spend(relations[0].Columns.Length, join.Offset);
-        }
         PlanNode plan = right.IsLateral && !keepsRight
             && left.Plan.ColumnIds().Overlaps(right.Plan.FindOuterColumns().Select(column => column.Column))
             ? new ApplyNode(kind, left.Plan, right.Plan, condition)
@@ -42,7 +40,7 @@ internal static class JoinBinder
             return (ExpressionBinder.BindCondition(on, scope with { Relations = relations, Clause = Clause.On }, "JOIN/ON"), relations);
         if (!join.IsNatural && join.Using.IsEmpty)
             return (null, relations);
-        var (condition, merged, others) = Merge(join, Flatten(left, scope, join), Flatten(right, scope, join), scope);
+        var (condition, merged, others) = Merge(join, Flatten(left), Flatten(right), scope);
         relations = [.. relations.Where(relation => relation.Name is not null).Select(relation => relation with { NeedsQualifier = true })];
         if (join.UsingAlias is { } alias)
             relations = Concatenate(relations, [new(alias.Text, merged) { NeedsQualifier = true }], alias.Offset);
@@ -57,12 +55,7 @@ internal static class JoinBinder
             : left.AddRange(right);
     }
 
-    private static Relation Flatten(ImmutableArray<Relation> side, Scope scope, JoinSyntax join)
-    {
-        var columns = NameResolution.VisibleColumns(side);
-        scope.Budget.Spend(columns.Length, join.Offset);
-        return new(null, columns);
-    }
+    private static Relation Flatten(ImmutableArray<Relation> side) => new(null, NameResolution.VisibleColumns(side));
 
     private static (Expression? Condition, ImmutableArray<NamedValue> Merged, IEnumerable<NamedValue> Others) Merge(
         JoinSyntax join, Relation left, Relation right, Scope scope)
