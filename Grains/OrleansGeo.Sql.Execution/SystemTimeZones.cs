@@ -1,45 +1,47 @@
-using OrleansGeo.Expressions;
-
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>The time zones of the operating system, by their IANA names in any case.</summary>
+/// <summary>
+/// The time zones of the operating system's tz database, by their names in any case. Each file is read once. A name from a statement is
+/// only looked up in the list of files, and never becomes a path.
+/// </summary>
 internal sealed class SystemTimeZones : ITimeZones
 {
-    private const int NameLengthMax = 64;
+    private readonly Lazy<Dictionary<string, Lazy<ZoneRules?>>> _zones;
 
-    // .NET rounds offsets to minutes. Offsets with seconds are mean local times, and the last of them ended in 1972.
-    private const int ExactFromYear = 1973;
-    private const int RoundedBeforeYear = 1900;
+    public SystemTimeZones(string folder) => _zones = new(() => List(folder));
 
-    private static readonly Lazy<Dictionary<string, TimeZoneInfo>> s_listed = new(() =>
-        TimeZoneInfo.GetSystemTimeZones(skipSorting: true).ToDictionary(zone => zone.Id, StringComparer.OrdinalIgnoreCase));
+    public static SystemTimeZones Instance { get; } = new(Environment.GetEnvironmentVariable("TZDIR") ?? "/usr/share/zoneinfo");
 
-    private SystemTimeZones()
+    public int? OffsetSeconds(string zone, long unixSeconds) => _zones.Value.Count == 0
+        ? throw SqlException.Unsupported("a named time zone on a node without the tz database (the package tzdata)")
+        : _zones.Value.GetValueOrDefault(zone)?.Value?.OffsetSeconds(unixSeconds);
+
+    private static Dictionary<string, Lazy<ZoneRules?>> List(string folder)
     {
+        var zones = new Dictionary<string, Lazy<ZoneRules?>>(StringComparer.OrdinalIgnoreCase);
+        var options = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 2 };
+        foreach (var path in Directory.Exists(folder) ? Directory.EnumerateFiles(folder, "*", options) : [])
+        {
+            // Names in lower case are copies, tables, and the machine's own zone, which differs between nodes.
+            var name = Path.GetRelativePath(folder, path).Replace('\\', '/');
+            if (char.IsAsciiLetterUpper(name[0]))
+            {
+                zones[name] = new(() => Read(path));
+            }
+        }
+
+        return zones;
     }
 
-    public static SystemTimeZones Instance { get; } = new();
-
-    public int? OffsetSeconds(string zone, long unixSeconds)
+    private static ZoneRules? Read(string path)
     {
-        if (Find(zone) is not { } rules)
+        try
+        {
+            return ZoneRules.Read(File.ReadAllBytes(path));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             return null;
         }
-
-        var instant = DateTimeOffset.FromUnixTimeSeconds(
-            Math.Clamp(unixSeconds, DateTimeOffset.MinValue.ToUnixTimeSeconds(), DateTimeOffset.MaxValue.ToUnixTimeSeconds()));
-        var offset = (int)rules.GetUtcOffset(instant).TotalSeconds;
-        return instant.Year < RoundedBeforeYear || (instant.Year < ExactFromYear && offset % 900 != 0)
-            ? throw SqlException.Unsupported($"the time zone {rules.Id} in the year {instant.Year}")
-            : offset;
     }
-
-    // The name becomes a path below the folder of time zones, so it must not have a dot.
-    private static TimeZoneInfo? Find(string name) =>
-        name.Length is 0 or > NameLengthMax || !char.IsAsciiLetter(name[0])
-        || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '+' or '-') || name is "localtime" or "Local" ? null
-        : s_listed.IsValueCreated && s_listed.Value.TryGetValue(name, out var listed) ? listed
-        : TimeZoneInfo.TryFindSystemTimeZoneById(name, out var found) ? found
-        : s_listed.Value.GetValueOrDefault(name);
 }

@@ -192,9 +192,11 @@ internal sealed class DateTimeParser
         else if (_scanner.IsAtLetter)
         {
             var name = _scanner.TakeWhile(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '+' or '-' or ':');
-            _zone = !name.All(char.IsAsciiLetter) ? Zone.Of(name, _context.TimeZones)
-                : name.ToUpperInvariant() is "BC" or "AD" ? throw _scanner.Unsupported()
-                : Zone.Abbreviated(name) ?? throw _scanner.Invalid();
+            _zone = Zone.Abbreviated(name)
+                ?? (name.ToUpperInvariant() is "BC" or "AD" ? throw _scanner.Unsupported()
+                    : _date is null || (name.All(char.IsAsciiLetter) && _context.TimeZones?.OffsetSeconds(name, 0) is null)
+                        ? throw _scanner.Invalid()
+                        : Zone.Of(name, _context.TimeZones));
         }
 
         _scanner.SkipSpaces();

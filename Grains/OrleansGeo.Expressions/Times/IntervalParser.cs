@@ -133,11 +133,16 @@ internal sealed class IntervalParser
     private (Int128 Whole, double Fraction) ReadAmount() =>
         (_scanner.Peek() == '.' && char.IsAsciiDigit(_scanner.Peek(1)) ? 0 : _scanner.WideNumber(), _scanner.Fraction());
 
-    private TimeField ReadUnit() =>
-        TimeFields.Find(_scanner.Word()) is <= TimeField.Millennium and not TimeField.Quarter and var unit
-            && _scanner.Peek() is not ('-' or '.')
+    // PostgreSQL accepts a number directly after a unit only for the shortest units, as in 1h30m.
+    private TimeField ReadUnit()
+    {
+        var word = _scanner.Word();
+        var isJoined = _scanner.Peek() is '-' or '.'
+            || (word is not ([_] or "mon" or "dec") && (_scanner.IsAtDigit || _scanner.Peek() == '+'));
+        return TimeFields.Find(word) is <= TimeField.Millennium and not TimeField.Quarter and var unit && !isJoined
             ? unit
             : throw _scanner.Invalid();
+    }
 
     // A number without a unit counts days if a clock time or hours follow it.
     private bool IsAtTime()

@@ -16,10 +16,12 @@ internal readonly struct Zone
 
     /// <summary>Returns the zone of <c>AT TIME ZONE</c>.</summary>
     public static Zone Of(string name, ITimeZones? zones) => Abbreviated(name) ?? Posix(name)
-        ?? new(0, name, zones ?? throw SqlException.Unsupported("a named time zone in this place"));
+        ?? (zones is null ? throw SqlException.Unsupported("a named time zone in this place")
+            : zones.OffsetSeconds(name, 0) is not null ? new Zone(0, name, zones)
+            : throw new SqlException(SqlStates.InvalidParameterValue, $"time zone \"{ValueLimits.Excerpt(name)}\" not recognized"));
 
     /// <summary>An abbreviation has one offset all year, even if a zone with summer time has the same name.</summary>
-    public static Zone? Abbreviated(string name) => name.ToUpperInvariant() switch
+    public static Zone? Abbreviated(string name) => name[..Math.Min(name.Length, 5)].ToUpperInvariant() switch
     {
         "Z" or "ZULU" or "UT" or "UTC" or "UCT" or "GMT" or "WET" => 0,
         "CET" or "MET" or "MEZ" or "BST" => 1,
@@ -38,9 +40,8 @@ internal readonly struct Zone
     } is { } hours ? Fixed(hours * Calendar.Hour) : null;
 
     /// <summary>Returns the offset east of Greenwich at an instant, in microseconds.</summary>
-    public long OffsetAt(long instant) => _zones is null ? _offset
-        : _zones.OffsetSeconds(_name!, Calendar.FloorDivide(instant, Calendar.Second)) * Calendar.Second
-            ?? throw new SqlException(SqlStates.InvalidParameterValue, $"time zone \"{ValueLimits.Excerpt(_name!)}\" not recognized");
+    public long OffsetAt(long instant) =>
+        _zones?.OffsetSeconds(_name!, Calendar.FloorDivide(instant, Calendar.Second)) * Calendar.Second ?? _offset;
 
     public long ToLocal(long instant) =>
         Calendar.IsInfinite(instant) ? instant : Calendar.CheckedTimestamp((Int128)instant + OffsetAt(instant));

@@ -78,10 +78,12 @@ internal static class ExpressionBinder
         CallSyntax call => CallBinder.Bind(call, scope),
         KeywordCallSyntax call => CallBinder.BindKeyword(call, scope),
         ArraySyntax array => scope.Resolver.Array(BindAll(array.Elements, scope)),
-        SubscriptSyntax { Operand: not SubscriptSyntax } subscript =>
+        SubscriptSyntax { Operand: not (SubscriptSyntax or SliceSyntax) } subscript =>
             scope.Resolver.Subscript(Bind(subscript.Operand, scope), Bind(subscript.Index, scope)),
-        SubscriptSyntax => throw SqlException.Unsupported("more than one subscript"),
-        SliceSyntax => throw SqlException.Unsupported("a slice of an array"),
+        SliceSyntax { Operand: not (SubscriptSyntax or SliceSyntax) } slice => ArraySlice.Resolve(
+            scope.Resolver, Bind(slice.Operand, scope),
+            slice.Lower is null ? null : Bind(slice.Lower, scope), slice.Upper is null ? null : Bind(slice.Upper, scope)),
+        SubscriptSyntax or SliceSyntax => throw SqlException.Unsupported("more than one subscript"),
         _ => throw SqlException.Unsupported("a row as a value"),
     };
 

@@ -6,7 +6,7 @@ public sealed class TextFormTests
 {
     private static readonly EvaluationContext s_context = new() { TimeZones = SystemTimeZones.Instance };
 
-    // The first unknown name loads all zones. That memory must not count for a parser.
+    // The first name lists all zones. That memory must not count for a parser.
     public TextFormTests() => Assert.Null(SystemTimeZones.Instance.OffsetSeconds("Mars/Olympus", 0));
 
     [Theory]

@@ -1,0 +1,23 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>The form <c>array[lower:upper]</c>. Bounds outside the array are moved to its ends.</summary>
+internal static class ArraySlice
+{
+    private static readonly ScalarFunction s_function = new(
+        "slice", [SqlType.AnyArray, SqlType.Integer, SqlType.Integer], SqlType.AnyArray, FunctionTraits.None, _ => call =>
+        {
+            var elements = call[0].AsArray;
+            var start = (int)Math.Clamp(call[1].AsInt64 - 1, 0, elements.Length);
+            return SqlValue.Array(elements[start..(int)Math.Clamp(call[2].AsInt64, start, elements.Length)]);
+        });
+
+    public static Expression Resolve(Resolver resolver, Expression array, Expression? lower, Expression? upper)
+    {
+        return array.Type.Element is not null
+            ? new Call(s_function, [array, Bound(lower, 1), Bound(upper, int.MaxValue)], array.Type)
+            : throw new SqlException(SqlStates.DatatypeMismatch, $"cannot take a slice of type {array.Type.Name}");
+
+        Expression Bound(Expression? given, int omitted) =>
+            resolver.Require(given ?? new Constant(SqlValue.Int64(omitted), SqlType.Integer), SqlType.Integer, "a subscript");
+    }
+}
