@@ -178,7 +178,11 @@ internal sealed class Resolver(EvaluationContext context)
     {
         var (_, parameters, _) = Overloads.Choose("=", [left.Type, right.Type], isOperator: true);
         var operands = Pass([left, right], parameters);
-        return new Call(SpecialForms.NullIf, operands, operands[0].Type);
+        var call = new Call(SpecialForms.NullIf, operands, operands[0].Type);
+
+        // PostgreSQL compares dates and timestamps without a cast, so the result keeps the type of the first.
+        return left.Type.Category() == TypeCategory.DateTime && call.Type.Category() == TypeCategory.DateTime
+            ? Cast(call, left.Type, CastContext.Assignment) : call;
     }
 
     public Expression Greatest(ImmutableArray<Expression> operands) => Extreme(SpecialForms.Greatest, operands, "GREATEST");
@@ -208,7 +212,7 @@ internal sealed class Resolver(EvaluationContext context)
     public Expression Subscript(Expression array, Expression index) => array.Type switch
     {
         { Element: { } element } => new Call(SpecialForms.Subscript, [array, Require(index, SqlType.Integer, "a subscript")], element),
-        { Kind: TypeKind.Jsonb } => throw SqlException.Unsupported("a subscript of jsonb"),
+        { Kind: TypeKind.Jsonb } => JsonSubscript.Resolve(this, array, index),
         _ => throw new SqlException(
             SqlStates.DatatypeMismatch, $"cannot subscript type {array.Type.Name} because it does not support subscripting"),
     };

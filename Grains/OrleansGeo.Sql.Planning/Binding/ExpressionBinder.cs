@@ -78,14 +78,22 @@ internal static class ExpressionBinder
         CallSyntax call => CallBinder.Bind(call, scope),
         KeywordCallSyntax call => CallBinder.BindKeyword(call, scope),
         ArraySyntax array => scope.Resolver.Array(BindAll(array.Elements, scope)),
-        SubscriptSyntax { Operand: not (SubscriptSyntax or SliceSyntax) } subscript =>
-            scope.Resolver.Subscript(Bind(subscript.Operand, scope), Bind(subscript.Index, scope)),
+        SubscriptSyntax { Operand: not SliceSyntax } subscript => BindSubscript(subscript, scope),
         SliceSyntax { Operand: not (SubscriptSyntax or SliceSyntax) } slice => ArraySlice.Resolve(
             scope.Resolver, Bind(slice.Operand, scope),
             slice.Lower is null ? null : Bind(slice.Lower, scope), slice.Upper is null ? null : Bind(slice.Upper, scope)),
         SubscriptSyntax or SliceSyntax => throw SqlException.Unsupported("more than one subscript"),
         _ => throw SqlException.Unsupported("a row as a value"),
     };
+
+    // Subscripts of jsonb can follow each other. Those of an array would be further dimensions.
+    private static Expression BindSubscript(SubscriptSyntax subscript, Scope scope)
+    {
+        var operand = Bind(subscript.Operand, scope);
+        return subscript.Operand is SubscriptSyntax && operand is Call call && call.Function == SpecialForms.Subscript
+            ? throw SqlException.Unsupported("more than one subscript")
+            : scope.Resolver.Subscript(operand, Bind(subscript.Index, scope));
+    }
 
     private static Constant BindLiteral(LiteralSyntax literal, Scope scope)
     {

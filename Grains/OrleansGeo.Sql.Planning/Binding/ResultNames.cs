@@ -21,6 +21,7 @@ internal static class ResultNames
         CastSyntax cast => OwnName(cast.Operand, statement),
         CollateSyntax collate => OwnName(collate.Operand, statement),
         SubscriptSyntax subscript => OwnName(subscript.Operand, statement),
+        SliceSyntax slice => OwnName(slice.Operand, statement),
         CaseSyntax choice => OwnName(choice.Else, statement),
         _ => null,
     };
@@ -31,6 +32,7 @@ internal static class ResultNames
         CaseSyntax => "case",
         CollateSyntax collate => FallbackName(collate.Operand),
         SubscriptSyntax subscript => FallbackName(subscript.Operand),
+        SliceSyntax slice => FallbackName(slice.Operand),
         _ => Unnamed,
     };
 }
