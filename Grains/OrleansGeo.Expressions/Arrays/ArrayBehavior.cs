@@ -25,13 +25,13 @@ internal sealed class ArrayBehavior(TypeBehavior element) : TypeBehavior
 
     public override SqlValue Parse(string text, EvaluationContext context)
     {
-        var bytes = 0L;
+        var work = 0L;
         return SqlValue.Array([.. ArrayText.Parse(text).Select(item =>
         {
             // A short text such as 1e100000 can be a large value.
             var value = item is null ? default : element.Parse(item, context);
-            ValueLimits.CheckLength((bytes += value.Bytes) / 4);
-            return value;
+            work += value.WorkBytes;
+            return work <= ValueLimits.StepsMax / 4 ? value : throw ValueLimits.TooManySteps("reading an array");
         })]);
     }
 

@@ -4,7 +4,7 @@ namespace OrleansGeo.Expressions;
 internal static class JsonOrder
 {
     // The cost of comparing two nodes, in the unit of ValueLimits.StepsMax.
-    private const long StepsPerNode = 8;
+    private const long StepsPerNode = 32;
 
     public static int Compare(string left, string right) => SqlType.Text.Compare(SqlValue.Text(left), SqlValue.Text(right));
 
@@ -30,7 +30,7 @@ internal static class JsonOrder
 
         bool Has(Jsonb outer, Jsonb inner)
         {
-            context.WorkBytes += StepsPerNode + (inner.IsScalar ? (inner.Bytes - Jsonb.NodeBytes) / 8 : 0);
+            context.WorkBytes += StepsPerNode + StepsOf(outer) + StepsOf(inner);
             return context.WorkBytes > workMax ? throw ValueLimits.TooManySteps("the containment of JSON")
                 : outer.Kind == inner.Kind && inner.Kind switch
                 {
@@ -39,6 +39,8 @@ internal static class JsonOrder
                     _ => CompareNodes(outer, inner) == 0,
                 };
         }
+
+        static long StepsOf(Jsonb node) => node.IsScalar ? (node.Bytes - Jsonb.NodeBytes) / (node.Kind == JsonKind.Number ? 2 : 16) : 0;
 
         bool HasMembers(Jsonb outer, Jsonb inner) =>
             inner.Members.All(member => outer.Member(member.Key) is { } own && Has(own, member.Value));

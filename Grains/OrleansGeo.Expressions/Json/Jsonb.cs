@@ -26,6 +26,9 @@ internal sealed class Jsonb : ISizedValue, IEquatable<Jsonb>
     private const long BytesMax = 4L * ValueLimits.LengthMax;
     private const int ScannedKeysMax = 16;
 
+    // One value can have many numbers, and the work for each grows faster than its digits.
+    private const int DigitsMax = 1000;
+
     private static readonly Comparer<string> s_keyOrder = Comparer<string>.Create((left, right) =>
         Encoding.UTF8.GetByteCount(left) - Encoding.UTF8.GetByteCount(right) is not 0 and var order
             ? order : JsonOrder.Compare(left, right));
@@ -81,9 +84,12 @@ internal sealed class Jsonb : ISizedValue, IEquatable<Jsonb>
 
     public static Jsonb OfText(string text) => new(JsonKind.String, SqlValue.Text(text), BytesOfText(text));
 
-    /// <summary>Returns a finite number. It counts with the size of its text, which 1e100000 makes far longer than its input.</summary>
+    /// <summary>Returns a finite number. It counts with the size of its text, which 1e999 makes far longer than its input.</summary>
     public static Jsonb OfNumber(Numeric number) =>
-        new(JsonKind.Number, number.ToValue(), (5L * number.Unscaled.GetByteCount()) + (2L * number.Scale));
+        number.Scale > DigitsMax || (number.Unscaled.GetBitLength() > DigitsMax && number.Exponent >= DigitsMax)
+            ? throw new SqlException(SqlStates.NumericOutOfRange,
+                $"a JSON number has more than {DigitsMax} digits before or after its point")
+            : new(JsonKind.Number, number.ToValue(), (5L * number.Unscaled.GetByteCount()) + (2L * number.Scale));
 
     public static Jsonb OfElements(IEnumerable<Jsonb> elements) => new(JsonKind.Array, [], [.. elements]);
 
