@@ -50,9 +50,9 @@ internal sealed record SelectItemSyntax(ExpressionSyntax Expression, Identifier?
 
 internal sealed record OrderSyntax(ExpressionSyntax Expression, bool IsDescending, bool NullsFirst);
 
-/// <summary>A window. <c>OVER w</c> is a reference to a named window, and <c>OVER (w)</c> is a new one that extends it.</summary>
+/// <summary>A window. It extends the named window <paramref name="Base"/>, if there is one.</summary>
 internal sealed record WindowSyntax(
-    Identifier? Base, bool IsReference, ImmutableArray<ExpressionSyntax> PartitionBy, ImmutableArray<OrderSyntax> OrderBy, int Offset);
+    Identifier? Base, ImmutableArray<ExpressionSyntax> PartitionBy, ImmutableArray<OrderSyntax> OrderBy, int Offset);
 
 internal sealed record NamedWindowSyntax(Identifier Name, WindowSyntax Window);
 

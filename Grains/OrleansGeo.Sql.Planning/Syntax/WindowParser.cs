@@ -7,7 +7,7 @@ internal static class WindowParser
     public static WindowSyntax ParseOver(TokenCursor tokens)
     {
         var offset = tokens.Offset;
-        return tokens.At("(") ? ParseDefinition(tokens) : new(tokens.TakeName(), IsReference: true, [], [], offset);
+        return tokens.At("(") ? ParseDefinition(tokens) : new(tokens.TakeName(), [], [], offset);
     }
 
     public static NamedWindowSyntax ParseNamed(TokenCursor tokens)
@@ -37,6 +37,6 @@ internal static class WindowParser
                 throw SqlException.Unsupported($"a window frame with {tokens.Current.Word.ToUpperInvariant()}", tokens.Offset);
             tokens.Expect(")");
         }
-        return new(name, IsReference: false, partitionBy, orderBy, offset);
+        return new(name, partitionBy, orderBy, offset);
     }
 }
