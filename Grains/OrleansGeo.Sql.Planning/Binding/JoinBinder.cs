@@ -25,11 +25,17 @@ internal static class JoinBinder
         var (condition, relations) = BindCondition(join, left.Relations, right.Relations, scope);
         if (join.Alias is not null)
             relations = [FromBinder.Rename(null, NameResolution.VisibleColumns(relations), join.Alias)];
-        PlanNode plan = right.IsLateral && !keepsRight
-            && left.Plan.ColumnIds().Overlaps(right.Plan.FindOuterColumns().Select(column => column.Column))
+        PlanNode plan = right.IsLateral && !keepsRight && Reads(right.Plan, left.Plan, scope, join.Offset)
             ? new ApplyNode(kind, left.Plan, right.Plan, condition)
             : new JoinNode(kind, left.Plan, right.Plan, condition);
         return new(plan, relations, left.IsLateral || right.IsLateral, left.TableCount + right.TableCount);
+    }
+
+    private static bool Reads(PlanNode right, PlanNode left, Scope scope, int offset)
+    {
+        scope.Budget.Measure(left, offset);
+        scope.Budget.Measure(right, offset);
+        return left.ColumnIds().Overlaps(right.FindOuterColumns().Select(column => column.Column));
     }
 
     private static (Expression? Condition, ImmutableArray<Relation> Relations) BindCondition(

@@ -30,7 +30,7 @@ public sealed class StatementLimitTests
         ["quantifiers"] = (98, "54001", n => $"SELECT {Nest(n, "true IN (SELECT ", "k = 1", ")")} FROM one"),
         ["queries in parentheses"] = (198, "54001", n => Nest(n, "(", "SELECT 1", ")")),
         ["joins"] = (198, "54001", n => $"SELECT k FROM one{List(n, "", i => $" JOIN one t{i} USING (k)")}"),
-        ["full joins"] = (198, "54001", n => $"SELECT k FROM one{List(n, "", i => $" FULL JOIN one t{i} USING (k)")}"),
+        ["full joins"] = (198, "54001", n => $"SELECT 1 FROM one{List(n, "", i => $" FULL JOIN one t{i} ON true")}"),
         ["commas"] = (198, "54001", n => $"SELECT 1 FROM one{List(n, "", i => $", one t{i}")}"),
         ["joins in parentheses"] = (100, "54001", n => $"SELECT 1 FROM {List(n, ", ", i => $"(one a{i} CROSS JOIN one b{i})")}"),
         ["except"] = (198, "54001", n => $"SELECT 1{Repeat(n, " EXCEPT SELECT 2")}"),
