@@ -83,6 +83,7 @@ internal static class ArrayFunctions
         catalog.Add(name, parameters, result, call =>
         {
             var (behavior, sought) = (call.TypeOf(1).Behavior, call[1]);
+            call.Context.Spend(ElementsOf(call[0]).Length * Numeric.ExtraWorkBytes(sought));
             return call[0].IsNull ? default : body(call, item => ArrayBehavior.CompareElements(behavior, item, sought) == 0);
         }, AcceptsNulls);
 

@@ -123,6 +123,16 @@ internal readonly record struct Numeric(BigInteger Unscaled, int Scale, NumericK
 
     public int CompareTo(Numeric other)
     {
+        // Aligning 1 with 1e-16000 would need a large power of ten.
+        if (IsFinite && other.IsFinite && Math.Abs(Scale - other.Scale) >= s_powersOfTen.Length)
+        {
+            var bitsApart = Unscaled.GetBitLength() - other.Unscaled.GetBitLength() - ((Scale - other.Scale) * Math.Log2(10));
+            if (Sign != other.Sign || Sign == 0 || Math.Abs(bitsApart) > 3)
+            {
+                return Sign != other.Sign ? Sign.CompareTo(other.Sign) : Sign * Math.Sign(bitsApart);
+            }
+        }
+
         var scale = Math.Max(Scale, other.Scale);
         return IsFinite && other.IsFinite ? Round(scale).Unscaled.CompareTo(other.Round(scale).Unscaled) : Kind - other.Kind;
     }
