@@ -19,7 +19,7 @@ internal static class Optimizer
     public static PlanNode Optimize(BoundQuery query)
     {
         var plan = CteInlining.Apply(AddResultProjection(query));
-        if (MeasureWork(plan, depth: 1) > WorkMax)
+        if (Measure(plan, depth: 1).Work > WorkMax)
         {
             throw new SqlException(SqlStates.TooComplex, "the statement is too complex to plan; make it shorter, or nest it less deeply");
         }
@@ -34,10 +34,18 @@ internal static class Optimizer
     private static PlanNode RewriteBottomUp(PlanNode node, Func<PlanNode, PlanNode> rule) =>
         rule(node.MapChildren(child => RewriteBottomUp(child, rule)));
 
-    private static long MeasureWork(PlanNode node, int depth)
+    private static (long Work, int Nodes) Measure(PlanNode node, int depth)
     {
         PlanTraversal.CheckStack();
+        var (work, nodes) = (0L, 1);
+        foreach (var child in node.Inputs.Concat(node.Subqueries().Select(query => query.Plan)))
+        {
+            var below = Measure(child, depth + 1);
+            (work, nodes) = (work + below.Work, nodes + below.Nodes);
+        }
+
+        // A condition may be copied to each node below it.
         var parts = 1L + (node.Inputs.IsEmpty ? node.Columns.Length : 0) + node.Expressions().Sum(item => item.Descendants().Count());
-        return (parts * depth) + node.Inputs.Concat(node.Subqueries().Select(query => query.Plan)).Sum(child => MeasureWork(child, depth + 1));
+        return (work + (parts * (depth + (node is FilterNode or JoinNode or ApplyNode ? nodes : 0))), nodes);
     }
 }
