@@ -3,7 +3,9 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>The tables of one statement, all at one timestamp. A statement makes one call at a time, but may keep several cursors open.</summary>
+/// <summary>
+/// The tables of one statement, all at one timestamp. A statement makes one call at a time, but may keep several cursors open.
+/// </summary>
 internal interface IRowSource
 {
     /// <summary>Opens a cursor. The first <see cref="IRowCursor.NextAsync"/> starts the work.</summary>
@@ -13,7 +15,9 @@ internal interface IRowSource
 /// <summary>The rows of one read. The statement may dispose it before its end.</summary>
 internal interface IRowCursor : IAsyncDisposable
 {
-    /// <summary>Returns the next rows, at most about 1,024 and possibly none, or null at the end. Neither side changes them later.</summary>
+    /// <summary>
+    /// Returns the next rows, at most about 1,024 and possibly none, or null at the end. Neither side changes them later.
+    /// </summary>
     ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync();
 
     /// <summary>Tells that no more rows of a span are needed, because its limit is reached. The cursor may ignore this.</summary>

@@ -61,7 +61,8 @@ internal sealed class PreparedQuery
         if (_explain is not { Analyze: false })
         {
             await using var run = new StatementRun(_context, source, host, _options.Limits);
-            await foreach (var batch in new OperatorCompiler(run, Plan, rowCounts).Compile(Plan, []).RunAsync(Frame.Root(run), Operator.AllRows))
+            var root = new OperatorCompiler(run, Plan, rowCounts).Compile(Plan, []);
+            await foreach (var batch in root.RunAsync(Frame.Root(run), Operator.AllRows))
             {
                 await run.SpendAsync(batch.Count * StatementRun.RowWorkBytes);
                 if (_explain is null)

@@ -63,7 +63,8 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
             _runners[query.Plan] = runner = new(plan, reduce, isInvariant ? Repetition.Once : RepetitionOf(query));
         }
 
-        return new SubqueryValue(run, runner, [.. query.OuterColumns.Select(column => Lower(column, scope, takeSlot))], takeSlot(), query.Type);
+        return new SubqueryValue(
+            run, runner, [.. query.OuterColumns.Select(column => Lower(column, scope, takeSlot))], takeSlot(), query.Type);
     }
 
     private static Repetition RepetitionOf(Subquery query) =>
@@ -95,6 +96,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         var tests = new ProjectNode(isInvariant ? new CacheNode(query.Plan, [], []) : query.Plan, [new(CreateColumn(test.Type), test)]);
         var plan = operators.Compile(tests, [.. arguments.Select(argument => argument.Id)]);
         var runner = new SubqueryRunner(plan, Reductions.AnyAsync, RepetitionOf(query));
-        return new SubqueryValue(run, runner, [.. arguments.Select(argument => Lower(argument.Value, scope, takeSlot))], takeSlot(), query.Type);
+        return new SubqueryValue(
+            run, runner, [.. arguments.Select(argument => Lower(argument.Value, scope, takeSlot))], takeSlot(), query.Type);
     }
 }

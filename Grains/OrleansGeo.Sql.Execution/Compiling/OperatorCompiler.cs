@@ -36,7 +36,8 @@ internal sealed class OperatorCompiler
             WindowNode window => CompileWindow(window, outer),
             SortNode sort => CompileSort(sort, outer, isBounded),
             LimitNode limit => new LimitOperator(
-                Compile(limit.Input, outer, isBounded: true), Calculate([limit.Offset ?? Constant.Null, limit.Count ?? Constant.Null], [], outer)),
+                Compile(limit.Input, outer, isBounded: true),
+                Calculate([limit.Offset ?? Constant.Null, limit.Count ?? Constant.Null], [], outer)),
             DistinctNode distinct => CompileDistinct(distinct, outer),
             JoinNode join => CompileJoin(join, outer),
             LookupJoinNode join => new LookupJoinOperator(
@@ -47,7 +48,8 @@ internal sealed class OperatorCompiler
             ApplyNode apply => CompileApply(apply, outer),
             SetOperationNode set => CompileSetOperation(set, outer),
             WithNode with =>
-                new WithOperator(with.Id, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition)),
+                new WithOperator(
+                    with.Id, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition)),
             CteScanNode scan => new CteScanOperator(scan.Id),
             RecursiveUnionNode union => new RecursiveUnionOperator(
                 union.Id, Compile(union.Anchor, outer), Compile(union.Step, outer), union.All ? null : CompareRows(union)),
@@ -85,7 +87,8 @@ internal sealed class OperatorCompiler
         return new(scan, CompileAll(scan.Access.Prefix), CompileAll(scan.Access.Bounds), CompileAll(scan.Access.Hints));
 
         KeyValues[] CompileAll(ImmutableArray<KeyCondition> conditions) =>
-            [.. conditions.Select(key => new KeyValues(key, scan.Table.Columns[key.Column.Column].Type, Calculate(key.Values, row, outer)))];
+            [.. conditions.Select(key =>
+                new KeyValues(key, scan.Table.Columns[key.Column.Column].Type, Calculate(key.Values, row, outer)))];
     }
 
     private Operator CompileProject(ProjectNode project, ImmutableArray<int> outer, bool isBounded)
@@ -139,7 +142,8 @@ internal sealed class OperatorCompiler
             order = [.. order, .. slots.Select((slot, i) => new SortSlot(slot, arguments[i].Type.Behavior, false, NullsFirst: false))];
         }
 
-        return new(aggregate.Call, slots, filter, aggregate.Distinct ? CompareKeys(arguments) : null, order.Length == 0 ? null : new(order));
+        return new(
+            aggregate.Call, slots, filter, aggregate.Distinct ? CompareKeys(arguments) : null, order.Length == 0 ? null : new(order));
     }
 
     private WindowOperator CompileWindow(WindowNode node, ImmutableArray<int> outer)

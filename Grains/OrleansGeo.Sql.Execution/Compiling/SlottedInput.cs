@@ -6,7 +6,8 @@ namespace OrleansGeo.Sql.Execution;
 /// Gives each expression of an operator a slot in its input rows. A projection below the operator computes those that are not columns. So
 /// sorts, aggregates and windows evaluate nothing themselves.
 /// </summary>
-internal sealed class SlottedInput(Operator input, ImmutableArray<PlanColumn> columns, ImmutableArray<int> outer, CalculationCompiler compiler)
+internal sealed class SlottedInput(
+    Operator input, ImmutableArray<PlanColumn> columns, ImmutableArray<int> outer, CalculationCompiler compiler)
 {
     private readonly List<PlanColumn> _columns = [.. columns];
     private readonly List<Expression> _added = [];

@@ -35,7 +35,8 @@ internal sealed class HashJoinOperator(JoinInput left, JoinInput right, KeyCompa
         while (await build.BufferAsync());
 
         var probe = build.IsLeft ? rightSide : leftSide;
-        var needsProbe = shape.Kind == JoinKind.Full || (probe.IsLeft ? shape.Kind is JoinKind.Left or JoinKind.Anti : shape.Kind == JoinKind.Right);
+        var needsProbe = shape.Kind == JoinKind.Full
+            || (probe.IsLeft ? shape.Kind is JoinKind.Left or JoinKind.Anti : shape.Kind == JoinKind.Right);
         if (build.Buffered.Count == 0 && !needsProbe)
         {
             yield break;

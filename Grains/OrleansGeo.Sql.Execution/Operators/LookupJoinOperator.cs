@@ -1,7 +1,9 @@
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>Joins a table by its key or an index, with one read for many left rows.</summary>
-/// <param name="keepsOrder">Whether the result must have the order of the left rows. The matches of a read are then held until it ends.</param>
+/// <param name="keepsOrder">
+/// Whether the result must have the order of the left rows. The matches of a read are then held until it ends.
+/// </param>
 internal sealed class LookupJoinOperator(Operator left, ReadBuilder reads, JoinShape shape, bool keepsOrder) : Operator
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)

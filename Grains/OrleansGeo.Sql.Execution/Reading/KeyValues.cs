@@ -3,7 +3,9 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>Evaluates a <see cref="KeyCondition"/> to values of its column's type. It may widen the condition, and never narrows it.</summary>
+/// <summary>
+/// Evaluates a <see cref="KeyCondition"/> to values of its column's type. It may widen the condition, and never narrows it.
+/// </summary>
 internal sealed class KeyValues
 {
     private const int PatternPrefixLengthMax = 256;
@@ -107,7 +109,8 @@ internal sealed class KeyValues
     // A conversion rounds to a neighbor of the value. The bound includes that neighbor, so it loses no row.
     private ColumnCondition Bound(SqlValue value, EvaluationContext context) => _toColumn is null ? Create(_condition.Comparison, value)
         : Create(
-            _condition.Comparison is KeyComparison.Less or KeyComparison.LessOrEqual ? KeyComparison.LessOrEqual : KeyComparison.GreaterOrEqual,
+            _condition.Comparison is KeyComparison.Less or KeyComparison.LessOrEqual
+                ? KeyComparison.LessOrEqual : KeyComparison.GreaterOrEqual,
             _toColumn(value, context));
 
     private ColumnCondition[] BoundPattern(string pattern)

@@ -104,6 +104,7 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
             spans[i] = spans[i] with { Lower = lower, Upper = upper };
         }
 
-        return lower is not { } from || upper is not { } to || behavior.Compare(from.Value, to.Value) < (from.Inclusive && to.Inclusive ? 1 : 0);
+        return lower is not { } from || upper is not { } to
+            || behavior.Compare(from.Value, to.Value) < (from.Inclusive && to.Inclusive ? 1 : 0);
     }
 }

@@ -29,7 +29,8 @@ internal sealed class MemoryBudget(long bytesMax)
         if (_usedBytes + bytes > bytesMax)
         {
             throw new SqlException(SqlStates.OutOfMemory,
-                $"the statement needs more than its {bytesMax >> 20} MiB of memory; let it sort, group or join fewer rows, or add an index");
+                $"the statement needs more than its {bytesMax >> 20} MiB of memory; "
+                    + "let it sort, group or join fewer rows, or add an index");
         }
     }
 

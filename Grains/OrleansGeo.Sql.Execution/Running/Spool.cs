@@ -2,7 +2,9 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>Stores the rows of a common table expression as its readers ask for them. So a recursion without an end can have a LIMIT.</summary>
+/// <summary>
+/// Stores the rows of a common table expression as its readers ask for them. So a recursion without an end can have a LIMIT.
+/// </summary>
 internal sealed class Spool(Operator definition, Frame frame) : IAsyncDisposable
 {
     private readonly IAsyncEnumerator<Batch> _input = definition.RunAsync(frame, Operator.AllRows).GetAsyncEnumerator();

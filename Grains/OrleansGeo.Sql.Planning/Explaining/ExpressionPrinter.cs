@@ -17,7 +17,7 @@ internal sealed class ExpressionPrinter
         var qualifies = nodes.Count(node => node.Inputs.IsEmpty && node is not ValuesNode) > 1;
         foreach (var node in nodes.Where(node => node.Inputs.IsEmpty))
         {
-            var table = node switch { ScanNode scan => scan.Alias, CteScanNode scan => scan.Name, WorkTableNode work => work.Name, _ => null };
+            var table = (node as ScanNode)?.Alias ?? (node as CteScanNode)?.Name ?? (node as WorkTableNode)?.Name;
             foreach (var column in node.Columns)
             {
                 _names.TryAdd(column.Id, qualifies && table is not null ? $"{table}.{column.Name}" : column.Name);
@@ -75,10 +75,12 @@ internal sealed class ExpressionPrinter
         InList list => Print($"{Operand(list.Operand)} IN ", list.Items),
         Quantified test => $"{Operand(test.Left)} {test.Operator.Symbol()} {(test.IsAll ? "ALL" : "ANY")} ({Print(test.Array)})",
         Cast cast => $"{Operand(cast.Operand)}::{cast.Type}",
-        Call { Function.IsOperator: true, Arguments: [var left, var right] } call => $"{Operand(left)} {call.Function.Name} {Operand(right)}",
+        Call { Function.IsOperator: true, Arguments: [var left, var right] } call =>
+            $"{Operand(left)} {call.Function.Name} {Operand(right)}",
         Call call => Print(call.Function.Name, call.Arguments),
         Case choice => $"CASE {(choice.Operand is null ? "" : $"{Operand(choice.Operand)} ")}"
-            + $"{Join(" ", choice.Branches.Select(branch => $"WHEN {Print(branch.When)} THEN {Print(branch.Then)}"))} ELSE {Print(choice.Else)} END",
+            + $"{Join(" ", choice.Branches.Select(branch => $"WHEN {Print(branch.When)} THEN {Print(branch.Then)}"))} "
+            + $"ELSE {Print(choice.Else)} END",
         ArrayConstructor array => $"ARRAY[{Join(", ", array.Elements.Select(Print))}]",
         Subquery query => PrintSubquery(query),
         _ => Print(expression.GetType().Name.ToLowerInvariant(), expression.Children),
@@ -87,13 +89,15 @@ internal sealed class ExpressionPrinter
     public string Print(string function, ImmutableArray<Expression> arguments) => $"{function}({Join(", ", arguments.Select(Print))})";
 
     public string Print(SortKey key) =>
-        $"{Print(key.Value)}{(key.Descending ? " DESC" : "")}{(key.NullsFirst == key.Descending ? "" : key.NullsFirst ? " NULLS FIRST" : " NULLS LAST")}";
+        $"{Print(key.Value)}{(key.Descending ? " DESC" : "")}"
+            + $"{(key.NullsFirst == key.Descending ? "" : key.NullsFirst ? " NULLS FIRST" : " NULLS LAST")}";
 
     public string Print(AggregateColumn aggregate)
     {
         var arguments = aggregate.Call.Arguments.IsEmpty ? "*" : Join(", ", aggregate.Call.Arguments.Select(Print));
         var order = aggregate.Order.IsEmpty ? "" : $" ORDER BY {Join(", ", aggregate.Order.Select(Print))}";
-        return $"{aggregate.Call.Function.Name}({(aggregate.Distinct ? "DISTINCT " : "")}{arguments}{order}){PrintFilter(aggregate.Filter)}";
+        return $"{aggregate.Call.Function.Name}({(aggregate.Distinct ? "DISTINCT " : "")}{arguments}{order})"
+            + PrintFilter(aggregate.Filter);
     }
 
     public string Print(WindowColumn window)
@@ -111,7 +115,8 @@ internal sealed class ExpressionPrinter
     {
         { Value.IsNull: true } => "NULL",
         { Type.Kind: TypeKind.Boolean } => constant.Value.IsTrue ? "true" : "false",
-        { Type: { IsInteger: true } or { IsFloat: true } or { Kind: TypeKind.Numeric } } => ValueLimits.Excerpt(constant.Type.Format(constant.Value)),
+        { Type: { IsInteger: true } or { IsFloat: true } or { Kind: TypeKind.Numeric } } =>
+            ValueLimits.Excerpt(constant.Type.Format(constant.Value)),
         _ => $"'{ValueLimits.Excerpt(constant.Type.Format(constant.Value)).Replace("'", "''").ReplaceLineEndings(" ")}'",
     };
 

@@ -2,7 +2,9 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Explaining;
 
-/// <summary>Writes a plan as the lines of EXPLAIN: a tree with the result at the top, and the details of each node below its name.</summary>
+/// <summary>
+/// Writes a plan as the lines of EXPLAIN: a tree with the result at the top, and the details of each node below its name.
+/// </summary>
 internal sealed class PlanPrinter
 {
     /// <summary>Bounds the indentation, which would otherwise grow with the square of a plan's depth.</summary>
@@ -87,9 +89,11 @@ internal sealed class PlanPrinter
     private IEnumerable<string> Details(PlanNode node) => node switch
     {
         ScanNode scan => DescribeAccess(scan),
-        TableFunctionNode functions => List("Calls", functions.Calls.Select(item => _text.Print(item.Call.Function.Name, item.Call.Arguments))),
+        TableFunctionNode functions =>
+            List("Calls", functions.Calls.Select(item => _text.Print(item.Call.Function.Name, item.Call.Arguments))),
         FilterNode filter => Optional("Filter", filter.Condition),
-        ProjectNode project => List("Values", project.Items.Where(item => item.Value is not ColumnRef).Select(item => _text.Print(item.Value))),
+        ProjectNode project =>
+            List("Values", project.Items.Where(item => item.Value is not ColumnRef).Select(item => _text.Print(item.Value))),
         AggregateNode aggregate => [
             .. List("Group by", aggregate.Keys.Select(key => _text.Print(key.Value))),
             .. List("Functions", aggregate.Aggregates.Select(_text.Print))],
@@ -98,7 +102,8 @@ internal sealed class PlanPrinter
             .. List("Order by", window.Order.Select(_text.Print)),
             .. List("Functions", window.Functions.Select(_text.Print))],
         SortNode sort => [
-            .. List("Order by", sort.Keys.Select(_text.Print)), .. List("Already sorted by", sort.Keys[..sort.Presorted].Select(_text.Print))],
+            .. List("Order by", sort.Keys.Select(_text.Print)),
+            .. List("Already sorted by", sort.Keys[..sort.Presorted].Select(_text.Print))],
         LimitNode limit => [.. Optional("Count", limit.Count), .. Optional("Offset", limit.Offset)],
         DistinctNode distinct => List("On", distinct.Keys.Select(_text.Print)),
         JoinNode join => Optional("On", join.Condition),

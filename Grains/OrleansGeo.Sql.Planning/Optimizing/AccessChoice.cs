@@ -44,7 +44,8 @@ internal sealed class AccessChoice
     {
         var choice = new AccessChoice(scan, conjuncts);
         return scan.Table.Indexes.Prepend(null).Select(index => choice.Try(index, order)).MaxBy(access =>
-            (access.Reach == Reach.One, choice.IsUniqueMatch(access.Path), access.Path.Prefix.Length, !access.Path.Bounds.IsEmpty, access.Sorted))!;
+            (access.Reach == Reach.One, choice.IsUniqueMatch(access.Path),
+            access.Path.Prefix.Length, !access.Path.Bounds.IsEmpty, access.Sorted))!;
     }
 
     private bool IsUniqueMatch(AccessPath path) => path.Index?.IsUnique != false && !path.Prefix.IsEmpty
@@ -53,7 +54,8 @@ internal sealed class AccessChoice
     private Access Try(SqlIndex? index, ImmutableArray<SortKey> order)
     {
         var key = _table.KeyOf(index);
-        ImmutableArray<KeyCondition> prefix = [.. key.Select(FindEquality).TakeWhile(equality => equality is not null).OfType<KeyCondition>()];
+        ImmutableArray<KeyCondition> prefix =
+            [.. key.Select(FindEquality).TakeWhile(equality => equality is not null).OfType<KeyCondition>()];
         var bounds = _conditions.Where(item => prefix.Length < key.Length && item.Column == key[prefix.Length] && !item.Column.IsLower);
 
         // A subquery in a hint would run although no row may need it.
@@ -87,7 +89,8 @@ internal sealed class AccessChoice
             {
                 var direction = wanted.Descending ? ReadOrder.Backward : ReadOrder.Forward;
                 var movesNulls = wanted.NullsFirst == wanted.Descending && CanBeNull((ColumnRef)wanted.Value, position);
-                if (next == key.Length || key[next].Column != position || (path.Order != ReadOrder.Any && (path.Order != direction || movesNulls)))
+                if (next == key.Length || key[next].Column != position
+                    || (path.Order != ReadOrder.Any && (path.Order != direction || movesNulls)))
                 {
                     break;
                 }
@@ -98,7 +101,8 @@ internal sealed class AccessChoice
             sorted++;
         }
 
-        var hasNoTies = next == key.Length && next > 0 && path.Index?.IsUnique != false && !key.Any(item => _table.Columns[item.Column].IsNullable);
+        var hasNoTies = next == key.Length && next > 0 && path.Index?.IsUnique != false
+            && !key.Any(item => _table.Columns[item.Column].IsNullable);
         return access with { Path = path, Sorted = hasNoTies ? order.Length : sorted };
     }
 

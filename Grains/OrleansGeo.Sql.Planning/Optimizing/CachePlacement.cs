@@ -44,7 +44,7 @@ internal sealed class CachePlacement(Invariance invariance)
     {
         var input = filter.Input is not ScanNode scan ? filter.Input : scan with
         {
-            Access = scan.Access with { Hints = [.. scan.Access.Hints.Where(hint => hint.Values.All(value => value.FindColumns().Count == 0))] },
+            Access = scan.Access with { Hints = scan.Access.Hints.RemoveAll(hint => hint.Values.Any(v => v.FindColumns().Count > 0)) },
         };
         if (!IsStorable(input))
         {
@@ -52,9 +52,11 @@ internal sealed class CachePlacement(Invariance invariance)
         }
 
         var (own, conjuncts) = (input.ColumnIds(), Conjuncts.Of(filter.Condition));
-        var isShared = conjuncts.ToLookup(item => item.IsMovable() && !item.HasSubquery() && item.FindColumns().TrueForAll(c => own.Contains(c.Column)));
+        var isShared = conjuncts.ToLookup(
+            item => item.IsMovable() && !item.HasSubquery() && item.FindColumns().TrueForAll(c => own.Contains(c.Column)));
         var keys = Conjuncts.FindKeys(conjuncts, id => !own.Contains(id), own.Contains);
         var stored = Conjuncts.Attach(Apply(input, isRepeated: false), [.. isShared[true]]);
-        return Conjuncts.Attach(new CacheNode(stored, [.. keys.Select(key => key.Right)], [.. keys.Select(key => key.Left)]), [.. isShared[false]]);
+        return Conjuncts.Attach(
+            new CacheNode(stored, [.. keys.Select(key => key.Right)], [.. keys.Select(key => key.Left)]), [.. isShared[false]]);
     }
 }

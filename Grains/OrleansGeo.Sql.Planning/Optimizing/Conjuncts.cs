@@ -24,7 +24,8 @@ internal static class Conjuncts
 
         List<Expression> all = node is FilterNode filter ? [.. Of(filter.Condition), .. conjuncts] : [.. conjuncts];
         var (present, seen) = (all.ToHashSet(), new HashSet<Expression>());
-        var needed = all.Where(item => item is Prefilter early ? !present.Contains(early.Condition) && seen.Add(item) : seen.Add(item) || item.IsVolatile);
+        var needed = all.Where(item =>
+            item is Prefilter early ? !present.Contains(early.Condition) && seen.Add(item) : seen.Add(item) || item.IsVolatile);
         return new FilterNode((node as FilterNode)?.Input ?? node, And.Of(needed));
     }
 
@@ -41,7 +42,8 @@ internal static class Conjuncts
     /// <summary>Tells if a second evaluation is cheap and gives the same value.</summary>
     public static bool IsRepeatable(this Expression expression) => !expression.IsVolatile && !expression.HasSubquery();
 
-    public static bool HasCorrelatedSubquery(this Expression expression) => expression.Contains(node => node is Subquery { OuterColumns.IsEmpty: false });
+    public static bool HasCorrelatedSubquery(this Expression expression) =>
+        expression.Contains(node => node is Subquery { OuterColumns.IsEmpty: false });
 
     public static bool Reads(this Expression expression, HashSet<int> columns) =>
         expression.FindColumns().Exists(column => columns.Contains(column.Column));

@@ -2,7 +2,9 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
-/// <summary>Computes immutable expressions of constants, and simplifies logic. An expression that fails stays, and fails if it is reached.</summary>
+/// <summary>
+/// Computes immutable expressions of constants, and simplifies logic. An expression that fails stays, and fails if it is reached.
+/// </summary>
 internal sealed class ConstantFolding
 {
     private const long WorkBytesMax = 4 << 20;
@@ -50,7 +52,8 @@ internal sealed class ConstantFolding
 
         children = [.. children.Select(Fold)];
         expression = expression.WithChildren(children);
-        return expression.OwnVolatility == Volatility.Immutable && children.All(child => child is Constant) && _context.WorkBytes < WorkBytesMax
+        return expression.OwnVolatility == Volatility.Immutable && children.All(child => child is Constant)
+            && _context.WorkBytes < WorkBytesMax
             ? Evaluate(expression) : Simplify(expression);
     }
 

@@ -22,7 +22,8 @@ internal static class CteInlining
                     inlined[with.Id] = Inline(with.Definition);
                     return Inline(with.Body);
                 case CteScanNode scan when inlined.TryGetValue(scan.Id, out var definition):
-                    return new ProjectNode(definition, [.. scan.Output.Zip(definition.Columns, (to, from) => new Projection(to, from.Reference))]);
+                    return new ProjectNode(
+                        definition, [.. scan.Output.Zip(definition.Columns, (to, from) => new Projection(to, from.Reference))]);
                 default:
                     return node.MapChildren(Inline);
             }

@@ -27,7 +27,8 @@ internal static class FilterPushdown
     public static PlanNode Sink(PlanNode node, List<Expression> conjuncts)
     {
         PlanTraversal.CheckStack();
-        return conjuncts.Count == 0 ? node : conjuncts.Exists(item => item is Constant { Value.IsTrue: false }) ? new ValuesNode(node.Columns, [])
+        return conjuncts.Count == 0 ? node
+            : conjuncts.Exists(item => item is Constant { Value.IsTrue: false }) ? new ValuesNode(node.Columns, [])
             : node switch
             {
                 FilterNode filter => SinkThroughFilter(filter, conjuncts),

@@ -25,7 +25,8 @@ internal static class JoinMethod
         if (kind == JoinKind.Full || !start.IsRestricted || FindLookup(right, conjuncts, ids) is null)
         {
             var keys = Conjuncts.FindKeys(conjuncts, ids.Contains, right.ColumnIds().Contains);
-            return new(new JoinNode(kind, left.Node, PhysicalPlanner.Plan(right, Goal.None).Node, Conjuncts.Combine(conjuncts)) { Keys = keys });
+            return new(
+                new JoinNode(kind, left.Node, PhysicalPlanner.Plan(right, Goal.None).Node, Conjuncts.Combine(conjuncts)) { Keys = keys });
         }
 
         if (right.AsTable() is var (scan, own) && !own.Exists(Conjuncts.HasCorrelatedSubquery))

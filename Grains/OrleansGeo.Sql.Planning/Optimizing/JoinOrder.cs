@@ -33,7 +33,8 @@ internal sealed class JoinOrder
     /// <summary>Makes <c>x IN (few rows)</c> an inner join with the distinct values, so that the join can begin there.</summary>
     private static JoinNode? ReverseSemiJoin(JoinNode join)
     {
-        if (join.Kind != JoinKind.Semi || RowEstimate.Of(join.Right) is var right && (!right.IsRestricted() || right >= RowEstimate.Of(join.Left)))
+        if (join.Kind != JoinKind.Semi
+            || (RowEstimate.Of(join.Right) is var right && (!right.IsRestricted() || right >= RowEstimate.Of(join.Left))))
         {
             return null;
         }
@@ -83,7 +84,8 @@ internal sealed class JoinOrder
         remaining.Remove(first);
         while (remaining.Count > 0)
         {
-            var next = remaining.Count == 1 ? remaining[0] : remaining.Take(CandidatesMax).MinBy(input => Rank(input, joined, start.IsRestricted))!;
+            var next = remaining.Count == 1 ? remaining[0]
+                : remaining.Take(CandidatesMax).MinBy(input => Rank(input, joined, start.IsRestricted))!;
             var conjuncts = FindReady(next, joined);
             start = start with { Planned = JoinMethod.Plan(JoinKind.Inner, start, next.Node, conjuncts) };
             _conjuncts.RemoveAll(new HashSet<Expression>(conjuncts, ReferenceEqualityComparer.Instance).Contains);

@@ -2,7 +2,9 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
-/// <summary>Moves conditions through joins, carries equalities across them, and makes outer joins inner where nulls cannot survive.</summary>
+/// <summary>
+/// Moves conditions through joins, carries equalities across them, and makes outer joins inner where nulls cannot survive.
+/// </summary>
 internal static class JoinPushdown
 {
     /// <summary>Moves the parts of a join's own condition that concern one side.</summary>

@@ -31,7 +31,8 @@ internal sealed class KeyConditions(ScanNode scan)
             .. Create(test.Left, Convert(test.Operator), KeyForm.Values, [test.Right]),
             .. Create(test.Right, Convert(test.Operator.Mirrored()), KeyForm.Values, [test.Left])],
         InList list => Create(list.Operand, KeyComparison.Equal, KeyForm.Values, list.Items),
-        Quantified { Operator: ComparisonOperator.Equal, IsAll: false } any => Create(any.Left, KeyComparison.Equal, KeyForm.Array, [any.Array]),
+        Quantified { Operator: ComparisonOperator.Equal, IsAll: false } any =>
+            Create(any.Left, KeyComparison.Equal, KeyForm.Array, [any.Array]),
         IsNull { Operand: ColumnRef column } => Create(column, KeyComparison.Equal, KeyForm.Null, []),
         ColumnRef flag => Create(flag, KeyComparison.Equal, KeyForm.Values, [Constant.True]),
         Not { Operand: ColumnRef flag } => Create(flag, KeyComparison.Equal, KeyForm.Values, [Constant.False]),

@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Planning.Plans;
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
 /// <summary>
-/// Rewrites a bound query by rules. It uses no statistics, so a plan does not change with the data. A rule may reorder or add the columns of
-/// a join, because a projection stands between each join and a node that takes columns by position.
+/// Rewrites a bound query by rules. It uses no statistics, so a plan does not change with the data. A rule may reorder or add the
+/// columns of a join, because a projection stands between each join and a node that takes columns by position.
 /// </summary>
 internal static class Optimizer
 {

@@ -9,7 +9,9 @@ internal readonly record struct Goal(ImmutableArray<SortKey> Order, bool IsLimit
 {
     public static Goal None => new([], IsLimited: false);
 
-    /// <summary>Returns the goal for an input. It keeps the first keys, as far as <paramref name="map"/> finds them in that input.</summary>
+    /// <summary>
+    /// Returns the goal for an input. It keeps the first keys, as far as <paramref name="map"/> finds them in that input.
+    /// </summary>
     public Goal For(Func<ColumnRef, Expression?> map)
     {
         var keys = Order.Select(key => key.Value is ColumnRef column && map(column) is ColumnRef found ? key with { Value = found } : null);
@@ -51,7 +53,8 @@ internal static class PhysicalPlanner
         return node.AsTable() is var (scan, conjuncts) ? PlanTable(scan, conjuncts, goal) : node switch
         {
             FilterNode or DistinctNode => PlanInput((UnaryNode)node, goal),
-            ProjectNode project => PlanInput(project, goal.For(column => project.Items.FirstOrDefault(i => i.Column.Id == column.Column)?.Value)),
+            ProjectNode project =>
+                PlanInput(project, goal.For(column => project.Items.FirstOrDefault(i => i.Column.Id == column.Column)?.Value)),
             LimitNode limit => new(PlanInput(limit, new([], limit.Count is not null)).Node),
             SortNode sort => PlanSort(sort, goal),
             AggregateNode aggregate when PlanExtreme(aggregate) is { } extreme => new(extreme),
@@ -66,7 +69,8 @@ internal static class PhysicalPlanner
     private static Planned PlanTable(ScanNode scan, List<Expression> conjuncts, Goal goal)
     {
         var access = AccessChoice.Choose(scan, conjuncts, goal.Order);
-        var path = access.Path with { EndsEarly = goal.EndsEarly(access.Sorted) && conjuncts.TrueForAll(item => item is Not { Operand: IsNull }) };
+        var endsEarly = goal.EndsEarly(access.Sorted) && conjuncts.TrueForAll(item => item is Not { Operand: IsNull });
+        var path = access.Path with { EndsEarly = endsEarly };
         return new(Conjuncts.Attach(scan with { Access = path }, conjuncts), access.Sorted);
     }
 
@@ -93,7 +97,8 @@ internal static class PhysicalPlanner
     /// <summary>Reads only the first entry of an index for a single min or max.</summary>
     private static AggregateNode? PlanExtreme(AggregateNode node)
     {
-        if (node is not { Keys: [], Aggregates: [{ Filter: null, Call: { Function.Name: "min" or "max", Arguments: [ColumnRef column] } call }] }
+        if (node is not { Keys: [], Aggregates: [{ Filter: null, Call: var call }] }
+            || call is not { Function.Name: "min" or "max", Arguments: [ColumnRef column] }
             || node.Input.AsTable() is not var (scan, conjuncts))
         {
             return null;
@@ -101,6 +106,7 @@ internal static class PhysicalPlanner
 
         var key = new SortKey(column, Descending: call.Function.Name == "max", NullsFirst: false);
         var first = PlanTable(scan, [new Not(new IsNull(column)), .. conjuncts], new([key], IsLimited: true));
-        return first.Sorted == 0 ? null : node with { Input = new LimitNode(first.Node, new Constant(SqlValue.Int64(1), SqlType.BigInt), null) };
+        return first.Sorted == 0 ? null
+            : node with { Input = new LimitNode(first.Node, new Constant(SqlValue.Int64(1), SqlType.BigInt), null) };
     }
 }

@@ -50,7 +50,8 @@ internal static class SemiJoins
             if (plan is ProjectNode project && project.Items.All(item => item.Value is ColumnRef))
             {
                 var values = project.Items.ToDictionary(item => item.Column.Id, item => item.Value);
-                (plan, conjuncts) = (project.Input, conjuncts.ConvertAll(item => item.ReplaceColumns(c => values.GetValueOrDefault(c.Column))));
+                (plan, conjuncts) =
+                    (project.Input, conjuncts.ConvertAll(item => item.ReplaceColumns(c => values.GetValueOrDefault(c.Column))));
             }
 
             if (plan is FilterNode filter)

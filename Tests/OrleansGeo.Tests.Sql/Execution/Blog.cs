@@ -2,7 +2,9 @@ using OrleansGeo.Sql.Planning.Catalog;
 
 namespace OrleansGeo.Tests.Sql.Execution;
 
-/// <summary>Tables with enough rows to show how much a plan reads: 300 users, 10 posts of each, and 2 comments on each of 500 posts.</summary>
+/// <summary>
+/// Tables with enough rows to show how much a plan reads: 300 users, 10 posts of each, and 2 comments on each of 500 posts.
+/// </summary>
 internal static class Blog
 {
     public static MemoryEngine Create()
@@ -11,9 +13,11 @@ internal static class Blog
         tables.Add(
             new("users", [Number("id"), new("name", SqlType.Text, false), Number("age") with { IsNullable = true }], [0], [
                 new("users_lower", [new(1, IsLower: true)], IsUnique: true), Index("users_name", 1), Index("users_age", 2)]),
-            Enumerable.Range(0, 300).Select(id => new[] { SqlValue.Int64(id), SqlValue.Text($"User{id}"), id % 100 == 0 ? default : SqlValue.Int64(id) }));
+            Enumerable.Range(0, 300).Select(id =>
+                new[] { SqlValue.Int64(id), SqlValue.Text($"User{id}"), id % 100 == 0 ? default : SqlValue.Int64(id) }));
         tables.Add(
-            new("posts", [Number("id"), Number("author"), Number("day"), Number("topic")], [0], [Index("posts_author", 1, 2), Index("posts_day", 2)]),
+            new("posts", [Number("id"), Number("author"), Number("day"), Number("topic")], [0],
+                [Index("posts_author", 1, 2), Index("posts_day", 2)]),
             Enumerable.Range(0, 3000).Select(id => Row(id, id % 300, id / 3, id % 7)));
         tables.Add(
             new("comments", [Number("post"), Number("line"), Number("author")], [0, 1], []),

@@ -68,7 +68,8 @@ internal sealed class RandomQueries(Prng random)
             1 => $"SELECT count(*) AS id, {x} AS a, {y} AS b, {text} AS t FROM {from} GROUP BY 2, 3, 4",
             2 => $"SELECT {Aggregate(own)} AS id, {Aggregate(own)} AS a, 1 AS b, string_agg({text}, '' ORDER BY {text}) AS t FROM {from}",
             3 => $"SELECT {x} AS id, {y} AS a, {Window(own, x, y, text)} AS b, {text} AS t FROM {from}",
-            4 => $"SELECT * FROM (SELECT DISTINCT ON (1) {x} AS id, {y} AS a, 0 AS b, {text} AS t FROM {from} ORDER BY 1, 2 DESC, 4) {Name()}",
+            4 => $"SELECT * FROM (SELECT DISTINCT ON (1) {x} AS id, {y} AS a, 0 AS b, {text} AS t FROM {from} "
+                + $"ORDER BY 1, 2 DESC, 4) {Name()}",
             5 or 6 or 7 when Pick(own) is var table => $"SELECT {table}.* FROM {from}",
             _ => $"SELECT {Maybe(0.2, () => "DISTINCT ")}{x} AS id, {Number(own, outer, depth)} AS a, {y} AS b, {text} AS t FROM {from}",
         };
@@ -108,7 +109,8 @@ internal sealed class RandomQueries(Prng random)
             $"(SELECT * FROM {table} WHERE {column} * 2 <> 0) d",
             $"(SELECT * FROM {table} WHERE {column} IN (SELECT generate_series(1, 3))) d",
             $"(SELECT * FROM {table} GROUP BY id, a, b, t HAVING sum({column}) > 0) d");
-        return random.Chance(0.5) ? $"(SELECT d.* FROM {rows} WHERE 4 / {column} < 4)" : $"(SELECT id, 4 / {column} AS a, b, t FROM {rows})";
+        return random.Chance(0.5) ? $"(SELECT d.* FROM {rows} WHERE 4 / {column} < 4)"
+            : $"(SELECT id, 4 / {column} AS a, b, t FROM {rows})";
     }
 
     private string Column(string[] tables) => $"{Pick(tables)}.{Pick("id", "a", "b")}";

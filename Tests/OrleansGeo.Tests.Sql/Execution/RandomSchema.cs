@@ -39,17 +39,20 @@ internal sealed class RandomSchema
 
     private static SqlTable Define(string name, ImmutableArray<int> key, params ImmutableArray<SqlIndex> indexes) => new(
         name,
-        [new("id", SqlType.Integer, false), new("a", SqlType.SmallInt, !key.Contains(1)), new("b", SqlType.BigInt, true), new("t", SqlType.Text, true)],
+        [new("id", SqlType.Integer, false), new("a", SqlType.SmallInt, !key.Contains(1)),
+        new("b", SqlType.BigInt, true), new("t", SqlType.Text, true)],
         key,
         indexes);
 
-    private static string Literal(SqlValue value) => value.IsNull ? "NULL" : value.Reference is string text ? $"'{text}'" : $"{value.AsInt64}";
+    private static string Literal(SqlValue value) =>
+        value.IsNull ? "NULL" : value.Reference is string text ? $"'{text}'" : $"{value.AsInt64}";
 
     private static List<SqlValue[]> CreateRows(SqlTable table, Prng random)
     {
         var ids = Enumerable.Range(0, random.Chance(0.05) ? 0 : 4 + random.Below(6)).ToArray();
         random.Shuffle(ids.AsSpan());
-        return [.. ids.Select(id => new[] { SqlValue.Int64(id), Number(1), Number(2), SqlValue.Text(s_texts[random.Below(s_texts.Length)]) })];
+        return [.. ids.Select(id =>
+            new[] { SqlValue.Int64(id), Number(1), Number(2), SqlValue.Text(s_texts[random.Below(s_texts.Length)]) })];
 
         SqlValue Number(int column) => table.Columns[column].IsNullable && random.Chance(0.2) ? default : SqlValue.Int64(random.Below(5));
     }

@@ -1,6 +1,8 @@
 namespace OrleansGeo.Tests.Sql.Execution;
 
-/// <summary>Each read can cost a round trip between regions, so these tests fix the reads and rows of the usual shapes of queries.</summary>
+/// <summary>
+/// Each read can cost a round trip between regions, so these tests fix the reads and rows of the usual shapes of queries.
+/// </summary>
 public sealed class ReadCountTests
 {
     private readonly MemoryEngine _engine = Blog.Create();
@@ -26,7 +28,8 @@ public sealed class ReadCountTests
     [InlineData("SELECT age FROM users ORDER BY age LIMIT 2", "1 2", 1, 10)]
     [InlineData("SELECT age FROM users ORDER BY age DESC LIMIT 4", "   299", 2, 7)]
     [InlineData("SELECT u.name FROM users u JOIN posts p ON p.author = u.id ORDER BY p.id DESC LIMIT 2", "User299 User298", 2, 4)]
-    public Task A_page_by_index_ends_early(string sql, string expected, int reads, int rowsMax) => CheckAsync(sql, expected, reads, rowsMax);
+    public Task A_page_by_index_ends_early(string sql, string expected, int reads, int rowsMax) =>
+        CheckAsync(sql, expected, reads, rowsMax);
 
     [Theory]
     [InlineData("SELECT count(*) FROM posts p, users u WHERE p.author = u.id AND u.name = 'User7'", "10", 2, 11)]
@@ -35,12 +38,15 @@ public sealed class ReadCountTests
     [InlineData("SELECT count(*) FROM posts WHERE author IN (SELECT author FROM comments WHERE post = 3)", "20", 2, 22)]
     [InlineData("SELECT count(*) FROM posts p, unnest(ARRAY[1, 2]) wanted WHERE p.id = wanted", "2", 1, 2)]
     [InlineData("SELECT id FROM posts p WHERE day = 166 AND NOT EXISTS (SELECT FROM comments WHERE post = p.id)", "500", 2, 7)]
-    [InlineData("SELECT sum(n) FROM users JOIN (SELECT author, count(*) n FROM posts GROUP BY 1) p ON author = id WHERE id < 5", "50", 2, 55)]
+    [InlineData("SELECT sum(n) FROM users JOIN (SELECT author, count(*) n FROM posts GROUP BY 1) p ON author = id WHERE id < 5",
+        "50", 2, 55)]
     [InlineData("""
-        SELECT p.id FROM users u LEFT JOIN (SELECT * FROM (SELECT *, row_number() OVER (PARTITION BY author ORDER BY day DESC) n FROM posts) r
+        SELECT p.id FROM users u LEFT JOIN (SELECT * FROM (SELECT *, row_number() OVER (PARTITION BY author ORDER BY day DESC) n
+        FROM posts) r
         WHERE n <= 1) p ON p.author = u.id WHERE u.id BETWEEN 1 AND 2 ORDER BY 1
         """, "2701 2702", 2, 22)]
-    public Task Joins_look_up_many_rows_at_once(string sql, string expected, int reads, int rowsMax) => CheckAsync(sql, expected, reads, rowsMax);
+    public Task Joins_look_up_many_rows_at_once(string sql, string expected, int reads, int rowsMax) =>
+        CheckAsync(sql, expected, reads, rowsMax);
 
     [Theory]
     [InlineData("SELECT sum((SELECT count(*) FROM posts WHERE author = u.id)) FROM users u", "3000", 3, 3300)]
@@ -53,9 +59,11 @@ public sealed class ReadCountTests
     [InlineData("WITH u AS (SELECT id FROM users) SELECT count(*) FROM u a JOIN u b USING (id)", "300", 1, 300)]
     [InlineData("SELECT CASE WHEN id > 9 THEN (SELECT count(*) FROM posts) ELSE 0 END FROM users WHERE id = 1", "0", 1, 1)]
     [InlineData("""
-        WITH RECURSIVE chain AS (SELECT 299 AS id UNION SELECT post FROM comments JOIN chain ON author = chain.id) SELECT count(*) FROM chain
+        WITH RECURSIVE chain AS (SELECT 299 AS id UNION SELECT post FROM comments JOIN chain ON author = chain.id)
+        SELECT count(*) FROM chain
         """, "500", 1, 1000)]
-    public Task Subqueries_share_their_reads(string sql, string expected, int reads, int rowsMax) => CheckAsync(sql, expected, reads, rowsMax);
+    public Task Subqueries_share_their_reads(string sql, string expected, int reads, int rowsMax) =>
+        CheckAsync(sql, expected, reads, rowsMax);
 
     [Fact]
     public async Task Spans_follow_from_parameters_and_only_needed_columns_are_read()
@@ -75,7 +83,8 @@ public sealed class ReadCountTests
     [InlineData("SELECT * FROM users ORDER BY age", false)]
     [InlineData("SELECT * FROM generate_series(1, 900) n JOIN posts ON id = n", false)]
     [InlineData("SELECT * FROM users UNION ALL SELECT * FROM users", false)]
-    public void A_plan_knows_whether_it_reads_only_once(string sql, bool expected) => Assert.Equal(expected, _engine.Prepare(sql).ReadsAtMostOnce);
+    public void A_plan_knows_whether_it_reads_only_once(string sql, bool expected) =>
+        Assert.Equal(expected, _engine.Prepare(sql).ReadsAtMostOnce);
 
     [Fact]
     public async Task Explain_shows_indexes_spans_filters_and_full_scans()
@@ -121,6 +130,7 @@ public sealed class ReadCountTests
         var actual = await _engine.QueryAsync(sql);
         var (actualReads, rows) = (_engine.Tables.Reads.Count, _engine.Tables.RowsRead);
         var plan = string.Join('\n', (await _engine.RunAsync($"EXPLAIN {sql}")).Rows.Select(row => row[0]));
-        Assert.True((actual, actualReads) == (expected, reads) && rows <= rowsMax, $"'{actual}' in {actualReads} reads of {rows} rows:\n{plan}");
+        Assert.True(
+            (actual, actualReads) == (expected, reads) && rows <= rowsMax, $"'{actual}' in {actualReads} reads of {rows} rows:\n{plan}");
     }
 }
