@@ -54,9 +54,11 @@ internal sealed record KeySpan(ImmutableArray<SqlValue> Prefix, SpanBound? Lower
     public static KeySpan All { get; } = new([]);
 }
 
+/// <summary>An end of a span.</summary>
 /// <param name="Value">Never null.</param>
 internal readonly record struct SpanBound(SqlValue Value, bool Inclusive);
 
+/// <summary>A comparison of a column with values of its own type.</summary>
 /// <param name="Column">The position of the column in the table.</param>
 /// <param name="Values">Not null. There is one, except that an equality may have several, of which the column equals any.</param>
 internal sealed record ColumnCondition(int Column, KeyComparison Comparison, ImmutableArray<SqlValue> Values);

@@ -25,6 +25,7 @@ internal sealed class PreparedQuery
     private readonly QueryOptions _options;
     private readonly ExplainStatement? _explain;
 
+    /// <summary>Binds and plans a statement. It reads no rows.</summary>
     /// <exception cref="SqlException">The statement is wrong, unsupported or too complex.</exception>
     public PreparedQuery(
         SqlStatement statement, ISqlCatalog catalog, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context, QueryOptions options)

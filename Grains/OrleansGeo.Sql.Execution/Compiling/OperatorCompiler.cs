@@ -9,6 +9,7 @@ internal sealed class OperatorCompiler
     private readonly CalculationCompiler _calculations;
     private readonly Dictionary<PlanNode, long>? _rowCounts;
 
+    /// <summary>Creates the compiler for one execution of a plan.</summary>
     /// <param name="rowCounts">Receives the number of rows of each node that runs, if it is given.</param>
     public OperatorCompiler(StatementRun run, PlanNode root, Dictionary<PlanNode, long>? rowCounts)
     {
@@ -16,6 +17,7 @@ internal sealed class OperatorCompiler
         _calculations = new(run, _invariance, this);
     }
 
+    /// <summary>Returns the operator of a node, with those of its inputs.</summary>
     /// <param name="outer">The ids of the outer values of the frames in which the operator runs.</param>
     /// <param name="isBounded">Whether the caller never needs more rows than its goal.</param>
     public Operator Compile(PlanNode node, ImmutableArray<int> outer, bool isBounded = false)

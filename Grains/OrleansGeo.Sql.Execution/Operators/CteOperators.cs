@@ -1,5 +1,6 @@
 namespace OrleansGeo.Sql.Execution;
 
+/// <summary>Gives its body the rows of a common table expression.</summary>
 /// <param name="isInvariant">Whether the definition has the same rows in every run of this operator.</param>
 internal sealed class WithOperator(int id, Operator definition, Operator body, bool isInvariant) : Operator
 {
@@ -33,6 +34,7 @@ internal sealed class WorkTableOperator(int id) : Operator
     }
 }
 
+/// <summary>Runs a recursion. It returns the rows of each step before it begins the next.</summary>
 /// <param name="distinct">The equality of rows, or null for UNION ALL.</param>
 internal sealed class RecursiveUnionOperator(int id, Operator anchor, Operator step, KeyComparer? distinct) : Operator
 {

@@ -1,5 +1,6 @@
 namespace OrleansGeo.Sql.Execution;
 
+/// <summary>OFFSET and LIMIT. It tells its input how many rows it needs.</summary>
 /// <param name="numbers">The offset and the count.</param>
 internal sealed class LimitOperator(Operator input, Calculation numbers) : Operator
 {

@@ -1,5 +1,6 @@
 namespace OrleansGeo.Sql.Execution;
 
+/// <summary>A stable sort in memory.</summary>
 /// <param name="presorted">The first keys, by which the input is already sorted. Rows then leave before the input has ended.</param>
 /// <param name="isBounded">Whether the caller never needs more rows than its goal. The operator then keeps only about that many.</param>
 internal sealed class SortOperator(Operator input, RowOrder order, RowOrder presorted, bool isBounded) : Operator

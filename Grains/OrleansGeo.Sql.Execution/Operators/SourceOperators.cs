@@ -11,6 +11,7 @@ internal sealed class ValuesOperator(Calculation[] rows) : Operator
     }
 }
 
+/// <summary>Runs table functions side by side, only as far as their rows are needed.</summary>
 /// <param name="arguments">The arguments of each call.</param>
 internal sealed class TableFunctionOperator(TableCall[] calls, Calculation[] arguments, bool hasOrdinality) : Operator
 {

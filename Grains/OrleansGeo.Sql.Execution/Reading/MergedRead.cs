@@ -14,6 +14,7 @@ internal sealed class MergedRead : IAsyncDisposable
     private readonly List<SharedSpan>?[] _spansOfRequests;
     private int _neededSpans;
 
+    /// <summary>Opens the cursor. Requests with the same prefix share a span that covers all their bounds.</summary>
     /// <param name="requests">At least one is not null.</param>
     public MergedRead(Frame frame, IReadOnlyList<TableRead?> requests)
     {

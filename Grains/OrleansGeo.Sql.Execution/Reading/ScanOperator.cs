@@ -2,6 +2,7 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Execution;
 
+/// <summary>Reads the spans of a table.</summary>
 /// <param name="movedNulls">The slot of the column whose nulls must come at the other end than in the index, or -1.</param>
 internal sealed class ScanOperator(ReadBuilder reads, int movedNulls) : Operator
 {

@@ -12,6 +12,7 @@ internal interface ISqlCatalog
 
 internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable);
 
+/// <summary>A column of a key or index.</summary>
 /// <param name="Column">The position of the column in its table.</param>
 /// <param name="IsLower">Whether the index holds <c>lower(column)</c>. Such a column serves only equality, and gives no order.</param>
 internal readonly record struct SqlIndexColumn(int Column, bool IsLower = false);
@@ -23,6 +24,7 @@ internal sealed record SqlIndex(string Name, ImmutableArray<SqlIndexColumn> Colu
     public object? Tag { get; init; }
 }
 
+/// <summary>A table as the binder and the optimiser see it.</summary>
 /// <param name="PrimaryKey">The positions of the columns of the primary key. It is empty if the table has none.</param>
 /// <param name="Indexes">The secondary indexes that can be read.</param>
 internal sealed record SqlTable(

@@ -18,6 +18,7 @@ internal sealed class PlanPrinter
     private PlanPrinter(PlanNode root, Func<ScanNode, string?>? describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts) =>
         (_text, _describeScan, _rowCounts) = (new(root), describeScan, rowCounts);
 
+    /// <summary>Returns the lines of the plan, and then those of its subqueries.</summary>
     /// <param name="rowCounts">The rows that each node has returned, for EXPLAIN ANALYZE.</param>
     public static List<string> Print(PlanNode root, Func<ScanNode, string?>? describeScan, IReadOnlyDictionary<PlanNode, long>? rowCounts)
     {

@@ -18,6 +18,7 @@ internal enum Reach
     All,
 }
 
+/// <summary>A way to read a table, and its merits.</summary>
 /// <param name="Sorted">The number of the first wanted sort keys that the rows follow.</param>
 internal sealed record Access(AccessPath Path, Reach Reach, int Sorted);
 

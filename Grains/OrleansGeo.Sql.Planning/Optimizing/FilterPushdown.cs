@@ -60,6 +60,7 @@ internal static class FilterPushdown
         return [.. node.Input.Columns.Where(column => ids.Contains(column.Id)).Select(Projection.Keep)];
     }
 
+    /// <summary>Moves the conjuncts that read only passable columns below the node.</summary>
     /// <param name="passable">The columns of the node that a conjunct may read, with their values in terms of the input.</param>
     private static PlanNode SinkThrough(UnaryNode node, ImmutableArray<Projection> passable, List<Expression> conjuncts, bool mergesRows)
     {

@@ -25,6 +25,7 @@ internal readonly record struct Goal(ImmutableArray<SortKey> Order, bool IsLimit
     public bool EndsEarly(int sorted) => IsLimited && (Order.IsEmpty || sorted > 0);
 }
 
+/// <summary>A physical plan, and how far it meets its goal.</summary>
 /// <param name="Sorted">The number of the first keys of the goal that the rows follow.</param>
 internal readonly record struct Planned(PlanNode Node, int Sorted = 0);
 

@@ -21,6 +21,7 @@ internal sealed record Subquery : Expression
 {
     private readonly bool _isVolatile;
 
+    /// <summary>Creates a subquery, and finds its outer columns.</summary>
     /// <param name="test">For <see cref="SubqueryKind.Any"/>: a condition on the columns of the plan and of the outer row.</param>
     public Subquery(SubqueryKind kind, PlanNode plan, SqlType type, Expression? test = null)
         : base(type)

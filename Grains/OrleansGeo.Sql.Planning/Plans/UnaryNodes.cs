@@ -73,6 +73,7 @@ internal enum WindowKind
     Lead,
 }
 
+/// <summary>A window function and the column of its result.</summary>
 /// <param name="Arguments">For lag and lead: the value, and optionally an integer offset and a default of the value's type.</param>
 /// <param name="Aggregate">The function of <see cref="WindowKind.Aggregate"/>.</param>
 internal sealed record WindowColumn(
