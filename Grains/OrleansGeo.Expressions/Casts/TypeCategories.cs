@@ -25,7 +25,7 @@ internal static class TypeCategories
         >= TypeKind.Date and <= TypeKind.TimestampTz => TypeCategory.DateTime,
         TypeKind.Interval => TypeCategory.Timespan,
         TypeKind.Array => TypeCategory.Array,
-        > TypeKind.Array => TypeCategory.Pseudo,
+        >= TypeKind.Any => TypeCategory.Pseudo,
         _ => TypeCategory.Other,
     };
 

@@ -24,6 +24,7 @@ internal static class FloatFunctions
 
         AddUnary(catalog, Math.Round, "round");
         AddUnary(catalog, Math.Truncate, "trunc");
+        catalog.AddUnsupported("trunc", new SqlType(TypeKind.Absent));
         AddUnary(catalog, Math.Ceiling, "ceil", "ceiling");
         AddUnary(catalog, Math.Floor, "floor");
         AddUnary(catalog, x => x > 0 ? 1 : x < 0 ? -1 : 0, "sign");

@@ -210,9 +210,10 @@ internal static class TextFunctions
         }
 
         var result = new StringBuilder();
+        Span<char> units = stackalloc char[2];
         foreach (var rune in text.EnumerateRunes())
         {
-            result.AppendBounded(replacements.GetValueOrDefault(rune) ?? rune.ToString());
+            result.AppendBounded(replacements.TryGetValue(rune, out var other) ? other.AsSpan() : units[..rune.EncodeToUtf16(units)]);
         }
 
         return result.ToString();

@@ -28,6 +28,9 @@ internal enum TypeKind
     Array,
 
     // The kinds below occur only in the signatures of functions.
+
+    /// <summary>A type of PostgreSQL that OrleansGeo lacks. Its overloads can make a call with an unknown literal ambiguous.</summary>
+    Absent,
     Any,
     AnyElement,
     AnyNonArray,

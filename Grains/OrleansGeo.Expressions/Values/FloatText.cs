@@ -30,30 +30,30 @@ internal static class FloatText
         return $"{sign}{digits[0]}{(digits.Length > 1 ? "." : "")}{digits[1..]}e{(exponent < 0 ? '-' : '+')}{Math.Abs(exponent):00}";
     }
 
-    private static Numeric Shortest(double value, bool isReal)
-    {
-        if (value < (isReal ? 1L << 24 : 1L << 53))
-        {
-            return Numeric.Parse(
-                isReal ? ((float)value).ToString(CultureInfo.InvariantCulture) : value.ToString(CultureInfo.InvariantCulture));
-        }
+    /// <summary>
+    /// A large float can have a short text exactly half way to its neighbor, which .NET prints and PostgreSQL does not. And .NET prints
+    /// some small powers of two, such as 2^-25, with one digit too few.
+    /// </summary>
+    private static Numeric Shortest(double value, bool isReal) =>
+        value >= (isReal ? 1L << 24 : 1L << 53) || (value < 0.001 && double.IsPow2(value)) ? ShortestExactly(value, isReal)
+        : Numeric.Parse(isReal ? ((float)value).ToString(CultureInfo.InvariantCulture) : value.ToString(CultureInfo.InvariantCulture));
 
-        // A large float can have a short text exactly half way to its neighbor. .NET prints that text, and PostgreSQL never does.
-        var exact = new BigInteger(value);
-        var gapBelow = exact - new BigInteger(isReal ? MathF.BitDecrement((float)value) : Math.BitDecrement(value));
-        var gapAbove = exact.IsPowerOfTwo ? 2 * gapBelow : gapBelow;
+    /// <summary>Rounds to ever more digits, until the result is nearer to the value than to its neighbors.</summary>
+    private static Numeric ShortestExactly(double value, bool isReal)
+    {
+        var step = value - (isReal ? MathF.BitDecrement((float)value) : Math.BitDecrement(value));
+        var scale = Math.Max(-Math.ILogB(step), 0);
+        var gapBelow = scale > 0 ? BigInteger.Pow(5, scale) : new(step);
+        var exact = gapBelow * (long)(value / step);
+        var gapAbove = (long)(value / step) == (isReal ? 1L << 24 : 1L << 53) ? 2 * gapBelow : gapBelow;
         for (var unit = Numeric.PowerOfTen(new Numeric(gapAbove, 0).Exponent + 1); ; unit /= 10)
         {
             var down = exact % unit;
             var (up, fitsDown) = (unit - down, 2 * down < gapBelow);
-            if (2 * up < gapAbove && (!fitsDown || up < down || (up == down && !(exact / unit).IsEven)))
+            var roundsUp = 2 * up < gapAbove && (!fitsDown || up < down || (up == down && !(exact / unit).IsEven));
+            if (roundsUp || fitsDown)
             {
-                return new(exact + up, 0);
-            }
-
-            if (fitsDown)
-            {
-                return new(exact - down, 0);
+                return new Numeric(roundsUp ? exact + up : exact - down, scale).WithoutTrailingZeros();
             }
         }
     }

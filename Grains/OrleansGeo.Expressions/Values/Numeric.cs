@@ -64,7 +64,7 @@ internal readonly record struct Numeric(BigInteger Unscaled, int Scale, NumericK
     public static int ScaleIfSmall(SqlValue value) => value.Reference is SmallScale small ? small.Scale : -1;
 
     /// <summary>The work to multiply, divide or print a number grows faster than its size.</summary>
-    public static long ExtraWorkBytes(SqlValue value) => value.Reference is Large large ? large.Bytes * large.Bytes / 256 : 0;
+    public static long ExtraWorkBytes(SqlValue value) => value.Reference is Large large ? large.Bytes * large.Bytes / 64 : 0;
 
     public static SqlValue Small(long unscaled, int scale) => SqlValue.Object(s_smallScales[scale], unscaled);
 

@@ -56,7 +56,7 @@ internal static class NumericText
             return number.IsNaN ? "NaN" : number.Sign > 0 ? "Infinity" : "-Infinity";
         }
 
-        var digits = BigInteger.Abs(number.Unscaled).ToString(CultureInfo.InvariantCulture).PadLeft(number.Scale + 1, '0').AsSpan();
+        var digits = Digits(BigInteger.Abs(number.Unscaled), number.Scale + 1).AsSpan();
         return string.Concat(number.Sign < 0 ? "-" : "", digits[..^number.Scale], number.Scale > 0 ? "." : "", digits[^number.Scale..]);
     }
 
@@ -75,6 +75,19 @@ internal static class NumericText
         var digits = text.IndexOfAnyExceptInRange('0', '9') is >= 0 and var end ? text[..end] : text;
         text = text[digits.Length..];
         return digits;
+    }
+
+    /// <summary>Prints the halves of a long number separately, because .NET needs seconds for 100,000 digits.</summary>
+    private static string Digits(BigInteger number, int widthMin)
+    {
+        var half = (int)(number.GetBitLength() * 3 / 20);
+        if (half < 500)
+        {
+            return number.ToString(CultureInfo.InvariantCulture).PadLeft(widthMin, '0');
+        }
+
+        var (high, low) = BigInteger.DivRem(number, Numeric.PowerOfTen(half));
+        return Digits(high, Math.Max(widthMin - half, 0)) + Digits(low, half);
     }
 
     private static long? ParseExponent(ReadOnlySpan<char> text)

@@ -41,12 +41,25 @@ internal sealed class RandomExpressions(Prng random)
         """);
 
     private static readonly string[] s_characters = ["a", "a", "b", "A", " ", " ", "%", "_", "\\", "1", "é", "ß", "😀", "ﬁ", ",", "t"];
+    private static readonly string[] s_syntax = Split(@"a; b; A; 1; 2; [; [; ]; ]; (; ); {; }; -; -; ^; $; *; +; ?; |; ,; .; :; \; \d; \W");
     private static readonly string[] s_atoms = Split(@"a; a; b; b; A; c; .; [ab]; [^a]; \w; \d; \s; \W; 😀; [a-é]; [[:upper:]]; \.");
 
     /// <summary>Returns an expression of numbers, text or booleans.</summary>
-    public string Scalar() => Expand(Pick(Pick([s_numbers, s_numbers, s_texts, s_booleans])), random.Below(3));
+    public string Scalar(int depth) => Expand(Pick(Pick([s_numbers, s_numbers, s_texts, s_booleans])), depth);
 
     public string RegexUse() => Expand(Pick(s_regexUses), depth: 0);
+
+    /// <summary>Returns a match with a pattern that is often malformed.</summary>
+    public string RegexSyntax() => $"'{Join(3, () => Pick(s_syntax))}' ~ '{Join(7, () => Pick(s_syntax))}'";
+
+    /// <summary>Returns the texts of floats of all sizes, and of floats that have a short text.</summary>
+    public string FloatTexts() => $"concat_ws(' ', {string.Join(", ", Enumerable.Range(0, 40).Select(_ => random.Below(4) switch
+    {
+        0 => $"'{BitConverter.Int32BitsToSingle((int)random.NextUInt64()).ToString(CultureInfo.InvariantCulture)}'::real",
+        1 => $"2 ^ {random.Between(-1074, 1023)}, (2 ^ {random.Between(-149, 127)})::real",
+        2 => $"{random.Below(100_000)}e{random.Between(-30, 30)}::real",
+        _ => $"{random.Below(100_000)}e{random.Between(-30, 30)}::float8 / {random.Between(1, 3)}",
+    }))})";
 
     private static string[] Split(string list) => list.Split([';', '\n'], StringSplitOptions.TrimEntries);
 

@@ -57,6 +57,10 @@ public sealed class ScalarLimitTests
     [Fact]
     public void A_regular_expression_does_not_backtrack() => Assert.Equal("f", Outcome(() => Call("~", Many, "^(a+)+b")));
 
+    [Fact]
+    public void Many_optional_parts_are_refused_on_a_long_text() =>
+        Assert.Equal("54000", Outcome(() => Call("~", Call("repeat", "a", 2000), "(.{1,30}){1,30}b")));
+
     [Theory]
     [InlineData("((a{200}){200}){200}", 1)]
     [InlineData("(", 1000)]

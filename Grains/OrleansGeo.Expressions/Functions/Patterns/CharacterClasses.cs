@@ -23,6 +23,7 @@ internal static class CharacterClasses
     private static readonly CharacterSet s_alpha = CharacterSet.Where(IsAlpha);
     private static readonly CharacterSet s_word = s_alpha.Union(s_digit).Union(CharacterSet.Of('_'));
     private static readonly CharacterSet s_space = CharacterSet.Where(IsSpace);
+    private static readonly CharacterSet s_print = CharacterSet.Where(IsPrintable);
 
     public static CharacterSet Word => s_word;
 
@@ -40,10 +41,9 @@ internal static class CharacterClasses
         "upper" or "lower" when ignoresCase => (s_alpha, ClassUse.Letters),
         "upper" => (CharacterSet.Where(char.IsUpper), ClassUse.CaseOrPunctuation),
         "lower" => (CharacterSet.Where(c => char.IsLower(c) || c is 'ª' or 'º'), ClassUse.CaseOrPunctuation),
-        "print" => (CharacterSet.Where(IsPrintable), ClassUse.CaseOrPunctuation),
-        "graph" => (CharacterSet.Where(c => IsPrintable(c) && !IsSpace(c)), ClassUse.CaseOrPunctuation),
-        "punct" =>
-            (CharacterSet.Where(c => IsPrintable(c) && !IsSpace(c) && !IsAlpha(c) && !char.IsAsciiDigit(c)), ClassUse.CaseOrPunctuation),
+        "print" => (s_print, ClassUse.CaseOrPunctuation),
+        "graph" => (s_print.Complement().Union(s_space).Complement(), ClassUse.CaseOrPunctuation),
+        "punct" => (s_print.Complement().Union(s_space).Union(s_alpha).Union(s_digit).Complement(), ClassUse.CaseOrPunctuation),
         _ => null,
     };
 

@@ -15,6 +15,7 @@ internal sealed class RegexPattern
     private readonly RegexNode.Group _root;
     private readonly ClassUse _classUse;
     private readonly bool _readsAhead;
+    private readonly long _workPerCharacter;
     private Regex? _whole;
     private Regex[]? _branches;
 
@@ -25,6 +26,10 @@ internal sealed class RegexPattern
         (Captures, _classUse) = (parser.Captures, parser.ClassUse);
         _readsAhead = (_root.Branches.Count > 1 || !RegexAmbiguity.IsChain(_root))
             && _root.WithAllParts.Any(part => part is RegexNode.Repeat { Max: null });
+
+        // Many optional parts can all be active at once, and each can lead to all others. With few, the automaton is soon complete.
+        var optional = OptionalSize(_root);
+        _workPerCharacter = (long)(_root.Size + (optional > 20 ? 2 * optional * optional : 0));
     }
 
     public int Captures { get; }
@@ -69,6 +74,9 @@ internal sealed class RegexPattern
         }
     }
 
+    private static double OptionalSize(RegexNode node) => node is RegexNode.Repeat { Width: null } ? node.Size
+        : node.Parts.Sum(OptionalSize) + (node is RegexNode.Group { Width: null, Branches.Count: > 1 } ? 1 : 0);
+
     private static Regex Build(RegexNode node, EvaluationContext context)
     {
         context.Spend(BuildWorkBytes);
@@ -99,7 +107,7 @@ internal sealed class RegexPattern
 
     private void Admit(string text, EvaluationContext context)
     {
-        context.Spend((long)_root.Size * text.Length);
+        context.Spend(_workPerCharacter * text.Length);
         CharacterClasses.RequireCertain(text, _classUse);
     }
 }
