@@ -34,7 +34,7 @@ public sealed class RandomExpressionTests(PostgresTranscriptTests.Server server)
         var (differences, refused, count) = (new List<string>(), 0, 0);
         foreach (var sql in TestSeeds.Take(cases).Select(seed => $"SELECT {write(new(new(seed)))} AS x"))
         {
-            var (expected, actual) = (Outcome(await reference.RunAsync(sql)), Outcome(await Scratch.RunAsync(sql)));
+            var (expected, actual) = (Outcome(await reference.RunAsync(sql)), Outcome(await TranscriptTests.RunAsync(new(new()), sql)));
             count++;
             if (expected != actual && actual is "ERROR 0A000" or "ERROR 54000")
             {

@@ -51,18 +51,23 @@ public sealed class ScalarLimitTests
         Assert.Equal("f", Outcome(() => Call("~~", Many, Call("||", Call("repeat", "%a", 1000), "b"))));
 
     [Fact]
-    public void Like_with_quadratic_work_is_refused() =>
-        Assert.Equal("54000", Outcome(() => Call("~~", Many, "%" + new string('a', 50_000) + "b")));
+    public void Like_counts_its_quadratic_work()
+    {
+        var context = new EvaluationContext();
+        Assert.False(LikePattern.Matches(new('a', 2000), "%" + new string('a', 1000) + "b", context));
+        Assert.InRange(context.WorkBytes, 1_000_000, 20_000_000);
+    }
 
     [Fact]
     public void A_regular_expression_does_not_backtrack() => Assert.Equal("f", Outcome(() => Call("~", Many, "^(a+)+b")));
 
     [Fact]
     public void Many_optional_parts_are_refused_on_a_long_text() =>
-        Assert.Equal("54000", Outcome(() => Call("~", Call("repeat", "a", 2000), "(.{1,30}){1,30}b")));
+        Assert.Equal("54000", Outcome(() => Call("~", Many, Call("repeat", "a?", 400))));
 
     [Theory]
     [InlineData("((a{200}){200}){200}", 1)]
+    [InlineData("(.{1,30}){1,30}b", 1)]
     [InlineData("(", 1000)]
     [InlineData("a", 100_000)]
     public void A_huge_regular_expression_is_refused(string part, int count) =>
@@ -71,10 +76,10 @@ public sealed class ScalarLimitTests
     [Fact]
     public void The_limit_of_work_holds_for_each_row()
     {
-        var (part, context) = (Call("=", Call("length", Call("repeat", "x", 1 << 20)), 0), new EvaluationContext());
-        Assert.Equal("54000", Outcome(() => Or.Of(Enumerable.Repeat(part, 100))));
+        var (part, context) = (Call("starts_with", new string('x', 1 << 20), "y"), new EvaluationContext());
+        Assert.Equal("54000", Outcome(() => Or.Of(Enumerable.Repeat(part, 200))));
         var evaluate = ExpressionCompiler.Compile(part, _ => -1);
-        Assert.All(Enumerable.Range(0, 100), _ => Assert.True(evaluate([], context).IsFalse));
+        Assert.All(Enumerable.Range(0, 200), _ => Assert.True(evaluate([], context).IsFalse));
         Assert.InRange(context.WorkBytes, ValueLimits.StepsMax, 2 * ValueLimits.StepsMax);
     }
 

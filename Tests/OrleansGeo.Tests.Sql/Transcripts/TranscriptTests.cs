@@ -29,7 +29,7 @@ public sealed class TranscriptTests
     private static EvaluationContext CreateContext() =>
         new() { NowUnixMicroseconds = NowUnixMicroseconds, TimeZones = SystemTimeZones.Instance };
 
-    private static async Task<List<string>> RunAsync(MemoryEngine engine, string sql)
+    internal static async Task<List<string>> RunAsync(MemoryEngine engine, string sql)
     {
         try
         {

@@ -39,7 +39,7 @@ internal static class RegexAmbiguity
     };
 
     /// <summary>Tells if the next characters decide each choice, so that a text has one way through the expression.</summary>
-    private static bool IsDeterministic(RegexNode node, CharacterSet follow)
+    public static bool IsDeterministic(RegexNode node, CharacterSet follow)
     {
         switch (node)
         {

@@ -23,6 +23,11 @@ internal sealed class RegexPattern
     {
         var parser = new RegexParser(pattern, flags);
         _root = pattern.Length <= LengthMax && parser.Parse() is { Size: <= SizeMax } root ? root : throw RegexParser.TooComplex();
+        if (_root.WithAllParts.Any(IsNestedAndAmbiguous))
+        {
+            throw RegexParser.TooComplex();
+        }
+
         (Captures, _classUse) = (parser.Captures, parser.ClassUse);
         _readsAhead = (_root.Branches.Count > 1 || !RegexAmbiguity.IsChain(_root))
             && _root.WithAllParts.Any(part => part is RegexNode.Repeat { Max: null });
@@ -73,6 +78,10 @@ internal sealed class RegexPattern
             context.Spend((128 * next.Length) + (_readsAhead ? (text.Length - start) / 4 : 0));
         }
     }
+
+    /// <summary>.NET needs seconds for a hundred characters if a large repetition can divide them among its parts in many ways.</summary>
+    private static bool IsNestedAndAmbiguous(RegexNode node) =>
+        node is RegexNode.Repeat { Body.Width: null, Max: not 1, Size: > 100 } && !RegexAmbiguity.IsDeterministic(node, CharacterSet.Empty);
 
     private static double OptionalSize(RegexNode node) => node is RegexNode.Repeat { Width: null } ? node.Size
         : node.Parts.Sum(OptionalSize) + (node is RegexNode.Group { Width: null, Branches.Count: > 1 } ? 1 : 0);
