@@ -27,6 +27,7 @@ internal sealed class BindingBudget
     private const int WindowHeight = 4;
     private const int StepsPerNode = 10;
     private const int StepsPerJoinedColumn = 4;
+    private const int SearchedItemsPerStep = 16;
     private const int BytesPerStep = 128;
 
     private readonly Dictionary<int, int> _commonTableHeights = [];
@@ -53,6 +54,9 @@ internal sealed class BindingBudget
 
     /// <summary>Each join carries all columns of the joins below it, so a chain costs the square of its length.</summary>
     public void SpendOnJoin(int columns, int offset) => Spend(StepsPerJoinedColumn * (long)columns, offset);
+
+    /// <summary>Pays for comparing one name or expression with a list of others.</summary>
+    public void SpendOnSearch(int items, int offset) => Spend(items / SearchedItemsPerStep, offset);
 
     public void SpendOnText(int length, int offset) => Spend(2L * length / BytesPerStep, offset);
 

@@ -54,6 +54,7 @@ internal sealed class CommonTable
         string? barrier = null;
         foreach (var outer in scope.Outwards())
         {
+            scope.Budget.SpendOnSearch(outer.CommonTables.Length, name.Offset);
             if (outer.CommonTables.FirstOrDefault(table => table.Name == name.Text) is { } found)
                 return outer.Defines == found ? found.ReadItself(scope, barrier, name.Offset) : found.Read(scope, name.Offset);
             barrier ??= outer.RecursionBarrier;

@@ -8,8 +8,6 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// </summary>
 internal static class NameResolution
 {
-    private const int RelationsPerStep = 16;
-
     public static Expression BindColumn(ColumnSyntax column, Scope scope)
     {
         var found = column.Qualifier.IsEmpty ? FindUnqualified(column, scope) : FindQualified(column, scope);
@@ -59,7 +57,7 @@ internal static class NameResolution
 
     private static NamedValue? FindIn(Scope scope, Identifier name, bool ignoresCase)
     {
-        scope.Budget.Spend(scope.Relations.Length / RelationsPerStep, name.Offset);
+        scope.Budget.SpendOnSearch(scope.Relations.Length, name.Offset);
         NamedValue? found = null;
         foreach (var relation in scope.Relations)
         {
@@ -101,7 +99,7 @@ internal static class NameResolution
         var comparison = ignoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
         foreach (var outer in scope.Outwards().Where(outer => !outer.Relations.IsEmpty))
         {
-            scope.Budget.Spend(outer.Relations.Length / RelationsPerStep, name.Offset);
+            scope.Budget.SpendOnSearch(outer.Relations.Length, name.Offset);
             var found = outer.Relations.RemoveAll(relation => !name.Text.Equals(relation.Name, comparison));
             if (found.Length > 1)
                 throw new SqlException(SqlStates.AmbiguousAlias, $"table reference \"{name.Text}\" is ambiguous", name.Offset);

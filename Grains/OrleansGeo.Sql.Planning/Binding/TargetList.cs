@@ -5,8 +5,6 @@ namespace OrleansGeo.Sql.Planning.Binding;
 /// <summary>The select list, followed by the further expressions that ORDER BY and DISTINCT ON need.</summary>
 internal sealed class TargetList
 {
-    private const int ItemsPerStep = 16;
-
     private readonly List<NamedValue> _items;
 
     public TargetList(IEnumerable<NamedValue> items, Scope scope)
@@ -49,7 +47,7 @@ internal sealed class TargetList
         if (FindByNameOrPosition(key, clause) is { } named)
             return MakeKnown(named);
         var value = ExpressionBinder.BindSortValue(key, Scope with { Clause = clause });
-        Scope.Budget.Spend(Count / ItemsPerStep, key.Offset);
+        Scope.Budget.SpendOnSearch(Count, key.Offset);
         if (_items.FindIndex(item => item.Value == value) is >= 0 and var index)
             return MakeKnown(index);
         _items.Add(new(ResultNames.Unnamed, value));
@@ -90,7 +88,7 @@ internal sealed class TargetList
         }
         if (key is not ColumnSyntax { Qualifier.IsEmpty: true, Name: var name })
             return null;
-        Scope.Budget.Spend(VisibleCount / ItemsPerStep, key.Offset);
+        Scope.Budget.SpendOnSearch(VisibleCount, key.Offset);
         var exact = FindByName(name, StringComparison.Ordinal, clause);
         return exact is not null || name.IsQuoted || NameResolution.IsColumn(name, Scope)
             ? exact
