@@ -93,7 +93,7 @@ public sealed class ScalarLimitTests
         foreach (var random in TestSeeds.Take(200).Select(seed => new Prng(seed)))
         {
             var text = string.Concat(Enumerable.Range(0, 2000).Select(_ => random.Chance(0.97) ? 'a' : 'b'));
-            var sought = text.Substring(random.Below(1800), 65 + random.Below(100)) + (random.Chance(0.5) ? "b" : "");
+            var sought = string.Concat(text.AsSpan(random.Below(1800), 65 + random.Below(100)), random.Chance(0.5) ? "b" : "");
             Assert.Equal(text.IndexOf(sought, StringComparison.Ordinal), TextSearch.IndexOf<char>(text, sought));
         }
     }
