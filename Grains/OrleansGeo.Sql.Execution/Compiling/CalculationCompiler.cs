@@ -19,7 +19,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         var evaluators = new List<Evaluator>();
         foreach (var expression in expressions)
         {
-            nodes += expression.Descendants().Count();
+            nodes += expression.Descendants().Count(node => node is not Constant) + 1;
             var hasSubquery = expression.HasSubquery();
             evaluators.Add(ExpressionCompiler.Compile(Lower(expression, scope, hasSubquery ? () => slots++ : null), scope.SlotOf));
         }
@@ -67,8 +67,8 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
             run, runner, [.. query.OuterColumns.Select(column => Lower(column, scope, takeSlot))], takeSlot(), query.Type);
     }
 
-    private static Repetition RepetitionOf(Subquery query) =>
-        query.OwnVolatility == Volatility.Volatile ? Repetition.PerRow : Repetition.PerArguments;
+    private Repetition RepetitionOf(Subquery query) => query.OwnVolatility == Volatility.Volatile ? Repetition.PerRow
+        : invariance.ReadsFixedTables(query.Plan) ? Repetition.PerArguments : Repetition.PerBatch;
 
     private Expression LowerAny(Subquery query, bool isInvariant, Scope scope, Func<int> takeSlot)
     {

@@ -186,7 +186,7 @@ internal sealed class OperatorCompiler
             Compile(right, [.. arguments.Select(column => column.Column)]),
             Calculate(arguments, apply.Left.Columns, outer),
             CompileShape(apply.Kind, apply.Left, right, condition: null, outer),
-            right.IsVolatile() ? Repetition.PerRow : Repetition.PerArguments,
+            right.IsVolatile() ? Repetition.PerRow : Repetition.PerBatch,
             right.Descendants().Count(node => node is ScanNode)
                 > right.Descendants().OfType<CacheNode>().SelectMany(cache => cache.Descendants()).Count(node => node is ScanNode));
     }

@@ -23,6 +23,11 @@ internal sealed record SubqueryValue(StatementRun Run, SubqueryRunner Runner, Im
 
             var values = new SqlValue[arguments.Length];
             Call.EvaluateAll(arguments, values, row, context);
+            if (progress.Missing is null && Runner.Recall(values) is { } recalled)
+            {
+                return recalled.Get();
+            }
+
             progress.Missing ??= new(Runner, values, progress, Slot);
             return default;
         };

@@ -7,8 +7,11 @@ internal enum Repetition
 {
     Once,
 
-    /// <summary>Rows of one batch that have the same outer values share a run.</summary>
+    /// <summary>The outer values determine the result, so later rows can reuse it.</summary>
     PerArguments,
+
+    /// <summary>Only rows of one batch that have the same outer values share a run.</summary>
+    PerBatch,
     PerRow,
 }
 
@@ -18,6 +21,12 @@ internal delegate ValueTask<SqlValue> Reduction(Operator plan, Frame frame);
 /// <summary>Runs one subquery for the rows that need it.</summary>
 internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition repetition)
 {
+    private const long RecentBytesMax = 256 << 10;
+
+    // A subquery that gives a span is needed again by the filter. Without recent results, each level of nesting would double the reads.
+    private readonly Dictionary<SqlValue[], Outcome> _recent = new(IdenticalRows.Comparer);
+    private MemoryBudget.Reservation? _recentMemory;
+
     /// <summary>The result of a subquery that runs once, after it ran.</summary>
     public Outcome? Shared { get; private set; }
 
@@ -39,6 +48,9 @@ internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition
         }
     }
 
+    /// <summary>Returns the result of an earlier run with these arguments, or null.</summary>
+    public Outcome? Recall(SqlValue[] arguments) => _recent.TryGetValue(arguments, out var outcome) ? outcome : null;
+
     public async ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory)
     {
         if (repetition == Repetition.Once)
@@ -53,6 +65,27 @@ internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition
         for (var i = 0; i < requests.Count; i++)
         {
             requests[i].Row.Known[requests[i].Slot] = outcomes[indexes[i]];
+        }
+
+        for (var i = 0; repetition == Repetition.PerArguments && i < distinct.Count; i++)
+        {
+            Remember(distinct[i], outcomes[i], frame.Run.Memory);
+        }
+    }
+
+    private void Remember(SqlValue[] arguments, Outcome outcome, MemoryBudget budget)
+    {
+        var bytes = KeyComparer.EntryBytes + MemoryBudget.BytesOf(arguments) + outcome.Value.Bytes;
+        _recentMemory ??= budget.Reserve();
+        if (_recentMemory.Bytes + bytes > RecentBytesMax)
+        {
+            _recent.Clear();
+            _recentMemory.Clear();
+        }
+
+        if (bytes <= RecentBytesMax && !budget.IsHalfUsed && _recent.TryAdd(arguments, outcome))
+        {
+            _recentMemory.Add(bytes);
         }
     }
 

@@ -14,14 +14,11 @@ internal sealed class Invariance
         }
     }
 
-    /// <summary>Tells if the plan reads no outer column, and no table that depends on one or on a step of an enclosing recursion.</summary>
-    public bool IsInvariant(PlanNode plan)
-    {
-        if (!plan.FindOuterColumns().IsEmpty)
-        {
-            return false;
-        }
+    public bool IsInvariant(PlanNode plan) => plan.FindOuterColumns().IsEmpty && ReadsFixedTables(plan);
 
+    /// <summary>Tells if the plan reads no table that depends on an outer column or on a step of an enclosing recursion.</summary>
+    public bool ReadsFixedTables(PlanNode plan)
+    {
         var (tables, recursions) = (new HashSet<int>(), new HashSet<int>());
         foreach (var node in plan.Descendants())
         {

@@ -102,6 +102,15 @@ public sealed class ExecutionTests
     }
 
     [Fact]
+    public async Task A_correlated_subquery_that_gives_a_span_runs_once()
+    {
+        var lookups = Enumerable.Range(0, 6).Aggregate("u.id", (inner, _) => $"(SELECT age FROM users WHERE id = {inner})");
+
+        Assert.Equal("1 2", await _engine.QueryAsync($"SELECT {lookups} FROM users u WHERE id IN (1, 2) ORDER BY 1"));
+        Assert.Equal(7, _engine.Tables.Reads.Count);
+    }
+
+    [Fact]
     public Task A_long_condition_over_many_tables_is_refused() => ExpectAsync(
         $"SELECT FROM ({string.Join(" UNION ALL ", Enumerable.Repeat("TABLE users", 500))}) u "
             + $"WHERE id IN ({string.Join(", ", Enumerable.Range(0, 3000))})",
