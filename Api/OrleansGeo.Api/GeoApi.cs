@@ -85,6 +85,7 @@ public static class GeoApi
         FileEndpoints.Map(requests);
         TransactionEndpoints.Map(requests);
         OpenTransactionEndpoints.Map(requests);
+        SqlEndpoints.Map(requests);
         ExplainEndpoints.Map(requests);
         StoreEndpoints.Map(group);
         HealthEndpoints.Map(group);

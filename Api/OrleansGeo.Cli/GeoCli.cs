@@ -23,7 +23,7 @@ internal static class GeoCli
         var root = new Command(Name, "The command line client of OrleansGeo, a geo-distributed table store.")
         {
             DatabaseCommands.Make(cli), TableCommands.Make(cli), RowCommands.Make(cli), ScanCommand.Make(cli), TransactionCommand.Make(cli),
-            CountCommand.Make(cli),
+            CountCommand.Make(cli), SqlCommand.Make(cli),
             ImportCommand.Make(cli), ExportCommand.Make(cli), OperationCommands.Make(cli), ClusterCommands.Nodes(cli),
             ClusterCommands.Ranges(cli), ClusterCommands.Survival(cli), ExplainCommand.Make(cli), WatchCommand.Make(cli),
             ChangesCommand.Make(cli),

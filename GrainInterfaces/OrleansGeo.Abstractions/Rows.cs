@@ -174,6 +174,14 @@ public sealed record ScanRequest(
     /// have no version.
     /// </summary>
     public ImmutableArray<string> Columns { get; init; } = [];
+
+    /// <summary>The scan begins after all keys with the values of <see cref="From"/>. Only within a node.</summary>
+    [NotEncoded]
+    internal bool ExcludesFrom { get; init; }
+
+    /// <summary>The scan ends after all keys with the values of <see cref="To"/>. Only within a node.</summary>
+    [NotEncoded]
+    internal bool IncludesTo { get; init; }
 }
 
 /// <summary>A page of a scan.</summary>

@@ -150,6 +150,8 @@ public sealed class GeoDatabase
 
     internal GeoClient Client { get; }
 
+    internal GeoSession? Session => _session;
+
     /// <summary>Returns the same database with a session, to which all its calls belong.</summary>
     public GeoDatabase InSession(GeoSession session) => new(Client, Name, session);
 

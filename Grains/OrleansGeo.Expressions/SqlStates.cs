@@ -27,6 +27,7 @@ internal static class SqlStates
     public const string InvalidTextRepresentation = "22P02";
     public const string UntranslatableCharacter = "22P05";
     public const string UndefinedSchema = "3F000";
+    public const string InvalidCatalogName = "3D000";
     public const string SyntaxError = "42601";
     public const string DuplicateColumn = "42701";
     public const string AmbiguousColumn = "42702";
@@ -46,10 +47,13 @@ internal static class SqlStates
     public const string IndeterminateDatatype = "42P18";
     public const string InvalidRecursion = "42P19";
     public const string WindowingError = "42P20";
+    public const string InsufficientResources = "53000";
     public const string OutOfMemory = "53200";
     public const string LimitExceeded = "54000";
     public const string TooComplex = "54001";
     public const string TooManyColumns = "54011";
     public const string TooManyArguments = "54023";
     public const string QueryCanceled = "57014";
+    public const string CannotConnectNow = "57P03";
+    public const string SnapshotTooOld = "72000";
 }

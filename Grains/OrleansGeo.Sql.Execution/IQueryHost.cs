@@ -4,7 +4,8 @@ namespace OrleansGeo.Sql.Execution;
 internal interface IQueryHost
 {
     /// <summary>Called after each bounded amount of work. It lets other work run, and throws to end the statement.</summary>
-    ValueTask YieldAsync();
+    /// <param name="heldBytes">The memory that the statement holds now.</param>
+    ValueTask YieldAsync(long heldBytes);
 }
 
 internal sealed record QueryLimits

@@ -32,7 +32,7 @@ internal interface IRowCursor : IAsyncDisposable
 /// <param name="Index">The index, or null for the primary key.</param>
 /// <param name="Spans">At least one. They do not overlap, and their prefixes have the same length.</param>
 /// <param name="Columns">The positions in the table of the values of each returned row.</param>
-internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<KeySpan> Spans, ImmutableArray<int> Columns)
+internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<IndexSpan> Spans, ImmutableArray<int> Columns)
 {
     /// <summary>The order that the rows within each span must have.</summary>
     public ReadOrder Order { get; init; }
@@ -49,9 +49,9 @@ internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<
 /// no entries whose next column is null. Values have the kind of their column, but may exceed its length, precision or scale.
 /// </summary>
 /// <param name="Prefix">A null stands for IS NULL. For <c>lower(c)</c> the value is the text that <c>lower(c)</c> must equal.</param>
-internal sealed record KeySpan(ImmutableArray<SqlValue> Prefix, SpanBound? Lower = null, SpanBound? Upper = null)
+internal sealed record IndexSpan(ImmutableArray<SqlValue> Prefix, SpanBound? Lower = null, SpanBound? Upper = null)
 {
-    public static KeySpan All { get; } = new([]);
+    public static IndexSpan All { get; } = new([]);
 }
 
 /// <summary>An end of a span.</summary>

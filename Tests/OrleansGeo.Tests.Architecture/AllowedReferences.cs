@@ -61,10 +61,16 @@ public static class AllowedReferences
         ["Ranges"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Storage"],
         ["Localities"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol"],
         ["Schema"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities"],
+        ["Sql"] =
+        [
+            "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities", "Expressions", "Sql.Planning",
+            "Sql.Execution",
+        ],
         ["BackupLocations"] = ["Primitives", "Abstractions", "Protocol", "Storage"],
         ["Hosting"] =
         [
             "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Ranges", "Localities", "Schema", "Storage",
+            "Sql",
         ],
         ["Files"] = ["Primitives"],
         ["Api"] = ["Primitives", "Abstractions", "Security", "Files"],

@@ -41,7 +41,10 @@ public sealed class ReferenceTests
     [Fact]
     public void Projects_that_make_decisions_are_pure() =>
         Assert.Equal(
-            ["OrleansGeo.Consensus", "OrleansGeo.Placement", "OrleansGeo.Primitives", "OrleansGeo.Transactions"],
+            [
+                "OrleansGeo.Consensus", "OrleansGeo.Expressions", "OrleansGeo.Placement", "OrleansGeo.Primitives",
+                "OrleansGeo.Sql.Planning", "OrleansGeo.Transactions",
+            ],
             OfKind("Pure").Select(project => project.Name).Order(StringComparer.Ordinal));
 
     [Fact]

@@ -19,6 +19,7 @@ public sealed class SampleTests
     [InlineData("docs/orleans-applications.md")]
     [InlineData("docs/queries.md")]
     [InlineData("docs/sdk.md")]
+    [InlineData("docs/sql.md")]
     public void Csharp_code_in_a_page_is_part_of_a_tested_sample(string page)
     {
         var pieces = Pieces(Repository.Current.Read(page)).ToList();

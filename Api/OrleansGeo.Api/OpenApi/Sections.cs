@@ -9,6 +9,7 @@ internal static class Sections
     [
         ("Rows", "Read, write, scan, import and export rows."),
         ("Transactions", "Read and write several rows atomically."),
+        ("SQL", "Query tables with joins and aggregates."),
         ("Tables", "Create and change tables, columns and indexes."),
         ("Databases", "Create databases, and choose their regions."),
         ("Changes", "Follow the changes of rows."),

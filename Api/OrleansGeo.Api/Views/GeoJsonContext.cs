@@ -67,6 +67,8 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(TransactionCommittedView))]
 [JsonSerializable(typeof(PageView))]
 [JsonSerializable(typeof(CountView))]
+[JsonSerializable(typeof(SqlBody))]
+[JsonSerializable(typeof(SqlView))]
 [JsonSerializable(typeof(EstimateView))]
 [JsonSerializable(typeof(VerificationView))]
 [JsonSerializable(typeof(ProblemView))]

@@ -37,6 +37,9 @@ internal abstract record StoreRequest<T>
     /// <summary>Whether the request may read or write many rows. A busy node runs other requests first.</summary>
     public virtual bool IsBulk => false;
 
+    /// <summary>Whether the request may need all its time. A late answer then does not mean that its node is stuck.</summary>
+    public virtual bool IsLong => false;
+
     /// <summary>The name of the request, if it is <see cref="Audited"/>.</summary>
     protected virtual AuditName Audit => AuditOf(Subject);
 

@@ -14,7 +14,10 @@ internal sealed record RestRequest(HttpMethod Method, string Path, string? Json 
     public ImmutableArray<(string Name, string Value)> Headers { get; init; } = [];
 
     /// <summary>True if the request has the same effect when a second node receives it too.</summary>
-    public bool CanRepeat => Method == HttpMethod.Get || Headers.Any(static header => header.Name == "Idempotency-Key");
+    public bool CanRepeat => Method == HttpMethod.Get || IsReadOnly || Headers.Any(static header => header.Name == "Idempotency-Key");
+
+    /// <summary>True if the request changes nothing, although it is not a GET.</summary>
+    public bool IsReadOnly { get; init; }
 
     /// <summary>How long to wait for the response. The cluster has 5 s, unless <c>Geo-Timeout-Ms</c> is sent.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(15);

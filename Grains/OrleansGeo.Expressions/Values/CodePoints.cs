@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace OrleansGeo.Expressions;
 
 /// <summary>Treats UTF-16 as the sequence of code points that PostgreSQL counts and compares.</summary>
@@ -41,7 +43,17 @@ internal static class CodePoints
     // The invariant culture leaves out the mappings between ASCII or Latin-1 and other letters, which the C library has.
     public static string ToUpper(string text) => text.ToUpperInvariant().Replace('ı', 'I').Replace('ſ', 'S').Replace('\u00B5', '\u039C');
 
-    public static string ToLower(string text) => text.ToLowerInvariant().Replace('İ', 'i');
+    /// <summary>Keeps a letter whose lower case has another folding, because an index on lower(c) would not find its row.</summary>
+    public static string ToLower(string text)
+    {
+        var lower = text.ToLowerInvariant();
+        return Ascii.IsValid(text) || HasSameFolding(text, lower)
+            ? lower
+            : string.Concat(text.EnumerateRunes().Zip(lower.EnumerateRunes())
+                .Select(static pair => HasSameFolding($"{pair.First}", $"{pair.Second}") ? pair.Second : pair.First));
+    }
+
+    private static bool HasSameFolding(string one, string other) => CaseFolding.Fold(one) == CaseFolding.Fold(other);
 
     private static int FirstSurrogate(ReadOnlySpan<char> text) =>
         text.IndexOfAnyInRange('\uD800', '\uDFFF') is >= 0 and var index ? index : text.Length;

@@ -63,7 +63,7 @@ internal sealed class RequestForwarder(GatewayServices core)
         var bytes = StoreWire.EncodeRequest(request, new(timeout) { Region = scope.Region });
         var call = scope.ForwardAsync(home.Node, home.Range, new([.. bytes], name, versions, scope.Session));
         var wait = TimeSpan.FromMilliseconds(Math.Clamp(scope.Remaining.TotalMilliseconds / 2, WaitMsMin, WaitMsMax));
-        var there = await EndsWithinAsync(call, wait) ? Read(scope, home, request, await call) : null;
+        var there = request.IsLong || await EndsWithinAsync(call, wait) ? Read(scope, home, request, await call) : null;
         if (there is { Answer: { } answer, IsOpen: false }
             && (IsFinal(answer) || answer.Error!.Kind == GeoErrorKind.Overloaded || scope.Remaining < rtt))
         {

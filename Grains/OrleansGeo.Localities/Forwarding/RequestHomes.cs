@@ -45,6 +45,14 @@ internal sealed class RequestHomes(GatewayServices core)
         return first;
     }
 
+    /// <summary>The same for a strong read of whole tables.</summary>
+    public RequestHome? OfTables(IEnumerable<TableInfo> tables)
+    {
+        RequestHome?[] homes =
+            [.. tables.Where(static table => table.Spec.Locality is not TableLocality.Global).Select(table => Of(table, []))];
+        return homes is [{ } first, ..] && Array.TrueForAll(homes, home => home?.Region == first.Region) ? first : null;
+    }
+
     private RequestHome? Of(TableInfo table, ImmutableArray<Datum> key)
     {
         if (table.Spec.Locality is not TableLocality.Regional || core.View.Version < ClusterVersion.TaggedFields

@@ -388,6 +388,7 @@ internal sealed class ScanPageBuilder
                 return badFrom;
             }
 
+            start = scan.ExcludesFrom ? start.PrefixEnd : start;
             span = span with { Start = start > span.Start ? start : span.Start };
         }
 
@@ -398,6 +399,7 @@ internal sealed class ScanPageBuilder
                 return badTo;
             }
 
+            end = scan.IncludesTo ? end.PrefixEnd : end;
             span = span with { End = end < span.End ? end : span.End };
         }
 

@@ -23,6 +23,9 @@ internal interface IGatewayHost
     /// <summary>Runs a few milliseconds of work that needs no state of the node on another thread, one piece at a time.</summary>
     Task<T> RunBesideAsync<T>(Func<T> work) => Task.FromResult(work());
 
+    /// <summary>Does the same for one of many pieces of a long read. Other work beside the node waits for one such piece at most.</summary>
+    Task<T> ScanBesideAsync<T>(Func<T> work) => RunBesideAsync(work);
+
     /// <summary>Starts work that serves many requests. It does not become bulk work if a bulk request starts it.</summary>
     void StartShared<T>(T state, Func<T, Task> work) => _ = work(state);
 

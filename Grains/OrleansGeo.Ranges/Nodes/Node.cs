@@ -263,6 +263,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     public Task<T> RunBesideAsync<T>(Func<T> work) => _scheduler.RunBesideAsync(work);
 
+    public Task<T> ScanBesideAsync<T>(Func<T> work) => _scheduler.ScanBesideAsync(work);
+
     public bool TryObserve(HlcTimestamp timestamp) => Clock.TryObserve(timestamp);
 
     public long? LastHeardMicros(NodeId node) => node == Id ? 0 : Liveness.LastHeardMicros(node, Clock.Mono());

@@ -94,7 +94,7 @@ internal sealed class MergedRead : IAsyncDisposable
         x is not { } a || y is not { } b ? null
         : (direction * Math.Sign(type!.Compare(a.Value, b.Value))) switch { > 0 => a, < 0 => b, _ => a.Inclusive ? a : b };
 
-    private void Add(int request, KeySpan span, SqlType? boundType)
+    private void Add(int request, IndexSpan span, SqlType? boundType)
     {
         SqlValue[] prefix = [.. span.Prefix];
         if (!_byPrefix.TryGetValue(prefix, out var shared))
@@ -119,7 +119,7 @@ internal sealed class MergedRead : IAsyncDisposable
     {
         public required int Index { get; init; }
 
-        public required KeySpan Span { get; set; }
+        public required IndexSpan Span { get; set; }
 
         public bool IsWidened { get; set; }
 

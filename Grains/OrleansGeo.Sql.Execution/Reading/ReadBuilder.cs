@@ -15,7 +15,7 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
     /// <summary>Returns null if no row can match.</summary>
     public async ValueTask<TableRead?> BuildAsync(Frame frame, SqlValue[] row, int goal, MemoryBudget.Reservation memory)
     {
-        List<KeySpan> spans = [KeySpan.All];
+        List<IndexSpan> spans = [IndexSpan.All];
         var isComplete = true;
         foreach (var column in prefix)
         {
@@ -50,9 +50,9 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
         };
     }
 
-    private static List<KeySpan> Extend(List<KeySpan> spans, ImmutableArray<SqlValue> values)
+    private static List<IndexSpan> Extend(List<IndexSpan> spans, ImmutableArray<SqlValue> values)
     {
-        var extended = new List<KeySpan>(spans.Count * values.Length);
+        var extended = new List<IndexSpan>(spans.Count * values.Length);
         foreach (var span in spans)
         {
             foreach (var value in values)
@@ -81,7 +81,7 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
     }
 
     /// <summary>Gives the tightest bounds to all spans, and tells if a value lies between them.</summary>
-    private bool Narrow(List<KeySpan> spans, List<ColumnCondition> limits)
+    private bool Narrow(List<IndexSpan> spans, List<ColumnCondition> limits)
     {
         var behavior = scan.Table.Columns[limits[0].Column].Type.Behavior;
         SpanBound? lower = null, upper = null;

@@ -7,6 +7,8 @@ internal sealed class MemoryBudget(long bytesMax)
 
     private long _usedBytes;
 
+    public long UsedBytes => _usedBytes;
+
     /// <summary>Tells if a cache, without which the statement can also run, should stop growing.</summary>
     public bool IsHalfUsed => _usedBytes > bytesMax / 2;
 

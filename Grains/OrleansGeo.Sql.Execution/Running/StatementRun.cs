@@ -31,7 +31,7 @@ internal sealed class StatementRun(EvaluationContext context, IRowSource source,
     public ValueTask YieldAsync()
     {
         _sliceEnd = context.WorkBytes + SliceWorkBytes;
-        return host.YieldAsync();
+        return host.YieldAsync(Memory.UsedBytes);
     }
 
     /// <summary>Disposes something when the statement ends.</summary>

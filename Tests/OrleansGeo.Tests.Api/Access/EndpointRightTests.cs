@@ -64,8 +64,8 @@ public sealed class EndpointRightTests : IDisposable
             var isRows = path.Contains("/rows", StringComparison.Ordinal) && !path.EndsWith("/rows:delete", StringComparison.Ordinal);
             var isTransaction = path.Contains("/transactions", StringComparison.Ordinal);
             var isWrite = isRows || (isTransaction && path.EndsWith("/write", StringComparison.Ordinal));
-            var isPlan = path == "/v1/explain";
-            var least = method == "GET" ? Right.Observe : isWrite ? Right.Write : isTransaction || isPlan ? Right.Read : Right.Admin;
+            var isQuery = path is "/v1/explain" or "/v1/databases/{db}/sql";
+            var least = method == "GET" ? Right.Observe : isWrite ? Right.Write : isTransaction || isQuery ? Right.Read : Right.Admin;
             var most = method == "GET" ? Right.Read : least;
             Assert.True(right.Right >= least && right.Right <= most, $"{method} {path} needs {right.Right}");
             var isOfDatabase = path.StartsWith("/v1/databases/{db}", StringComparison.Ordinal)

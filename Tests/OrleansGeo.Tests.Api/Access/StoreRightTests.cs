@@ -81,6 +81,7 @@ public sealed class StoreRightTests : IDisposable
         Of(new ReadRows(s_table, [s_write.Key], ReadBound.Strong), "getRow"),
         Of(new Scan(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "listRows"),
         Of(new ReadChanges(new(Database, null, ChangeStart.Now)), "streamDatabaseChanges"),
+        Of(new ExecuteSql(Database, new("SELECT 1", []), ReadBound.Strong), "executeSql"),
         Of(new CountRows(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "countRows"),
         Of(new EstimateRows(s_table, new([], null, null, [], false, 1, null)), "estimateRows"),
         Of(new WriteRow(s_table, s_write), "putRow"),

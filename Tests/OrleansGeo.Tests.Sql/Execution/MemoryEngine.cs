@@ -53,6 +53,6 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
         return result;
     }
 
-    public ValueTask YieldAsync() =>
+    public ValueTask YieldAsync(long heldBytes) =>
         ++Yields <= YieldsMax ? default : throw new SqlException(SqlStates.QueryCanceled, "the statement yielded too often");
 }

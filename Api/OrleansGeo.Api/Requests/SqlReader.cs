@@ -1,0 +1,40 @@
+using System.Text.Json;
+using OrleansGeo.Primitives;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Api.Requests;
+
+/// <summary>Reads the body of a request of SQL.</summary>
+internal static class SqlReader
+{
+    /// <summary>Returns the statements with their parameters. Errors are recorded in <paramref name="members"/>.</summary>
+    public static SqlText Read(JsonMembers members) => new(
+        members.RequiredText("sql"),
+        [
+            .. members.Items("parameters", countMax: SqlText.ParametersMax).Select(item => item.Value.ValueKind == JsonValueKind.Array
+                ? SqlText.ArrayOf(item.Value.EnumerateArray().Select(element => ValueOf(members, element, item.Path)))
+                : ValueOf(members, item.Value, item.Path)),
+        ]);
+
+    private static Datum ValueOf(JsonMembers members, JsonElement element, string path)
+    {
+        var type = element.ValueKind switch
+        {
+            JsonValueKind.True or JsonValueKind.False => DatumType.Bool,
+            JsonValueKind.Number => element.TryGetInt64(out _) ? DatumType.Int64 : DatumType.Decimal,
+            JsonValueKind.Object or JsonValueKind.Array => DatumType.Json,
+            _ => DatumType.String,
+        };
+        if (element.ValueKind == JsonValueKind.Null)
+        {
+            return Datum.Null;
+        }
+
+        if (!DatumJson.TryRead(type, element, out var value, out var why))
+        {
+            members.Refuse(Refusal.Wrong(path, "wrong-type", $"'{path}' cannot be read: {why}. Send such a value as a string."));
+        }
+
+        return value;
+    }
+}

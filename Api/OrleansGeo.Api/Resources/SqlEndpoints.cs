@@ -1,0 +1,37 @@
+using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Answers;
+using OrleansGeo.Api.OpenApi;
+using OrleansGeo.Api.Problems;
+using OrleansGeo.Api.Requests;
+using OrleansGeo.Api.Views;
+
+namespace OrleansGeo.Api.Resources;
+
+/// <summary>Endpoint for SQL.</summary>
+internal static class SqlEndpoints
+{
+    /// <summary>Maps the endpoint.</summary>
+    public static void Map(IEndpointRouteBuilder routes) =>
+        routes.MapPost("/v1/databases/{db}/sql", Execute).WithTags("SQL")
+            .Describe("executeSql", "Executes queries of SQL. All of them read at one timestamp", RequestShape.Read)
+            .Needs(EndpointRight.Read).Accepts<SqlBody>("application/json").Produces<SqlView>();
+
+    private static async Task<IResult> Execute(string db, HttpContext http, IGeoStore store)
+    {
+        using var body = await JsonBody.ReadAsync(http, JsonBody.BatchBytesMax);
+        if (!body.IsOk)
+        {
+            return body.Problem;
+        }
+
+        var members = new JsonMembers(body.Root);
+        var sql = SqlReader.Read(members);
+        if (members.Finish() is { } error)
+        {
+            return new GeoProblem(error);
+        }
+
+        var done = await store.ExecuteSqlAsync(db, sql, GeoRequest.Of(http).Bound, http.Options(), http.RequestAborted);
+        return done.IsOk ? new SqlAnswer(done.Value, done.Meta) : new GeoProblem(done.Error, done.Meta);
+    }
+}

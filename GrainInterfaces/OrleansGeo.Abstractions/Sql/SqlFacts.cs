@@ -1,0 +1,11 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>The names of <see cref="GeoError.Facts"/> in errors of SQL.</summary>
+internal static class SqlFacts
+{
+    /// <summary>The SQLSTATE.</summary>
+    public const string State = "sqlstate";
+
+    /// <summary>The number of the character of the text that caused the error, from 1. As in PostgreSQL, it counts code points.</summary>
+    public const string Position = "position";
+}

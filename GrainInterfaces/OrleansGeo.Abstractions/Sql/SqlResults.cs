@@ -1,0 +1,18 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>A column of the result of a statement.</summary>
+/// <param name="Name">The name, which need not be unique.</param>
+/// <param name="Type">The name of its type in PostgreSQL.</param>
+[Encoded]
+internal sealed record SqlResultColumn(string Name, string Type);
+
+/// <summary>
+/// The result of one statement. Arrays are JSON. A value that no <see cref="DatumType"/> can hold, such as an interval or a number of 40
+/// digits, is a string with the text that PostgreSQL prints.
+/// </summary>
+[Encoded]
+internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, ImmutableArray<ImmutableArray<Datum>> Rows);
+
+/// <summary>The results of the statements of one request, in their order.</summary>
+[Encoded]
+internal sealed record SqlResults(ImmutableArray<SqlResult> Items);

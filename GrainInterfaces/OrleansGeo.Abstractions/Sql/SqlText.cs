@@ -1,0 +1,41 @@
+using System.Text;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Statements of SQL.</summary>
+/// <param name="Text">The statements, separated by semicolons.</param>
+/// <param name="Parameters">The values of <c>$1</c>, <c>$2</c> and so on. A string gets its type from its place, as a literal does.</param>
+[Encoded]
+internal sealed record SqlText(string Text, ImmutableArray<Datum> Parameters)
+{
+    /// <summary>The maximum length of the text.</summary>
+    public const int CharsMax = 1 << 20;
+
+    /// <summary>The maximum number of parameters.</summary>
+    public const int ParametersMax = ushort.MaxValue;
+
+    /// <summary>The region of the called node, if that has passed the statements on; else null.</summary>
+    public string? GatewayRegion { get; init; }
+
+    /// <summary>Returns the parameter for an array of values.</summary>
+    public static Datum ArrayOf(IEnumerable<Datum> items)
+    {
+        var text = new StringBuilder("{");
+        foreach (var item in items)
+        {
+            var escaped = TextOf(item).Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
+            text.Append(text.Length > 1 ? "," : "").Append(item.IsNull ? "NULL" : $"\"{escaped}\"");
+        }
+
+        return Datum.FromString(text.Append('}').ToString());
+    }
+
+    // SQL would round the nanoseconds of a text, but sees stored times without theirs.
+    private static string TextOf(Datum value) => value.Type switch
+    {
+        DatumType.Bytes => $"\\x{Convert.ToHexStringLower(value.AsBytes())}",
+        DatumType.Timestamp => $"{Datum.FromTimestamp(value.AsTimestamp().UnixSeconds, value.AsTimestamp().Nanos / 1_000 * 1_000)}",
+        DatumType.DateTime => $"{Datum.FromDateTime(value.AsDateTime().Seconds, value.AsDateTime().Nanos / 1_000 * 1_000)}",
+        _ => value.ToString(),
+    };
+}

@@ -1,0 +1,139 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Reads the tables of one request at one timestamp. Runs on the node's thread.
+/// <para>
+/// A request that makes only one call lets that call choose the timestamp, so it costs what a read of rows costs. Any other request fixes
+/// the timestamp first, over all ranges of its tables: a strong one is at or above every write that they have acknowledged.
+/// </para>
+/// </summary>
+internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestState scope, ReadBound bound, IReadOnlyList<TableInfo> tables)
+{
+    /// <summary>Test builds only: each call chooses a timestamp of its own.</summary>
+    public const string BugReadsAtManyTimestamps = "sql.reads-at-many-timestamps";
+
+    /// <summary>Test builds only: the timestamp of a strong request is that of its first table.</summary>
+    public const string BugAsksOneTable = "sql.asks-one-table-for-the-time";
+
+    private ReadBound? _fixed;
+
+    /// <summary>The consistency of the reads; null before the first.</summary>
+    public (string Consistency, HlcTimestamp? At, double StalenessMs)? Taken { get; private set; }
+
+    /// <summary>Returns the rows that exist of some keys.</summary>
+    /// <exception cref="StoreFailedException">The rows could not be read.</exception>
+    public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
+    {
+        var read = await rows.Reads.ReadManyAsync(scope, NameOf(table), keys, await BoundAsync(isOnlyCall));
+        return [.. ValueOf(read, table).Items.OfType<VersionedRow>()];
+    }
+
+    /// <summary>Returns a page of each scan.</summary>
+    /// <exception cref="StoreFailedException">The rows could not be read.</exception>
+    /// <exception cref="TimestampNeededException">The only call needs a further page.</exception>
+    public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
+    {
+        // The first page of an index has asked only the ranges of its own rows for their newest writes.
+        if (isOnlyCall && bound is ReadBound.StrongRead && scans[0] is { Index: not null, PageToken: not null })
+        {
+            throw new TimestampNeededException();
+        }
+
+        var when = await BoundAsync(isOnlyCall);
+        var pages = await scope.InParallelAsync(scans, (part, scan) => rows.Scans.ScanAsync(part, NameOf(table), scan, when));
+        return Array.ConvertAll(pages, page => ValueOf(page, table));
+    }
+
+    private static TableRef NameOf(TableInfo table) => new(table.Database, table.Spec.Name);
+
+    // Reads name tables, columns and indexes. After a change, these names may mean something else than when the statement was bound.
+    private T ValueOf<T>(GeoResult<T> result, TableInfo table)
+        where T : class
+    {
+        if (core.View.FindTable(NameOf(table))?.Info is not { } now || (now.Id, now.SchemaVersion) != (table.Id, table.SchemaVersion))
+        {
+            throw new StoreFailedException(GatewayServices.Outdated);
+        }
+
+        Taken ??= (result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs);
+        return result.IsOk ? result.Value : throw new StoreFailedException(result.Error);
+    }
+
+    private async ValueTask<ReadBound> BoundAsync(bool isOnlyCall)
+    {
+        if (isOnlyCall || PlantedBug.Is(BugReadsAtManyTimestamps))
+        {
+            return bound;
+        }
+
+        if (_fixed is null)
+        {
+            var (pin, error) = bound switch
+            {
+                ReadBound.StrongRead => await LatestAsync(),
+                ReadBound.Bounded bounded => await rows.FixedReads.BoundedAsync(
+                    bounded, (await PartsAsync(bounded.LocalOnly)).ConvertAll(static part => part.Range), scope),
+                _ => rows.FixedReads.Named(bound, scope),
+            };
+            if (bound is ReadBound.StrongRead or ReadBound.Bounded)
+            {
+                // An index has no entries for a time before it was built.
+                var indexed = tables.SelectMany(static table => table.IndexStates).Select(static index => index.ReadableFrom);
+                pin = pin with { At = indexed.Append(pin.At).Max() };
+            }
+
+            _fixed = error is null ? new ReadBound.At(pin.At, pin.LocalOnly) : throw new StoreFailedException(error);
+            core.Host.TryObserve(pin.At);
+            Taken = (pin.Consistency, pin.At, bound is ReadBound.StrongRead ? 0 : rows.FixedReads.StalenessMs(pin));
+        }
+
+        return _fixed;
+    }
+
+    private async Task<(FixedReadTimestamp Pin, GeoError? Error)> LatestAsync()
+    {
+        // A range that knows a newer schema must refuse: rows may have moved to partitions that are not asked.
+        scope.ReliesOnSchema = true;
+        foreach (var table in tables)
+        {
+            scope.AddTable(table);
+        }
+
+        CallEnd end;
+        do
+        {
+            end = await new LatestTimestamps(core).AskAsync(scope, await PartsAsync(localOnly: false));
+        }
+        while (end.Outcome is RangeOutcome.Moved && !scope.IsOver);
+        if (end.Outcome is not RangeOutcome.Found found)
+        {
+            return (default, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+        }
+
+        var at = HlcTimestamp.Later(found.ReadAt, scope.Session);
+        return (new(at, false, "strong", 0, at.WallMillis), null);
+    }
+
+    private async Task<List<(RangeDescriptor Range, KeySpan Span)>> PartsAsync(bool localOnly)
+    {
+        var parts = new List<(RangeDescriptor, KeySpan)>();
+        var partitions = tables.Take(PlantedBug.Is(BugAsksOneTable) ? 1 : tables.Count).SelectMany(static table => table.Partitions);
+        foreach (var span in partitions.Where(static one => one.Region.Length > 0).Select(static one => TableKeys.Span(one.Id)))
+        {
+            var (ranges, error) = !localOnly ? await SpansByRange.CoverAsync(core, scope, span)
+                : core.Router.TryCover(core.View, span, out var known) ? (known, null)
+                : (known, rows.FixedReads.TooFresh(HlcTimestamp.Zero));
+            if (error is not null)
+            {
+                throw new StoreFailedException(error);
+            }
+
+            parts.AddRange(ranges.Select(range => (range, range.Span.Intersect(span))));
+        }
+
+        return parts;
+    }
+}
+
+/// <summary>A request needs more than the one call that chose its timestamp. It must begin again, and fix the timestamp first.</summary>
+internal sealed class TimestampNeededException() : Exception("the request needs a timestamp for all its ranges");

@@ -1,0 +1,68 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The tables of a database as SQL sees them. The view is immutable, so this runs beside the node's thread.</summary>
+/// <param name="view">The node's catalog.</param>
+/// <param name="database">The database.</param>
+/// <param name="oldest">The statements read at this timestamp or a later one. Younger indexes lack entries then.</param>
+internal sealed class StoreCatalog(SystemView view, string database, HlcTimestamp oldest) : ISqlCatalog
+{
+    private readonly SortedDictionary<long, SqlTable> _used = [];
+
+    /// <summary>The tables that were found so far.</summary>
+    public IReadOnlyList<TableInfo> Used => [.. _used.Values.Select(InfoOf)];
+
+    public IEnumerable<string> TableNames => view.Tables.Keys.Where(name => name.Database == database).Select(static name => name.Table);
+
+    public static TableInfo InfoOf(SqlTable table) => (TableInfo)table.Tag!;
+
+    /// <summary>Returns the name of the secondary index, or null for the primary key.</summary>
+    public static string? NameOf(SqlIndex? index) => (string?)index?.Tag;
+
+    public SqlTable? FindTable(string name) =>
+        UnfinishedTables.IsName(name) || view.FindTable(new(database, name))?.Info is not { } table ? null
+        : _used.GetValueOrDefault(table.Id) ?? (_used[table.Id] = Describe(table));
+
+    private SqlTable Describe(TableInfo table)
+    {
+        var key = IndexOf(table, new("primary key", table.Spec.PrimaryKey, Unique: true));
+        var secondary = table.Spec.Indexes.Zip(table.IndexStates)
+            .Where(index => index.Second.Phase == IndexPhase.Ready && index.Second.ReadableFrom <= oldest)
+            .Select(index => IndexOf(table, index.First) with { Tag = index.First.Name });
+        return new(
+            table.Spec.Name,
+            [
+                .. table.Spec.Columns.Select(column => new SqlColumn(
+                    column.Name, StoredValues.TypeOf(column.Type), column.Nullable && !table.IsKey(column.Name))),
+            ],
+            key.IsUnique ? [.. key.Columns.Select(static column => column.Column)] : [],
+            [.. (key.IsUnique ? secondary : secondary.Prepend(key)).Where(static index => !index.Columns.IsEmpty)])
+        {
+            Tag = table,
+        };
+    }
+
+    // Stored times that SQL sees as equal can differ in their nanoseconds. So the columns after a time have no order, and the index is not
+    // unique for SQL. JSON has another order in keys than in SQL.
+    private static SqlIndex IndexOf(TableInfo table, IndexSpec index)
+    {
+        var columns = ImmutableArray.CreateBuilder<SqlIndexColumn>();
+        foreach (var element in index.Columns)
+        {
+            var position = table.IndexOf(IndexSpec.ColumnOf(element));
+            var type = table.Spec.Columns[position].Type;
+            if (type != DatumType.Json)
+            {
+                columns.Add(new(position, IndexSpec.IsLower(element)));
+            }
+
+            if (type == DatumType.Json || StoredValues.IsTime(type))
+            {
+                return new(index.Name, columns.ToImmutable(), IsUnique: false);
+            }
+        }
+
+        return new(index.Name, columns.ToImmutable(), index.Unique);
+    }
+}

@@ -1,0 +1,108 @@
+using OrleansGeo.Sql.Execution;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Reads the spans of one read of a plan, beside the node's thread. It begins with few spans at once, and takes more if their rows are
+/// small.
+/// </summary>
+internal sealed class StoreCursor : IRowCursor
+{
+    private const int FirstKeys = 32;
+    private const int KeysMax = 256;
+    private const int FirstScans = 8;
+    private const int ScansMax = 64;
+    private const int BatchRows = 1_024;
+    private const long CallBytes = 8 << 20;
+
+    private readonly (string Name, DatumType Type)[] _columns;
+    private readonly TableInfo _table;
+    private readonly QueryThread _thread;
+    private readonly Snapshot _snapshot;
+    private readonly EvaluationContext _context;
+    private readonly Queue<ImmutableArray<VersionedRow>> _pages = new();
+    private readonly List<(int? Span, ScanRequest Scan)> _scans;
+    private readonly bool _areKeys;
+    private readonly bool _isOnlyCall;
+    private int _atOnce;
+
+    /// <summary>Plans the calls of a read, without making one.</summary>
+    /// <param name="read">The read.</param>
+    /// <param name="isOnly">The statements make no other read.</param>
+    /// <param name="thread">The thread of the query.</param>
+    /// <param name="snapshot">Executes the calls.</param>
+    /// <param name="context">The context of the statement.</param>
+    public StoreCursor(TableRead read, bool isOnly, QueryThread thread, Snapshot snapshot, EvaluationContext context)
+    {
+        (_table, _thread, _snapshot, _context) = (StoreCatalog.InfoOf(read.Table), thread, snapshot, context);
+        _columns = [.. read.Columns.Select(column => (_table.Spec.Columns[column].Name, _table.Spec.Columns[column].Type))];
+        var scans = new StoreScans(read).All();
+        var limit = Math.Clamp(read.LimitHint ?? (BatchRows / Math.Clamp(scans.Count, 1, ScansMax)), 1, BatchRows);
+        _scans = scans.ConvertAll(one => (one.Span, one.Scan with { Limit = limit }));
+
+        // A read by key refuses a key that names a wrong region, where a query must find no row.
+        _areKeys = RowLayout.Of(_table).Regions is not { FollowsFromKey: true } && _table.FormerLayouts.IsEmpty
+            && scans.TrueForAll(one => one.Scan.Index is null && one.Scan.Prefix.Length == _table.Spec.PrimaryKey.Length);
+        _atOnce = _areKeys ? FirstKeys : FirstScans;
+        _isOnlyCall = isOnly && scans.Count <= (_areKeys ? FirstKeys : 1);
+    }
+
+    public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
+    {
+        if (_pages.Count == 0 && _scans.Count > 0)
+        {
+            var asked = _scans[..Math.Min(_scans.Count, _atOnce)];
+            _scans.RemoveRange(0, asked.Count);
+            await (_areKeys ? ReadKeysAsync(asked) : ScanAsync(asked));
+            var bytes = _pages.Sum(static page => page.Sum(BytesOf));
+            _context.WorkBytes += bytes;
+            _atOnce = (int)Math.Clamp(asked.Count * CallBytes / (bytes + 1), 1, _areKeys ? KeysMax : ScansMax);
+        }
+
+        return _pages.TryDequeue(out var page) ? page.Select(ValuesOf).ToArray() : null;
+    }
+
+    public void Abandon(int span) => _scans.RemoveAll(one => one.Span == span);
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private static long BytesOf(VersionedRow row) => row.Row.Values.Sum(static column => column.Value.Type switch
+    {
+        DatumType.String => column.Value.AsString().Length,
+        DatumType.Json => column.Value.AsJson().Length,
+        DatumType.Bytes => column.Value.AsBytes().Length,
+        _ => (long)sizeof(long),
+    });
+
+    private async Task ReadKeysAsync(List<(int? Span, ScanRequest Scan)> asked)
+    {
+        ImmutableArray<ImmutableArray<Datum>> keys = [.. asked.Select(static one => one.Scan.Prefix)];
+        _pages.Enqueue(await _thread.OnNodeAsync(() => _snapshot.ReadAsync(_table, keys, _isOnlyCall)));
+    }
+
+    private async Task ScanAsync(List<(int? Span, ScanRequest Scan)> asked)
+    {
+        var scans = asked.ConvertAll(static one => one.Scan);
+        var pages = await _thread.OnNodeAsync(() => _snapshot.ScanAsync(_table, scans, _isOnlyCall));
+        var limitMax = Math.Min(BatchRows, 4 * BatchRows / asked.Count);
+        foreach (var ((span, scan), page) in asked.Zip(pages))
+        {
+            _pages.Enqueue(page.Rows);
+            if (page.Next is { } next)
+            {
+                _scans.Add((span, scan with { PageToken = next, Limit = Math.Min(4 * scan.Limit, limitMax) }));
+            }
+        }
+    }
+
+    private SqlValue[] ValuesOf(VersionedRow row)
+    {
+        var values = new SqlValue[_columns.Length];
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = StoredValues.ToSql(DatumWidening.To(_columns[i].Type, row.Row[_columns[i].Name]), _context);
+        }
+
+        return values;
+    }
+}

@@ -1,0 +1,139 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Translates the read of a plan into scans of the store that do not overlap.</summary>
+internal sealed class StoreScans
+{
+    private const int ConditionsMax = 16;
+
+    // A longer value is left out of a condition, which travels with every request.
+    private const int ConditionBytesMax = GeoLimits.KeyBytesMax;
+
+    private readonly TableRead _read;
+    private readonly TableInfo _table;
+    private readonly ImmutableArray<SqlIndexColumn> _columns;
+    private readonly ScanRequest _pattern;
+
+    public StoreScans(TableRead read)
+    {
+        (_read, _table) = (read, StoreCatalog.InfoOf(read.Table));
+        _columns = read.Table.KeyOf(read.Index);
+        _pattern = new([], null, null, [.. read.Hints.Select(ConditionOf).OfType<ScanCondition>().Take(ConditionsMax)],
+            read.Order == ReadOrder.Backward, 1, null)
+        {
+            Index = StoreCatalog.NameOf(read.Index),
+            Columns = ColumnsToRead(),
+        };
+    }
+
+    /// <summary>Returns the scans, each with the position of the only span that it serves, or null.</summary>
+    public List<(int? Span, ScanRequest Scan)> All()
+    {
+        var exact = new List<(int? Span, ScanRequest Scan)>();
+        var isWidened = _columns.Any(static column => column.IsLower);
+        foreach (var (position, span) in _read.Spans.Index())
+        {
+            if (PrefixOf(span) is { } prefix)
+            {
+                exact.Add((position, ScanOf(span, prefix, ref isWidened)));
+            }
+        }
+
+        // Scans that read more than their spans could return a row twice.
+        return !isWidened ? exact :
+        [
+            .. exact.GroupBy(one => KeyOf(Folded(one.Scan.Prefix))).Select(static same => same.Skip(1).Any()
+                ? (null, same.First().Scan with { From = null, To = null })
+                : same.First()),
+        ];
+    }
+
+    private static Key KeyOf(ImmutableArray<Datum> values) => TableKeys.Row(long.MaxValue, long.MaxValue, values.AsSpan());
+
+    private ImmutableArray<Datum> Folded(ImmutableArray<Datum> prefix) =>
+        [.. prefix.Select((value, i) =>
+            _columns[i].IsLower && !value.IsNull ? Datum.FromString(CaseFolding.Fold(value.AsString())) : value)];
+
+    private DatumType TypeOf(int column) => _table.Spec.Columns[column].Type;
+
+    private bool IsTooLong(ImmutableArray<Datum> values) =>
+        TableKeys.Row(_table.Id, TableKeys.PrimaryIndex, values.AsSpan()).Length > GeoLimits.KeyBytesMax;
+
+    // Null if no row can have these values.
+    private ImmutableArray<Datum>? PrefixOf(IndexSpan span)
+    {
+        var prefix = ImmutableArray.CreateBuilder<Datum>(span.Prefix.Length);
+        foreach (var (value, column) in span.Prefix.Zip(_columns))
+        {
+            if (StoredValues.ToStored(value, TypeOf(column.Column)) is not { } stored
+                || (stored.IsNull && !_read.Table.Columns[column.Column].IsNullable))
+            {
+                return null;
+            }
+
+            prefix.Add(stored);
+        }
+
+        return prefix.MoveToImmutable() is var values && !IsTooLong(values) ? values : null;
+    }
+
+    private ScanRequest ScanOf(IndexSpan span, ImmutableArray<Datum> prefix, ref bool isWidened)
+    {
+        if (prefix is [.. var head, var time] && StoredValues.IsTime(time.Type))
+        {
+            return _pattern with { Prefix = head, From = prefix, To = head.Add(StoredValues.LastOf(time)), IncludesTo = true };
+        }
+
+        var from = BoundOf(span.Lower, isLast: span.Lower is { Inclusive: false });
+        var to = BoundOf(span.Upper, isLast: span.Upper is { Inclusive: true });
+        isWidened |= (span.Lower is not null && from is null) || (span.Upper is not null && to is null);
+        return _pattern with
+        {
+            Prefix = prefix,
+            From = from,
+            To = to,
+            ExcludesFrom = span.Lower is { Inclusive: false },
+            IncludesTo = span.Upper is { Inclusive: true },
+        };
+
+        ImmutableArray<Datum>? BoundOf(SpanBound? bound, bool isLast) =>
+            bound is { } given && StoredValues.ToStored(given.Value, TypeOf(_columns[prefix.Length].Column)) is { } stored
+            && prefix.Add(isLast ? StoredValues.LastOf(stored) : stored) is var values && !IsTooLong(values) ? values : null;
+    }
+
+    private ScanCondition? ConditionOf(ColumnCondition hint)
+    {
+        var (name, type) = (_table.Spec.Columns[hint.Column].Name, TypeOf(hint.Column));
+        if (hint.Values.Length > ScanCondition.ComparisonsMax / ConditionsMax
+            || hint.Values.Sum(static value => value.Bytes) > ConditionBytesMax)
+        {
+            return null;
+        }
+
+        var tests = hint.Values.Select(value => StoredValues.ToStored(value, type) is { } stored ? TestOf(name, hint, stored) : null)
+            .ToArray();
+        return tests.Length == 0 || tests.Contains(null) ? null : tests.Aggregate(static (all, next) => all!.Or(next!));
+    }
+
+    private static ScanCondition? TestOf(string column, ColumnCondition hint, Datum value) => hint.Comparison switch
+    {
+        KeyComparison.Less => new(column, ScanOperator.Less, value),
+        KeyComparison.LessOrEqual => new(column, ScanOperator.LessOrEqual, StoredValues.LastOf(value)),
+        KeyComparison.Greater => new(column, ScanOperator.Greater, StoredValues.LastOf(value)),
+        KeyComparison.GreaterOrEqual => new(column, ScanOperator.GreaterOrEqual, value),
+        _ => StoredValues.IsTime(value.Type) ? null : new(column, ScanOperator.Equal, value),
+    };
+
+    // An empty list stands for all columns. The key of an index entry has no trailing zeros, so its decimals are read from the row.
+    private ImmutableArray<string> ColumnsToRead()
+    {
+        var index = _table.Spec.Indexes.FirstOrDefault(index => index.Name == StoreCatalog.NameOf(_read.Index));
+        ImmutableArray<string> names = [.. _read.Columns.Select(column => _table.Spec.Columns[column].Name)];
+        var hasDecimals = _read.Columns.Zip(names)
+            .Any(column => TypeOf(column.First) == DatumType.Decimal && index?.Columns.Contains(column.Second) == true);
+        return names.IsEmpty ? [_table.Spec.PrimaryKey[0]] : hasDecimals ? [] : names;
+    }
+}

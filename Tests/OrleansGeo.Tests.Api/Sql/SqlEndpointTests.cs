@@ -1,0 +1,68 @@
+using System.Text.Json;
+using OrleansGeo.Tests.Api.Limits;
+
+namespace OrleansGeo.Tests.Api.Sql;
+
+/// <summary>The forms of parameters, values and errors of SQL over REST, on the real engine.</summary>
+public sealed class SqlEndpointTests(EngineApi engine) : IClassFixture<EngineApi>
+{
+    private const string Path = "/v1/databases/d/sql";
+
+    [Fact]
+    public async Task Each_statement_has_its_columns_and_rows()
+    {
+        var reply = (await SendAsync("SELECT 1 AS a, 'x' AS a; SELECT true WHERE false")).Is(200);
+        Assert.Equal(
+            """{"results":[{"columns":[{"name":"a","type":"integer"},{"name":"a","type":"text"}],"rows":[[1,"x"]]},"""
+            + """{"columns":[{"name":"?column?","type":"boolean"}],"rows":[]}]}""",
+            reply.Text);
+    }
+
+    [Theory]
+    [InlineData("1.50", "\"1.50\"")]
+    [InlineData("10::numeric ^ 40 / 3 > 0, 1e40", "true,\"10000000000000000000000000000000000000000\"")]
+    [InlineData("0.1::float8, 0.1::real, 'NaN'::float8", "0.1,0.1,\"NaN\"")]
+    [InlineData("timestamptz '2024-01-02 03:04:05.5+01', date 'infinity'", "\"2024-01-02T02:04:05.5Z\",\"infinity\"")]
+    [InlineData("interval '36 hours', time '10:00'", "\"36:00:00\",\"10:00:00\"")]
+    [InlineData("ARRAY[1, NULL], '{\"b\": [1], \"a\": null}'::jsonb", "[1,null],{\"a\":null,\"b\":[1]}")]
+    [InlineData(@"'\x00ff'::bytea, NULL", "\"AP8=\",null")]
+    public async Task Values_have_the_forms_of_rows(string list, string expected) =>
+        Assert.Equal($"[[{expected}]]", RowsOf(await SendAsync($"SELECT {list}")));
+
+    [Theory]
+    [InlineData("$1 + 1, $2 / 2, NOT $3, $4::int IS NULL", "[1, 2.5, true, null]", "2,\"1.25000000000000000000\",false,true")]
+    [InlineData("$1 < now(), $2 || '!'", """["2020-01-01T00:00:00Z", "'; --"]""", "true,\"'; --!\"")]
+    [InlineData("2 = ANY($1), $2::text[]", """[[1, 2], ["a\"\\,", null, "NULL"]]""", """true,["a\"\\,",null,"NULL"]""")]
+    [InlineData("$1 ->> 'a'", """[{"a": "b"}]""", "\"b\"")]
+    public async Task Parameters_get_their_types_from_json_or_from_their_place(string list, string parameters, string expected) =>
+        Assert.True(JsonElement.DeepEquals(
+            JsonElement.Parse($"[[{expected}]]"), JsonElement.Parse(RowsOf(await SendAsync($"SELECT {list}", parameters)))));
+
+    [Theory]
+    [InlineData("SELECT '😀' FROM WHERE", "42601", "17")]
+    [InlineData("SELECT 1; SELECT * FROM missing", "42P01", "25")]
+    [InlineData("SELECT $1", "42P02", "8")]
+    [InlineData("INSERT INTO t VALUES (1)", "0A000", "1")]
+    public async Task Error_has_its_sqlstate_and_position(string sql, string state, string position)
+    {
+        var reply = await SendAsync(sql);
+        reply.IsProblem(422, "sql-error", "sql");
+        var facts = reply.Problem.GetProperty("facts");
+        Assert.Equal((state, position), (facts.GetProperty("sqlstate").GetString(), facts.GetProperty("position").GetString()));
+    }
+
+    [Fact]
+    public async Task Wrong_requests_are_refused()
+    {
+        (await engine.Api.SendAsync("POST", Path, """{"query":"SELECT 1"}""")).Is(422);
+        (await SendAsync("SELECT $1", "[1e400]")).IsProblem(422, "wrong-type", "parameters[0]");
+        (await SendAsync($"SELECT '{new string('x', 1 << 20)}'")).IsProblem(413, "sql-error", "sql");
+        (await engine.Api.SendAsync("POST", "/v1/databases/none/sql", """{"sql":"SELECT 1"}"""))
+            .IsProblem(404, "database-not-found", "database");
+    }
+
+    private static string RowsOf(Reply reply) => reply.Is(200).Json.GetProperty("results")[0].GetProperty("rows").GetRawText();
+
+    private Task<Reply> SendAsync(string sql, string parameters = "[]") =>
+        engine.Api.SendAsync("POST", Path, $$"""{"sql":{{JsonSerializer.Serialize(sql)}},"parameters":{{parameters}}}""");
+}

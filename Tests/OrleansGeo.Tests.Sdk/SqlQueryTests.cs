@@ -1,0 +1,69 @@
+using OrleansGeo.Tables;
+
+namespace OrleansGeo.Tests.Sdk;
+
+/// <summary>Queries of SQL from C#, on a simulated cluster.</summary>
+public sealed class SqlQueryTests(EmbeddedFixture cluster) : IClassFixture<EmbeddedFixture>
+{
+    private enum State
+    {
+        Open,
+        Paid,
+    }
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    private GeoDatabase Away => cluster.Database(cluster.AwayStore);
+
+    [Fact]
+    public async Task Holes_become_parameters_and_columns_become_properties()
+    {
+        var table = await Away.EnsureTableAsync<Sale>("sales", cancellation: Cancellation);
+        var (day, name) = (new DateTimeOffset(2024, 5, 1, 12, 0, 0, TimeSpan.FromHours(2)), "O'Hara {0}");
+        foreach (var id in new[] { 1, 2, 3 })
+        {
+            await table.PutAsync(new(id, name, id, id == 2 ? State.Open : State.Paid, day.AddDays(id)), cancellation: Cancellation);
+        }
+
+        int[] ids = [1, 2, 3];
+        var totals = await Away.QueryAsync<Total>(
+            $"""
+            SELECT customerName, sum(pieces) AS all_pieces, avg(pieces) AS mean, max(soldAt) AS latest, array_agg(id ORDER BY id) AS ids
+            FROM sales WHERE customerName = {name} AND state = {State.Paid} AND soldAt > {day} AND id = ANY({ids}) GROUP BY 1
+            """, cancellation: Cancellation);
+        var total = Assert.Single(totals);
+        Assert.Equal((name, 4, 2.0, day.AddDays(3)), (total.CustomerName, total.AllPieces, total.Mean, total.Latest));
+        Assert.Equal([1, 3], total.Ids);
+        Assert.Equal(1, totals.Meta.RoundTrips);
+    }
+
+    [Fact]
+    public async Task Simple_type_takes_the_only_column()
+    {
+        Assert.Equal([1, null], await Away.QueryAsync<int?>($"VALUES (1), ({null})", cancellation: Cancellation));
+        Assert.Equal(["{a}"], await Away.QueryAsync<string>($"SELECT '{{a}}'", cancellation: Cancellation));
+    }
+
+    [Fact]
+    public async Task Result_that_does_not_fit_is_refused()
+    {
+        await AssertUnfitAsync<int>($"SELECT 1, 2", "has 2 columns");
+        await AssertUnfitAsync<int>($"SELECT NULL::int", "is not nullable");
+        await AssertUnfitAsync<int>($"SELECT 1.5", "needs");
+        await AssertUnfitAsync<int>($"SELECT 1; SELECT 2", "2 statements");
+        await AssertUnfitAsync<Total>($"SELECT 'a' AS customer_name WHERE false", "AllPieces");
+        await AssertUnfitAsync<int>($"SELECT {new Total("a", 1, 1, default, [])}", "cannot have the type Total");
+
+        var failure =
+            await Assert.ThrowsAsync<GeoRequestException>(() => Away.QueryAsync<int>($"SELECT 1 / {0}", cancellation: Cancellation));
+        Assert.Equal("22012", failure.Error.Facts!["sqlstate"]);
+    }
+
+    private async Task AssertUnfitAsync<T>(FormattableString sql, string reason) => Assert.Contains(
+        reason, (await Assert.ThrowsAsync<GeoMappingException>(() => Away.QueryAsync<T>(sql, cancellation: Cancellation))).Message,
+        StringComparison.Ordinal);
+
+    private sealed record Sale(int Id, string CustomerName, int Pieces, State State, DateTimeOffset SoldAt);
+
+    private sealed record Total(string CustomerName, int AllPieces, double Mean, DateTimeOffset Latest, int[] Ids);
+}
