@@ -21,9 +21,8 @@ internal sealed class SqlClient(CliSession session, string database, string[] pa
     public async Task RunAsync(string sql)
     {
         var body = JsonText.Object(("sql", sql), ("parameters", JsonText.Optional(parameters)));
-        var request = RestRequest.Post(RestPath.Of("databases", database, "sql"), body).With("Geo-Consistency", consistency)
-            .Within(s_timeout)
-            with { IsReadOnly = true };
+        var post = RestRequest.Post(RestPath.Of("databases", database, "sql"), body) with { IsReadOnly = true };
+        var request = post.With("Geo-Consistency", consistency).Within(s_timeout);
         if (session.PrintsCurl(request))
         {
             return;
