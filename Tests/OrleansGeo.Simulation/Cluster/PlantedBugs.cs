@@ -90,6 +90,5 @@ internal static class PlantedBugs
         new("scans.misses-concurrent-rows", Scenario.Swarm),
         new(DigestRead.BugIgnoresLag, Scenario.Swarm),
         new(Sql.Snapshot.BugReadsAtManyTimestamps, Scenario.Swarm),
-        new(Sql.Snapshot.BugAsksOneTable, Scenario.Swarm),
     ];
 }

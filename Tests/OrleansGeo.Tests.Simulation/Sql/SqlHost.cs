@@ -14,6 +14,7 @@ internal static class SqlHost
     public static TableLocality LocalityOf(string name) => name switch
     {
         "regional" => new TableLocality.Regional(),
+        "europe" => new TableLocality.Regional("europe-west1"),
         "global" => new TableLocality.Global(),
         _ => new TableLocality.RegionalByRow("region"),
     };

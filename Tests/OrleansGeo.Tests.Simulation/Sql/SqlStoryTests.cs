@@ -1,5 +1,6 @@
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
@@ -34,6 +35,16 @@ public sealed class SqlStoryTests
         Assert.Equal(("c1", 0), CostOf(2, "SELECT name FROM customers WHERE id = 1"));
         Assert.Equal(("30", 0), CostOf(2, "SELECT count(*) FROM orders WHERE region = 'us-east1'"));
         Assert.Equal("c1 10", _host.Query(Europe, Join).Text());
+    }
+
+    [Fact]
+    [ShowsPlantedBug(Snapshot.BugAsksOneTable, "an acknowledged order is missing")]
+    public void A_query_sees_a_write_of_a_node_whose_clock_is_ahead()
+    {
+        Create("regional", "europe");
+        _host.Cluster.JumpClock(_host.LeaseholderOf(new(SqlHost.Database, "orders")), 800);
+        _host.Fill(Europe, "orders", [Order(100)]);
+        Assert.True(_host.Query(1, Join).Text() == "c1 11", "an acknowledged order is missing");
     }
 
     [Fact]
