@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql.Execution;
 
 /// <summary>
 /// A compiled node of a plan. It belongs to one execution of a statement, in which it can run many times, also interleaved. So the state
-/// of a run lives in <see cref="RunAsync"/>.
+/// of a run is stored in local variables of <see cref="RunAsync"/>.
 /// </summary>
 internal abstract class Operator
 {

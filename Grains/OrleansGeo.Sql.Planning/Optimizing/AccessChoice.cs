@@ -24,7 +24,7 @@ internal sealed record Access(AccessPath Path, Reach Reach, int Sorted);
 
 /// <summary>
 /// Chooses between the primary key and the indexes: a full unique match, else the longest prefix of equalities and a range, else the index
-/// that gives the order. The primary key wins a tie.
+/// that gives the order. If they are equal, the primary key is chosen.
 /// </summary>
 internal sealed class AccessChoice
 {

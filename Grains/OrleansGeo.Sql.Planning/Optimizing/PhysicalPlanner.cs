@@ -2,7 +2,7 @@ using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Optimizing;
 
-/// <summary>The wishes of the nodes above a plan.</summary>
+/// <summary>The requirements that parent nodes pass to a plan.</summary>
 /// <param name="Order">An order that would save a sort.</param>
 /// <param name="IsLimited">Whether only the first rows in that order are needed.</param>
 internal readonly record struct Goal(ImmutableArray<SortKey> Order, bool IsLimited)

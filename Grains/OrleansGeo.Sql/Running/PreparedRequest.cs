@@ -5,7 +5,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>What a request needs of its node. It is taken on the node's thread, and used beside it.</summary>
+/// <summary>The state of the node that a request uses. It is captured on the node's thread, and read on another thread.</summary>
 internal sealed record NodeFacts(SystemView View, HlcTimestamp Now, Prng Random, string Region);
 
 /// <summary>The statements of a request, bound and planned. Created beside the node's thread.</summary>

@@ -5,7 +5,7 @@ using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
 
-/// <summary>What queries cost in three regions, and what they do during changes and failures.</summary>
+/// <summary>Tests the cost of queries in three regions, and their behaviour during changes and failures.</summary>
 public sealed class SqlStoryTests
 {
     private const int Europe = 7;

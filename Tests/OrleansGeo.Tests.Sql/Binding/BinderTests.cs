@@ -5,7 +5,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Tests.Sql.Binding;
 
-/// <summary>What a transcript cannot show: offsets, parameters, and the rules that PostgreSQL does not have.</summary>
+/// <summary>Tests offsets, parameters, and the rules that PostgreSQL does not have. Transcripts cannot cover these.</summary>
 public sealed class BinderTests
 {
     [Theory]

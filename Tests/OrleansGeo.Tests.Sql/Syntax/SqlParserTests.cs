@@ -2,7 +2,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Tests.Sql.Syntax;
 
-/// <summary>What a transcript cannot show: offsets, several statements, and texts that no client of PostgreSQL sends.</summary>
+/// <summary>Tests offsets, several statements, and texts that no client of PostgreSQL sends. Transcripts cannot cover these.</summary>
 public sealed class SqlParserTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>What a pattern needs to know about characters beyond ASCII.</summary>
+/// <summary>Classifies characters beyond ASCII for patterns.</summary>
 [Flags]
 internal enum ClassUse
 {

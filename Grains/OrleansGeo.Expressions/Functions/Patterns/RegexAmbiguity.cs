@@ -1,7 +1,7 @@
 namespace OrleansGeo.Expressions;
 
 /// <summary>
-/// Of the matches that begin at one place, PostgreSQL takes the longest, or the shortest, and .NET the first that backtracking would find.
+/// If several matches begin at one position, PostgreSQL returns the longest or the shortest. .NET returns the first in backtracking order.
 /// This class recognizes the expressions for which both are the same, with the same captures.
 /// </summary>
 internal static class RegexAmbiguity
