@@ -66,7 +66,22 @@ public sealed record DatabaseInfo(long Id, DatabaseSpec Spec, ImmutableArray<str
 /// generates the same value.
 /// </param>
 [Encoded]
-public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = true, Datum? Default = null, string? DefaultFunction = null);
+public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = true, Datum? Default = null, string? DefaultFunction = null)
+{
+    /// <summary>
+    /// The declared type of SQL, such as <c>numeric(8,2)</c>, whose limits and rounding hold for every write. Null for the widest type.
+    /// </summary>
+    [Since(2)]
+    public string? SqlType { get; init; }
+
+    /// <summary>The counter that numbers the rows that are written without a value; null if the column has none.</summary>
+    [Since(2)]
+    public ColumnSequence? Sequence { get; init; }
+
+    /// <summary>Whether <c>SELECT *</c> leaves the column out. Other interfaces show it like any column.</summary>
+    [Since(2)]
+    public bool Hidden { get; init; }
+}
 
 /// <summary>The definition of a table.</summary>
 [Encoded]
@@ -99,6 +114,14 @@ public sealed record TableSpec(
     /// </summary>
     [Since(2)]
     public TimeSpan? KeepVersions { get; init; }
+
+    /// <summary>The conditions that every row must meet, whatever writes it.</summary>
+    [Since(2)]
+    public ImmutableArray<CheckSpec> Checks { get; init; } = [];
+
+    /// <summary>The name of the primary key as a constraint of SQL; null for the name of the table and <c>_pkey</c>.</summary>
+    [Since(2)]
+    public string? PrimaryKeyName { get; init; }
 }
 
 /// <summary>The definition of a secondary index, which finds rows by its columns, in their order.</summary>
@@ -112,6 +135,10 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
 {
     /// <summary>Further columns that the index contains, so that reads of only these columns can be served from the index alone.</summary>
     public ImmutableArray<string> Storing { get; init; } = [];
+
+    /// <summary>What SQL has declared a unique index as.</summary>
+    [Since(2)]
+    public IndexRole Role { get; init; } = IndexRole.Index;
 
     /// <summary>Returns the element of <see cref="Columns"/> that indexes a string column without its letter case.</summary>
     public static string Lower(string column) => $"lower({column})";

@@ -55,12 +55,15 @@ public static class AllowedReferences
         ["Expressions"] = ["Primitives"],
         ["Sql.Planning"] = ["Primitives", "Expressions"],
         ["Sql.Execution"] = ["Primitives", "Expressions", "Sql.Planning"],
-        ["Protocol"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement"],
+        ["Protocol"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Expressions", "Sql.Planning"],
 
         // Ranges and Localities must not reference each other.
-        ["Ranges"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Storage"],
-        ["Localities"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol"],
-        ["Schema"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities"],
+        ["Ranges"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Storage", "Expressions"],
+        ["Localities"] = ["Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Expressions"],
+        ["Schema"] =
+        [
+            "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities", "Expressions", "Sql.Planning",
+        ],
         ["Sql"] =
         [
             "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities", "Expressions", "Sql.Planning",

@@ -8,4 +8,13 @@ internal static class SqlFacts
 
     /// <summary>The number of the character of the text that caused the error, from 1. As in PostgreSQL, it counts code points.</summary>
     public const string Position = "position";
+
+    /// <summary>The table whose constraint is violated.</summary>
+    public const string Table = "table";
+
+    /// <summary>The column whose type or NOT NULL is violated.</summary>
+    public const string Column = "column";
+
+    /// <summary>The name of the violated check, key or unique index.</summary>
+    public const string Constraint = "constraint";
 }

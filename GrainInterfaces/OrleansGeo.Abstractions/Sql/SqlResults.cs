@@ -11,7 +11,17 @@ internal sealed record SqlResultColumn(string Name, string Type);
 /// digits, is a string with the text that PostgreSQL prints.
 /// </summary>
 [Encoded]
-internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, ImmutableArray<ImmutableArray<Datum>> Rows);
+internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, ImmutableArray<ImmutableArray<Datum>> Rows)
+{
+    /// <summary>The command as PostgreSQL names it in its answer, such as <c>INSERT</c> or <c>CREATE TABLE</c>.</summary>
+    public string Command { get; init; } = "SELECT";
+
+    /// <summary>The number of rows that the statement returned, or that it changed; null for other commands.</summary>
+    public long? RowCount { get; init; }
+
+    /// <summary>Remarks for the user, such as that a table to drop did not exist.</summary>
+    public ImmutableArray<string> Notices { get; init; } = [];
+}
 
 /// <summary>The results of the statements of one request, in their order.</summary>
 [Encoded]

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Protocol;
 
@@ -23,6 +25,7 @@ internal sealed class RowLayout
             _positions.Add(columns[i].Name, i);
         }
 
+        Types = [.. columns.Select(TypeOf)];
         var all = Enumerable.Range(0, columns.Length);
         _histories = [.. all.Select(table.HistoryOf)];
         _widened = [.. all.Where(position => _histories[position]?.FormerType is not null)];
@@ -51,6 +54,9 @@ internal sealed class RowLayout
     /// <summary>The table.</summary>
     public TableInfo Table { get; }
 
+    /// <summary>The type of each column.</summary>
+    public ImmutableArray<StoredType> Types { get; }
+
     /// <summary>Positions of the key columns in the table, in the key's order.</summary>
     public int[] KeyPositions { get; }
 
@@ -71,6 +77,10 @@ internal sealed class RowLayout
 
     /// <summary>Returns the layout of a table.</summary>
     public static RowLayout Of(TableInfo table) => s_layouts.GetValue(table, static table => new(table));
+
+    /// <summary>Returns the type of a valid column.</summary>
+    public static StoredType TypeOf(ColumnSpec column) =>
+        column.SqlType is null ? StoredType.Of(column.Type) : StoredType.Declared(SchemaExpressions.ParseType(column.SqlType));
 
     /// <summary>Returns the position of a column by its name or a former name, or -1.</summary>
     public int PositionOf(string column) => _positions.TryGetValue(column, out var position) ? position : -1;

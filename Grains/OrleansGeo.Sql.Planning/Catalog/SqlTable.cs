@@ -10,7 +10,31 @@ internal interface ISqlCatalog
     IEnumerable<string> TableNames => [];
 }
 
-internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable);
+internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)
+{
+    /// <summary>The value for rows that are inserted without one, or null for NULL. The binder casts it to the type.</summary>
+    public ColumnDefault? Default { get; init; }
+
+    /// <summary>Whether <c>*</c> and an INSERT without a list of columns leave it out. It can be named.</summary>
+    public bool IsHidden { get; init; }
+}
+
+/// <summary>The source of the values of a column that a statement does not give.</summary>
+internal abstract record ColumnDefault
+{
+    /// <summary>A value of the column's type.</summary>
+    public sealed record Fixed(SqlValue Value) : ColumnDefault;
+
+    /// <summary>An expression without columns, such as <c>now()</c>.</summary>
+    public sealed record Evaluated(string Text) : ColumnDefault;
+
+    /// <summary>The next value of the column's own sequence, which is called <c>table_column_seq</c>.</summary>
+    /// <param name="IsAlways">GENERATED ALWAYS: a statement may give a value only with OVERRIDING SYSTEM VALUE.</param>
+    public sealed record Sequence(bool IsAlways) : ColumnDefault;
+
+    /// <summary>An expression on the other columns, which holds after every INSERT and UPDATE. A statement cannot give a value.</summary>
+    public sealed record Computed(string Text) : ColumnDefault;
+}
 
 /// <summary>A column of a key or index.</summary>
 /// <param name="Column">The position of the column in its table.</param>
@@ -32,6 +56,12 @@ internal sealed record SqlTable(
 {
     /// <summary>The row source's own description of the table.</summary>
     public object? Tag { get; init; }
+
+    /// <summary>The name of the primary key as a constraint.</summary>
+    public string PrimaryKeyName { get; init; } = $"{Name}_pkey";
+
+    /// <summary>A position that a read can ask for besides the columns. Its value is a bytea that identifies the stored row.</summary>
+    public int RowHandle => Columns.Length;
 
     /// <summary>Returns the columns of an index, or of the primary key for null.</summary>
     public ImmutableArray<SqlIndexColumn> KeyOf(SqlIndex? index) =>

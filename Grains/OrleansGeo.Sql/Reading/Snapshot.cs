@@ -8,6 +8,7 @@ namespace OrleansGeo.Sql;
 /// </para>
 /// </summary>
 internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestState scope, ReadBound bound, IReadOnlyList<TableInfo> tables)
+    : IStoreReads
 {
     /// <summary>Test builds only: each call chooses a timestamp of its own.</summary>
     public const string BugReadsAtManyTimestamps = "sql.reads-at-many-timestamps";
@@ -20,17 +21,12 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     /// <summary>The consistency of the reads; null before the first.</summary>
     public (string Consistency, HlcTimestamp? At, double StalenessMs)? Taken { get; private set; }
 
-    /// <summary>Returns the rows that exist of some keys.</summary>
-    /// <exception cref="StoreFailedException">The rows could not be read.</exception>
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall)
     {
         var read = await rows.Reads.ReadManyAsync(scope, NameOf(table), keys, await BoundAsync(isOnlyCall));
         return [.. ValueOf(read, table).Items.OfType<VersionedRow>()];
     }
 
-    /// <summary>Returns a page of each scan.</summary>
-    /// <exception cref="StoreFailedException">The rows could not be read.</exception>
-    /// <exception cref="TimestampNeededException">The only call needs a further page.</exception>
     public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
     {
         // The first page of an index has asked only the ranges of its own rows for their newest writes.

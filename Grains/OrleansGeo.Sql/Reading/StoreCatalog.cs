@@ -33,8 +33,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         return new(
             table.Spec.Name,
             [
-                .. table.Spec.Columns.Select(column => new SqlColumn(
-                    column.Name, StoredValues.TypeOf(column.Type), column.Nullable && !table.IsKey(column.Name))),
+                .. table.Spec.Columns.Select((column, i) => new SqlColumn(
+                    column.Name, RowLayout.Of(table).Types[i].Sql, column.Nullable && !table.IsKey(column.Name))),
             ],
             key.IsUnique ? [.. key.Columns.Select(static column => column.Column)] : [],
             [.. (key.IsUnique ? secondary : secondary.Prepend(key)).Where(static index => !index.Columns.IsEmpty)])
@@ -51,13 +51,13 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         foreach (var element in index.Columns)
         {
             var position = table.IndexOf(IndexSpec.ColumnOf(element));
-            var type = table.Spec.Columns[position].Type;
-            if (type != DatumType.Json)
+            var type = RowLayout.Of(table).Types[position];
+            if (type.KeepsOrder)
             {
                 columns.Add(new(position, IndexSpec.IsLower(element)));
             }
 
-            if (type == DatumType.Json || StoredValues.IsTime(type))
+            if (!type.KeepsOrder || type.HasNanoseconds)
             {
                 return new(index.Name, columns.ToImmutable(), IsUnique: false);
             }

@@ -15,10 +15,10 @@ internal sealed class StoreCursor : IRowCursor
     private const int BatchRows = 1_024;
     private const long CallBytes = 8 << 20;
 
-    private readonly (string Name, DatumType Type)[] _columns;
+    private readonly (string Name, StoredType Type)?[] _columns;
     private readonly TableInfo _table;
     private readonly QueryThread _thread;
-    private readonly Snapshot _snapshot;
+    private readonly IStoreReads _reads;
     private readonly EvaluationContext _context;
     private readonly Queue<ImmutableArray<VersionedRow>> _pages = new();
     private readonly List<(int? Span, ScanRequest Scan)> _scans;
@@ -30,12 +30,13 @@ internal sealed class StoreCursor : IRowCursor
     /// <param name="read">The read.</param>
     /// <param name="isOnly">The statements make no other read.</param>
     /// <param name="thread">The thread of the query.</param>
-    /// <param name="snapshot">Executes the calls.</param>
+    /// <param name="reads">Executes the calls.</param>
     /// <param name="context">The context of the statement.</param>
-    public StoreCursor(TableRead read, bool isOnly, QueryThread thread, Snapshot snapshot, EvaluationContext context)
+    public StoreCursor(TableRead read, bool isOnly, QueryThread thread, IStoreReads reads, EvaluationContext context)
     {
-        (_table, _thread, _snapshot, _context) = (StoreCatalog.InfoOf(read.Table), thread, snapshot, context);
-        _columns = [.. read.Columns.Select(column => (_table.Spec.Columns[column].Name, _table.Spec.Columns[column].Type))];
+        (_table, _thread, _reads, _context) = (StoreCatalog.InfoOf(read.Table), thread, reads, context);
+        _columns = [.. read.Columns.Select(column => column == read.Table.RowHandle ? default((string, StoredType)?)
+            : (_table.Spec.Columns[column].Name, RowLayout.Of(_table).Types[column]))];
         var scans = new StoreScans(read).All();
         var limit = Math.Clamp(read.LimitHint ?? (BatchRows / Math.Clamp(scans.Count, 1, ScansMax)), 1, BatchRows);
         _scans = scans.ConvertAll(one => (one.Span, one.Scan with { Limit = limit }));
@@ -77,13 +78,13 @@ internal sealed class StoreCursor : IRowCursor
     private async Task ReadKeysAsync(List<(int? Span, ScanRequest Scan)> asked)
     {
         ImmutableArray<ImmutableArray<Datum>> keys = [.. asked.Select(static one => one.Scan.Prefix)];
-        _pages.Enqueue(await _thread.OnNodeAsync(() => _snapshot.ReadAsync(_table, keys, _isOnlyCall)));
+        _pages.Enqueue(await _thread.OnNodeAsync(() => _reads.ReadAsync(_table, keys, _isOnlyCall)));
     }
 
     private async Task ScanAsync(List<(int? Span, ScanRequest Scan)> asked)
     {
         var scans = asked.ConvertAll(static one => one.Scan);
-        var pages = await _thread.OnNodeAsync(() => _snapshot.ScanAsync(_table, scans, _isOnlyCall));
+        var pages = await _thread.OnNodeAsync(() => _reads.ScanAsync(_table, scans, _isOnlyCall));
         var limitMax = Math.Min(BatchRows, 4 * BatchRows / asked.Count);
         foreach (var ((span, scan), page) in asked.Zip(pages))
         {
@@ -100,7 +101,7 @@ internal sealed class StoreCursor : IRowCursor
         var values = new SqlValue[_columns.Length];
         for (var i = 0; i < values.Length; i++)
         {
-            values[i] = StoredValues.ToSql(DatumWidening.To(_columns[i].Type, row.Row[_columns[i].Name]), _context);
+            values[i] = _columns[i] is var (name, type) ? type.ToSql(row.Row[name], _context) : RowHandles.Of(row.Key);
         }
 
         return values;

@@ -57,7 +57,7 @@ internal sealed class StoreScans
         [.. prefix.Select((value, i) =>
             _columns[i].IsLower && !value.IsNull ? Datum.FromString(CaseFolding.Fold(value.AsString())) : value)];
 
-    private DatumType TypeOf(int column) => _table.Spec.Columns[column].Type;
+    private StoredType TypeOf(int column) => RowLayout.Of(_table).Types[column];
 
     private bool IsTooLong(ImmutableArray<Datum> values) =>
         TableKeys.Row(_table.Id, TableKeys.PrimaryIndex, values.AsSpan()).Length > GeoLimits.KeyBytesMax;
@@ -68,7 +68,7 @@ internal sealed class StoreScans
         var prefix = ImmutableArray.CreateBuilder<Datum>(span.Prefix.Length);
         foreach (var (value, column) in span.Prefix.Zip(_columns))
         {
-            if (StoredValues.ToStored(value, TypeOf(column.Column)) is not { } stored
+            if (TypeOf(column.Column).TryStore(value) is not { } stored
                 || (stored.IsNull && !_read.Table.Columns[column.Column].IsNullable))
             {
                 return null;
@@ -82,9 +82,9 @@ internal sealed class StoreScans
 
     private ScanRequest ScanOf(IndexSpan span, ImmutableArray<Datum> prefix, ref bool isWidened)
     {
-        if (prefix is [.. var head, var time] && StoredValues.IsTime(time.Type))
+        if (prefix is [.. var head, var time] && !time.IsNull && TypeOf(_columns[head.Length].Column) is { HasNanoseconds: true } type)
         {
-            return _pattern with { Prefix = head, From = prefix, To = head.Add(StoredValues.LastOf(time)), IncludesTo = true };
+            return _pattern with { Prefix = head, From = prefix, To = head.Add(type.LastOf(time)), IncludesTo = true };
         }
 
         var from = BoundOf(span.Lower, isLast: span.Lower is { Inclusive: false });
@@ -100,40 +100,41 @@ internal sealed class StoreScans
         };
 
         ImmutableArray<Datum>? BoundOf(SpanBound? bound, bool isLast) =>
-            bound is { } given && StoredValues.ToStored(given.Value, TypeOf(_columns[prefix.Length].Column)) is { } stored
-            && prefix.Add(isLast ? StoredValues.LastOf(stored) : stored) is var values && !IsTooLong(values) ? values : null;
+            bound is { } given && TypeOf(_columns[prefix.Length].Column) is var next && next.TryStore(given.Value) is { } stored
+            && prefix.Add(isLast ? next.LastOf(stored) : stored) is var values && !IsTooLong(values) ? values : null;
     }
 
     private ScanCondition? ConditionOf(ColumnCondition hint)
     {
         var (name, type) = (_table.Spec.Columns[hint.Column].Name, TypeOf(hint.Column));
-        if (hint.Values.Length > ScanCondition.ComparisonsMax / ConditionsMax
+        if (!type.KeepsOrder || hint.Values.Length > ScanCondition.ComparisonsMax / ConditionsMax
             || hint.Values.Sum(static value => value.Bytes) > ConditionBytesMax)
         {
             return null;
         }
 
-        var tests = hint.Values.Select(value => StoredValues.ToStored(value, type) is { } stored ? TestOf(name, hint, stored) : null)
+        var tests = hint.Values.Select(value => type.TryStore(value) is { } stored ? TestOf(name, type, hint, stored) : null)
             .ToArray();
         return tests.Length == 0 || tests.Contains(null) ? null : tests.Aggregate(static (all, next) => all!.Or(next!));
     }
 
-    private static ScanCondition? TestOf(string column, ColumnCondition hint, Datum value) => hint.Comparison switch
+    private static ScanCondition? TestOf(string column, StoredType type, ColumnCondition hint, Datum value) => hint.Comparison switch
     {
         KeyComparison.Less => new(column, ScanOperator.Less, value),
-        KeyComparison.LessOrEqual => new(column, ScanOperator.LessOrEqual, StoredValues.LastOf(value)),
-        KeyComparison.Greater => new(column, ScanOperator.Greater, StoredValues.LastOf(value)),
+        KeyComparison.LessOrEqual => new(column, ScanOperator.LessOrEqual, type.LastOf(value)),
+        KeyComparison.Greater => new(column, ScanOperator.Greater, type.LastOf(value)),
         KeyComparison.GreaterOrEqual => new(column, ScanOperator.GreaterOrEqual, value),
-        _ => StoredValues.IsTime(value.Type) ? null : new(column, ScanOperator.Equal, value),
+        _ => type.HasNanoseconds ? null : new(column, ScanOperator.Equal, value),
     };
 
     // An empty list stands for all columns. The key of an index entry has no trailing zeros, so its decimals are read from the row.
     private ImmutableArray<string> ColumnsToRead()
     {
         var index = _table.Spec.Indexes.FirstOrDefault(index => index.Name == StoreCatalog.NameOf(_read.Index));
-        ImmutableArray<string> names = [.. _read.Columns.Select(column => _table.Spec.Columns[column].Name)];
-        var hasDecimals = _read.Columns.Zip(names)
-            .Any(column => TypeOf(column.First) == DatumType.Decimal && index?.Columns.Contains(column.Second) == true);
+        var columns = _read.Columns.Remove(_read.Table.RowHandle);
+        ImmutableArray<string> names = [.. columns.Select(column => _table.Spec.Columns[column].Name)];
+        var hasDecimals = columns.Zip(names)
+            .Any(column => TypeOf(column.First).Storage == DatumType.Decimal && index?.Columns.Contains(column.Second) == true);
         return names.IsEmpty ? [_table.Spec.PrimaryKey[0]] : hasDecimals ? [] : names;
     }
 }

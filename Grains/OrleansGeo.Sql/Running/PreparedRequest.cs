@@ -36,7 +36,7 @@ internal sealed class PreparedRequest
             TimeZones = SystemTimeZones.Instance,
             GatewayRegion = sql.GatewayRegion ?? node.Region,
         };
-        Context.Parameters = [.. sql.Parameters.Select(value => StoredValues.ToSql(value, Context))];
+        Context.Parameters = [.. sql.Parameters.Select(value => StoredType.Of(value.Type).ToSql(value, Context))];
         SqlType[] types = [.. sql.Parameters.Select(TypeOf)];
         Bound = SystemTimeClause.BoundOf(statements, request.Bound, types, Context);
         var catalog = new StoreCatalog(node.View, request.Database, OldestOf(Bound, node.Now));
@@ -66,7 +66,7 @@ internal sealed class PreparedRequest
     {
         DatumType.None or DatumType.String => SqlType.Unknown,
         DatumType.Int64 when value.AsInt64() is >= int.MinValue and <= int.MaxValue => SqlType.Integer,
-        var type => StoredValues.TypeOf(type),
+        var type => StoredType.Of(type).Sql,
     };
 
     // The other bounds move up to the first timestamp of the indexes.

@@ -1,0 +1,43 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>
+/// Takes the changes of one statement. It enforces keys, unique indexes, NOT NULL and checks, because other interfaces need them too. A
+/// statement makes one call at a time, to this and to its <see cref="IRowSource"/> together.
+/// </summary>
+internal interface IRowSink
+{
+    /// <summary>
+    /// Applies all changes of the statement. It is called at most once, after the last read, so a statement never sees its own changes.
+    /// No stored row is changed twice. A row may take a key or a unique value that another one gives up.
+    /// </summary>
+    /// <exception cref="SqlException">A constraint is violated.</exception>
+    ValueTask WriteAsync(IReadOnlyList<RowChange> changes);
+
+    /// <summary>Applies NOT NULL and the checks to a row of INSERT that is not written, because it conflicts.</summary>
+    /// <exception cref="SqlException">A constraint is violated.</exception>
+    void Check(SqlTable table, SqlValue[] row);
+
+    /// <summary>Takes the next values of the sequence of a column. They are not given back if the statement fails.</summary>
+    ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count);
+
+    /// <summary>Sets the sequence of a column as setval does, or lets it begin again if the value is null.</summary>
+    ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled);
+}
+
+/// <summary>A change of one row. Values have the types of their columns, with the modifiers applied.</summary>
+internal abstract record RowChange(SqlTable Table)
+{
+    /// <param name="Values">A value for each column of the table.</param>
+    /// <param name="RandomColumns">The columns whose value is a call of gen_random_uuid() for this row alone, so no other row has it.</param>
+    public sealed record Insert(SqlTable Table, SqlValue[] Values, ImmutableArray<int> RandomColumns) : RowChange(Table);
+
+    /// <param name="Row">The value of <see cref="SqlTable.RowHandle"/>.</param>
+    /// <param name="Columns">The positions of the assigned columns. The others keep their stored values.</param>
+    /// <param name="Values">A value for each of them.</param>
+    public sealed record Update(SqlTable Table, SqlValue Row, ImmutableArray<int> Columns, SqlValue[] Values) : RowChange(Table);
+
+    /// <param name="Row">The value of <see cref="SqlTable.RowHandle"/>.</param>
+    public sealed record Delete(SqlTable Table, SqlValue Row) : RowChange(Table);
+}

@@ -1,0 +1,43 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>Reads the SQL that the definition of a table contains as text: types, defaults and checks.</summary>
+internal static class SchemaExpressions
+{
+    private static readonly Clause s_check = new("check constraints");
+    private static readonly Clause s_default = new("DEFAULT expressions");
+
+    /// <exception cref="SqlException">The text is not a supported type.</exception>
+    public static SqlType ParseType(string text) => TypeOf(Whole(text, TypeParser.Parse));
+
+    /// <exception cref="SqlException">The type is not supported.</exception>
+    public static SqlType TypeOf(TypeSyntax syntax) =>
+        SqlType.Named(syntax.Name, syntax.Modifiers.AsSpan()) is var type && syntax.IsArray ? type.ToArray() : type;
+
+    /// <exception cref="SqlException">The text is not one expression.</exception>
+    public static ExpressionSyntax Parse(string text) => Whole(text, ExpressionParser.Parse);
+
+    /// <summary>Binds a condition on one row. The id of each column is its position.</summary>
+    /// <exception cref="SqlException">The condition is wrong.</exception>
+    public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, EvaluationContext context)
+    {
+        var scope = Scope.Outermost(new(catalog: null, [], context));
+        var values = columns.Select(column =>
+            new NamedValue(column.Name, new ColumnRef(scope.AddColumn(column.Name, column.Type).Id, column.Type)));
+        return ExpressionBinder.BindCondition(check, scope with { Clause = s_check, Relations = [new(table, [.. values])] }, "CHECK");
+    }
+
+    /// <summary>Binds the default of a column, with the cast to its type.</summary>
+    /// <exception cref="SqlException">The expression is wrong.</exception>
+    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context) =>
+        ExpressionBinder.BindAs(value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = s_default }, type, "DEFAULT");
+
+    private static T Whole<T>(string text, Func<TokenCursor, T> parse)
+    {
+        var tokens = new TokenCursor(text);
+        var result = parse(tokens);
+        return tokens.Current.Kind == TokenKind.End ? result : throw tokens.Unexpected();
+    }
+}
