@@ -13,7 +13,10 @@ internal static class SqlParser
         {
             if (tokens.Accept(";"))
                 continue;
-            statements.Add(tokens.At("explain") ? ParseExplain(tokens) : ParseQuery(tokens));
+            if (DefinitionParser.Begins(tokens.Current))
+                statements.Add(DefinitionParser.Parse(tokens));
+            else
+                statements.Add(tokens.At("explain") ? ParseExplain(tokens) : ParseQuery(tokens));
             if (tokens.Current.Kind != TokenKind.End)
                 tokens.Expect(";");
         }

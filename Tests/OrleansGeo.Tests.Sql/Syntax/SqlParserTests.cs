@@ -52,7 +52,7 @@ public sealed class SqlParserTests
     [InlineData("EXPLAIN (§fast) SELECT 1", "42601", "\"fast\"")]
     [InlineData("EXPLAIN (§FORMAT json) SELECT 1", "0A000", "format")]
     [InlineData("§INSERT INTO t VALUES (1)", "0A000", "INSERT")]
-    [InlineData("SELECT 1; §create table t (a int)", "0A000", "CREATE TABLE")]
+    [InlineData("SELECT 1; §create view v as table t", "0A000", "CREATE VIEW")]
     [InlineData("§BEGIN", "0A000", "BEGIN")]
     [InlineData("§SET x = 1", "0A000", "SET")]
     [InlineData("EXPLAIN §DELETE FROM t", "0A000", "DELETE")]

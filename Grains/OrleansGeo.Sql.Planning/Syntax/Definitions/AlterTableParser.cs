@@ -1,0 +1,102 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses ALTER TABLE.</summary>
+internal static class AlterTableParser
+{
+    public static AlterTableStatement Parse(TokenCursor tokens)
+    {
+        var ifExists = tokens.Accept("if", "exists");
+        var table = FromParser.ParseTableName(tokens);
+        return new(table, ifExists, tokens.At("rename") ? [Placed(tokens, ParseRename)] : tokens.TakeList(t => Placed(t, ParseAction)));
+    }
+
+    private static TableAction Placed(TokenCursor tokens, Func<TokenCursor, TableAction> parse)
+    {
+        var offset = tokens.Offset;
+        return parse(tokens) with { Offset = offset };
+    }
+
+    private static TableAction ParseRename(TokenCursor tokens)
+    {
+        tokens.Expect("rename");
+        if (tokens.Accept("to"))
+            return new TableAction.Rename(tokens.TakeName());
+        var isConstraint = !tokens.Accept("column") && tokens.Accept("constraint");
+        var former = tokens.TakeName();
+        tokens.Expect("to");
+        var name = tokens.TakeName();
+        return isConstraint ? new TableAction.RenameConstraint(former, name) : new TableAction.RenameColumn(former, name);
+    }
+
+    private static TableAction ParseAction(TokenCursor tokens)
+    {
+        if (tokens.Accept("add"))
+            return ParseAdd(tokens);
+        if (tokens.Accept("drop"))
+            return ParseDrop(tokens);
+        tokens.Refuse("ALTER CONSTRAINT", "alter", "constraint");
+        tokens.Refuse("ALTER PRIMARY KEY", "alter", "primary", "key");
+        if (tokens.Accept("alter", "column") || tokens.Accept("alter"))
+            return ParseColumnAction(tokens, tokens.TakeName());
+        if (tokens.Accept("set", "locality"))
+            return new TableAction.SetLocality(CreateTableParser.ParseLocality(tokens));
+        if (tokens.Accept("set", "survive") || tokens.Accept("survive"))
+            return new TableAction.SetSurvival(CreateTableParser.ParseGoal(tokens));
+        if (tokens.At("set", "(") || tokens.At("reset", "("))
+        {
+            tokens.Take();
+            return StorageParameterParser.ParseOfTable(tokens) is [{ Name: var name }, ..]
+                ? throw SqlException.Unsupported($"changing the parameter {name.Text} in SQL", name.Offset)
+                : new TableAction.WithoutEffect();
+        }
+        throw tokens.Current.Word is "set" or "validate" or "enable" or "disable" or "force" or "no" or "cluster" or "inherit" or "of"
+            or "not" or "owner" or "replica" or "attach" or "detach" or "options" or "configure"
+            ? Unsupported("ALTER TABLE", tokens) : tokens.Unexpected();
+    }
+
+    private static TableAction ParseAdd(TokenCursor tokens)
+    {
+        if (ConstraintParser.AtTableConstraint(tokens))
+            return new TableAction.AddConstraint(ConstraintParser.ParseOfTable(tokens));
+        tokens.Accept("column");
+        var constraints = new List<ConstraintSyntax>();
+        return new TableAction.AddColumn(tokens.Accept("if", "not", "exists"), ColumnParser.Parse(tokens, constraints), [.. constraints]);
+    }
+
+    private static TableAction ParseDrop(TokenCursor tokens)
+    {
+        var isConstraint = !tokens.Accept("column") && tokens.Accept("constraint");
+        var (ifExists, name) = (tokens.Accept("if", "exists"), tokens.TakeName());
+        DefinitionParser.SkipDropBehavior(tokens);
+        return isConstraint ? new TableAction.DropConstraint(ifExists, name) : new TableAction.DropColumn(ifExists, name);
+    }
+
+    private static TableAction ParseColumnAction(TokenCursor tokens, Identifier column)
+    {
+        if (tokens.Accept("type") || tokens.Accept("set", "data", "type"))
+        {
+            var (type, collation) = (TypeParser.Parse(tokens), ColumnParser.TryParseCollation(tokens));
+            return new TableAction.SetType(column, type, collation, tokens.Accept("using") ? ExpressionParser.Parse(tokens) : null);
+        }
+        if (tokens.At("restart"))
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported, "RESTART is not supported; use setval with pg_get_serial_sequence", tokens.Offset);
+        }
+        return tokens.Accept("set", "default")
+                ? new TableAction.SetDefault(column, ColumnParser.ParseWritten(tokens, ExpressionParser.Parse))
+            : tokens.Accept("drop", "default") ? new TableAction.SetDefault(column, null)
+            : tokens.Accept("set", "not", "null") ? new TableAction.SetNullable(column, IsNullable: false)
+            : tokens.Accept("drop", "not", "null") ? new TableAction.SetNullable(column, IsNullable: true)
+            : tokens.Accept("set", "not", "visible") ? new TableAction.SetHidden(column, IsHidden: true)
+            : tokens.Accept("set", "visible") ? new TableAction.SetHidden(column, IsHidden: false)
+            : tokens.Accept("add") ? new TableAction.AddIdentity(column, ColumnParser.ParseIdentity(tokens))
+            : tokens.Accept("set", "generated") ? new TableAction.SetGenerated(column, ColumnParser.ParseAlways(tokens))
+            : tokens.Accept("drop", "identity") ? new TableAction.DropIdentity(column, tokens.Accept("if", "exists"))
+            : throw (tokens.At("drop", "expression") || (tokens.Current.Word is "set" or "reset" or "options" && !tokens.At("set", "not"))
+                ? Unsupported("ALTER COLUMN", tokens) : tokens.Unexpected());
+    }
+
+    private static SqlException Unsupported(string statement, TokenCursor tokens) =>
+        SqlException.Unsupported($"{statement} … {tokens.Current.Text} {tokens.Peek(1).Word}".TrimEnd().ToUpperInvariant(), tokens.Offset);
+}

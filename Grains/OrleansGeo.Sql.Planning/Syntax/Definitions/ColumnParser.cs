@@ -1,0 +1,127 @@
+using System.Globalization;
+
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses the definition of a column.</summary>
+internal static class ColumnParser
+{
+    /// <summary>Parses a column, and adds its checks and keys to a list.</summary>
+    public static ColumnDefinition Parse(TokenCursor tokens, List<ConstraintSyntax> constraints)
+    {
+        var column = new ColumnDefinition(tokens.TakeName(), TypeParser.Parse(tokens));
+        tokens.Refuse("COMPRESSION", "compression");
+        while (true)
+        {
+            var offset = tokens.Offset;
+            var name = ConstraintParser.ParseName(tokens);
+            if (ConstraintParser.TryParseOfColumn(tokens, name, column.Name, offset) is { } constraint)
+                constraints.Add(constraint);
+            else if (TryParseProperty(tokens, column) is { } changed)
+                column = changed;
+            else
+                return name is null ? column : throw tokens.Unexpected();
+        }
+    }
+
+    public static Identifier? TryParseCollation(TokenCursor tokens)
+    {
+        if (!tokens.Accept("collate"))
+            return null;
+        tokens.Accept("pg_catalog", ".");
+        return tokens.TakeName();
+    }
+
+    /// <summary>Parses ALWAYS or BY DEFAULT, and tells whether it was ALWAYS.</summary>
+    public static bool ParseAlways(TokenCursor tokens)
+    {
+        if (tokens.Accept("always"))
+            return true;
+        tokens.Expect("by", "default");
+        return false;
+    }
+
+    /// <summary>Parses GENERATED … AS IDENTITY with the options of its sequence.</summary>
+    public static IdentitySyntax ParseIdentity(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        tokens.Expect("generated");
+        var identity = new IdentitySyntax(ParseAlways(tokens), offset);
+        tokens.Expect("as", "identity");
+        if (!tokens.Accept("("))
+            return identity;
+        var given = new HashSet<string>(StringComparer.Ordinal);
+        do
+        {
+            if (!given.Add(tokens.Peek(tokens.At("no") ? 1 : 0).Word))
+                throw new SqlException(SqlStates.SyntaxError, "conflicting or redundant options", tokens.Offset);
+            identity = ParseSequenceOption(tokens, identity);
+        }
+        while (!tokens.Accept(")"));
+        return identity;
+    }
+
+    /// <summary>Parses an expression, and keeps its text without the parentheses around all of it.</summary>
+    public static WrittenExpression ParseWritten(TokenCursor tokens, Func<TokenCursor, ExpressionSyntax> parse)
+    {
+        var (start, ahead) = (tokens.Offset, 0);
+        for (var depth = tokens.At("(") ? 1 : 0; depth > 0 && tokens.Peek(++ahead).Kind != TokenKind.End;)
+            depth += tokens.Peek(ahead).Is("(") ? 1 : tokens.Peek(ahead).Is(")") ? -1 : 0;
+        var (first, last, closing) = (tokens.Peek(1), tokens.Peek(Math.Max(ahead - 1, 0)), tokens.Peek(ahead));
+        var syntax = parse(tokens);
+        var isEnclosed = ahead > 0 && closing.End == tokens.TakenEnd;
+        return new(syntax, $"{(isEnclosed ? tokens.TextFrom(first.Offset)[..(last.End - first.Offset)] : tokens.TextFrom(start))}");
+    }
+
+    private static ColumnDefinition? TryParseProperty(TokenCursor tokens, ColumnDefinition column)
+    {
+        var offset = tokens.Offset;
+        SqlException Conflict(string what) => new(SqlStates.SyntaxError, $"{what} for column \"{column.Name.Text}\"", offset);
+        if (tokens.At("null") || tokens.At("not", "null"))
+        {
+            var isNullable = !tokens.Accept("not");
+            tokens.Take();
+            return column.IsNullable == !isNullable
+                ? throw Conflict("conflicting NULL/NOT NULL declarations") : column with { IsNullable = isNullable };
+        }
+        if (tokens.Accept("not", "visible"))
+            return column with { IsHidden = true };
+        if (TryParseCollation(tokens) is { } collation)
+            return column.Collation is null ? column with { Collation = collation } : throw Conflict("multiple COLLATE clauses");
+        if (tokens.Current.Word is not ("default" or "generated" or "as"))
+            return null;
+        if (column is not { Default: null, Identity: null, Computed: null })
+            throw Conflict("more than one default, identity or generation expression specified");
+        if (tokens.Accept("default"))
+            return column with { Default = ParseWritten(tokens, ExpressionParser.ParseBeforeKeyword) };
+        if (!tokens.Accept("generated", "always", "as", "(") && !tokens.Accept("as", "("))
+            return column with { Identity = ParseIdentity(tokens) };
+        var computed = ExpressionParser.Parse(tokens);
+        tokens.Expect(")", "stored");
+        return column with { Computed = computed };
+    }
+
+    private static IdentitySyntax ParseSequenceOption(TokenCursor tokens, IdentitySyntax identity)
+    {
+        if (tokens.Accept("no", "cycle") || tokens.Accept("no", "minvalue") || tokens.Accept("no", "maxvalue"))
+            return identity;
+        if (tokens.Current.Word is "cycle" or "sequence" or "restart" or "owned" or "logged" or "unlogged")
+            throw SqlException.Unsupported($"the option {tokens.Current.Text.ToUpperInvariant()} of an identity column", tokens.Offset);
+        return tokens.Accept("start", "with") || tokens.Accept("start") ? identity with { Start = ParseInteger(tokens) }
+            : tokens.Accept("increment", "by") || tokens.Accept("increment") ? identity with { Increment = ParseInteger(tokens) }
+            : tokens.Accept("cache") ? identity with { Cache = ParseInteger(tokens) }
+            : tokens.Accept("minvalue") ? identity with { Min = ParseInteger(tokens) }
+            : tokens.Accept("maxvalue") ? identity with { Max = ParseInteger(tokens) }
+            : throw tokens.Unexpected();
+    }
+
+    private static long ParseInteger(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        var sign = !tokens.Accept("+") && tokens.Accept("-") ? "-" : "";
+        var digits = tokens.Current.Kind == TokenKind.Number ? tokens.Take().Text : throw tokens.Unexpected();
+        return long.TryParse(sign + digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value
+            : throw new SqlException(
+                digits.All(char.IsAsciiDigit) ? SqlStates.NumericOutOfRange : SqlStates.InvalidTextRepresentation,
+                "an option of a sequence must be a bigint", offset);
+    }
+}

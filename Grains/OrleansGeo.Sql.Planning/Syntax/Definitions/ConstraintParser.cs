@@ -1,0 +1,108 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses CHECK, UNIQUE and PRIMARY KEY, of a column or of a table.</summary>
+internal static class ConstraintParser
+{
+    private const string ForeignKey = "a foreign key";
+
+    public static bool AtTableConstraint(TokenCursor tokens) =>
+        tokens.Current.Word is "constraint" or "check" or "unique" or "primary" or "foreign"
+        || tokens.At("exclude", "(") || tokens.At("exclude", "using");
+
+    /// <summary>Parses CONSTRAINT and its name, if they come next.</summary>
+    public static Identifier? ParseName(TokenCursor tokens) => tokens.Accept("constraint") ? tokens.TakeName() : null;
+
+    public static ConstraintSyntax ParseOfTable(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        var name = ParseName(tokens);
+        tokens.Refuse(ForeignKey, "foreign", "key");
+        tokens.Refuse("an exclusion constraint", "exclude");
+        if (tokens.At("check"))
+            return ParseCheck(tokens, name, offset);
+        var form = TryParseKeyForm(tokens) ?? throw tokens.Unexpected();
+        tokens.Refuse("a constraint on an existing index", "using", "index");
+        var key = new IndexSyntax(name, form, tokens.TakeListInParentheses(ParseKeyColumn), offset)
+        {
+            Included = IndexParser.ParseIncluded(tokens),
+        };
+        SkipKeyOptions(tokens);
+        return key;
+    }
+
+    public static ConstraintSyntax? TryParseOfColumn(TokenCursor tokens, Identifier? name, Identifier column, int offset)
+    {
+        tokens.Refuse(ForeignKey, "references");
+        if (tokens.At("check"))
+            return ParseCheck(tokens, name, offset);
+        if (TryParseKeyForm(tokens) is not { } form)
+            return null;
+        SkipKeyOptions(tokens);
+        return new IndexSyntax(name, form, [new(column)], offset);
+    }
+
+    public static void SkipNullsDistinct(TokenCursor tokens)
+    {
+        tokens.Refuse("NULLS NOT DISTINCT", "nulls", "not", "distinct");
+        tokens.Accept("nulls", "distinct");
+    }
+
+    public static void SkipTablespace(TokenCursor tokens)
+    {
+        if (!tokens.Accept("tablespace", "pg_default"))
+            tokens.Refuse("a tablespace", "tablespace");
+    }
+
+    private static CheckSyntax ParseCheck(TokenCursor tokens, Identifier? name, int offset)
+    {
+        tokens.Expect("check", "(");
+        var condition = ColumnParser.ParseWritten(tokens, ExpressionParser.Parse);
+        tokens.Expect(")");
+        tokens.Accept("no", "inherit");
+        SkipTiming(tokens);
+        return new(name, condition, offset);
+    }
+
+    private static IndexForm? TryParseKeyForm(TokenCursor tokens)
+    {
+        if (tokens.Accept("primary"))
+        {
+            tokens.Expect("key");
+            return IndexForm.PrimaryKey;
+        }
+        if (!tokens.Accept("unique"))
+            return null;
+        SkipNullsDistinct(tokens);
+        return IndexForm.UniqueConstraint;
+    }
+
+    // CockroachDB prints a direction after each column.
+    private static IndexColumnSyntax ParseKeyColumn(TokenCursor tokens)
+    {
+        var name = tokens.TakeName();
+        _ = tokens.Accept("asc") || tokens.Accept("desc");
+        return new(name);
+    }
+
+    private static void SkipKeyOptions(TokenCursor tokens)
+    {
+        StorageParameterParser.SkipOfIndex(tokens);
+        if (tokens.At("using", "index", "tablespace"))
+        {
+            tokens.Expect("using", "index");
+            SkipTablespace(tokens);
+        }
+        SkipTiming(tokens);
+    }
+
+    private static void SkipTiming(TokenCursor tokens)
+    {
+        do
+        {
+            tokens.Refuse("a deferrable constraint", "deferrable");
+            tokens.Refuse("a deferrable constraint", "initially", "deferred");
+            tokens.Refuse("NOT VALID", "not", "valid");
+        }
+        while (tokens.Accept("not", "deferrable") || tokens.Accept("initially", "immediate"));
+    }
+}

@@ -1,0 +1,68 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses CREATE TABLE, with its locality and its survival goal.</summary>
+internal static class CreateTableParser
+{
+    public static CreateTableStatement Parse(TokenCursor tokens)
+    {
+        var ifNotExists = tokens.Accept("if", "not", "exists");
+        var table = DefinitionParser.ParseName(tokens);
+        tokens.Refuse("a typed table", "of");
+        tokens.Refuse("PARTITION OF", "partition");
+        RefuseQuery(tokens);
+        var (columns, constraints) = (new List<ColumnDefinition>(), new List<ConstraintSyntax>());
+        tokens.Expect("(");
+        for (var isFirst = true; isFirst ? !tokens.At(")") : tokens.Accept(","); isFirst = false)
+        {
+            tokens.Refuse("CREATE TABLE … LIKE", "like");
+            if (IndexParser.AtInlineIndex(tokens))
+                constraints.Add(IndexParser.ParseInline(tokens));
+            else if (ConstraintParser.AtTableConstraint(tokens))
+                constraints.Add(ConstraintParser.ParseOfTable(tokens));
+            else
+                columns.Add(ColumnParser.Parse(tokens, constraints));
+        }
+        tokens.Expect(")");
+        tokens.Refuse("INHERITS", "inherits");
+        tokens.Refuse("PARTITION BY", "partition");
+        if (!tokens.Accept("using", "heap"))
+            tokens.Refuse("an access method of a table", "using");
+        var parameters = !tokens.Accept("without", "oids") && tokens.Accept("with") ? StorageParameterParser.ParseOfTable(tokens) : [];
+        tokens.Refuse("ON COMMIT", "on", "commit");
+        ConstraintParser.SkipTablespace(tokens);
+        return new(table, ifNotExists, [.. columns], [.. constraints])
+        {
+            Parameters = parameters,
+            Locality = tokens.Accept("locality") ? ParseLocality(tokens) : null,
+            SurvivesRegion = tokens.Accept("survive") ? ParseGoal(tokens) : null,
+        };
+    }
+
+    /// <summary>Parses the words after LOCALITY.</summary>
+    public static LocalitySyntax ParseLocality(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        if (tokens.Accept("global"))
+            return new(LocalityForm.Global, null, offset);
+        tokens.Expect("regional");
+        if (tokens.Accept("by", "row"))
+            return new(LocalityForm.RegionalByRow, tokens.Accept("as") ? tokens.TakeName() : null, offset);
+        if (tokens.Accept("by"))
+            tokens.Expect("table");
+        var hasRegion = tokens.Accept("in") && !tokens.Accept("primary", "region");
+        return new(LocalityForm.Regional, hasRegion ? DatabaseParser.ParseRegion(tokens) : null, offset);
+    }
+
+    /// <summary>Parses the words after SURVIVE. Returns null for DEFAULT, which is the goal of the database.</summary>
+    public static bool? ParseGoal(TokenCursor tokens) => tokens.Accept("default") ? null : DatabaseParser.ParseGoal(tokens);
+
+    // The query may follow a list of names without types.
+    private static void RefuseQuery(TokenCursor tokens)
+    {
+        var ahead = 0;
+        while (tokens.Peek(ahead).Is(ahead == 0 ? "(" : ",") && Keywords.IsName(tokens.Peek(ahead + 1)))
+            ahead += 2;
+        if (tokens.Peek(ahead > 0 && tokens.Peek(ahead).Is(")") ? ahead + 1 : 0) is { Word: "as" } word)
+            throw SqlException.Unsupported("CREATE TABLE … AS", word.Offset);
+    }
+}

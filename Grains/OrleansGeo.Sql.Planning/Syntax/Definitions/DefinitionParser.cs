@@ -1,0 +1,128 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses the statements about the catalog, and refuses those for objects that OrleansGeo does not have.</summary>
+internal static class DefinitionParser
+{
+    public static bool Begins(Token token) => token.Word is "create" or "alter" or "drop" or "show" or "vacuum" or "analyze" or "analyse";
+
+    public static DefinitionStatement Parse(TokenCursor tokens)
+    {
+        var verb = tokens.Take();
+        DefinitionStatement statement = verb.Text switch
+        {
+            "show" => ParseShow(tokens, verb.Offset),
+            "vacuum" or "analyze" or "analyse" => ParseMaintenance(tokens, isVacuum: verb.Is("vacuum")),
+            "create" when tokens.Accept("database") => DatabaseParser.ParseCreate(tokens),
+            "create" when tokens.Accept("table") => CreateTableParser.Parse(tokens),
+            "create" when tokens.At("index") || tokens.At("unique") => IndexParser.ParseCreate(tokens),
+            "alter" when tokens.Accept("database") => DatabaseParser.ParseAlter(tokens),
+            "alter" when tokens.Accept("table") => AlterTableParser.Parse(tokens),
+            "alter" when tokens.Accept("index") => IndexParser.ParseAlter(tokens),
+            "drop" when tokens.Accept("database") => DatabaseParser.ParseDrop(tokens),
+            "drop" when tokens.Accept("table") => ParseDropTable(tokens),
+            "drop" when tokens.Accept("index") => IndexParser.ParseDrop(tokens),
+            _ => throw RefuseOtherObject(tokens, verb),
+        };
+        return statement with { Offset = verb.Offset, Length = tokens.TakenEnd - verb.Offset, Text = $"{tokens.TextFrom(verb.Offset)}" };
+    }
+
+    /// <summary>Parses the name of a table or index, which may have a schema.</summary>
+    public static TableSyntax ParseName(TokenCursor tokens)
+    {
+        var first = tokens.TakeName();
+        var table = tokens.Accept(".") ? new TableSyntax(first, tokens.TakeLabel(), first.Offset) : new(null, first, first.Offset);
+        return tokens.At(".") ? throw SqlException.Unsupported("a name with a database", first.Offset) : table;
+    }
+
+    public static ImmutableArray<Identifier> ParseNames(TokenCursor tokens) => tokens.TakeListInParentheses(static t => t.TakeName());
+
+    /// <summary>Takes CASCADE or RESTRICT. They mean the same, because no object can depend on another table.</summary>
+    public static void SkipDropBehavior(TokenCursor tokens) => _ = tokens.Accept("cascade") || tokens.Accept("restrict");
+
+    private static DropTableStatement ParseDropTable(TokenCursor tokens)
+    {
+        var ifExists = tokens.Accept("if", "exists");
+        var tables = tokens.TakeList(ParseName);
+        SkipDropBehavior(tokens);
+        return new(tables, ifExists);
+    }
+
+    private static ShowStatement ParseShow(TokenCursor tokens, int start)
+    {
+        if (tokens.Accept("create"))
+        {
+            if (tokens.Current.Word is "all" or "database" or "view" or "sequence" && Keywords.IsName(tokens.Peek(1)))
+                throw SqlException.Unsupported($"SHOW CREATE {tokens.Current.Text.ToUpperInvariant()}", start);
+            tokens.Accept("table");
+            return new(ShowSubject.CreateTable) { Table = ParseName(tokens) };
+        }
+        if (tokens.Accept("tables"))
+            return new(ShowSubject.Tables) { Database = tokens.Accept("from") ? tokens.TakeName() : null };
+        if (tokens.Accept("databases"))
+            return new(ShowSubject.Databases);
+        if (tokens.Accept("regions", "from", "cluster"))
+            return new(ShowSubject.ClusterRegions);
+        if (tokens.At("regions", "from", "all"))
+            throw SqlException.Unsupported("SHOW REGIONS FROM ALL DATABASES", start);
+        var subject = tokens.Accept("regions") ? tokens.At("from") ? ShowSubject.DatabaseRegions : ShowSubject.Regions
+            : tokens.Accept("super", "regions") ? ShowSubject.SuperRegions
+            : tokens.Accept("survival", "goal") ? ShowSubject.SurvivalGoal
+            : throw SqlException.Unsupported($"SHOW {tokens.TakeLabel().Text}", start);
+        if (!tokens.Accept("from"))
+            return new(subject);
+        tokens.Expect("database");
+        return new(subject) { Database = Keywords.IsName(tokens.Current) ? tokens.TakeName() : null };
+    }
+
+    private static MaintenanceStatement ParseMaintenance(TokenCursor tokens, bool isVacuum)
+    {
+        var analyzes = !isVacuum;
+        if (tokens.At("("))
+        {
+            analyzes |= tokens.TakeListInParentheses(t => ParseMaintenanceOption(t, isVacuum)).Any(static o => o is "analyze" or "analyse");
+        }
+        else
+        {
+            foreach (var word in isVacuum ? (string[])["full", "freeze", "verbose"] : ["verbose"])
+                tokens.Accept(word);
+            analyzes = analyzes || tokens.Accept("analyze") || tokens.Accept("analyse");
+        }
+        return new(isVacuum ? "VACUUM" : "ANALYZE", Keywords.IsName(tokens.Current) ? tokens.TakeList(ParseTable) : []);
+
+        (TableSyntax, ImmutableArray<Identifier>) ParseTable(TokenCursor t)
+        {
+            var table = ParseName(t);
+            if (!analyzes)
+                t.Refuse("a list of columns without ANALYZE", "(");
+            return (table, t.At("(") ? ParseNames(t) : []);
+        }
+    }
+
+    private static string ParseMaintenanceOption(TokenCursor tokens, bool isVacuum)
+    {
+        var name = tokens.TakeLabel();
+        if (!tokens.At(",") && !tokens.At(")"))
+            tokens.Take();
+        return name.Text is "verbose" or "skip_locked" || (isVacuum && name.Text is "full" or "freeze" or "analyze" or "analyse"
+            or "disable_page_skipping" or "index_cleanup" or "process_toast" or "truncate" or "parallel")
+            ? name.Text
+            : throw new SqlException(SqlStates.SyntaxError, $"unrecognized option \"{name.Text}\"", name.Offset);
+    }
+
+    private static SqlException RefuseOtherObject(TokenCursor tokens, Token verb)
+    {
+        const int WordsMax = 6;
+        var words = new List<string> { verb.Text };
+        while (words.Count < WordsMax && tokens.Current.Word is "or" or "replace" or "temp" or "temporary" or "unlogged" or "global"
+            or "local" or "materialized" or "recursive" or "foreign" or "constraint" or "event" or "default" or "trusted" or "procedural"
+            or "access" or "text" or "large")
+            words.Add(tokens.Take().Text);
+        if (tokens.Current.Word is not ("aggregate" or "cast" or "collation" or "conversion" or "data" or "domain" or "extension"
+            or "function" or "group" or "language" or "method" or "object" or "operator" or "owned" or "policy" or "privileges"
+            or "procedure" or "publication" or "role" or "routine" or "rule" or "schema" or "search" or "sequence" or "server"
+            or "statistics" or "subscription" or "system" or "table" or "tablespace" or "transform" or "trigger" or "type" or "user"
+            or "view"))
+            return tokens.Unexpected();
+        return SqlException.Unsupported(string.Join(' ', words.Append(tokens.Current.Text)).ToUpperInvariant(), verb.Offset);
+    }
+}

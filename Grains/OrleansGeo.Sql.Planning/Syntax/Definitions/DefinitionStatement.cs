@@ -1,0 +1,111 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>A statement that changes or shows the catalog. It has no plan, and is not part of a transaction.</summary>
+/// <param name="Command">The tag of PostgreSQL's answer, such as <c>CREATE TABLE</c>.</param>
+internal abstract record DefinitionStatement(string Command) : SqlStatement(0, 0)
+{
+    /// <summary>False for SHOW, VACUUM and ANALYZE.</summary>
+    public virtual bool Changes => true;
+
+    /// <summary>The statement as it was written.</summary>
+    public string Text { get; init; } = "";
+}
+
+/// <summary>A statement about a whole database, which need not be that of the request.</summary>
+internal abstract record DatabaseStatement(string Command, Identifier Name) : DefinitionStatement(Command);
+
+internal sealed record CreateDatabaseStatement(Identifier Name, bool IfNotExists, DatabaseSettings Settings)
+    : DatabaseStatement("CREATE DATABASE", Name);
+
+internal sealed record AlterDatabaseStatement(Identifier Name, DatabaseAction Action) : DatabaseStatement("ALTER DATABASE", Name);
+
+internal sealed record DropDatabaseStatement(Identifier Name, bool IfExists) : DatabaseStatement("DROP DATABASE", Name);
+
+/// <param name="Constraints">Those of the columns and of the table, and the inline indexes, in the order of the text.</param>
+internal sealed record CreateTableStatement(
+    TableSyntax Table, bool IfNotExists, ImmutableArray<ColumnDefinition> Columns, ImmutableArray<ConstraintSyntax> Constraints)
+    : DefinitionStatement("CREATE TABLE")
+{
+    /// <summary>The storage parameters that have an effect.</summary>
+    public ImmutableArray<StorageParameter> Parameters { get; init; } = [];
+
+    public LocalitySyntax? Locality { get; init; }
+
+    /// <summary>Null for the goal of the database.</summary>
+    public bool? SurvivesRegion { get; init; }
+}
+
+internal sealed record AlterTableStatement(TableSyntax Table, bool IfExists, ImmutableArray<TableAction> Actions)
+    : DefinitionStatement("ALTER TABLE");
+
+internal sealed record DropTableStatement(ImmutableArray<TableSyntax> Tables, bool IfExists) : DefinitionStatement("DROP TABLE");
+
+internal sealed record CreateIndexStatement(TableSyntax Table, bool IfNotExists, IndexSyntax Index) : DefinitionStatement("CREATE INDEX");
+
+/// <summary>The name of an index. The table is given in CockroachDB's form <c>table@index</c>.</summary>
+internal sealed record IndexName(Identifier? Schema, Identifier? Table, Identifier Name);
+
+internal sealed record RenameIndexStatement(IndexName Index, bool IfExists, Identifier Name) : DefinitionStatement("ALTER INDEX");
+
+internal sealed record DropIndexStatement(ImmutableArray<IndexName> Indexes, bool IfExists) : DefinitionStatement("DROP INDEX");
+
+/// <summary>VACUUM or ANALYZE. Neither has an effect, but the tables and columns must exist.</summary>
+internal sealed record MaintenanceStatement(string Command, ImmutableArray<(TableSyntax Table, ImmutableArray<Identifier> Columns)> Tables)
+    : DefinitionStatement(Command)
+{
+    public override bool Changes => false;
+}
+
+internal enum ShowSubject
+{
+    Regions,
+    ClusterRegions,
+    DatabaseRegions,
+    SuperRegions,
+    SurvivalGoal,
+    Databases,
+    Tables,
+    CreateTable,
+}
+
+internal sealed record ShowStatement(ShowSubject Subject) : DefinitionStatement("SHOW")
+{
+    public override bool Changes => false;
+
+    /// <summary>Null for the database of the request.</summary>
+    public Identifier? Database { get; init; }
+
+    public TableSyntax? Table { get; init; }
+}
+
+/// <summary>The settings of a database that a statement gives. The others are null or empty.</summary>
+internal sealed record DatabaseSettings
+{
+    public Identifier? PrimaryRegion { get; init; }
+
+    public Identifier? SecondaryRegion { get; init; }
+
+    public ImmutableArray<Identifier> Regions { get; init; } = [];
+
+    public bool? SurvivesRegion { get; init; }
+
+    public bool? IsRestricted { get; init; }
+}
+
+/// <summary>The change of ALTER DATABASE. Closed.</summary>
+internal abstract record DatabaseAction
+{
+    private DatabaseAction() { }
+
+    public sealed record Set(DatabaseSettings Settings) : DatabaseAction;
+
+    public sealed record AddRegion(bool IfNotExists, Identifier Region) : DatabaseAction;
+
+    public sealed record DropRegion(bool IfExists, Identifier Region) : DatabaseAction;
+
+    public sealed record DropSecondaryRegion(bool IfExists) : DatabaseAction;
+
+    public sealed record SetSuperRegion(bool IsNew, Identifier Name, ImmutableArray<Identifier> Regions) : DatabaseAction;
+
+    public sealed record DropSuperRegion(bool IfExists, Identifier Name) : DatabaseAction;
+}

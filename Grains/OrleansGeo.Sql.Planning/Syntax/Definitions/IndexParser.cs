@@ -1,0 +1,106 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses CREATE, ALTER and DROP INDEX, and CockroachDB's INDEX within CREATE TABLE.</summary>
+internal static class IndexParser
+{
+    public static CreateIndexStatement ParseCreate(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        var form = ParseForm(tokens);
+        tokens.Accept("concurrently");
+        var ifNotExists = tokens.Accept("if", "not", "exists");
+        Identifier? name = ifNotExists || !tokens.At("on") ? tokens.TakeName() : null;
+        tokens.Expect("on");
+        var table = FromParser.ParseTableName(tokens);
+        if (tokens.Accept("using") && tokens.TakeName() is { Text: not "btree" } method)
+        {
+            throw method.Text is "hash" or "gin" or "gist" or "spgist" or "brin"
+                ? SqlException.Unsupported($"the index method {method.Text}", method.Offset)
+                : new SqlException(SqlStates.UndefinedObject, $"access method \"{method.Text}\" does not exist", method.Offset);
+        }
+        return new(table, ifNotExists, ParseBody(tokens, name, form, offset));
+    }
+
+    public static RenameIndexStatement ParseAlter(TokenCursor tokens)
+    {
+        var ifExists = tokens.Accept("if", "exists");
+        var index = ParseIndexName(tokens);
+        if (tokens.Current.Word is "set" or "reset" or "attach" or "alter" or "depends" or "no" or "owner")
+            throw SqlException.Unsupported($"ALTER INDEX … {tokens.Current.Text.ToUpperInvariant()}", tokens.Offset);
+        tokens.Expect("rename", "to");
+        return new(index, ifExists, tokens.TakeName());
+    }
+
+    public static DropIndexStatement ParseDrop(TokenCursor tokens)
+    {
+        tokens.Accept("concurrently");
+        var ifExists = tokens.Accept("if", "exists");
+        var indexes = tokens.TakeList(ParseIndexName);
+        DefinitionParser.SkipDropBehavior(tokens);
+        return new(indexes, ifExists);
+    }
+
+    /// <summary>Tells an index from a column with the name "index": the modifiers of its type would begin with a number.</summary>
+    public static bool AtInlineIndex(TokenCursor tokens) => tokens.At("unique", "index") || tokens.At("index", "(")
+        || (tokens.At("index") && tokens.Peek(2).Is("(") && tokens.Peek(3).Kind != TokenKind.Number);
+
+    public static IndexSyntax ParseInline(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        var form = ParseForm(tokens);
+        return ParseBody(tokens, tokens.At("(") ? null : tokens.TakeName(), form, offset);
+    }
+
+    public static ImmutableArray<Identifier> ParseIncluded(TokenCursor tokens) =>
+        tokens.Accept("include") || tokens.Accept("storing") ? DefinitionParser.ParseNames(tokens) : [];
+
+    private static IndexForm ParseForm(TokenCursor tokens)
+    {
+        var form = tokens.Accept("unique") ? IndexForm.UniqueIndex : IndexForm.Index;
+        tokens.Expect("index");
+        return form;
+    }
+
+    private static IndexName ParseIndexName(TokenCursor tokens)
+    {
+        var first = DefinitionParser.ParseName(tokens);
+        return tokens.Accept("@") ? new(first.Schema, first.Name, tokens.TakeName()) : new(first.Schema, null, first.Name);
+    }
+
+    private static IndexSyntax ParseBody(TokenCursor tokens, Identifier? name, IndexForm form, int offset)
+    {
+        var index = new IndexSyntax(name, form, tokens.TakeListInParentheses(ParseColumn), offset) { Included = ParseIncluded(tokens) };
+        ConstraintParser.SkipNullsDistinct(tokens);
+        StorageParameterParser.SkipOfIndex(tokens);
+        ConstraintParser.SkipTablespace(tokens);
+        tokens.Refuse("a partial index", "where");
+        return index;
+    }
+
+    // An index is read in both directions and has the order of "C", so the options after a column change nothing.
+    private static IndexColumnSyntax ParseColumn(TokenCursor tokens)
+    {
+        var offset = tokens.Offset;
+        var isExpression = tokens.At("(") || tokens.Peek(1).Is("(") || tokens.Peek(1).Is(".");
+        var column = !isExpression ? new(tokens.TakeName()) : ColumnOf(ExpressionParser.ParseSigned(tokens))
+            ?? throw SqlException.Unsupported("an index on an expression other than lower(column)", offset);
+        if (ColumnParser.TryParseCollation(tokens) is { Text: not ("default" or "C" or "POSIX" or "C.utf8") } collation)
+            throw SqlException.Unsupported($"the collation \"{collation.Text}\"", collation.Offset);
+        if (Keywords.IsName(tokens.Current) && !tokens.At("nulls")
+            && tokens.TakeName() is { Text: not ("text_pattern_ops" or "varchar_pattern_ops" or "bpchar_pattern_ops") } other)
+            throw SqlException.Unsupported($"the operator class {other.Text}", other.Offset);
+        _ = tokens.Accept("asc") || tokens.Accept("desc");
+        _ = tokens.Accept("nulls", "first") || tokens.Accept("nulls", "last");
+        return column;
+    }
+
+    // PostgreSQL prints lower of a varchar with a cast to text.
+    private static IndexColumnSyntax? ColumnOf(ExpressionSyntax expression) => expression switch
+    {
+        ColumnSyntax { Qualifier.IsEmpty: true } column => new(column.Name),
+        CallSyntax { Name: "lower", Arguments: [var argument], IsDistinct: false, OrderBy.IsEmpty: true, Filter: null, Over: null }
+            when (argument is CastSyntax { Type: { Name: "text", IsArray: false } } cast ? cast.Operand : argument)
+                is ColumnSyntax { Qualifier.IsEmpty: true } column => new(column.Name, IsLower: true),
+        _ => null,
+    };
+}

@@ -1,0 +1,122 @@
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>An expression that the catalog may store as text.</summary>
+internal sealed record WrittenExpression(ExpressionSyntax Syntax, string Text);
+
+internal sealed record ColumnDefinition(Identifier Name, TypeSyntax Type)
+{
+    /// <summary>Null if the column says neither NULL nor NOT NULL.</summary>
+    public bool? IsNullable { get; init; }
+
+    public WrittenExpression? Default { get; init; }
+
+    public IdentitySyntax? Identity { get; init; }
+
+    /// <summary>The expression of a generated column.</summary>
+    public ExpressionSyntax? Computed { get; init; }
+
+    public Identifier? Collation { get; init; }
+
+    /// <summary>CockroachDB's NOT VISIBLE.</summary>
+    public bool IsHidden { get; init; }
+}
+
+/// <summary>GENERATED … AS IDENTITY, with the options that were given.</summary>
+internal sealed record IdentitySyntax(bool IsAlways, int Offset)
+{
+    public long? Start { get; init; }
+
+    public long? Increment { get; init; }
+
+    public long? Cache { get; init; }
+
+    public long? Min { get; init; }
+
+    public long? Max { get; init; }
+}
+
+/// <summary>A constraint or an index. Without a name, it gets the one that PostgreSQL would generate.</summary>
+internal abstract record ConstraintSyntax(Identifier? Name, int Offset);
+
+internal sealed record CheckSyntax(Identifier? Name, WrittenExpression Condition, int Offset) : ConstraintSyntax(Name, Offset);
+
+internal enum IndexForm
+{
+    Index,
+    UniqueIndex,
+    UniqueConstraint,
+    PrimaryKey,
+}
+
+internal readonly record struct IndexColumnSyntax(Identifier Name, bool IsLower = false);
+
+internal sealed record IndexSyntax(Identifier? Name, IndexForm Form, ImmutableArray<IndexColumnSyntax> Columns, int Offset)
+    : ConstraintSyntax(Name, Offset)
+{
+    public ImmutableArray<Identifier> Included { get; init; } = [];
+}
+
+internal enum LocalityForm
+{
+    Regional,
+    RegionalByRow,
+    Global,
+}
+
+/// <param name="Name">The region of a regional table, or the column of one that is regional by row; null for the default.</param>
+internal sealed record LocalitySyntax(LocalityForm Form, Identifier? Name, int Offset);
+
+/// <summary>A setting of a table for which neither PostgreSQL nor CockroachDB has a clause.</summary>
+internal sealed record StorageParameter(Identifier Name, string Value)
+{
+    public const string ExpireColumn = "expire_column";
+    public const string ExpireAfter = "expire_after_seconds";
+    public const string KeepVersions = "keep_versions_seconds";
+    public const string Failover = "failover_regions";
+    public const string Except = "except_regions";
+    public const string Rehome = "rehome";
+}
+
+/// <summary>One action of ALTER TABLE. Closed.</summary>
+internal abstract record TableAction
+{
+    private TableAction() { }
+
+    public int Offset { get; init; }
+
+    public sealed record AddColumn(bool IfNotExists, ColumnDefinition Column, ImmutableArray<ConstraintSyntax> Constraints) : TableAction;
+
+    public sealed record DropColumn(bool IfExists, Identifier Column) : TableAction;
+
+    public sealed record RenameColumn(Identifier Column, Identifier Name) : TableAction;
+
+    public sealed record SetDefault(Identifier Column, WrittenExpression? Value) : TableAction;
+
+    public sealed record SetNullable(Identifier Column, bool IsNullable) : TableAction;
+
+    public sealed record SetHidden(Identifier Column, bool IsHidden) : TableAction;
+
+    public sealed record SetType(Identifier Column, TypeSyntax Type, Identifier? Collation, ExpressionSyntax? Using) : TableAction;
+
+    public sealed record AddIdentity(Identifier Column, IdentitySyntax Identity) : TableAction;
+
+    public sealed record SetGenerated(Identifier Column, bool IsAlways) : TableAction;
+
+    public sealed record DropIdentity(Identifier Column, bool IfExists) : TableAction;
+
+    public sealed record AddConstraint(ConstraintSyntax Constraint) : TableAction;
+
+    public sealed record DropConstraint(bool IfExists, Identifier Constraint) : TableAction;
+
+    public sealed record RenameConstraint(Identifier Constraint, Identifier Name) : TableAction;
+
+    public sealed record Rename(Identifier Name) : TableAction;
+
+    public sealed record SetLocality(LocalitySyntax Locality) : TableAction;
+
+    /// <param name="SurvivesRegion">Null for the goal of the database.</param>
+    public sealed record SetSurvival(bool? SurvivesRegion) : TableAction;
+
+    /// <summary>A change of PostgreSQL's storage parameters.</summary>
+    public sealed record WithoutEffect : TableAction;
+}
