@@ -65,7 +65,8 @@ internal sealed class RestReply
     public GeoError? Error => Kind switch
     {
         ReplyKind.Acknowledged => null,
-        ReplyKind.Unknown when Request.Method == HttpMethod.Get => Failure with { Kind = GeoErrorKind.RegionUnavailable },
+        ReplyKind.Unknown when Request.Method == HttpMethod.Get || Request.IsReadOnly =>
+            Failure with { Kind = GeoErrorKind.RegionUnavailable },
         _ => Failure,
     };
 

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace OrleansGeo.Sql;
 
@@ -6,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// <param name="Text">The statements, separated by semicolons.</param>
 /// <param name="Parameters">The values of <c>$1</c>, <c>$2</c> and so on. A string gets its type from its place, as a literal does.</param>
 [Encoded]
-internal sealed record SqlText(string Text, ImmutableArray<Datum> Parameters)
+internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parameters)
 {
     /// <summary>The maximum length of the text.</summary>
     public const int CharsMax = 1 << 20;
@@ -14,8 +15,21 @@ internal sealed record SqlText(string Text, ImmutableArray<Datum> Parameters)
     /// <summary>The maximum number of parameters.</summary>
     public const int ParametersMax = ushort.MaxValue;
 
+    /// <summary>The words of which every statement that writes has one, as a regular expression.</summary>
+    public const string WriteWords = $"insert|update|delete|upsert|truncate|nextval|setval|{SchemaWords}";
+
+    private const string SchemaWords = "create|alter|drop";
+
     /// <summary>The region of the called node, if that has passed the statements on; else null.</summary>
     public string? GatewayRegion { get; init; }
+
+    /// <summary>
+    /// False only if the statements certainly do not write. Clients have no parser, so a word in a string or a comment counts too.
+    /// </summary>
+    public bool MayWrite => WriteWord().IsMatch(Text);
+
+    /// <summary>False only if the statements certainly do not change a schema.</summary>
+    public bool MayChangeSchema => SchemaWord().IsMatch(Text);
 
     /// <summary>Returns the parameter for an array of values.</summary>
     public static Datum ArrayOf(IEnumerable<Datum> items)
@@ -38,4 +52,10 @@ internal sealed record SqlText(string Text, ImmutableArray<Datum> Parameters)
         DatumType.DateTime => $"{Datum.FromDateTime(value.AsDateTime().Seconds, value.AsDateTime().Nanos / 1_000 * 1_000)}",
         _ => value.ToString(),
     };
+
+    [GeneratedRegex($"(?<![a-z0-9_])(?:{WriteWords})(?![a-z0-9_])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex WriteWord();
+
+    [GeneratedRegex($"(?<![a-z0-9_])(?:{SchemaWords})(?![a-z0-9_])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex SchemaWord();
 }
