@@ -12,9 +12,32 @@ internal sealed class SqlAnswer(SqlResults results, ResponseMeta meta) : ValuesA
         foreach (var result in results.Items)
         {
             writer.WriteStartObject();
+            writer.WriteString("command", result.Command);
+            if (result.RowCount is { } count)
+            {
+                writer.WriteNumber("rowCount", count);
+            }
+
             WriteColumns(writer, result.Columns);
             WriteRows(writer, result, int64AsString);
+            WriteNotices(writer, result.Notices);
             writer.WriteEndObject();
+        }
+
+        writer.WriteEndArray();
+    }
+
+    private static void WriteNotices(Utf8JsonWriter writer, ImmutableArray<string> notices)
+    {
+        if (notices.IsEmpty)
+        {
+            return;
+        }
+
+        writer.WriteStartArray("notices");
+        foreach (var notice in notices)
+        {
+            writer.WriteStringValue(notice);
         }
 
         writer.WriteEndArray();

@@ -55,7 +55,8 @@ internal static class ProblemResponses
             .ToArray();
         var query = shape?.Query ?? [];
         var isTransaction = operation.Tags?.Any(static tag => tag.Name == TransactionEndpoints.Tag) == true;
-        var isWrite = isTransaction || (shape?.Headers.HasFlag(TakenHeaders.Idempotency) == true && right > Right.Read);
+        var isWrite = isTransaction || shape == RequestShape.ReadOrWrite
+            || (shape?.Headers.HasFlag(TakenHeaders.Idempotency) == true && right > Right.Read);
         var isScan = query.Contains("prefix");
         var namesObject = inPath.Length > 0 || query.Contains("table")
             || body?.RequestType?.GetProperty(nameof(ExplainBody.Database)) is not null;

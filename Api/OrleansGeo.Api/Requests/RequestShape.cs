@@ -38,6 +38,9 @@ internal sealed record RequestShape(TakenHeaders Headers, ImmutableArray<string>
     /// <summary>A write of one row with preconditions.</summary>
     public static RequestShape RowWrite { get; } = new(TakenHeaders.Idempotency | TakenHeaders.Preconditions, []);
 
+    /// <summary>A request whose body decides whether it reads or writes.</summary>
+    public static RequestShape ReadOrWrite { get; } = new(TakenHeaders.Consistency | TakenHeaders.Idempotency, []);
+
     /// <summary>The media types of responses other than JSON, which <c>Accept</c> may ask for.</summary>
     public ImmutableArray<string> MediaTypes { get; init; } = [];
 

@@ -13,7 +13,7 @@ internal static class SqlEndpoints
     /// <summary>Maps the endpoint.</summary>
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapPost("/v1/databases/{db}/sql", Execute).WithTags("SQL")
-            .Describe("executeSql", "Executes queries of SQL. All of them read at one timestamp", RequestShape.Read)
+            .Describe("executeSql", "Executes statements of SQL. Queries and writes together are one transaction", RequestShape.ReadOrWrite)
             .Needs(EndpointRight.Read).Accepts<SqlBody>("application/json").Produces<SqlView>();
 
     private static async Task<IResult> Execute(string db, HttpContext http, IGeoStore store)

@@ -13,10 +13,30 @@ public sealed class SqlEndpointTests(EngineApi engine) : IClassFixture<EngineApi
     {
         var reply = (await SendAsync("SELECT 1 AS a, 'x' AS a; SELECT true WHERE false")).Is(200);
         Assert.Equal(
-            """{"results":[{"columns":[{"name":"a","type":"integer"},{"name":"a","type":"text"}],"rows":[[1,"x"]]},"""
-            + """{"columns":[{"name":"?column?","type":"boolean"}],"rows":[]}]}""",
+            """{"results":[{"command":"SELECT","rowCount":1,"columns":[{"name":"a","type":"integer"},{"name":"a","type":"text"}]"""
+            + ""","rows":[[1,"x"]]},{"command":"SELECT","rowCount":0,"columns":[{"name":"?column?","type":"boolean"}],"rows":[]}]}""",
             reply.Text);
     }
+
+    [Fact]
+    public async Task Write_with_an_idempotency_key_repeats_its_answer()
+    {
+        const string Body = """{"sql":"INSERT INTO t (k) VALUES ('a'), ('b')"}""";
+        for (var i = 0; i < 2; i++)
+        {
+            var reply = await engine.Api.SendAsync("POST", Path, Body, ("Idempotency-Key", "k"), ("Geo-Consistency", "strong"));
+            Assert.Equal("""{"results":[{"command":"INSERT","rowCount":2,"columns":[],"rows":[]}]}""", reply.Is(200).Text);
+        }
+    }
+
+    [Fact]
+    public async Task Stale_query_may_have_an_idempotency_key() => (await engine.Api.SendAsync(
+        "POST", Path, """{"sql":"SELECT 'update'"}""", ("Idempotency-Key", "q"), ("Geo-Consistency", "bounded;max-ms=9000"))).Is(200);
+
+    [Fact]
+    public async Task Page_of_another_site_cannot_send_statements() =>
+        (await engine.Api.SendAsync("POST", Path, """{"sql":"DELETE FROM t"}""", ("Sec-Fetch-Site", "cross-site")))
+            .IsProblem(403, "foreign-page", "Sec-Fetch-Site");
 
     [Theory]
     [InlineData("1.50", "\"1.50\"")]
