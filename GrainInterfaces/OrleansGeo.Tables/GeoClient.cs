@@ -46,9 +46,11 @@ public sealed record GeoClientOptions
     /// </summary>
     internal string? NodeRegion { get; init; }
 
+    internal static TimeSpan AttemptTimeoutMax => TimeSpan.FromSeconds(60);
+
     internal void Validate()
     {
-        if (Timeout <= TimeSpan.Zero || AttemptTimeout <= TimeSpan.Zero || AttemptTimeout > TimeSpan.FromSeconds(60))
+        if (Timeout <= TimeSpan.Zero || AttemptTimeout <= TimeSpan.Zero || AttemptTimeout > AttemptTimeoutMax)
         {
             throw new ValidationException(
                 "Timeout must be greater than zero, and AttemptTimeout must be greater than zero and at most 60 s.");
@@ -115,6 +117,13 @@ public sealed class GeoClient : IDisposable
         async Task<DatabaseInfo?> FindAsync() => (await Requests.RunAsync(
             (store, options, token) => store.GetDatabaseAsync(spec.Name, options, token), null, null, cancellation)).Value;
     }
+
+    /// <summary>Returns a client of the same store with another timeout. One attempt may use as much of it as nodes allow.</summary>
+    internal GeoClient WithTimeout(TimeSpan timeout) => new(Store, Options with
+    {
+        Timeout = timeout,
+        AttemptTimeout = timeout < GeoClientOptions.AttemptTimeoutMax ? timeout : GeoClientOptions.AttemptTimeoutMax,
+    });
 
     internal void Report(IEnumerable<GeoMismatch> mismatches)
     {

@@ -1,3 +1,5 @@
+using System.Globalization;
+using OrleansGeo.Sql;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Tables;
@@ -29,6 +31,25 @@ public abstract class GeoException : Exception
 
     /// <summary>The cost of the call.</summary>
     public ResponseMeta Meta => Answer.Meta;
+
+    /// <summary>The SQLSTATE of a failed statement of SQL, such as <c>23505</c>; null if the cluster returned none.</summary>
+    public string? SqlState => Error.Facts?.GetValueOrDefault(SqlFacts.State);
+
+    /// <summary>The violated check, key or unique index; null if the error names none.</summary>
+    public string? ConstraintName => Error.Facts?.GetValueOrDefault(SqlFacts.Constraint);
+
+    /// <summary>The table that the error is about; null if it names none.</summary>
+    public string? TableName => Error.Facts?.GetValueOrDefault(SqlFacts.Table);
+
+    /// <summary>The column whose type or <c>NOT NULL</c> is violated; null if the error names none.</summary>
+    public string? ColumnName => Error.Facts?.GetValueOrDefault(SqlFacts.Column);
+
+    /// <summary>
+    /// The number of the wrong character of SQL, from 1; null if the error has no place. It counts the code points of the text that was
+    /// sent, which has <c>$1</c>, <c>$2</c> and so on in place of the holes.
+    /// </summary>
+    public int? Position =>
+        int.TryParse(Error.Facts?.GetValueOrDefault(SqlFacts.Position), CultureInfo.InvariantCulture, out var position) ? position : null;
 
     private GeoResult<object> Answer =>
         _answer ??= StoreWire.ReadAnswer<object>((byte[])Data[KeyPrefix + nameof(Answer)]!, static (ref _) => new());
@@ -104,7 +125,10 @@ public sealed class GeoOutcomeUnknownException : GeoException
         Keep(nameof(RequestId), requestId);
     }
 
-    /// <summary>The value for <see cref="WriteOptions.RequestId"/> of the next attempt; null if the call wrote no row.</summary>
+    /// <summary>
+    /// The value for <see cref="WriteOptions.RequestId"/> or <see cref="SqlOptions.RequestId"/> of the next attempt; null if the call wrote
+    /// no row.
+    /// </summary>
     public string? RequestId => GetText(nameof(RequestId));
 }
 

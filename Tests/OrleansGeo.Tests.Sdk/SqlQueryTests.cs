@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using OrleansGeo.Tables;
 
 namespace OrleansGeo.Tests.Sdk;
@@ -45,6 +46,48 @@ public sealed class SqlQueryTests(EmbeddedFixture cluster) : IClassFixture<Embed
     }
 
     [Fact]
+    public async Task Values_of_all_usual_types_come_back_unchanged()
+    {
+        var now = new DateTimeOffset(2024, 5, 1, 12, 0, 0, 1, 2, TimeSpan.FromHours(2));
+        await AssertSameAsync("text", "a'\"\\,{}", "NULL", null);
+        await AssertSameAsync("text", State.Paid, State.Open);
+        await AssertSameAsync<long?>("bigint", long.MinValue, null);
+        await AssertSameAsync("boolean", true);
+        await AssertSameAsync("numeric", 1.50m, decimal.MaxValue);
+        await AssertSameAsync("float8", 0.1, 1e300);
+        await AssertSameAsync("real", 0.1f);
+        await AssertSameAsync("uuid", Guid.Parse("00112233-4455-6677-8899-aabbccddeeff"));
+        await AssertSameAsync<byte[]>("bytea", [0, 255], []);
+        await AssertSameAsync("timestamptz", now);
+        await AssertSameAsync("timestamptz", now.UtcDateTime);
+        await AssertSameAsync("timestamp", now.DateTime);
+        await AssertSameAsync("date", new DateOnly(2024, 2, 29));
+        await AssertSameAsync("time", TimeOnly.MinValue, new TimeOnly(23, 59, 1, 2, 3));
+        await AssertSameAsync<TimeSpan?>("interval", TimeSpan.Zero, new(400, 1, 2, 3, 4, 5), TimeSpan.FromSeconds(-1.5), null);
+    }
+
+    [Fact]
+    public async Task Times_are_computed_as_intervals()
+    {
+        var hour = TimeSpan.FromHours(1);
+        Assert.Equal([hour], await Away.QueryAsync<TimeSpan>($"SELECT now() - (now() - {hour})", cancellation: Cancellation));
+        Assert.Equal(
+            [hour * -22, hour * 24],
+            await Away.QueryAsync<TimeSpan>($"VALUES (interval '-1 day 2 hours'), ('1 day')", cancellation: Cancellation));
+        await AssertUnfitAsync<TimeSpan>($"SELECT interval '1 month'", "without months");
+    }
+
+    [Fact]
+    public async Task Hole_inside_quotes_or_a_comment_is_refused()
+    {
+        FormattableString[] texts = [$"SELECT '%{1}%'", $"SELECT {1} -- {2}", $"SELECT * FROM t{1}", $"SELECT {1:N2}"];
+        foreach (var sql in texts)
+        {
+            await Assert.ThrowsAsync<FormatException>(() => Away.ExecuteAsync(sql, cancellation: Cancellation));
+        }
+    }
+
+    [Fact]
     public async Task Result_that_does_not_fit_is_refused()
     {
         await AssertUnfitAsync<int>($"SELECT 1, 2", "has 2 columns");
@@ -56,7 +99,22 @@ public sealed class SqlQueryTests(EmbeddedFixture cluster) : IClassFixture<Embed
 
         var failure =
             await Assert.ThrowsAsync<GeoRequestException>(() => Away.QueryAsync<int>($"SELECT 1 / {0}", cancellation: Cancellation));
-        Assert.Equal("22012", failure.Error.Facts!["sqlstate"]);
+        Assert.Equal(("22012", null), (failure.SqlState, failure.ConstraintName));
+        failure = await Assert.ThrowsAsync<GeoRequestException>(() => Away.ExecuteAsync($"SELECT {10}, x", cancellation: Cancellation));
+        Assert.Equal(("42703", 12), (failure.SqlState, failure.Position));
+    }
+
+    // Each value alone, and all of them as an array.
+    private async Task AssertSameAsync<T>(string type, params T[] values)
+    {
+        foreach (var value in values)
+        {
+            Assert.Equal(value, Assert.Single(await Away.QueryAsync<T>(Cast(value, type), cancellation: Cancellation)));
+        }
+
+        Assert.Equal(values, Assert.Single(await Away.QueryAsync<List<T>>(Cast(values, $"{type}[]"), cancellation: Cancellation)));
+
+        static FormattableString Cast(object? value, string type) => FormattableStringFactory.Create($"SELECT {{0}}::{type}", [value]);
     }
 
     private async Task AssertUnfitAsync<T>(FormattableString sql, string reason) => Assert.Contains(

@@ -7,18 +7,41 @@ using OrleansGeo.Tables.Mapping;
 
 namespace OrleansGeo.Tables;
 
-/// <summary>Turns the holes of an interpolated string into parameters. Values are converted as they are for columns.</summary>
+/// <summary>Turns the holes of an interpolated string into parameters. Most values are converted as they are for columns.</summary>
 internal static class SqlInterpolation
 {
     private static readonly ConcurrentDictionary<Type, ColumnMap?> s_maps = new();
 
     /// <summary>Returns the text with <c>$1</c>, <c>$2</c> and so on, and their values.</summary>
     /// <exception cref="GeoMappingException">A value has a type that no column can have.</exception>
-    /// <exception cref="FormatException">A hole has a format.</exception>
+    /// <exception cref="FormatException">A hole has a format, or is inside quotes or a comment.</exception>
     public static SqlText TextOf(FormattableString sql)
     {
-        object[] holes = [.. Enumerable.Range(1, sql.ArgumentCount).Select(static number => new Hole(number))];
-        return new(string.Format(CultureInfo.InvariantCulture, sql.Format, holes), [.. sql.GetArguments().Select(ParameterOf)]);
+        var values = sql.GetArguments();
+        object[] holes = [.. values.Select(static (value, i) => new Hole(i + 1, value))];
+        var text = string.Format(CultureInfo.InvariantCulture, sql.Format, holes);
+        RequireParameters(text, values.Length);
+        return new(text, [.. values.Select(ParameterOf)]);
+    }
+
+    // Otherwise '{name}' would store the text $1.
+    private static void RequireParameters(string text, int count)
+    {
+        var missing = new SortedSet<int>(Enumerable.Range(1, count));
+        for (var piece = SqlPiece.Read(text, 0); piece.Kind != SqlPieceKind.End; piece = SqlPiece.Read(text, piece.End))
+        {
+            if (piece.Kind == SqlPieceKind.Parameter
+                && int.TryParse(text.AsSpan((piece.Start + 1)..piece.End), CultureInfo.InvariantCulture, out var number))
+            {
+                missing.Remove(number);
+            }
+        }
+
+        if (missing.Count > 0)
+        {
+            throw new FormatException(
+                $"hole {missing.Min} is inside quotes, a comment or a name; it must stand for a whole value, without quotes around it");
+        }
     }
 
     private static Datum ParameterOf(object? value) => value is IEnumerable items and not (string or byte[] or JsonNode)
@@ -27,7 +50,11 @@ internal static class SqlInterpolation
 
     private static Datum ValueOf(object? value) => value switch
     {
-        null => Datum.Null,
+        null or DBNull => Datum.Null,
+        char letter => ValueOf(letter.ToString()),
+        ulong number => Datum.FromDecimal(number),
+        TimeSpan span => Datum.FromString(SqlTimes.TextOf(span)),
+        TimeOnly time => Datum.FromString(SqlTimes.TextOf(time)),
         DateTime { Kind: DateTimeKind.Unspecified } local => LocalTimes.ToDatum(local),
         JsonNode node => ScalarMapOf(typeof(JsonNode))!.WriteObject(node),
         _ => ScalarMapOf(value.GetType())?.WriteObject(value) ?? throw new GeoMappingException(
@@ -37,10 +64,13 @@ internal static class SqlInterpolation
     private static ColumnMap? ScalarMapOf(Type type) => s_maps.GetOrAdd(type, static type => ValueConverters.FindScalar(type) is null ? null
         : ColumnMaps.Of(typeof(SqlScalar<>).MakeGenericType(type).GetProperty(nameof(SqlScalar<>.Value))!, "parameter", null, true));
 
-    private sealed class Hole(int number) : IFormattable
+    private sealed class Hole(int number, object? value) : IFormattable
     {
+        // Without the cast, the parameter of "now() - $1" would be read as a timestamp.
+        private string Cast => value switch { TimeSpan => "::interval", TimeOnly => "::time", _ => "" };
+
         public string ToString(string? format, IFormatProvider? formatProvider) => format is null
-            ? string.Create(CultureInfo.InvariantCulture, $"${number}")
+            ? string.Create(CultureInfo.InvariantCulture, $"${number}{Cast}")
             : throw new FormatException($"a parameter of SQL cannot have the format '{format}'");
     }
 }
