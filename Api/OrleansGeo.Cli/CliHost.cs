@@ -1,3 +1,5 @@
+using OrleansGeo.Cli.Editing;
+
 namespace OrleansGeo.Cli;
 
 /// <summary>The streams, clock and environment of the process. Tests replace them.</summary>
@@ -14,10 +16,13 @@ internal sealed record CliHost
     /// <summary>True if messages appear on a terminal, where a line can be overwritten to show progress.</summary>
     public bool ShowsProgress { get; init; }
 
-    /// <summary>True if a user on a terminal sees the messages and types the input.</summary>
-    public bool CanAsk { get; init; }
+    /// <summary>The terminal on which a user sees the messages and types the input; null if there is none.</summary>
+    public ITerminal? Terminal { get; init; }
 
-    /// <summary>The directory of the user's profiles.</summary>
+    /// <summary>True if a user can answer questions.</summary>
+    public bool CanAsk => Terminal is not null;
+
+    /// <summary>The directory of the user's profiles and history.</summary>
     public required string ConfigurationDirectory { get; init; }
 
     /// <summary>Returns an environment variable; null if it is not set.</summary>

@@ -1,18 +1,20 @@
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using OrleansGeo.Cli;
+using OrleansGeo.Cli.Editing;
 
 var plain = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
 await using var output = new StreamWriter(OpenOutput(), plain, bufferSize: 64 * 1024);
 await using var error = new StreamWriter(Console.OpenStandardError(), plain) { AutoFlush = true };
 await using var input = Console.OpenStandardInput();
+using var terminal = Console.IsInputRedirected || Console.IsErrorRedirected ? null : new ConsoleTerminal();
 return await GeoCli.RunAsync(args, new()
 {
     Input = input,
     Output = output,
     Error = error,
     ShowsProgress = !Console.IsErrorRedirected,
-    CanAsk = !Console.IsInputRedirected && !Console.IsErrorRedirected,
+    Terminal = terminal,
     ConfigurationDirectory = Path.Combine(
         Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData, Environment.SpecialFolderOption.DoNotVerify), "geo"),
     Variable = Environment.GetEnvironmentVariable,

@@ -61,10 +61,13 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     /// Sends a request with a new idempotency key, so that it takes effect once. If a node answers that the outcome is unknown, the request
     /// is repeated as by <see cref="RepeatAsync"/>. The user could not do that: another command has another key.
     /// </summary>
-    public async Task<RestReply> SendOnceAsync(RestRequest request)
+    public async Task<RestReply> SendOnceAsync(RestRequest request) => Failures.Check(await AttemptOnceAsync(request, cancellation));
+
+    /// <summary>Does the same with another token, and returns the reply whatever that is.</summary>
+    public Task<RestReply> AttemptOnceAsync(RestRequest request, CancellationToken token)
     {
         var isRepeated = false;
-        return Failures.Check(await request.RepeatAsync(_policy, AttemptAsync, ErrorOf, cancellation));
+        return request.RepeatAsync(_policy, keyed => AttemptAsync(keyed, token), ErrorOf, token);
 
         GeoError? ErrorOf(RestReply reply)
         {
@@ -145,5 +148,9 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     public void Dispose() => _nodes?.Dispose();
 
     /// <summary>Sends a request once, and returns its reply whatever that is.</summary>
-    public Task<RestReply> AttemptAsync(RestRequest request) => (_nodes ??= new(_target.Value)).SendAsync(request, cancellation);
+    public Task<RestReply> AttemptAsync(RestRequest request) => AttemptAsync(request, cancellation);
+
+    /// <summary>Does the same with another token.</summary>
+    public Task<RestReply> AttemptAsync(RestRequest request, CancellationToken token) =>
+        (_nodes ??= new(_target.Value)).SendAsync(request, token);
 }

@@ -6,23 +6,40 @@ namespace OrleansGeo.Cli.Commands;
 /// <summary>The command for SQL.</summary>
 internal static class SqlCommand
 {
+    private const int TimeoutMsMax = 60_000;
+
     /// <summary>Creates <c>geo sql</c>.</summary>
     public static Command Make(CommandFactory cli)
     {
         var (database, read) = (cli.Database(), new ReadOptions());
         var text = new Argument<string?>("SQL")
         {
-            Description = "the statements; by default those of the standard input",
+            Description = "the statements, as one transaction; by default a script from the standard input, or a shell on a terminal",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var parameters = new Option<string[]>("--parameter") { Description = "the value of $1; repeat it for $2", HelpName = "VALUE" };
-        return cli.New("sql", "run queries of SQL", async session =>
+        var timeout = CommandFactory.Number("--timeout-ms", $"the time for each request; {TimeoutMsMax} by default, and at most");
+        var key = new Option<string?>("--idempotency-key")
         {
-            var client = new SqlClient(session, session.Get(database), session.Get(parameters) ?? [], read.Of(session));
-            using var input = new StreamReader(session.Host.Input, leaveOpen: true);
-            await (session.Get(text) is { } given ? client.RunAsync(given)
-                : session.Host.CanAsk ? SqlShell.RunAsync(session, client, input)
-                : client.RunAsync(await input.ReadToEndAsync(session.Cancellation)));
-        }, [database, text, parameters, .. read.All]);
+            Description = "execute the argument SQL once, however often the command is repeated with this key",
+            HelpName = "KEY",
+        };
+        return cli.New("sql", "run statements of SQL, or open a shell for them", async session =>
+        {
+            var given = session.Get(text);
+            if (given is null && session.Get(key) is not null)
+            {
+                throw CommandFailedException.Usage("--idempotency-key names one request, so the statements must be in the argument");
+            }
+
+            var time = session.Get(timeout) is null or (>= 1 and <= TimeoutMsMax)
+                ? TimeSpan.FromMilliseconds(session.Get(timeout) ?? TimeoutMsMax)
+                : throw CommandFailedException.Usage($"--timeout-ms must be between 1 and {TimeoutMsMax}");
+            var settings = new SqlSettings(session.Get(parameters) ?? [], read.Of(session), session.Get(key), time);
+            var client = new SqlClient(session, session.Get(database), settings);
+            await (given is not null ? client.RunAsync(new(given), isInBlock: false, session.Cancellation)
+                : session.Host.Terminal is { } terminal ? new SqlShell(session, client, new(terminal)).RunAsync()
+                : SqlScript.RunAsync(client, session.Host.Input, session.Cancellation));
+        }, [database, text, parameters, timeout, key, .. read.All]);
     }
 }

@@ -1,5 +1,7 @@
 using System.Text;
+using System.Threading.Channels;
 using OrleansGeo.Cli;
+using OrleansGeo.Cli.Editing;
 
 namespace OrleansGeo.Tests.Api.Cli;
 
@@ -20,6 +22,9 @@ public sealed class Geo(string? url) : IDisposable
 
     /// <summary>True if the input stands for what a user types on a terminal.</summary>
     public bool HasTerminal { get; init; }
+
+    /// <summary>The keys that the user types after the input; null if the input ends.</summary>
+    public ChannelReader<char>? LaterKeys { get; init; }
 
     public string Folder => _files.FullName;
 
@@ -54,7 +59,7 @@ public sealed class Geo(string? url) : IDisposable
             Output = output,
             Error = errors,
             ShowsProgress = onText is not null,
-            CanAsk = HasTerminal,
+            Terminal = HasTerminal ? new Typist(input, LaterKeys) : null,
             ConfigurationDirectory = Path.Combine(Folder, "configuration"),
             Variable = Variables.GetValueOrDefault,
             Time = Time,
@@ -76,6 +81,16 @@ public sealed class Geo(string? url) : IDisposable
         var outcome = await RunAsync(args);
         Assert.True(outcome.Code == code && outcome.Output.Length == 0, outcome.ToString());
         return outcome.Errors;
+    }
+
+    private sealed class Typist(string input, ChannelReader<char>? later) : ITerminal
+    {
+        private int _next;
+
+        public int Width => 80;
+
+        public async Task<char?> ReadKeyAsync() => _next < input.Length ? input[_next++]
+            : later is not null && await later.WaitToReadAsync() ? await later.ReadAsync() : null;
     }
 
     private sealed class Heard(Action<string>? onText) : StringWriter
