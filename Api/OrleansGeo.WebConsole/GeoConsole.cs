@@ -73,7 +73,8 @@ public static class GeoConsole
         MapPage<TablesPage>(group, "tables", SlowMs, EndpointRight.AnyKey);
         MapPage<TablesPage>(group, "tables/{db}/{table?}", SlowMs, EndpointRight.Read);
 
-        // This page does not refresh itself, because its viewer may be typing.
+        // These pages do not refresh themselves, because their viewer may be typing.
+        MapPage<SqlPage>(group, "sql", 0, EndpointRight.AnyKey);
         MapPage<TablesPage>(group, "tables/{db}/{table}/{tab}", 0, EndpointRight.Read);
         return group;
     }
@@ -133,14 +134,17 @@ public static class GeoConsole
         return Results.Text(await HtmlAsync<Frame>(http, parameters), Html);
     }
 
-    private static Dictionary<string, object?> ParametersOf<T>(HttpContext http) => typeof(T) != typeof(TablesPage) ? [] : new()
+    private static Dictionary<string, object?> ParametersOf<T>(HttpContext http)
     {
-        [nameof(TablesPage.Database)] = http.Request.RouteValues["db"],
-        [nameof(TablesPage.Table)] = http.Request.RouteValues["table"],
-        [nameof(TablesPage.Tab)] = http.Request.RouteValues["tab"],
-        [nameof(TablesPage.MayRead)] =
-            (Func<string, bool>)(database => ApiKeyAuthentication.Refusal(http, EndpointRight.Read, database) is null),
-    };
+        Func<string, bool> mayRead = database => ApiKeyAuthentication.Refusal(http, EndpointRight.Read, database) is null;
+        return typeof(T) == typeof(SqlPage) ? new() { [nameof(SqlPage.MayRead)] = mayRead } : typeof(T) != typeof(TablesPage) ? [] : new()
+        {
+            [nameof(TablesPage.Database)] = http.Request.RouteValues["db"],
+            [nameof(TablesPage.Table)] = http.Request.RouteValues["table"],
+            [nameof(TablesPage.Tab)] = http.Request.RouteValues["tab"],
+            [nameof(TablesPage.MayRead)] = mayRead,
+        };
+    }
 
     private static async Task<string> HtmlAsync<T>(HttpContext http, Dictionary<string, object?> parameters)
         where T : IComponent

@@ -21,6 +21,16 @@ public sealed class ConsolePageTests
     }
 
     [Fact]
+    public async Task Sql_page_keeps_a_chosen_database_that_is_missing()
+    {
+        await using var api = await StartAsync();
+        Assert.Matches("value=\"geo\" selected", (await api.SendAsync("GET", "/console/sql")).Is(200).Text);
+        var page = (await api.SendAsync("GET", "/console/sql?db=%3Cb%3E")).Is(200).Text;
+        Assert.Contains("selected>&lt;b&gt; (not found)", page, StringComparison.Ordinal);
+        Assert.DoesNotMatch("value=\"geo\" selected", page);
+    }
+
+    [Fact]
     public async Task Metrics_are_those_of_the_called_node()
     {
         await using var api = await StartAsync();

@@ -151,6 +151,7 @@ function show(html, wanted) {
   $$('form[data-create]').forEach(preview);
   const read = $('#requests')?.dataset.read;
   if (read) note(JSON.parse(read));
+  page.dispatchEvent(new Event('shown'));
 }
 
 // Changes an element so that it equals another one. What did not change stays, with its focus, its text and its running movements.
