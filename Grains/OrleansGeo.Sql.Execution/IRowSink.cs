@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql.Execution;
 internal interface IRowSink
 {
     /// <summary>
-    /// Applies all changes of the statement. It is called at most once, after the last read, so a statement never sees its own changes.
+    /// Applies all changes of the statement. It is called once if there are any, after the last read, so a statement never sees them.
     /// No stored row is changed twice. A row may take a key or a unique value that another one gives up.
     /// </summary>
     /// <exception cref="SqlException">A constraint is violated.</exception>
@@ -29,15 +29,18 @@ internal interface IRowSink
 /// <summary>A change of one row. Values have the types of their columns, with the modifiers applied.</summary>
 internal abstract record RowChange(SqlTable Table)
 {
+    /// <summary>A new row.</summary>
     /// <param name="Values">A value for each column of the table.</param>
-    /// <param name="RandomColumns">The columns whose value is a call of gen_random_uuid() for this row alone, so no other row has it.</param>
+    /// <param name="RandomColumns">The columns with a call of gen_random_uuid() for this row alone, so no other row has it.</param>
     public sealed record Insert(SqlTable Table, SqlValue[] Values, ImmutableArray<int> RandomColumns) : RowChange(Table);
 
+    /// <summary>New values for a stored row.</summary>
     /// <param name="Row">The value of <see cref="SqlTable.RowHandle"/>.</param>
     /// <param name="Columns">The positions of the assigned columns. The others keep their stored values.</param>
     /// <param name="Values">A value for each of them.</param>
     public sealed record Update(SqlTable Table, SqlValue Row, ImmutableArray<int> Columns, SqlValue[] Values) : RowChange(Table);
 
+    /// <summary>The deletion of a stored row.</summary>
     /// <param name="Row">The value of <see cref="SqlTable.RowHandle"/>.</param>
     public sealed record Delete(SqlTable Table, SqlValue Row) : RowChange(Table);
 }

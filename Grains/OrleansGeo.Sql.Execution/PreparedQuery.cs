@@ -18,12 +18,13 @@ internal sealed record QueryOptions
     public Func<ScanNode, string?>? DescribeScan { get; init; }
 }
 
-/// <summary>A query or an EXPLAIN that is bound and planned. The plan holds only for the parameters and the time of its context.</summary>
+/// <summary>A query, write or EXPLAIN that is bound and planned. The plan holds only for the parameters and time of its context.</summary>
 internal sealed class PreparedQuery
 {
     private readonly EvaluationContext _context;
     private readonly QueryOptions _options;
     private readonly ExplainStatement? _explain;
+    private readonly QuerySyntax _syntax;
 
     /// <summary>Binds and plans a statement. It reads no rows.</summary>
     /// <exception cref="SqlException">The statement is wrong, unsupported or too complex.</exception>
@@ -31,17 +32,45 @@ internal sealed class PreparedQuery
         SqlStatement statement, ISqlCatalog catalog, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context, QueryOptions options)
     {
         (_context, _options, _explain) = (context, options, statement as ExplainStatement);
-        var bound = Binder.Bind(_explain?.Statement ?? (QueryStatement)statement, catalog, parameterTypes, context);
-        Tables = [.. bound.Root.Descendants().OfType<ScanNode>().Select(scan => scan.Table).DistinctBy(table => table.Name)];
+        var query = _explain?.Statement ?? (QueryStatement)statement;
+        var bound = Binder.Bind(query, catalog, parameterTypes, context);
+        var nodes = bound.Root.Descendants().ToList();
+        var written = nodes.OfType<WriteNode>().Select(write => write.Table).DistinctBy(table => table.Name).ToList();
+        var read = nodes.OfType<ScanNode>().Select(scan => scan.Table);
+        Tables = [.. read.Concat(written).Concat(bound.SequenceTables).DistinctBy(table => table.Name)];
+        (_syntax, WrittenTables) = (query.Query, Executes ? [.. written] : []);
+        (UsesSequences, LocksRows) = (Executes && !bound.SequenceTables.IsEmpty, Executes && bound.LocksRows);
         Columns = _explain is null ? bound.Columns : [new(0, SqlType.Text, "QUERY PLAN")];
         Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
     }
 
-    /// <summary>The names and types of the result.</summary>
+    /// <summary>The names and types of the result. A write without RETURNING has none.</summary>
     public ImmutableArray<PlanColumn> Columns { get; }
 
-    /// <summary>The tables that the bound statement reads, also where the optimiser found that it needs none of their rows.</summary>
+    /// <summary>The tables whose rows or sequences the bound statement uses, also where the optimiser found that it needs none.</summary>
     public ImmutableArray<SqlTable> Tables { get; }
+
+    /// <summary>The tables whose rows a run may change.</summary>
+    public ImmutableArray<SqlTable> WrittenTables { get; }
+
+    /// <summary>Whether a run may take values from a sequence, or set one.</summary>
+    public bool UsesSequences { get; }
+
+    /// <summary>Whether the statement has FOR UPDATE or FOR SHARE. The plan takes no locks, so it must read the newest rows.</summary>
+    public bool LocksRows { get; }
+
+    /// <summary>The words of PostgreSQL's command tag.</summary>
+    public string Command => _explain is not null ? "EXPLAIN" : _syntax switch
+    {
+        InsertSyntax => "INSERT",
+        UpdateSyntax => "UPDATE",
+        DeleteSyntax => "DELETE",
+        TruncateSyntax => "TRUNCATE TABLE",
+        _ => "SELECT",
+    };
+
+    /// <summary>After a run of INSERT, UPDATE or DELETE, the number of PostgreSQL's command tag; else null.</summary>
+    public long? ChangedRows { get; private set; }
 
     public PlanNode Plan { get; }
 
@@ -54,23 +83,36 @@ internal sealed class PreparedQuery
             _ => false,
         };
 
-    /// <summary>Returns the result in batches. It can run again, with another source, after a run has ended.</summary>
+    private bool Executes => _explain is not { Analyze: false };
+
+    /// <summary>
+    /// Returns the result in batches. The sink gets the changes after the last batch of rows, so the caller must read to the end. It can
+    /// run again, with another source and sink, after a run has ended.
+    /// </summary>
     /// <exception cref="SqlException">The statement fails. Rows may have been returned before.</exception>
-    public async IAsyncEnumerable<IReadOnlyList<SqlValue[]>> RunAsync(IRowSource source, IQueryHost host)
+    public async IAsyncEnumerable<IReadOnlyList<SqlValue[]>> RunAsync(IRowSource source, IRowSink sink, IQueryHost host)
     {
+        ChangedRows = null;
         var rowCounts = _explain is { Analyze: true } ? new Dictionary<PlanNode, long>(ReferenceEqualityComparer.Instance) : null;
-        if (_explain is not { Analyze: false })
+        if (Executes)
         {
-            await using var run = new StatementRun(_context, source, host, _options.Limits);
-            var root = new OperatorCompiler(run, Plan, rowCounts).Compile(Plan, []);
-            await foreach (var batch in root.RunAsync(Frame.Root(run), Operator.AllRows))
+            var (run, rows) = (new StatementRun(_context, source, sink, host, _options.Limits), 0L);
+            await using (run)
             {
-                await run.SpendAsync(batch.Count * StatementRun.RowWorkBytes);
-                if (_explain is null)
+                var root = new OperatorCompiler(run, Plan, rowCounts).Compile(Plan, []);
+                await foreach (var batch in root.RunAsync(Frame.Root(run), Operator.AllRows))
                 {
-                    yield return batch;
+                    rows += batch.Count;
+                    await run.SpendAsync(batch.Count * StatementRun.RowWorkBytes);
+                    if (_explain is null && _syntax is not WriteSyntax { Returning.IsEmpty: true })
+                    {
+                        yield return batch;
+                    }
                 }
             }
+
+            await run.Changes.ApplyAsync(sink);
+            ChangedRows = _explain is null && _syntax is InsertSyntax or UpdateSyntax or DeleteSyntax ? rows : null;
         }
 
         if (_explain is not null)

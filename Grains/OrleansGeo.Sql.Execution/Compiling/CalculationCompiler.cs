@@ -16,15 +16,16 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
     public Calculation Compile(IEnumerable<Expression> expressions, Scope scope)
     {
         var (slots, nodes) = (0, 1L);
-        var evaluators = new List<Evaluator>();
+        var (evaluators, sequences) = (new List<Evaluator>(), new List<SequenceCall>());
         foreach (var expression in expressions)
         {
             nodes += expression.Descendants().Count(node => node is not Constant) + 1;
-            var hasSubquery = expression.HasSubquery();
-            evaluators.Add(ExpressionCompiler.Compile(Lower(expression, scope, hasSubquery ? () => slots++ : null), scope.SlotOf));
+            var waits = expression.Contains(node => node is Subquery or SequenceCall);
+            sequences.AddRange(waits ? expression.Descendants().OfType<SequenceCall>() : []);
+            evaluators.Add(ExpressionCompiler.Compile(Lower(expression, scope, waits ? () => slots++ : null), scope.SlotOf));
         }
 
-        return new([.. evaluators], slots, nodes * NodeWorkBytes);
+        return new([.. evaluators], slots, nodes * NodeWorkBytes) { SequenceRowsMax = SequenceRunner.RowsMaxOf(sequences) };
     }
 
     /// <summary>Compiles expressions without subqueries.</summary>
@@ -35,6 +36,8 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
     {
         ColumnRef column when scope.SlotOf(column.Column) < 0 => new OuterValue(run, FindOuter(column, scope), column.Type),
         Subquery query => LowerSubquery(query, scope, takeSlot!),
+        SequenceCall call => new SubqueryValue(
+            run, new SequenceRunner(call), [.. call.Arguments.Select(value => Lower(value, scope, takeSlot))], takeSlot!(), call.Type),
         { OwnVolatility: Volatility.Volatile } when takeSlot is not null =>
             new RememberedValue(run, node.WithChildren([.. node.Children.Select(child => Lower(child, scope, takeSlot))]), takeSlot()),
         _ => null,

@@ -26,6 +26,8 @@ internal sealed class OperatorCompiler
         var compiled = node switch
         {
             ScanNode scan => CompileScan(scan, outer),
+            ValuesNode values when values.Rows.All(row => row.All(value => value is Constant)) =>
+                new ConstantRowsOperator([.. values.Rows.Select(row => row.Select(value => ((Constant)value).Value).ToArray())]),
             ValuesNode values => new ValuesOperator([.. values.Rows.Select(row => Calculate(row, [], outer))]),
             TableFunctionNode functions => new TableFunctionOperator(
                 [.. functions.Calls.Select(item => item.Call)],
@@ -49,9 +51,10 @@ internal sealed class OperatorCompiler
                 join.KeepsOrder),
             ApplyNode apply => CompileApply(apply, outer),
             SetOperationNode set => CompileSetOperation(set, outer),
-            WithNode with =>
-                new WithOperator(
-                    with.Id, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition)),
+            WriteNode write =>
+                WriteOperator.Create(write, Compile(write.Input, outer), values => Calculate(values, write.Input.Columns, outer)),
+            WithNode with => new WithOperator(
+                with.Id, Compile(with.Definition, outer), Compile(with.Body, outer), _invariance.IsInvariant(with.Definition), with.Writes),
             CteScanNode scan => new CteScanOperator(scan.Id),
             RecursiveUnionNode union => new RecursiveUnionOperator(
                 union.Id, Compile(union.Anchor, outer), Compile(union.Step, outer), union.All ? null : CompareRows(union)),

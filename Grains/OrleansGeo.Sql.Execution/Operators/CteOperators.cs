@@ -2,7 +2,8 @@ namespace OrleansGeo.Sql.Execution;
 
 /// <summary>Gives its body the rows of a common table expression.</summary>
 /// <param name="isInvariant">Whether the definition has the same rows in every run of this operator.</param>
-internal sealed class WithOperator(int id, Operator definition, Operator body, bool isInvariant) : Operator
+/// <param name="writes">Whether the definition writes, and so must run to its end.</param>
+internal sealed class WithOperator(int id, Operator definition, Operator body, bool isInvariant, bool writes) : Operator
 {
     private Spool? _shared;
 
@@ -13,6 +14,11 @@ internal sealed class WithOperator(int id, Operator definition, Operator body, b
         await foreach (var batch in body.RunAsync(frame with { Tables = frame.Tables.SetItem(id, spool) }, goal))
         {
             yield return batch;
+        }
+
+        if (writes)
+        {
+            await spool.FinishAsync();
         }
     }
 }

@@ -30,10 +30,11 @@ internal abstract class Operator
     }
 
     /// <summary>Regroups rows into the batches that share a read. The first has the size of the goal, and later ones grow.</summary>
-    protected static async IAsyncEnumerable<Batch> GatherAsync(Operator input, Frame frame, int goal)
+    /// <param name="exactRowsMax">For work that has effects: the largest batch. No batch then reaches beyond the goal.</param>
+    protected static async IAsyncEnumerable<Batch> GatherAsync(Operator input, Frame frame, int goal, int? exactRowsMax = null)
     {
         await using var batches = input.RunAsync(frame, goal).GetAsyncEnumerator();
-        var (gathered, size, bytes) = (new Batch(), Math.Clamp(goal, 1, OuterRowsMax), 0L);
+        var (gathered, size, bytes) = (new Batch(), Math.Clamp(goal, 1, exactRowsMax ?? OuterRowsMax), 0L);
         SqlException? failure = null;
         while (await MoveNextAsync())
         {
@@ -43,7 +44,8 @@ internal abstract class Operator
                 if ((bytes += MemoryBudget.BytesOf(row)) > GatheredBytesMax || gathered.Count == size)
                 {
                     yield return gathered;
-                    (gathered, size, bytes) = ([], Math.Min(16 * size, OuterRowsMax), 0);
+                    goal = Math.Max(goal - gathered.Count, 1);
+                    (gathered, size, bytes) = ([], exactRowsMax is { } max ? Math.Min(goal, max) : Math.Min(16 * size, OuterRowsMax), 0);
                 }
             }
         }

@@ -11,6 +11,18 @@ internal sealed class ValuesOperator(Calculation[] rows) : Operator
     }
 }
 
+internal sealed class ConstantRowsOperator(Batch rows) : Operator
+{
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        foreach (var batch in Split(rows))
+        {
+            await frame.Run.SpendAsync(batch.Count * StatementRun.RowWorkBytes);
+            yield return batch;
+        }
+    }
+}
+
 /// <summary>Runs table functions side by side, only as far as their rows are needed.</summary>
 /// <param name="arguments">The arguments of each call.</param>
 internal sealed class TableFunctionOperator(TableCall[] calls, Calculation[] arguments, bool hasOrdinality) : Operator

@@ -7,7 +7,7 @@ internal readonly record struct Outcome(SqlValue Value, SqlException? Error = nu
 }
 
 /// <summary>A run of a subquery that an expression needs for one row.</summary>
-internal sealed record SubqueryRequest(SubqueryRunner Runner, SqlValue[] Arguments, RowProgress Row, int Slot);
+internal sealed record SubqueryRequest(IDeferredValues Runner, SqlValue[] Arguments, RowProgress Row, int Slot);
 
 /// <summary>The parts of the expressions of one row that are already known: subqueries, and calls that must not be repeated.</summary>
 internal sealed class RowProgress(int slotCount)
@@ -32,6 +32,9 @@ internal sealed class Calculation(Evaluator[] evaluators, int slotCount, long wo
     public bool HasSubqueries => slotCount > 0;
 
     public long WorkBytes => workBytes;
+
+    /// <summary>If the expressions change sequences, the number of rows that may be evaluated together; else null.</summary>
+    public int? SequenceRowsMax { get; init; }
 
     /// <summary>Evaluates the only expression, which has no subquery.</summary>
     public bool Test(Frame frame, SqlValue[] row) => frame.Evaluate(evaluators[0], row).IsTrue;

@@ -21,6 +21,15 @@ internal sealed class Spool(Operator definition, Frame frame) : IAsyncDisposable
         }
     }
 
+    /// <summary>Runs the rest of the definition after its last reader, without storing the rows.</summary>
+    public async ValueTask FinishAsync()
+    {
+        while (_error is null ? await _input.MoveNextAsync() : throw _error)
+        {
+            await frame.Run.SpendAsync();
+        }
+    }
+
     public ValueTask DisposeAsync()
     {
         _memory.Dispose();

@@ -1,7 +1,8 @@
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>The state that all operators of one execution share. Only one of them runs at a time.</summary>
-internal sealed class StatementRun(EvaluationContext context, IRowSource source, IQueryHost host, QueryLimits limits) : IAsyncDisposable
+internal sealed class StatementRun(EvaluationContext context, IRowSource source, IRowSink sink, IQueryHost host, QueryLimits limits)
+    : IAsyncDisposable
 {
     /// <summary>Work is counted in bytes, because functions count theirs so. Handling a row costs as much as this many.</summary>
     public const int RowWorkBytes = 128;
@@ -14,6 +15,10 @@ internal sealed class StatementRun(EvaluationContext context, IRowSource source,
     public EvaluationContext Context => context;
 
     public IRowSource Source => source;
+
+    public IRowSink Sink => sink;
+
+    public PendingChanges Changes => field ??= new(Memory.Reserve());
 
     public MemoryBudget Memory { get; } = new(limits.MemoryBytesMax);
 

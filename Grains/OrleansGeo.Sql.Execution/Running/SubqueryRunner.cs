@@ -18,8 +18,20 @@ internal enum Repetition
 /// <summary>Reduces the rows of a subquery to its value.</summary>
 internal delegate ValueTask<SqlValue> Reduction(Operator plan, Frame frame);
 
+/// <summary>Gives the values for which an expression must wait: those of a subquery or of a sequence.</summary>
+internal interface IDeferredValues
+{
+    /// <summary>The value for all rows, if it is the same and known already.</summary>
+    Outcome? Shared { get; }
+
+    /// <summary>Returns the result of an earlier request with these arguments, or null.</summary>
+    Outcome? Recall(SqlValue[] arguments);
+
+    ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory);
+}
+
 /// <summary>Runs one subquery for the rows that need it.</summary>
-internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition repetition)
+internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition repetition) : IDeferredValues
 {
     private const long RecentBytesMax = 256 << 10;
 
@@ -48,7 +60,6 @@ internal sealed class SubqueryRunner(Operator plan, Reduction reduce, Repetition
         }
     }
 
-    /// <summary>Returns the result of an earlier run with these arguments, or null.</summary>
     public Outcome? Recall(SqlValue[] arguments) => _recent.TryGetValue(arguments, out var outcome) ? outcome : null;
 
     public async ValueTask AnswerAsync(Frame frame, List<SubqueryRequest> requests, MemoryBudget.Reservation memory)

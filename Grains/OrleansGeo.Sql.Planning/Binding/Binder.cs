@@ -16,10 +16,18 @@ internal static class Binder
     public static BoundQuery Bind(
         QueryStatement statement, ISqlCatalog catalog, IReadOnlyList<SqlType> parameterTypes, EvaluationContext context)
     {
-        var binding = new BindingContext(catalog, parameterTypes, context) { AsOfSystemTime = statement.AsOfSystemTime };
+        var binding = new BindingContext(catalog, parameterTypes, context)
+        {
+            AsOfSystemTime = statement.AsOfSystemTime,
+            Writes = statement.Writes,
+        };
         var query = QueryBinder.Bind(statement.Query, Scope.Outermost(binding));
         binding.Budget.Measure(query.Plan, statement.Offset);
-        return new(query.Plan, query.Columns, binding.Columns.Count);
+        return new(query.Plan, query.Columns, binding.Columns.Count)
+        {
+            SequenceTables = [.. binding.SequenceTables.Values],
+            LocksRows = binding.LocksRows,
+        };
     }
 
     /// <summary>Binds the argument of AS OF SYSTEM TIME, which may have neither columns nor subqueries.</summary>

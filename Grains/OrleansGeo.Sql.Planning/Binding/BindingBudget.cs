@@ -60,6 +60,8 @@ internal sealed class BindingBudget
 
     public void SpendOnText(int length, int offset) => Spend(2L * length / BytesPerStep, offset);
 
+    public void SpendOnWork(long bytes, int offset) => Spend(bytes / BytesPerStep, offset);
+
     /// <summary>Counts one level of the binder's recursion, until <see cref="Leave"/>.</summary>
     /// <param name="isLeaf">A constant or column is cheaper than a node that chooses among overloads or builds a plan.</param>
     public void Enter(int offset, bool isLeaf = false)

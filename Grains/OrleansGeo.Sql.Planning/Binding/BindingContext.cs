@@ -22,7 +22,31 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     /// <summary>The names of columns and scalar subqueries, by their offset. The text alone does not always tell them.</summary>
     public Dictionary<int, string> ResolvedNames { get; } = [];
 
+    /// <summary>The parts of the statement that may write.</summary>
+    public ImmutableArray<WriteSyntax> Writes { get; init; } = [];
+
+    /// <summary>The tables whose sequences the statement changes, by name.</summary>
+    public OrderedDictionary<string, SqlTable> SequenceTables { get; } = [];
+
+    public bool LocksRows { get; set; }
+
     public int NextCommonTableId() => _commonTables++;
+
+    /// <summary>Fails if the statement reads the past.</summary>
+    public void RequirePresent(string action, int? offset)
+    {
+        if (AsOfSystemTime is not null)
+            throw new SqlException(SqlStates.ReadOnlyTransaction, $"a statement that {action} cannot have AS OF SYSTEM TIME", offset);
+    }
+
+    /// <summary>Computes an expression that reads no row, and pays for the work.</summary>
+    public SqlValue Evaluate(Expression expression, int offset)
+    {
+        var before = context.WorkBytes;
+        var value = ExpressionCompiler.Evaluate(expression, context);
+        Budget.SpendOnWork(context.WorkBytes - before, offset);
+        return value;
+    }
 
     public Expression BindParameter(ParameterSyntax parameter)
     {

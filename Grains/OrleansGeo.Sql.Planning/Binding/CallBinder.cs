@@ -7,6 +7,12 @@ internal static class CallBinder
 {
     public static Expression Bind(CallSyntax call, Scope scope)
     {
+        if (SequenceBinder.TryBind(call, scope) is { } sequence)
+        {
+            RequirePlain(call);
+            return sequence;
+        }
+
         var arguments = ExpressionBinder.BindAll(call.Arguments, scope);
         var isAggregate = Resolver.IsAggregate(call.Name);
         var isWindowFunction = WindowBinder.IsWindowFunction(call.Name);

@@ -44,7 +44,14 @@ internal sealed class CommonTable
         var body = bindBody(scope);
         var plan = body.Plan;
         foreach (var table in Enumerable.Reverse(finished))
-            plan = new WithNode(table.Id, table.Name, table._definition!, plan, table._syntax.IsMaterialized == true);
+        {
+            var writes = table._syntax.Query is WriteSyntax;
+            plan = new WithNode(table.Id, table.Name, table._definition!, plan, writes || table._syntax.IsMaterialized == true)
+            {
+                Writes = writes,
+            };
+        }
+
         return body with { Plan = plan };
     }
 
@@ -85,6 +92,8 @@ internal sealed class CommonTable
     private CteScanNode Read(Scope scope, int offset)
     {
         Define();
+        if (_syntax.Query is WriteSyntax { Returning.IsEmpty: true })
+            throw new SqlException(SqlStates.FeatureNotSupported, $"WITH query \"{Name}\" does not have a RETURNING clause", offset);
         return _definition is null
             ? throw SqlException.Unsupported("mutual recursion between WITH items", offset)
             : new(Id, Name, CopyColumns(scope));

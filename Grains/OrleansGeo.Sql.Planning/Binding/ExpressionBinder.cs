@@ -82,6 +82,7 @@ internal static class ExpressionBinder
         SliceSyntax { Operand: not (SubscriptSyntax or SliceSyntax) } slice => ArraySlice.Resolve(
             scope.Resolver, Bind(slice.Operand, scope),
             slice.Lower is null ? null : Bind(slice.Lower, scope), slice.Upper is null ? null : Bind(slice.Upper, scope)),
+        DefaultSyntax => throw new SqlException(SqlStates.SyntaxError, "DEFAULT is not allowed in this context"),
         SubscriptSyntax or SliceSyntax => throw SqlException.Unsupported("more than one subscript"),
         _ => throw SqlException.Unsupported("a row as a value"),
     };

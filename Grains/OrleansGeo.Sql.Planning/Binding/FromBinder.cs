@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -26,10 +27,14 @@ internal static class FromBinder
     }
 
     /// <summary>Makes the columns of a plan those of the scope's query, under the names that the alias gives.</summary>
-    public static Relation Expose(string? name, ImmutableArray<PlanColumn> columns, AliasSyntax? alias, Scope scope, int offset)
+    /// <param name="table">The table whose columns they are, or null.</param>
+    public static Relation Expose(
+        string? name, ImmutableArray<PlanColumn> columns, AliasSyntax? alias, Scope scope, int offset, SqlTable? table = null)
     {
         scope.Budget.Spend(columns.Length, offset);
-        var relation = Rename(name, [.. columns.Select(column => new NamedValue(column.Name, column.Reference))], alias);
+        var values = columns.Select((column, i) =>
+            new NamedValue(column.Name, column.Reference) { IsHidden = table?.Columns[i].IsHidden == true });
+        var relation = Rename(name, [.. values], alias);
         foreach (var (column, named) in columns.Zip(relation.Columns))
             scope.Columns[column.Id] = new(column, scope.Level, ColumnRole.Input) { Label = $"{relation.Name}.{named.Name}" };
         return relation;
@@ -39,8 +44,8 @@ internal static class FromBinder
     {
         if (alias is null)
             return new(name, columns);
-        var names = RenameColumns([.. columns.Select(column => column.Name)], alias);
-        return new(alias.Name.Text, [.. columns.Zip(names, (column, renamed) => column with { Name = renamed })]);
+        var names = new Queue<string>(RenameColumns([.. columns.Where(column => !column.IsHidden).Select(column => column.Name)], alias));
+        return new(alias.Name.Text, [.. columns.Select(column => column.IsHidden ? column : column with { Name = names.Dequeue() })]);
     }
 
     public static ImmutableArray<string> RenameColumns(ImmutableArray<string> names, AliasSyntax alias) =>
@@ -57,7 +62,7 @@ internal static class FromBinder
             return new(common, [Expose(syntax.Name.Text, common.Columns, syntax.Alias, scope, syntax.Offset)]);
         var table = TableResolution.Find(syntax, scope.Statement.Catalog);
         ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
-        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset) with { IsTable = syntax.Alias is null };
+        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset, table) with { IsTable = syntax.Alias is null };
         ImmutableArray<int> primaryKey = [.. table.PrimaryKey.Select(position => columns[position].Id)];
         foreach (var column in columns)
             scope.Columns[column.Id] = scope.Columns[column.Id] with { PrimaryKey = primaryKey };

@@ -53,7 +53,7 @@ internal static class JoinBinder
         return (condition, relations.Add(new(null, [.. merged, .. others])));
     }
 
-    private static ImmutableArray<Relation> Concatenate(ImmutableArray<Relation> left, ImmutableArray<Relation> right, int offset)
+    public static ImmutableArray<Relation> Concatenate(ImmutableArray<Relation> left, ImmutableArray<Relation> right, int offset)
     {
         var names = left.Select(relation => relation.Name).ToHashSet(StringComparer.Ordinal);
         return right.FirstOrDefault(relation => relation.Name is not null && names.Contains(relation.Name)) is { } repeated
@@ -67,7 +67,7 @@ internal static class JoinBinder
         JoinSyntax join, Relation left, Relation right, Scope scope)
     {
         var names = !join.IsNatural ? join.Using : left.Columns
-            .Where(column => right.Find(column.Name, ignoresCase: false).Any())
+            .Where(column => !column.IsHidden && right.Find(column.Name, ignoresCase: false).Any(other => !other.IsHidden))
             .Select(column => new Identifier(column.Name, IsQuoted: true, join.Offset));
         var used = new HashSet<NamedValue>(ReferenceEqualityComparer.Instance);
         var equalities = new List<Expression>();

@@ -20,7 +20,8 @@ internal static class NameResolution
         if (star.Qualifier.IsEmpty && scope.Relations.IsEmpty)
             throw new SqlException(SqlStates.SyntaxError, "SELECT * with no tables specified is not valid", star.Offset);
         var columns = star.Qualifier.IsEmpty ? VisibleColumns(scope.Relations) : FindRelation(star.Qualifier, scope).Columns;
-        return [.. columns.Select(column => column with { Value = Use(column.Value, scope, star.Offset) })];
+        var shown = columns.Where(column => !column.IsHidden);
+        return [.. shown.Select(column => column with { Value = Use(column.Value, scope, star.Offset) })];
     }
 
     public static ImmutableArray<NamedValue> VisibleColumns(ImmutableArray<Relation> relations) =>

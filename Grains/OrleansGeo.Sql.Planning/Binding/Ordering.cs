@@ -25,9 +25,21 @@ internal sealed record Ordering(ImmutableArray<(int Target, OrderSyntax Syntax)>
         Skip: BindCount(query.Skip, scope with { Clause = Clause.Offset }),
         Count: BindCount(query.Limit, scope with { Clause = Clause.Limit }));
 
-    /// <summary>Sorts the rows of the plan, and removes duplicates.</summary>
-    /// <param name="columns">The column of each target.</param>
-    public PlanNode Apply(PlanNode plan, ImmutableArray<PlanColumn> columns)
+    /// <summary>Sorts the rows, and removes duplicates. As in PostgreSQL, nextval numbers the sorted rows unless it is a key.</summary>
+    /// <param name="targets">Computes each target.</param>
+    public PlanNode Apply(ProjectNode targets)
+    {
+        var late = targets.Items.Where((item, target) => !Keys.IsEmpty && SequenceCall.IsIn(item.Value)
+            && !Keys.Any(key => key.Target == target) && !Distinct.Contains(target)).Select(item => item.Column.Id).ToHashSet();
+        if (late.Count == 0)
+            return Apply(targets, targets.Columns);
+        var early = targets.Items.Where(item => !late.Contains(item.Column.Id)).Concat(targets.Input.Columns.Select(Projection.Keep));
+        return new ProjectNode(
+            Apply(targets with { Items = [.. early.DistinctBy(item => item.Column.Id)] }, targets.Columns),
+            [.. targets.Items.Select(item => late.Contains(item.Column.Id) ? item : Projection.Keep(item.Column))]);
+    }
+
+    private PlanNode Apply(PlanNode plan, ImmutableArray<PlanColumn> columns)
     {
         PlanNode Sort(PlanNode input) => Keys.IsEmpty ? input : new SortNode(
             input, [.. Keys.Select(key => new SortKey(columns[key.Target].Reference, key.Syntax.IsDescending, key.Syntax.NullsFirst))]);

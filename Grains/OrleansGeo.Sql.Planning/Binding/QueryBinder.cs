@@ -43,6 +43,9 @@ internal static class QueryBinder
     {
         if (query is SelectSyntax select)
             return SelectBinder.Bind(select, scope);
+        if (query is WriteSyntax write)
+            return WriteBinder.Bind(write, scope);
+        Locking.Check(query, scope);
         var rows = query is SetOperationSyntax set ? SetOperationBinder.Bind(set, scope, defined) : BindValues((ValuesSyntax)query, scope);
         if (query is { OrderBy.IsEmpty: true, Limit: null, Skip: null })
             return rows;

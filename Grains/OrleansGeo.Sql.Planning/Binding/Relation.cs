@@ -1,7 +1,11 @@
 namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>A column that a name can mean. A column of USING can be computed from both sides of its join.</summary>
-internal sealed record NamedValue(string Name, Expression Value);
+internal sealed record NamedValue(string Name, Expression Value)
+{
+    /// <summary>Whether only its name finds the column: a star, NATURAL and the columns of an alias leave it out.</summary>
+    public bool IsHidden { get; init; }
+}
 
 /// <summary>An item of FROM as names see it.</summary>
 /// <param name="Name">Null for the columns of a join without an alias.</param>

@@ -18,6 +18,9 @@ internal sealed record Clause(string Name, bool AllowsAggregates = false, bool A
     public static readonly Clause Limit = new("LIMIT");
     public static readonly Clause Offset = new("OFFSET");
     public static readonly Clause Values = new("VALUES");
+    public static readonly Clause Update = new("UPDATE");
+    public static readonly Clause Returning = new("RETURNING");
+    public static readonly Clause IndexExpression = new("index expressions");
     public static readonly Clause AsOfSystemTime = new("AS OF SYSTEM TIME");
 }
 

@@ -8,6 +8,8 @@ internal static class SelectBinder
 {
     public static BoundRows Bind(SelectSyntax select, Scope scope)
     {
+        if (select.AsOfSystemTime is { Offset: var place } && !scope.Statement.Writes.IsEmpty)
+            throw new SqlException(SqlStates.ReadOnlyTransaction, "a statement that writes cannot have AS OF SYSTEM TIME", place);
         if (select.AsOfSystemTime is { } time && !ReferenceEquals(time, scope.Statement.AsOfSystemTime))
             throw SqlException.Unsupported("AS OF SYSTEM TIME anywhere but in the first SELECT of the main query", time.Offset);
         PlanNode plan = ValuesNode.OneRow;
@@ -30,6 +32,7 @@ internal static class SelectBinder
             throw new SqlException(SqlStates.InvalidRecursion, "aggregate functions are not allowed in a recursive term", offset);
         if (ordering.IsDistinctOn && scope.Level.SetFunctions.Count > 0)
             throw SqlException.Unsupported("a set-returning function in a query with DISTINCT ON", select.DistinctOn[0].Offset);
+        Locking.Check(select, scope);
         var grouping = new Grouping(scope, select.GroupBy.IsEmpty && having is null ? null : keys);
         return Finish(plan, grouping, having, targets, ordering, limit);
     }
@@ -51,7 +54,7 @@ internal static class SelectBinder
         plan = Grouping.Expand(plan, setFunctions);
         var items = Project(targets, values);
         ImmutableArray<PlanColumn> columns = [.. items.Select(item => item.Column)];
-        plan = ordering.Apply(new ProjectNode(plan, items), columns);
+        plan = ordering.Apply(new ProjectNode(plan, items));
         if (limit is not { Count: null, Skip: null })
             plan = new LimitNode(plan, limit.Count, limit.Skip);
         var visible = columns[..targets.VisibleCount];

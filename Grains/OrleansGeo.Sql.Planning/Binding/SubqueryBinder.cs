@@ -69,7 +69,7 @@ internal static class SubqueryBinder
         return (rows, RowComparison.Build(symbol, fields, [.. rows.Columns.Select(column => column.Reference)], scope, right.Offset));
     }
 
-    private static BoundRows BindQuery(SubquerySyntax syntax, Scope scope)
+    public static BoundRows BindQuery(SubquerySyntax syntax, Scope scope)
     {
         if (scope.Clause == Clause.AsOfSystemTime)
             throw SqlException.Unsupported("a subquery in AS OF SYSTEM TIME");

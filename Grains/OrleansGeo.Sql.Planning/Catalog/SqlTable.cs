@@ -30,7 +30,11 @@ internal abstract record ColumnDefault
 
     /// <summary>The next value of the column's own sequence, which is called <c>table_column_seq</c>.</summary>
     /// <param name="IsAlways">GENERATED ALWAYS: a statement may give a value only with OVERRIDING SYSTEM VALUE.</param>
-    public sealed record Sequence(bool IsAlways) : ColumnDefault;
+    public sealed record Sequence(bool IsAlways) : ColumnDefault
+    {
+        /// <summary>Whether the column is a serial and not an identity, so that OVERRIDING USER VALUE keeps its value.</summary>
+        public bool IsSerial { get; init; }
+    }
 
     /// <summary>An expression on the other columns, which holds after every INSERT and UPDATE. A statement cannot give a value.</summary>
     public sealed record Computed(string Text) : ColumnDefault;

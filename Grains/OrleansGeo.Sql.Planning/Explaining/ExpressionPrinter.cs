@@ -14,7 +14,8 @@ internal sealed class ExpressionPrinter
     {
         // Inputs come first, so that a column that is only passed on has the name of its origin.
         var nodes = root.Descendants().Reverse().ToList();
-        var qualifies = nodes.Count(node => node.Inputs.IsEmpty && node is not ValuesNode) > 1;
+        var qualifies = nodes.Count(node => node.Inputs.IsEmpty && node is not ValuesNode) > 1
+            || nodes.Exists(node => node is InsertNode { Arbiters.IsEmpty: false });
         foreach (var node in nodes.Where(node => node.Inputs.IsEmpty))
         {
             var table = (node as ScanNode)?.Alias ?? (node as CteScanNode)?.Name ?? (node as WorkTableNode)?.Name;
@@ -83,6 +84,7 @@ internal sealed class ExpressionPrinter
             + $"ELSE {Print(choice.Else)} END",
         ArrayConstructor array => $"ARRAY[{Join(", ", array.Elements.Select(Print))}]",
         Subquery query => PrintSubquery(query),
+        SequenceCall call => Print(call.Arguments.IsEmpty ? "nextval" : "setval", [Constant.Unknown(call.Name), .. call.Arguments]),
         _ => Print(expression.GetType().Name.ToLowerInvariant(), expression.Children),
     };
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Planning.Explaining;
@@ -82,6 +83,7 @@ internal sealed class PlanPrinter
         RecursiveUnionNode union => $"Recursive union{(union.All ? " all" : "")}",
         WorkTableNode table => $"Newest rows of {table.Name}",
         CacheNode => "Cache",
+        WriteNode write => $"{write switch { InsertNode => "Insert into", UpdateNode => "Update", _ => "Delete from" }} {write.Table.Name}",
         _ => throw new InvalidOperationException($"{node.GetType().Name} has no title."),
     };
 
@@ -111,11 +113,19 @@ internal sealed class PlanPrinter
         LookupJoinNode join => Optional("On", join.Condition),
         ApplyNode apply => Optional("On", apply.Condition),
         CacheNode cache => List("Keys", cache.Keys.Select(_text.Print)),
+        InsertNode insert => [
+            .. List(insert.OnConflict is null ? "Skip conflicts on" : "Update conflicts on", insert.Arbiters.Select(item => item.Key.Name)),
+            .. DescribeUpdate(insert.Table, insert.OnConflict?.Update),
+            .. _describeScan?.Invoke(new(insert.Table, insert.Table.Name, []))?.Split('\n') ?? []],
+        UpdateNode update => DescribeUpdate(update.Table, update.Update),
         _ => [],
     };
 
     private static IEnumerable<string> List(string label, IEnumerable<string> items, string separator = ", ") =>
         ExpressionPrinter.Join(separator, items) is { Length: > 0 } text ? [$"{label}: {text}"] : [];
+
+    private static IEnumerable<string> DescribeUpdate(SqlTable table, RowUpdate? update) =>
+        List("Set", (update?.Columns ?? []).Select(column => table.Columns[column].Name));
 
     private IEnumerable<string> Optional(string label, Expression? value) => value is null ? [] : [$"{label}: {_text.Print(value)}"];
 

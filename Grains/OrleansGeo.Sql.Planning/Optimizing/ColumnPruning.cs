@@ -39,7 +39,10 @@ internal sealed class ColumnPruning
             Output = [.. scan.Output.Where(IsNeeded)],
             Positions = [.. scan.Positions.Where((_, index) => IsNeeded(scan.Output[index]))],
         },
-        ProjectNode project => project with { Items = [.. project.Items.Where(item => IsNeeded(item.Column))] },
+        ProjectNode project => project with
+        {
+            Items = [.. project.Items.Where(item => IsNeeded(item.Column) || SequenceCall.IsIn(item.Value))],
+        },
         AggregateNode aggregate => aggregate with { Aggregates = [.. aggregate.Aggregates.Where(item => IsNeeded(item.Column))] },
         WindowNode window => window with { Functions = [.. window.Functions.Where(item => IsNeeded(item.Column))] },
         _ => node,

@@ -16,7 +16,7 @@ internal static class CteInlining
             PlanTraversal.CheckStack();
             switch (node)
             {
-                case WithNode with when !readers.ContainsKey(with.Id):
+                case WithNode { Writes: false } with when !readers.ContainsKey(with.Id):
                     return Inline(with.Body);
                 case WithNode { Materialized: false } with when readers[with.Id] == 1 && !with.Definition.IsVolatile():
                     inlined[with.Id] = Inline(with.Definition);

@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
 namespace OrleansGeo.Sql.Planning.Plans;
 
 /// <summary>A column that a node produces.</summary>
@@ -50,4 +52,11 @@ internal abstract record PlanNode
 /// <summary>The result of binding a query.</summary>
 /// <param name="Columns">The result, with its names. Each id is that of a column of the root; an id may occur twice.</param>
 /// <param name="ColumnCount">All column ids of the statement are below this number.</param>
-internal sealed record BoundQuery(PlanNode Root, ImmutableArray<PlanColumn> Columns, int ColumnCount);
+internal sealed record BoundQuery(PlanNode Root, ImmutableArray<PlanColumn> Columns, int ColumnCount)
+{
+    /// <summary>The tables whose sequences the statement changes.</summary>
+    public ImmutableArray<SqlTable> SequenceTables { get; init; } = [];
+
+    /// <summary>Whether the statement has FOR UPDATE or FOR SHARE.</summary>
+    public bool LocksRows { get; init; }
+}

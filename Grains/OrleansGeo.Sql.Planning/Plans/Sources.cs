@@ -26,8 +26,9 @@ internal sealed record ValuesNode(ImmutableArray<PlanColumn> Output, ImmutableAr
 
     public override ImmutableArray<PlanColumn> Columns => Output;
 
+    /// <summary>Leaves out the rows of constants. No rule changes them, and an INSERT can have very many.</summary>
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
-        this with { Rows = [.. Rows.Select(row => MapAll(row, expression))] };
+        this with { Rows = [.. Rows.Select(row => row.All(value => value is Constant) ? row : MapAll(row, expression))] };
 }
 
 /// <summary>Runs table functions side by side until the longest ends. A function that has ended gives nulls.</summary>
@@ -50,6 +51,9 @@ internal sealed record TableFunctionColumn(PlanColumn Column, TableCall Call);
 /// <param name="Materialized">Whether the statement says MATERIALIZED.</param>
 internal sealed record WithNode(int Id, string Name, PlanNode Definition, PlanNode Body, bool Materialized = false) : PlanNode
 {
+    /// <summary>Whether the definition writes. Then it runs to its end after the body, however much of it was read.</summary>
+    public bool Writes { get; init; }
+
     public override ImmutableArray<PlanColumn> Columns => Body.Columns;
 
     public override ImmutableArray<PlanNode> Inputs => [Definition, Body];

@@ -22,15 +22,19 @@ internal static class FromParser
         // No table inherits from another, so ONLY and the star change nothing.
         var isOnly = tokens.Accept("only");
         var hasParentheses = isOnly && tokens.Accept("(");
-        var first = tokens.TakeName();
-        var table = tokens.Accept(".") ? new TableSyntax(first, tokens.TakeLabel(), first.Offset) : new(null, first, first.Offset);
-        if (tokens.At("."))
-            throw SqlException.Unsupported("a name with a database", first.Offset);
+        var table = ParseQualifiedName(tokens);
         if (hasParentheses)
             tokens.Expect(")");
         else if (!isOnly)
             tokens.Accept("*");
         return table;
+    }
+
+    public static TableSyntax ParseQualifiedName(TokenCursor tokens)
+    {
+        var first = tokens.TakeName();
+        var table = tokens.Accept(".") ? new TableSyntax(first, tokens.TakeLabel(), first.Offset) : new(null, first, first.Offset);
+        return tokens.At(".") ? throw SqlException.Unsupported("a name with a database", first.Offset) : table;
     }
 
     private static FromSyntax ParseNested(TokenCursor tokens)

@@ -31,9 +31,9 @@ internal static class Keywords
         """);
 
     private static readonly FrozenSet<string> s_otherStatements = Words("""
-        abort alter analyse analyze begin call checkpoint close cluster comment commit copy create deallocate declare delete discard do drop
-        end execute fetch grant import insert listen load lock merge move notify prepare reassign refresh reindex release reset revoke
-        rollback savepoint security set show start truncate unlisten update vacuum
+        abort alter analyse analyze begin call checkpoint close cluster comment commit copy create deallocate declare discard do drop
+        end execute fetch grant import listen load lock merge move notify prepare reassign refresh reindex release reset revoke
+        rollback savepoint security set show start unlisten vacuum
         """);
 
     /// <summary>Tells whether the token can name a column, a table or an alias of a table.</summary>
@@ -47,7 +47,7 @@ internal static class Keywords
     public static bool IsBareLabel(Token token) =>
         token.Kind == TokenKind.QuotedName || (token.Kind == TokenKind.Word && !s_needAs.Contains(token.Text));
 
-    /// <summary>Tells whether the token begins a statement of PostgreSQL that is not a query.</summary>
+    /// <summary>Tells whether the token begins a statement of PostgreSQL that is neither a query nor a write.</summary>
     public static bool BeginsOtherStatement(Token token) => s_otherStatements.Contains(token.Word);
 
     private static FrozenSet<string> Words(string text) =>

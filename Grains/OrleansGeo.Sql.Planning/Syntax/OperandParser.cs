@@ -46,6 +46,8 @@ internal static class OperandParser
                 return new LiteralSyntax(LiteralKind.Null, "", tokens.Take().Offset);
             case "true" or "false":
                 return new LiteralSyntax(LiteralKind.Boolean, tokens.Take().Text, offset);
+            case "default":
+                return new DefaultSyntax(tokens.Take().Offset);
             case "case":
                 return ParseCase(tokens);
             case "array" or "exists" when beforeParenthesis:

@@ -3,16 +3,14 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <summary>Parses what all kinds of query share: WITH, set operations, ORDER BY and limits.</summary>
 internal static class QueryParser
 {
-    public static QuerySyntax Parse(TokenCursor tokens)
+    public static QuerySyntax Parse(TokenCursor tokens, bool allowsWrite = false)
     {
         var entered = tokens.Nesting.Enter(tokens.Offset);
         var with = tokens.At("with") ? ParseWith(tokens) : null;
-        if (tokens.Current.Word is "insert" or "update" or "delete" or "merge" && with is not null)
-            throw SqlException.Unsupported(tokens.Current.Word.ToUpperInvariant(), tokens.Offset);
-        var query = ParseUnions(tokens);
+        var query = (allowsWrite ? WriteParser.TryParse(tokens) : null) ?? ParseUnions(tokens);
         if (with is not null)
             query = query.With is null ? query with { With = with } : throw Repeated("WITH", with.Offset);
-        query = ParseEnding(tokens, query);
+        query = query is WriteSyntax ? query : ParseEnding(tokens, query);
         tokens.Nesting.Leave(entered);
         return query;
     }
@@ -50,9 +48,9 @@ internal static class QueryParser
         var columns = tokens.At("(") ? tokens.TakeListInParentheses(static t => t.TakeName()) : [];
         tokens.Expect("as");
         bool? isMaterialized = tokens.Accept("materialized") ? true : tokens.Accept("not", "materialized") ? false : null;
-        if (tokens.At("(") && tokens.Peek(1) is { Word: "insert" or "update" or "delete" or "merge" } write)
-            throw SqlException.Unsupported(write.Word.ToUpperInvariant(), write.Offset);
-        var query = ParseInParentheses(tokens);
+        tokens.Expect("(");
+        var query = Parse(tokens, allowsWrite: true);
+        tokens.Expect(")");
         tokens.Refuse("SEARCH in a recursive query", "search");
         tokens.Refuse("CYCLE in a recursive query", "cycle");
         return new(name, columns, isMaterialized, query);
@@ -113,6 +111,7 @@ internal static class QueryParser
     {
         if (ParseOrderBy(tokens) is [var first, ..] orderBy)
             query = query.OrderBy.IsEmpty ? query with { OrderBy = orderBy } : throw Repeated("ORDER BY", first.Expression.Offset);
+        var locks = ParseLocks(tokens);
         ExpressionSyntax? limit = null, skip = null;
         while (true)
         {
@@ -128,7 +127,7 @@ internal static class QueryParser
             else
                 break;
         }
-        ParseLocking(tokens);
+        query = query with { Locks = query.Locks.AddRange(locks.IsEmpty ? ParseLocks(tokens) : locks) };
         if (skip is not null)
             query = query.Skip is null ? query with { Skip = skip } : throw Repeated("OFFSET", skip.Offset);
         if (limit is not null)
@@ -168,13 +167,24 @@ internal static class QueryParser
         return count;
     }
 
-    private static void ParseLocking(TokenCursor tokens)
+    private static ImmutableArray<LockSyntax> ParseLocks(TokenCursor tokens)
     {
-        tokens.Refuse("FOR UPDATE", "for", "update");
-        tokens.Refuse("FOR NO KEY UPDATE", "for", "no", "key", "update");
-        tokens.Refuse("FOR SHARE", "for", "share");
-        tokens.Refuse("FOR KEY SHARE", "for", "key", "share");
-        if (tokens.Accept("for"))
-            tokens.Expect("read", "only");
+        if (!tokens.At("for") || tokens.Accept("for", "read", "only"))
+            return [];
+        var locks = ImmutableArray.CreateBuilder<LockSyntax>();
+        while (tokens.At("for"))
+        {
+            var offset = tokens.Take().Offset;
+            var strength = tokens.Accept("update") ? "UPDATE"
+                : tokens.Accept("no", "key", "update") ? "NO KEY UPDATE"
+                : tokens.Accept("share") ? "SHARE"
+                : tokens.Accept("key", "share") ? "KEY SHARE"
+                : throw tokens.Unexpected();
+            locks.Add(new($"FOR {strength}", tokens.Accept("of") ? tokens.TakeList(static t => t.TakeName()) : [], offset));
+            tokens.Refuse("NOWAIT", "nowait");
+            tokens.Refuse("SKIP LOCKED", "skip", "locked");
+        }
+
+        return locks.DrainToImmutable();
     }
 }

@@ -11,7 +11,12 @@ internal abstract record QuerySyntax(int Offset)
 
     /// <summary>The argument of OFFSET.</summary>
     public ExpressionSyntax? Skip { get; init; }
+
+    public ImmutableArray<LockSyntax> Locks { get; init; } = [];
 }
+
+/// <summary>FOR UPDATE, FOR SHARE or one of their weaker forms, with the tables after OF.</summary>
+internal sealed record LockSyntax(string Name, ImmutableArray<Identifier> Tables, int Offset);
 
 internal sealed record SelectSyntax(ImmutableArray<SelectItemSyntax> Items, int Offset) : QuerySyntax(Offset)
 {

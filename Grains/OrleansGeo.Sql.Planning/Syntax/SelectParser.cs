@@ -27,9 +27,9 @@ internal static class SelectParser
     /// <summary>Tells whether the token can follow a select list.</summary>
     public static bool EndsList(Token token) => token.Kind == TokenKind.End || token.Is(";") || token.Is(")")
         || token.Word is "from" or "into" or "where" or "group" or "having" or "window" or "union" or "intersect" or "except" or "order"
-            or "limit" or "offset" or "fetch" or "for";
+            or "limit" or "offset" or "fetch" or "for" or "on" or "returning";
 
-    private static SelectItemSyntax ParseItem(TokenCursor tokens)
+    public static SelectItemSyntax ParseItem(TokenCursor tokens)
     {
         if (tokens.At("*"))
             return new(new StarSyntax([], tokens.Take().Offset), null);

@@ -28,7 +28,7 @@ internal static class SqlParser
         var start = tokens.Offset;
         if (Keywords.BeginsOtherStatement(tokens.Current))
             throw SqlException.Unsupported(NameStatement(tokens), start);
-        var query = QueryParser.Parse(tokens);
+        var query = tokens.At("truncate") ? WriteParser.ParseTruncate(tokens) : QueryParser.Parse(tokens, allowsWrite: true);
         return new(query, start, tokens.TakenEnd - start);
     }
 

@@ -5,11 +5,18 @@ namespace OrleansGeo.Sql.Planning.Syntax;
 /// <param name="Length">The length without the semicolon.</param>
 internal abstract record SqlStatement(int Offset, int Length);
 
-/// <summary>SELECT, VALUES, TABLE or WITH.</summary>
+/// <summary>SELECT, VALUES, TABLE, WITH, or a statement that writes rows.</summary>
 internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length) : SqlStatement(Offset, Length)
 {
     /// <summary>The argument of AS OF SYSTEM TIME. Only the first SELECT of the main query may have one, and it holds for all.</summary>
     public ExpressionSyntax? AsOfSystemTime => FirstOperand(Query) is SelectSyntax select ? select.AsOfSystemTime : null;
+
+    /// <summary>The parts that write, in the order of the text: those of the outermost WITH clause, and the statement itself.</summary>
+    public ImmutableArray<WriteSyntax> Writes =>
+        [.. (Query.With?.Tables ?? []).Select(table => table.Query).Append(Query).OfType<WriteSyntax>()];
+
+    /// <summary>The first table that the text writes, or null.</summary>
+    public TableSyntax? FirstWritten => Writes.FirstOrDefault()?.Table;
 
     private static QuerySyntax FirstOperand(QuerySyntax query) => query is SetOperationSyntax set ? FirstOperand(set.Operands[0]) : query;
 }

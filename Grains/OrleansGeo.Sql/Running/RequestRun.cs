@@ -1,11 +1,12 @@
 using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Catalog;
 
 namespace OrleansGeo.Sql;
 
 /// <summary>One execution of the statements of a request, which collects their rows.</summary>
 internal sealed class RequestRun(
     PreparedRequest request, QueryThread thread, Snapshot snapshot, RequestState scope, SharedMemory.Share memory)
-    : IRowSource, IQueryHost
+    : IRowSource, IRowSink, IQueryHost
 {
     /// <summary>The maximum size of all results of a request.</summary>
     public const long ResultBytesMax = 16L << 20;
@@ -31,6 +32,14 @@ internal sealed class RequestRun(
 
     IRowCursor IRowSource.Open(TableRead read) => new StoreCursor(read, IsOnlyRead, thread, snapshot, request.Context);
 
+    ValueTask IRowSink.WriteAsync(IReadOnlyList<RowChange> changes) => throw SqlException.Unsupported("writing rows");
+
+    void IRowSink.Check(SqlTable table, SqlValue[] row) => throw SqlException.Unsupported("writing rows");
+
+    ValueTask<long[]> IRowSink.NextValuesAsync(SqlTable table, int column, int count) => throw SqlException.Unsupported("nextval");
+
+    ValueTask IRowSink.SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled) => throw SqlException.Unsupported("setval");
+
     async ValueTask IQueryHost.YieldAsync(long heldBytes)
     {
         if (await thread.OnNodeAsync(() => Task.FromResult(Obstacle(heldBytes + _resultBytes))) is { } error)
@@ -48,7 +57,7 @@ internal sealed class RequestRun(
     {
         var converters = query.Columns.Select(column => ResultValues.ConverterOf(column.Type, request.Context)).ToArray();
         var rows = ImmutableArray.CreateBuilder<ImmutableArray<Datum>>();
-        await foreach (var batch in query.RunAsync(this, this))
+        await foreach (var batch in query.RunAsync(this, this, this))
         {
             foreach (var row in batch)
             {

@@ -62,7 +62,7 @@ public sealed class SqlEndpointTests(EngineApi engine) : IClassFixture<EngineApi
     [InlineData("SELECT '😀' FROM WHERE", "42601", "17")]
     [InlineData("SELECT 1; SELECT * FROM missing", "42P01", "25")]
     [InlineData("SELECT $1", "42P02", "8")]
-    [InlineData("INSERT INTO t VALUES (1)", "0A000", "1")]
+    [InlineData("LISTEN news", "0A000", "1")]
     public async Task Error_has_its_sqlstate_and_position(string sql, string state, string position)
     {
         var reply = await SendAsync(sql);

@@ -33,6 +33,12 @@ public sealed class BinderTests
     [InlineData("SELECT * FROM §\"users\"", "42P01")]
     [InlineData("SELECT §twin FROM users", "42702")]
     [InlineData("SELECT * FROM §pair", "42P01")]
+    [InlineData("INSERT INTO orders (id, §totl) VALUES (1, 2)", "42703")]
+    [InlineData("INSERT INTO orders VALUES (1, 2), (2, §'x')", "22P02")]
+    [InlineData("INSERT INTO orders SELECT 1, §true", "42804")]
+    [InlineData("INSERT INTO orders VALUES (1) §ON CONFLICT (total) DO NOTHING", "42P10")]
+    [InlineData("UPDATE orders SET total = 1, §total = 2", "42601")]
+    [InlineData("SELECT nextval(§'orders_id_seq')", "42P01")]
     public void An_error_has_the_offset_of_its_cause(string marked, string state)
     {
         var error = Assert.Throws<SqlException>(() => Bind(marked.Replace("§", "")));

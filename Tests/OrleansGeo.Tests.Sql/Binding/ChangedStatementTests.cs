@@ -13,27 +13,30 @@ public sealed class ChangedStatementTests
         "(SELECT max(#) FROM grades)", "(SELECT count(*) FROM courses z WHERE z.id = #)", "(# = ANY (SELECT grade FROM grades))",
     ];
 
-    [Fact]
-    public Task Changed_statements_give_rows_or_an_error() => RunAsync(cases: 400);
+    [Theory]
+    [InlineData("Queries")]
+    [InlineData("Writes")]
+    public Task Changed_statements_give_rows_or_an_error(string folder) => RunAsync(folder, cases: 400);
 
-    [Fact]
+    [Theory]
     [Long]
-    public Task Many_changed_statements_give_rows_or_an_error() => RunAsync(cases: 100_000);
+    [InlineData("Queries")]
+    [InlineData("Writes")]
+    public Task Many_changed_statements_give_rows_or_an_error(string folder) => RunAsync(folder, cases: 100_000);
 
-    private static async Task RunAsync(int cases)
+    private static async Task RunAsync(string folder, int cases)
     {
-        var files = Directory.GetFiles(SourceTree.PathOf("Tests/OrleansGeo.Tests.Sql/Transcripts/Queries")).Order(StringComparer.Ordinal);
+        var files = Directory.GetFiles(SourceTree.PathOf($"Tests/OrleansGeo.Tests.Sql/Transcripts/{folder}")).Order(StringComparer.Ordinal);
         var transcripts = files.Select(file => new Transcript(file)).ToList();
         var statements = transcripts.SelectMany(transcript => transcript.Entries)
             .Where(entry => entry.RefusedState is null && !entry.Result[0].StartsWith(ResultText.ErrorPrefix))
             .Select(entry => entry.Sql.TrimEnd(';')).ToList();
-        var engine = new MemoryEngine(new()) { YieldsMax = 3 };
-        foreach (var table in RecordedTable.Parse(File.ReadLines(transcripts[0].TablesPath!)))
-            table.AddTo(engine.Tables, new());
+        var tables = RecordedTable.Parse(File.ReadLines(transcripts[0].TablesPath!));
         var answered = 0;
         foreach (var seed in TestSeeds.Take(cases))
         {
-            var prng = new Prng(seed);
+            var (prng, engine) = (new Prng(seed), new MemoryEngine(new()) { YieldsMax = 3 });
+            tables.ForEach(table => table.AddTo(engine, new()));
             var (valid, other) = (statements[prng.Below(statements.Count)], statements[prng.Below(statements.Count)]);
             var text = prng.Chance(0.2) ? Mutator.Change(valid, other, prng) : ChangeTokens(valid, other, prng);
             var error = await Record.ExceptionAsync(async () =>

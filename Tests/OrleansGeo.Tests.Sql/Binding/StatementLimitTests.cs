@@ -87,6 +87,7 @@ public sealed class StatementLimitTests
     [InlineData("SELECT * FROM one", " CROSS JOIN one")]
     [InlineData("SELECT 1", " UNION TABLE one UNION ALL TABLE one")]
     [InlineData("", "WITH w AS (")]
+    [InlineData("", "INSERT INTO one WITH w AS (")]
     public void The_parser_stops_at_the_limit_of_nesting(string start, string link)
     {
         var error = Assert.Throws<SqlException>(() => RunOnSmallStack(start + Repeat(5_000, link)));

@@ -4,12 +4,17 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Tests.Sql.Execution;
 
 /// <summary>The columns of a result, and its rows in their text forms.</summary>
-internal sealed record TextResult(List<(string Name, string Type)> Columns, List<string?[]> Rows);
+internal sealed record TextResult(List<(string Name, string Type)> Columns, List<string?[]> Rows)
+{
+    public long? ChangedRows { get; init; }
+}
 
 /// <summary>Runs statements over <see cref="MemoryTables"/>.</summary>
 internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
 {
     public MemoryTables Tables => tables;
+
+    public MemorySink Sink { get; } = new(tables);
 
     public QueryOptions Options { get; set; } = new();
 
@@ -30,15 +35,18 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
     }
 
     /// <summary>Runs one statement. The counts of the tables begin at zero.</summary>
-    public async Task<TextResult> RunAsync(string sql, params (SqlType Type, SqlValue Value)[] parameters)
+    public async Task<TextResult> RunAsync(string sql, params (SqlType Type, SqlValue Value)[] parameters) =>
+        await RunAsync(Prepare(sql, parameters));
+
+    public async Task<TextResult> RunAsync(PreparedQuery query)
     {
         tables.ResetCounts();
+        Sink.ResetCounts();
         Yields = 0;
-        var query = Prepare(sql, parameters);
         var result = new TextResult([.. query.Columns.Select(column => (column.Name, column.Type.Name))], []);
         try
         {
-            await foreach (var batch in query.RunAsync(tables, this))
+            await foreach (var batch in query.RunAsync(tables, Sink, this))
             {
                 result.Rows.AddRange(batch.Select(row =>
                     row.Select((value, index) => value.IsNull ? null : query.Columns[index].Type.Format(value)).ToArray()));
@@ -49,8 +57,8 @@ internal sealed class MemoryEngine(MemoryTables tables) : IQueryHost
             Assert.Equal(0, tables.OpenCursors);
         }
 
-        Assert.True(!query.ReadsAtMostOnce || tables.Reads.Count <= 1, $"The plan promised one read: {sql}");
-        return result;
+        Assert.True(!query.ReadsAtMostOnce || tables.Reads.Count <= 1, "The plan promised one read.");
+        return result with { ChangedRows = query.ChangedRows };
     }
 
     public ValueTask YieldAsync(long heldBytes) =>

@@ -31,7 +31,11 @@ internal sealed class MemoryTables : ISqlCatalog, IRowSource
 
     public int BatchRowsMax { get; set; } = 1024;
 
-    public void Add(SqlTable table, IEnumerable<SqlValue[]> rows) => _tables[table.Name] = (table, [.. rows]);
+    /// <summary>Adds or replaces a table. Each row gets its handle as one more value.</summary>
+    public void Add(SqlTable table, IEnumerable<SqlValue[]> rows) =>
+        _tables[table.Name] = (table, [.. rows.Select(SqlValue[] (row, index) => [.. row, SqlValue.Bytea(BitConverter.GetBytes(index))])]);
+
+    public List<SqlValue[]> RowsOf(SqlTable table) => _tables[table.Name].Rows;
 
     public SqlTable? FindTable(string name) =>
         !_tables.TryGetValue(name, out var entry) ? null : HasIndexes ? entry.Table : entry.Table with { Indexes = [] };

@@ -6,7 +6,7 @@ using OrleansGeo.Tests.Sql.Execution;
 namespace OrleansGeo.Tests.Sql.Transcripts;
 
 /// <summary>A table as PostgreSQL had it. Its file has one line of JSON for each table, followed by one line for each row.</summary>
-internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, RecordedIndex[] Indexes)
+internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, string[] Checks, RecordedIndex[] Indexes)
 {
     private readonly List<string?[]> _rows = [];
 
@@ -28,15 +28,22 @@ internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, Reco
         return tables;
     }
 
-    public void AddTo(MemoryTables tables, EvaluationContext context)
+    public void AddTo(MemoryEngine engine, EvaluationContext context)
     {
-        var columns = Columns.Select(column => new SqlColumn(column.Name, TypeOf(column.Type), column.Nullable)).ToImmutableArray();
+        var columns = Columns
+            .Select(column => new SqlColumn(column.Name, TypeOf(column.Type), column.Nullable) { Default = column.ToDefault() })
+            .ToImmutableArray();
         var primaryKey = Indexes.Where(index => index.Primary).SelectMany(index => index.Keys).Select(key => KeyOf(key).Column);
         var indexes = Indexes.Where(index => !index.Primary)
             .Select(index => new SqlIndex(index.Name, [.. index.Keys.Select(KeyOf)], index.Unique));
-        tables.Add(
-            new(Name, columns, [.. primaryKey], [.. indexes]),
-            _rows.Select(row => row.Select((text, i) => text is null ? default : columns[i].Type.Parse(text, context)).ToArray()));
+        var table = new SqlTable(Name, columns, [.. primaryKey], [.. indexes]);
+        engine.Tables.Add(
+            table, _rows.Select(row => row.Select((text, i) => text is null ? default : columns[i].Type.Parse(text, context)).ToArray()));
+        Array.ForEach(Checks, check => engine.Sink.AddCheck(table, check));
+        foreach (var (position, column) in Columns.Index())
+        {
+            engine.Sink.SetLastValue(table, position, column.Last);
+        }
     }
 
     // The modifiers can be inside the name, as in "timestamp(3) with time zone".
@@ -52,7 +59,20 @@ internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, Reco
     }
 }
 
-internal sealed record RecordedColumn(string Name, string Type, bool Nullable);
+/// <summary>A column. Its default is the text that PostgreSQL prints.</summary>
+/// <param name="Generated">PostgreSQL's letter: a or d for an identity, always or by default; s for a computed column.</param>
+/// <param name="Last">The last value of the column's sequence.</param>
+internal sealed record RecordedColumn(string Name, string Type, bool Nullable, string? Generated, string? Default, long Last)
+{
+    public ColumnDefault? ToDefault() => (Generated, Default) switch
+    {
+        ("a" or "d", _) => new ColumnDefault.Sequence(IsAlways: Generated == "a"),
+        (_, null) => null,
+        ("s", _) => new ColumnDefault.Computed(Default),
+        _ when Default.StartsWith("nextval(") => new ColumnDefault.Sequence(IsAlways: false) { IsSerial = true },
+        _ => new ColumnDefault.Evaluated(Default),
+    };
+}
 
 /// <summary>An index. Each key is the name of a column, or <c>lower(...)</c> of one.</summary>
 internal sealed record RecordedIndex(string Name, bool Primary, bool Unique, string[] Keys);

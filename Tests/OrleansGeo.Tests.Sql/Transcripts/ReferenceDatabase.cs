@@ -7,9 +7,12 @@ internal sealed class ReferenceDatabase : IAsyncDisposable
 {
     private const string TablesQuery = """
         SELECT c.oid::regclass::text, json_build_object('name', relname,
-            'columns', (SELECT jsonb_agg(jsonb_build_object('name', attname, 'type', format_type(atttypid, atttypmod),
-                    'nullable', NOT attnotnull) ORDER BY attnum)
+            'columns', (SELECT jsonb_agg(jsonb_strip_nulls(jsonb_build_object('name', attname, 'type', format_type(atttypid, atttypmod),
+                    'nullable', NOT attnotnull, 'generated', nullif(attidentity::text || attgenerated::text, ''),
+                    'default', (SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE (adrelid, adnum) = (c.oid, attnum)),
+                    'last', pg_sequence_last_value(pg_get_serial_sequence(c.oid::regclass::text, attname)))) ORDER BY attnum)
                 FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
+            'checks', ARRAY(SELECT pg_get_expr(conbin, conrelid) FROM pg_constraint WHERE conrelid = c.oid AND contype = 'c' ORDER BY oid),
             'indexes', (SELECT coalesce(jsonb_agg(jsonb_build_object('name', indexrelid::regclass::text, 'primary', indisprimary,
                     'unique', indisunique,
                     'keys', ARRAY(SELECT pg_get_indexdef(indexrelid, n, true) FROM generate_series(1, indnkeyatts) n))
@@ -47,8 +50,8 @@ internal sealed class ReferenceDatabase : IAsyncDisposable
     {
         try
         {
-            var (columns, rows) = await QueryAsync(_database, sql);
-            return ResultText.Rows(sql, columns.Select(column => (column.Name, _typeNames[column.Type])), rows);
+            var (columns, rows, changed) = await QueryAsync(_database, sql);
+            return ResultText.Rows(sql, columns.Select(column => (column.Name, _typeNames[column.Type])), rows, changed);
         }
         catch (PostgresException error)
         {
@@ -76,7 +79,7 @@ internal sealed class ReferenceDatabase : IAsyncDisposable
         await _server.DisposeAsync();
     }
 
-    private static async Task<(List<(string Name, uint Type)> Columns, List<string?[]> Rows)> QueryAsync(
+    private static async Task<(List<(string Name, uint Type)> Columns, List<string?[]> Rows, long? Changed)> QueryAsync(
         NpgsqlConnection connection, string sql)
     {
         await using var command = new NpgsqlCommand(sql, connection) { AllResultTypesAreUnknown = true };
@@ -94,6 +97,6 @@ internal sealed class ReferenceDatabase : IAsyncDisposable
             // A later statement of a script may still fail.
         }
 
-        return (columns, rows);
+        return (columns, rows, reader.RecordsAffected < 0 ? null : reader.RecordsAffected);
     }
 }

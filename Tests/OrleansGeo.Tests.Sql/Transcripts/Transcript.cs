@@ -100,7 +100,7 @@ internal sealed record TranscriptEntry(int Line, ImmutableArray<string> Comments
     public List<string> Result { get; } = [];
 }
 
-/// <summary>The lines of a result: the columns with their types, and then the rows.</summary>
+/// <summary>The lines of a result: the columns with their types, the rows, and the number of rows that a write has changed.</summary>
 internal static class ResultText
 {
     public const string ErrorPrefix = "ERROR ";
@@ -108,11 +108,13 @@ internal static class ResultText
     public static List<string> Error(string state, string message = "") => [$"{ErrorPrefix}{state} {message}".TrimEnd()];
 
     /// <summary>Prints rows. They are sorted, unless the statement orders them itself.</summary>
-    public static List<string> Rows(string sql, IEnumerable<(string Name, string Type)> columns, IEnumerable<IEnumerable<string?>> rows)
+    public static List<string> Rows(
+        string sql, IEnumerable<(string Name, string Type)> columns, IEnumerable<IEnumerable<string?>> rows, long? changed = null)
     {
         var lines = rows.Select(row => string.Join(" | ", row.Select(Cell)));
         var header = string.Join(" | ", columns.Select(column => $"{column.Name}: {column.Type}"));
-        return [header, .. IsOrdered(sql) ? lines : lines.Order(StringComparer.Ordinal)];
+        List<string> result = [header, .. IsOrdered(sql) ? lines : lines.Order(StringComparer.Ordinal)];
+        return changed is null ? result : [.. header.Length == 0 ? [] : result, $"changed {changed}"];
     }
 
     // Quotes keep the text NULL, empty text and outer spaces visible.

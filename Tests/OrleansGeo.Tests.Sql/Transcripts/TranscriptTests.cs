@@ -19,7 +19,7 @@ public sealed class TranscriptTests
         var engine = new MemoryEngine(new()) { CreateContext = CreateContext };
         foreach (var table in RecordedTable.Parse(transcript.TablesPath is { } path ? File.ReadLines(path) : []))
         {
-            table.AddTo(engine.Tables, CreateContext());
+            table.AddTo(engine, CreateContext());
         }
 
         await transcript.CheckAsync(
@@ -34,7 +34,7 @@ public sealed class TranscriptTests
         try
         {
             var result = await engine.RunAsync(sql);
-            return ResultText.Rows(sql, result.Columns, result.Rows);
+            return ResultText.Rows(sql, result.Columns, result.Rows, result.ChangedRows);
         }
         catch (SqlException error)
         {

@@ -1,0 +1,107 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>
+/// Inserts rows, and decides their conflicts one after the other. The input has the stored rows with the same keys. These count only
+/// while the statement has not changed them; the rows that it has written count in their place.
+/// </summary>
+internal sealed class InsertOperator(Operator input, InsertNode node, Func<IEnumerable<Expression>, Calculation> compile)
+    : WriteOperator(input)
+{
+    private readonly Calculation _values = compile(node.Values);
+    private readonly Calculation _handles = compile(node.Arbiters.Select(arbiter => arbiter.Row));
+    private readonly Calculation _condition = compile([node.OnConflict?.Condition ?? Constant.False]);
+    private readonly RowUpdater? _updater = node.OnConflict is null ? null : new(node.Table, node.OnConflict.Update, compile);
+    private WrittenKeys[]? _written;
+
+    protected override async ValueTask PrepareAsync(Frame frame)
+    {
+        _written ??= [.. node.Arbiters.Select(arbiter => new WrittenKeys(frame.Run, node.Table, arbiter.Key))];
+        foreach (var keys in _written)
+        {
+            while (keys.AddNextRow())
+            {
+                await frame.Run.SpendAsync();
+            }
+        }
+    }
+
+    protected override SqlValue[]? Write(Frame frame, SqlValue[] row)
+    {
+        var (values, changes) = (_values.Evaluate(frame, row), frame.Run.Changes);
+        var meetsWritten = Array.Exists(_written!, keys => keys.Contains(values));
+        if (!meetsWritten
+            && Array.TrueForAll(_handles.Evaluate(frame, row), stored => stored.IsNull || changes.IsChanged(node.Table, stored)))
+        {
+            changes.Insert(node.Table, values, node.RandomColumns);
+            return _updater is null ? row : [.. row, SqlValue.False];
+        }
+
+        frame.Run.Sink.Check(node.Table, values);
+        if (meetsWritten && _updater is not null)
+        {
+            throw new SqlException(
+                SqlStates.CardinalityViolation, "ON CONFLICT DO UPDATE cannot affect a row a second time; remove the rows with equal keys");
+        }
+
+        return _condition.Test(frame, row) && _updater!.TryUpdate(frame, row) ? [.. row, SqlValue.True] : null;
+    }
+
+    /// <summary>The values of a unique key in the rows that the statement has inserted or updated.</summary>
+    private sealed class WrittenKeys
+    {
+        private readonly StatementRun _run;
+        private readonly MemoryBudget.Reservation _memory;
+        private readonly IReadOnlyList<SqlValue[]> _rows;
+        private readonly Evaluator[] _parts;
+        private readonly HashSet<SqlValue[]> _keys;
+        private int _added;
+
+        public WrittenKeys(StatementRun run, SqlTable table, SqlIndex key)
+        {
+            var parts = key.Columns.Select(PartOf).ToList();
+            (_run, _memory, _rows) = (run, run.Memory.Reserve(), run.Changes.NewRowsOf(table));
+            _parts = [.. parts.Select(part => ExpressionCompiler.Compile(part, position => position))];
+            _keys = new(new KeyComparer(parts.Select(part => part.Type)));
+
+            Expression PartOf(SqlIndexColumn part) =>
+                new ColumnRef(part.Column, table.Columns[part.Column].Type) is var column && part.IsLower
+                    ? new Resolver(run.Context).Function("lower", column) : column;
+        }
+
+        /// <summary>Returns false if it has the keys of all written rows.</summary>
+        public bool AddNextRow()
+        {
+            if (_added == _rows.Count)
+            {
+                return false;
+            }
+
+            if (KeyOf(_rows[_added++]) is { } key && _keys.Add(key))
+            {
+                _memory.Add((KeyComparer.EntryBytes / 2) + MemoryBudget.BytesOf(key));
+            }
+
+            return true;
+        }
+
+        public bool Contains(SqlValue[] row)
+        {
+            while (AddNextRow())
+            {
+                _run.Spend();
+            }
+
+            return KeyOf(row) is { } key && _keys.Contains(key);
+        }
+
+        // A key with a null conflicts with nothing.
+        private SqlValue[]? KeyOf(SqlValue[] row)
+        {
+            var key = new SqlValue[_parts.Length];
+            return Call.EvaluateAll(_parts, key, row, _run.Context) ? null : key;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>The changes of one run of a statement. They wait until its last read, so the statement never sees them.</summary>
+internal sealed class PendingChanges(MemoryBudget.Reservation memory)
+{
+    private const int ChangeBytes = 56;
+
+    private readonly List<RowChange> _changes = [];
+    private readonly Dictionary<string, TableChanges> _tables = [];
+    private readonly List<SqlTable> _restarted = [];
+
+    public void Insert(SqlTable table, SqlValue[] values, ImmutableArray<int> randomColumns)
+    {
+        Add(new RowChange.Insert(table, values, randomColumns), MemoryBudget.BytesOf(values));
+        Of(table).NewRows.Add(values);
+    }
+
+    /// <summary>Notes an update of a row that is not changed yet.</summary>
+    /// <param name="keys">The new row, at least in its unique keys. It is empty if nothing will look for them.</param>
+    public void Update(SqlTable table, SqlValue row, ImmutableArray<int> columns, SqlValue[] values, SqlValue[] keys)
+    {
+        Add(new RowChange.Update(table, row, columns, values), Mark(table, row) + MemoryBudget.BytesOf(values));
+        if (keys.Length > 0)
+        {
+            memory.Add(keys);
+            Of(table).NewRows.Add(keys);
+        }
+    }
+
+    /// <summary>Notes the deletion of a row that is not changed yet.</summary>
+    public void Delete(SqlTable table, SqlValue row) => Add(new RowChange.Delete(table, row), Mark(table, row));
+
+    public void RestartSequences(SqlTable table) => _restarted.Add(table);
+
+    /// <summary>Tells if the stored row with this handle is updated or deleted.</summary>
+    public bool IsChanged(SqlTable table, SqlValue row) => Of(table).Handles.Contains([row]);
+
+    /// <summary>Returns the inserted and the updated rows of a table. The list grows with later changes.</summary>
+    public IReadOnlyList<SqlValue[]> NewRowsOf(SqlTable table) => Of(table).NewRows;
+
+    public async ValueTask ApplyAsync(IRowSink sink)
+    {
+        if (_changes.Count > 0)
+        {
+            await sink.WriteAsync(_changes);
+        }
+
+        foreach (var table in _restarted)
+        {
+            foreach (var (position, _) in table.Columns.Index().Where(column => column.Item.Default is ColumnDefault.Sequence))
+            {
+                await sink.SetSequenceAsync(table, position, value: null, isCalled: false);
+            }
+        }
+    }
+
+    private void Add(RowChange change, long bytes)
+    {
+        memory.Add(ChangeBytes + bytes);
+        _changes.Add(change);
+    }
+
+    // Returns the bytes of the entry.
+    private long Mark(SqlTable table, SqlValue row)
+    {
+        SqlValue[] entry = [row];
+        Of(table).Handles.Add(entry);
+        return (KeyComparer.EntryBytes / 2) + MemoryBudget.BytesOf(entry);
+    }
+
+    private TableChanges Of(SqlTable table) =>
+        _tables.GetValueOrDefault(table.Name) ?? (_tables[table.Name] = new(new(new KeyComparer([SqlType.Bytea])), []));
+
+    private sealed record TableChanges(HashSet<SqlValue[]> Handles, Batch NewRows);
+}

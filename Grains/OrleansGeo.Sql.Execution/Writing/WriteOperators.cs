@@ -1,0 +1,101 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Execution;
+
+/// <summary>Runs a <see cref="WriteNode"/>. It runs once in a statement, and to its end.</summary>
+internal abstract class WriteOperator(Operator input) : Operator
+{
+    /// <summary>Returns the operator of a node.</summary>
+    /// <param name="compile">Compiles expressions on the rows of the input.</param>
+    public static WriteOperator Create(WriteNode node, Operator input, Func<IEnumerable<Expression>, Calculation> compile) => node switch
+    {
+        InsertNode insert => new InsertOperator(input, insert, compile),
+        UpdateNode update => new UpdateOperator(input, new(update.Table, update.Update, compile)),
+        _ => new DeleteOperator(input, (DeleteNode)node, compile([((DeleteNode)node).Row])),
+    };
+
+    public sealed override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        await foreach (var batch in input.RunAsync(frame, AllRows))
+        {
+            await PrepareAsync(frame);
+            var output = new Batch();
+            foreach (var row in batch)
+            {
+                if (Write(frame, row) is { } result)
+                {
+                    output.Add(result);
+                }
+
+                await frame.Run.SpendAsync(StatementRun.RowWorkBytes + MemoryBudget.BytesOf(row));
+            }
+
+            if (output.Count > 0)
+            {
+                yield return output;
+            }
+        }
+
+        Finish(frame);
+    }
+
+    /// <summary>Runs before each batch. Other parts of the statement may have written since the last one.</summary>
+    protected virtual ValueTask PrepareAsync(Frame frame) => default;
+
+    /// <summary>Notes the change for a row of the input. Returns the row of the result, or null if nothing changes.</summary>
+    protected abstract SqlValue[]? Write(Frame frame, SqlValue[] row);
+
+    protected virtual void Finish(Frame frame)
+    {
+    }
+}
+
+internal sealed class DeleteOperator(Operator input, DeleteNode node, Calculation handles) : WriteOperator(input)
+{
+    protected override SqlValue[]? Write(Frame frame, SqlValue[] row)
+    {
+        var handle = handles.Evaluate(frame, row)[0];
+        if (frame.Run.Changes.IsChanged(node.Table, handle))
+        {
+            return null;
+        }
+
+        frame.Run.Changes.Delete(node.Table, handle);
+        return row;
+    }
+
+    protected override void Finish(Frame frame)
+    {
+        if (node.RestartsSequences)
+        {
+            frame.Run.Changes.RestartSequences(node.Table);
+        }
+    }
+}
+
+internal sealed class UpdateOperator(Operator input, RowUpdater updater) : WriteOperator(input)
+{
+    protected override SqlValue[]? Write(Frame frame, SqlValue[] row) => updater.TryUpdate(frame, row) ? row : null;
+}
+
+/// <summary>A compiled <see cref="RowUpdate"/>.</summary>
+internal sealed class RowUpdater(SqlTable table, RowUpdate update, Func<IEnumerable<Expression>, Calculation> compile)
+{
+    private readonly Calculation _handle = compile([update.Row]);
+    private readonly Calculation _values = compile(update.Values);
+    private readonly Calculation _keys = compile(update.Keys);
+
+    /// <summary>Notes the update, unless the statement has changed the stored row already.</summary>
+    public bool TryUpdate(Frame frame, SqlValue[] row)
+    {
+        var handle = _handle.Evaluate(frame, row)[0];
+        if (frame.Run.Changes.IsChanged(table, handle))
+        {
+            return false;
+        }
+
+        frame.Run.Changes.Update(table, handle, update.Columns, _values.Evaluate(frame, row), _keys.Evaluate(frame, row));
+        return true;
+    }
+}

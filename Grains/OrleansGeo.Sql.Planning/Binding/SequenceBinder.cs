@@ -1,0 +1,141 @@
+using System.Text;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>
+/// Binds nextval, setval and pg_get_serial_sequence. Their names must be constant, because the tables of a statement decide where it runs.
+/// </summary>
+internal static class SequenceBinder
+{
+    private const string Suffix = "_seq";
+
+    /// <summary>Returns null for a call of another function.</summary>
+    public static Expression? TryBind(CallSyntax call, Scope scope) => scope.Statement.Catalog is null ? null : call switch
+    {
+        { Name: "pg_get_serial_sequence" } => new Constant(
+            FindOwned(call, scope) is { } found
+                ? SqlValue.Text($"{TableResolution.Schema}.{Quote(SequenceCall.NameOf(found.Table, found.Column))}") : default,
+            SqlType.Text),
+        { Name: "nextval", Arguments.Length: 1 } or { Name: "setval", Arguments.Length: 2 or 3 } => BindChange(call, scope),
+        { Name: "nextval" or "setval" } => throw Missing(call),
+        _ => null,
+    };
+
+    public static SequenceCall Create(SqlTable table, int column, ImmutableArray<Expression> arguments, BindingContext statement)
+    {
+        statement.RequirePresent("changes a sequence", offset: null);
+        statement.SequenceTables.TryAdd(table.Name, table);
+        return new(table, column, arguments);
+    }
+
+    private static Expression BindChange(CallSyntax call, Scope scope)
+    {
+        var sequence = call.Arguments[0] is CallSyntax { Name: "pg_get_serial_sequence" } owned
+            ? FindOwned(owned, scope)
+            : FindNamed(call, scope);
+        ImmutableArray<Expression> arguments = call.Arguments switch
+        {
+            [_, var value] => [BindArgument(call, value, SqlType.BigInt, scope), Constant.True],
+            [_, var value, var isCalled] =>
+                [BindArgument(call, value, SqlType.BigInt, scope), BindArgument(call, isCalled, SqlType.Boolean, scope)],
+            _ => [],
+        };
+        return sequence is var (table, column) ? Create(table, column, arguments, scope.Statement) : new Constant(default, SqlType.BigInt);
+    }
+
+    private static (SqlTable Table, int Column)? FindOwned(CallSyntax call, Scope scope)
+    {
+        if (call.Arguments is not [var first, var second])
+            throw Missing(call);
+        if ((BindName(call, first, scope), BindName(call, second, scope)) is not ({ } tableName, { } columnName))
+            return null;
+        var table = TableResolution.Find(ParseName(tableName, first.Offset), scope.Statement.Catalog);
+        var column = WriteTarget.FindColumn(table, new(columnName, IsQuoted: true, second.Offset));
+        return table.Columns[column].Default is ColumnDefault.Sequence ? (table, column) : null;
+    }
+
+    private static (SqlTable Table, int Column)? FindNamed(CallSyntax call, Scope scope)
+    {
+        var syntax = call.Arguments[0] is CastSyntax { Type: { Name: "regclass", IsArray: false } } cast ? cast.Operand : call.Arguments[0];
+        if (BindName(call, syntax, scope) is not { } text)
+            return null;
+        var (name, catalog) = (ParseName(text, syntax.Offset).Name.Text, scope.Statement.Catalog!);
+        return FindOwners(name, catalog).ToList() switch
+        {
+            [var single] => single,
+            [] when catalog.FindTable(name) is not null =>
+                throw new SqlException(SqlStates.WrongObjectType, $"\"{name}\" is not a sequence", syntax.Offset),
+            [] => throw new SqlException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", syntax.Offset),
+            _ => throw new SqlException(
+                SqlStates.AmbiguousAlias, $"several sequences have the name \"{name}\"; use pg_get_serial_sequence", syntax.Offset),
+        };
+    }
+
+    // Any underscore can be the one between the table and the column.
+    private static IEnumerable<(SqlTable Table, int Column)> FindOwners(string name, ISqlCatalog catalog) =>
+        from length in Enumerable.Range(0, name.EndsWith(Suffix, StringComparison.Ordinal) ? name.Length - Suffix.Length : 0)
+        where name[length] == '_' && length <= SyntaxLimits.NameBytesMax
+        let table = catalog.FindTable(name[..length])
+        from column in Enumerable.Range(0, table?.Columns.Length ?? 0)
+        where table!.Columns[column].Default is ColumnDefault.Sequence && SequenceCall.NameOf(table, column) == name
+        select (table, column);
+
+    private static Expression BindArgument(CallSyntax call, ExpressionSyntax syntax, SqlType type, Scope scope) =>
+        ExpressionBinder.Bind(syntax, scope) is var value && Conversions.Exists(value.Type, type, CastContext.Implicit)
+            ? scope.Resolver.Cast(value, type, CastContext.Implicit)
+            : throw Missing(call);
+
+    private static string? BindName(CallSyntax call, ExpressionSyntax syntax, Scope scope)
+    {
+        var name = BindArgument(call, syntax, SqlType.Text, scope);
+        if (name.IsVolatile || name.Contains(node => node is ColumnRef or Subquery))
+            throw SqlException.Unsupported($"{call.Name} with a name that is not constant", syntax.Offset);
+        var value = scope.Statement.Evaluate(name, syntax.Offset);
+        return value.IsNull ? null : value.AsText;
+    }
+
+    // The rules of names in a statement, except that no word is reserved and no name is cut.
+    private static TableSyntax ParseName(string text, int offset)
+    {
+        var (parts, next) = (new List<Identifier>(), 0);
+        text = text.Trim();
+        do
+        {
+            var (part, isQuoted) = (new StringBuilder(), next < text.Length && text[next] == '"');
+            var isOpen = false;
+            for (; next < text.Length && (isOpen || text[next] != '.'); next++)
+            {
+                if (!isQuoted)
+                    part.Append(char.IsAsciiLetterUpper(text[next]) ? char.ToLowerInvariant(text[next]) : text[next]);
+                else if (text[next] != '"')
+                    part.Append(isOpen ? text[next] : throw InvalidName(offset));
+                else if ((isOpen = !isOpen) && next > 0 && text[next - 1] == '"')
+                    part.Append('"');
+            }
+
+            var name = isQuoted ? part.ToString() : part.ToString().Trim();
+            parts.Add(isOpen || name.Length == 0 ? throw InvalidName(offset) : new(name, isQuoted, offset));
+        }
+        while (next++ < text.Length);
+        return parts switch
+        {
+            [var single] => new(null, single, offset),
+            [{ Text: TableResolution.Schema } schema, var last] => new(schema, last, offset),
+            [var schema, _] => throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist", offset),
+            _ => throw SqlException.Unsupported("a name with a database", offset),
+        };
+    }
+
+    private static string Quote(string name) =>
+        !char.IsAsciiDigit(name[0]) && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
+            ? name
+            : $"\"{name.Replace("\"", "\"\"")}\"";
+
+    private static SqlException InvalidName(int offset) => new(SqlStates.InvalidName, "invalid name syntax", offset);
+
+    private static SqlException Missing(CallSyntax call) =>
+        new(SqlStates.UndefinedFunction, $"function {call.Name} with these arguments does not exist", call.Offset);
+}

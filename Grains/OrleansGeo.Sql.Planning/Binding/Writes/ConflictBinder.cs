@@ -1,0 +1,98 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>
+/// Binds ON CONFLICT and UPSERT. A lateral join for each unique key finds the stored row that a proposed row conflicts with. Such a join
+/// keeps the order of the rows, which decides between two with the same key, and it reads for many rows at once.
+/// </summary>
+/// <param name="insert">The node without the clause.</param>
+internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
+{
+    private readonly WritePlan _plan = new(insert.Input, target);
+
+    public BoundFrom Bind(ConflictSyntax syntax)
+    {
+        if (syntax.Assignments.IsEmpty)
+        {
+            ImmutableArray<Arbiter> arbiters = [.. FindKeys(syntax).Select(key => new Arbiter(key, FindStored(key)))];
+            return new(insert with { Input = _plan.Root, Arbiters = arbiters }, [target.Expose(insert.Values)]);
+        }
+
+        if (syntax is { Keys.IsEmpty: true, Constraint: null })
+            throw new SqlException(SqlStates.SyntaxError, "ON CONFLICT DO UPDATE requires columns or a constraint", syntax.Offset);
+        var arbiter = FindKeys(syntax).First();
+        var stored = Join(arbiter);
+        var scope = target.Scope with { Relations = [target.Expose(stored.Values), target.Expose(insert.Values, "excluded")] };
+        var where = syntax.Where is null
+            ? null
+            : ExpressionBinder.BindCondition(syntax.Where, scope with { Clause = Clause.Where }, "WHERE");
+        return BindUpdate(arbiter, stored, where, assignments => assignments.Bind(syntax.Assignments, scope));
+    }
+
+    /// <summary>Binds UPSERT, which assigns the listed columns to the row with the same primary key.</summary>
+    public BoundFrom BindUpsert(ImmutableArray<int> listed)
+    {
+        var table = target.Table;
+        if (table.PrimaryKey.IsEmpty)
+            throw SqlException.Unsupported("UPSERT into a table that has no primary key, or one with JSON or times in nanoseconds,");
+        var assigned = listed.Except(table.PrimaryKey)
+            .Where(column => table.Columns[column].Default is not (ColumnDefault.Computed or ColumnDefault.Sequence { IsAlways: true }))
+            .DefaultIfEmpty(table.PrimaryKey[0]);
+        var key = target.UniqueKeys.First();
+        return BindUpdate(key, Join(key), where: null, assignments => assignments.Copy(assigned, insert.Values));
+    }
+
+    private BoundFrom BindUpdate(SqlIndex key, StoredRow stored, Expression? where, Func<AssignmentBinder, BoundUpdate> assign)
+    {
+        Expression exists = new Not(new IsNull(stored.Handle));
+        var condition = _plan.Add([new("updates", where is null ? exists : WritePlan.Choose(exists, where, Constant.False))])[0];
+        var (update, updated) = assign(new(target, _plan, stored, condition));
+        var isUpdated = target.Scope.AddColumn("updated", SqlType.Boolean);
+        var onConflict = new ConflictUpdate(condition, update, isUpdated);
+        _plan.Root = insert with { Input = _plan.Root, Arbiters = [new(key, stored.Handle)], OnConflict = onConflict };
+        var row = _plan.AddRow(updated.Zip(insert.Values, (changed, proposed) => WritePlan.Choose(isUpdated.Reference, changed, proposed)));
+        return new(_plan.Root, [target.Expose(row)]);
+    }
+
+    // No stored row has a new random value.
+    private Expression FindStored(SqlIndex key) =>
+        key.Columns.Any(part => insert.RandomColumns.Contains(part.Column)) ? new Constant(default, SqlType.Bytea) : Join(key).Handle;
+
+    private StoredRow Join(SqlIndex key)
+    {
+        var stored = target.Read();
+        var equalities = key.Columns.Select(part =>
+            target.Scope.Resolver.Operator("=", PartOf(stored.Values, part), PartOf(insert.Values, part)));
+        _plan.Root = new ApplyNode(JoinKind.Left, _plan.Root, stored.Scan, And.Of(equalities));
+        return stored;
+    }
+
+    private Expression PartOf(ImmutableArray<Expression> row, SqlIndexColumn part) =>
+        part.IsLower ? target.Scope.Resolver.Function("lower", row[part.Column]) : row[part.Column];
+
+    // Keys with the same columns find the same conflicts, so a clause that names some gets only one.
+    private IEnumerable<SqlIndex> FindKeys(ConflictSyntax syntax)
+    {
+        if (syntax.Constraint is { } name)
+        {
+            return [target.UniqueKeys.FirstOrDefault(key => key.Name == name.Text) ?? throw new SqlException(
+                SqlStates.UndefinedObject, $"table \"{target.Table.Name}\" has no unique constraint \"{name.Text}\"", name.Offset)];
+        }
+
+        if (syntax.Keys.IsEmpty)
+            return target.UniqueKeys;
+        var row = target.Read().Values;
+        var scope = target.Scope with { Relations = [target.Expose(row)], Clause = Clause.IndexExpression };
+        var parts = ExpressionBinder.BindAll(syntax.Keys, scope).ToHashSet();
+
+        // No index is partial, so each fits every condition.
+        if (syntax.IndexCondition is { } condition)
+            ExpressionBinder.Bind(condition, scope);
+        var found = target.UniqueKeys.FirstOrDefault(key => parts.SetEquals(key.Columns.Select(part => PartOf(row, part))));
+        return [found ?? throw new SqlException(
+            SqlStates.InvalidColumnReference, "there is no unique constraint matching the ON CONFLICT specification", syntax.Offset)];
+    }
+}

@@ -1,0 +1,152 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>Binds INSERT. It completes the rows of the source with defaults and computed columns.</summary>
+internal sealed class InsertBinder
+{
+    private readonly InsertSyntax _syntax;
+    private readonly WriteTarget _target;
+
+    // The columns that the source has values for, in its order. It may end early if the statement lists no columns.
+    private readonly ImmutableArray<int> _listed;
+
+    // For each column, its value in terms of the source, or null for its default.
+    private readonly Expression?[] _given;
+    private readonly HashSet<int> _randomInValues = [];
+
+    private InsertBinder(InsertSyntax syntax, WriteTarget target)
+    {
+        var columns = target.Table.Columns;
+        (_syntax, _target, _given) = (syntax, target, new Expression?[columns.Length]);
+        _listed = syntax.Columns.IsEmpty
+            ? [.. Enumerable.Range(0, columns.Length).Where(column => !columns[column].IsHidden)]
+            : [.. syntax.Columns.Select(target.FindColumn)];
+        var seen = new HashSet<int>();
+        foreach (var (column, (name, _)) in _listed.Zip(syntax.Columns))
+        {
+            if (!seen.Add(column))
+                throw new SqlException(SqlStates.DuplicateColumn, $"column \"{name.Text}\" specified more than once", name.Offset);
+        }
+    }
+
+    private Scope Scope => _target.Scope;
+
+    /// <summary>Returns the plan, and the row that RETURNING sees.</summary>
+    public static BoundFrom Bind(InsertSyntax syntax, WriteTarget target) => new InsertBinder(syntax, target).Bind();
+
+    private static bool IsRandom(Expression value) => value is Call { Function.Name: "gen_random_uuid" };
+
+    private static bool IsNextValue(Expression value) => ((value as Cast)?.Operand ?? value) is SequenceCall { Arguments.IsEmpty: true };
+
+    private BoundFrom Bind()
+    {
+        var source = _syntax.Source switch
+        {
+            null => ValuesNode.OneRow,
+            ValuesSyntax { With: null, OrderBy.IsEmpty: true, Limit: null, Skip: null, Locks.IsEmpty: true } values => BindValues(values),
+            var query => BindQuery(query),
+        };
+        var plan = new WritePlan(source, _target);
+        var complete = _given.Select((value, column) => value ?? _target.DefaultOf(column)).ToList();
+        var given = plan.AddRow(complete);
+        var row = plan.AddRow(given.Select((value, column) => _target.Compute(column, given) ?? value));
+
+        // Another part of the statement could write a value of RETURNING into the same table.
+        var random = Enumerable.Range(0, row.Length).Where(column => IsRandom(complete[column]) || _randomInValues.Contains(column));
+        var insert = new InsertNode(plan.Root, _target.Table, row) { RandomColumns = _target.Writers.Count() == 1 ? [.. random] : [] };
+        var conflicts = new ConflictBinder(_target, insert);
+        return _syntax.IsUpsert ? conflicts.BindUpsert(_listed)
+            : _syntax.OnConflict is { } conflict ? conflicts.Bind(conflict)
+            : new(insert, [_target.Expose(row)]);
+    }
+
+    private PlanNode BindQuery(QuerySyntax query)
+    {
+        var rows = QueryBinder.Bind(query, Scope);
+        RequireLength(rows.Columns.Length, query.Offset);
+        foreach (var (index, column) in _listed.Take(rows.Columns.Length).Index())
+        {
+            var offset = query is SelectSyntax { Items: var items } && items.Length == rows.Columns.Length
+                ? items[index].Expression.Offset : query.Offset;
+            _given[column] = Accept(rows.ValueAt(index), column, offset);
+        }
+
+        return rows.Plan;
+    }
+
+    // Unlike in a query, the rows need no common type: each value is converted to the type of its column.
+    private ValuesNode BindValues(ValuesSyntax syntax)
+    {
+        var scope = Scope with { Clause = Clause.Values };
+        var width = syntax.Rows[0].Length;
+        RequireLength(width, syntax.Rows[0][^1].Offset);
+        var lists = _listed.Take(width).Select(_ => new List<Expression?>(syntax.Rows.Length)).ToList();
+        foreach (var row in syntax.Rows)
+        {
+            if (row.Length != width)
+                throw new SqlException(SqlStates.SyntaxError, "VALUES lists must all be the same length", row[0].Offset);
+            for (var i = 0; i < width; i++)
+                lists[i].Add(row[i] is DefaultSyntax ? null : Accept(ExpressionBinder.Bind(row[i], scope), _listed[i], row[i].Offset));
+        }
+
+        var used = _listed.Zip(lists).Where(pair => pair.Second.Exists(value => value is not null))
+            .Select(pair => (Column: pair.First, Values: FillDefaults(pair.First, pair.Second))).ToList();
+        var sharesCalls = used.TrueForAll(list => list.Values.Where(SequenceCall.IsIn).Distinct().Take(2).ToList() switch
+        {
+            [] => true,
+            [var only] => IsNextValue(only),
+            _ => false,
+        });
+        var output = used.SelectMany(list => AddColumns(list.Column, list.Values, sharesCalls)).ToList();
+        var rows = Enumerable.Range(0, syntax.Rows.Length).Select(row => output.Select(list => list.Values[row]).ToImmutableArray());
+        return new([.. output.Select(list => list.Column)], [.. rows]);
+    }
+
+    private List<Expression> FillDefaults(int column, List<Expression?> values)
+    {
+        Expression? fallback = null;
+        return values.ConvertAll(value => value ?? (fallback ??= _target.DefaultOf(column)));
+    }
+
+    // Each row of VALUES is evaluated by itself, so its nextval would be a call to the store. A flag leaves it to the next node instead.
+    private (PlanColumn Column, List<Expression> Values)[] AddColumns(int column, List<Expression> values, bool sharesCalls)
+    {
+        var (name, type, _) = _target.Table.Columns[column];
+        var own = Scope.AddColumn(name, type);
+        if (values.TrueForAll(IsRandom))
+            _randomInValues.Add(column);
+        if (!sharesCalls || values.Find(IsNextValue) is not { } next)
+        {
+            _given[column] = own.Reference;
+            return [(own, values)];
+        }
+
+        var (flag, none) = (Scope.AddColumn($"{name}_is_next", SqlType.Boolean), new Constant(default, type));
+        _given[column] = WritePlan.Choose(flag.Reference, next, own.Reference);
+        return
+        [
+            (own, values.ConvertAll(value => IsNextValue(value) ? none : value)),
+            (flag, values.ConvertAll<Expression>(value => IsNextValue(value) ? Constant.True : Constant.False)),
+        ];
+    }
+
+    // Returns null if the column takes its default instead.
+    private Expression? Accept(Expression value, int column, int offset)
+    {
+        var assigned = _target.Assign(value, column, offset);
+        _target.RequireAssignable(column, _syntax.Overriding, offset);
+        var isIdentity = _target.Table.Columns[column].Default is ColumnDefault.Sequence { IsSerial: false };
+        return isIdentity && _syntax.Overriding == Overriding.UserValue ? null : assigned;
+    }
+
+    private void RequireLength(int values, int offset)
+    {
+        if (values > _listed.Length)
+            throw new SqlException(SqlStates.SyntaxError, "INSERT has more expressions than target columns", offset);
+        if (_syntax.Columns.Skip(values).ToList() is [{ Name: var unfilled }, ..])
+            throw new SqlException(SqlStates.SyntaxError, "INSERT has more target columns than expressions", unfilled.Offset);
+    }
+}

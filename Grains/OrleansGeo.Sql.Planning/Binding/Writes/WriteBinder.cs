@@ -1,0 +1,91 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>Binds a statement that writes. Its plan is a query for the rows and their new values, then the write, then RETURNING.</summary>
+internal static class WriteBinder
+{
+    public static BoundRows Bind(WriteSyntax write, Scope scope)
+    {
+        if (!scope.Statement.Writes.Any(allowed => ReferenceEquals(allowed, write)))
+            throw SqlException.Unsupported("a statement that writes in a WITH clause that is not at the top level", write.Offset);
+        if (write is TruncateSyntax truncate)
+            return BindTruncate(truncate, scope);
+        var target = new WriteTarget(write.Table, scope);
+        var rows = write switch
+        {
+            InsertSyntax insert => InsertBinder.Bind(insert, target),
+            UpdateSyntax update => BindUpdate(update, target),
+            _ => BindDelete((DeleteSyntax)write, target),
+        };
+        return BindReturning(write.Returning, rows.Plan, scope with { Relations = rows.Relations, Clause = Clause.Returning });
+    }
+
+    private static BoundFrom BindUpdate(UpdateSyntax syntax, WriteTarget target)
+    {
+        var (stored, rows) = BindRows(target, syntax.From, syntax.Where);
+        var plan = new WritePlan(rows.Plan, target);
+        var assignments = new AssignmentBinder(target, plan, stored, guard: null);
+        var (update, row) = assignments.Bind(syntax.Assignments, target.Scope with { Relations = rows.Relations });
+        return new(new UpdateNode(plan.Root, target.Table, update), rows.Relations.SetItem(0, target.Expose(row)));
+    }
+
+    private static BoundFrom BindDelete(DeleteSyntax syntax, WriteTarget target)
+    {
+        var (stored, rows) = BindRows(target, syntax.Using, syntax.Where);
+        return rows with { Plan = new DeleteNode(rows.Plan, target.Table, stored.Handle) };
+    }
+
+    // The first relation is the written table.
+    private static (StoredRow Stored, BoundFrom Rows) BindRows(WriteTarget target, FromSyntax? from, ExpressionSyntax? where)
+    {
+        var (stored, scope) = (target.Read(), target.Scope);
+        var rows = new BoundFrom(stored.Scan, [target.Expose(stored.Values)]);
+        if (from is not null)
+        {
+            var other = FromBinder.Bind(from, scope with { Relations = [rows.Relations[0] with { IsForbidden = true }] });
+            var relations = JoinBinder.Concatenate(rows.Relations, other.Relations, from.Offset);
+            rows = new(new JoinNode(JoinKind.Inner, rows.Plan, other.Plan, null), relations);
+        }
+
+        if (where is null)
+            return (stored, rows);
+        var condition = ExpressionBinder.BindCondition(where, scope with { Relations = rows.Relations, Clause = Clause.Where }, "WHERE");
+        return (stored, rows with { Plan = new FilterNode(rows.Plan, condition) });
+    }
+
+    private static BoundRows BindTruncate(TruncateSyntax syntax, Scope scope)
+    {
+        BindingBudget.CheckTables(syntax.Tables.Length, "TRUNCATE", syntax.Offset);
+        var deletes = new List<PlanNode>();
+        foreach (var target in syntax.Tables.Select(table => new WriteTarget(table, scope)).DistinctBy(target => target.Table.Name))
+        {
+            var (stored, table) = (target.Read(), target.Table);
+            var restarts = syntax.RestartsIdentity && table.Columns.Any(column => column.Default is ColumnDefault.Sequence);
+            if (restarts)
+                scope.Statement.SequenceTables.TryAdd(table.Name, table);
+            deletes.Add(new ProjectNode(new DeleteNode(stored.Scan, table, stored.Handle) { RestartsSequences = restarts }, []));
+        }
+
+        return new(deletes.Aggregate((left, right) => new SetOperationNode(SetOperator.Union, All: true, [], left, right)), []);
+    }
+
+    private static BoundRows BindReturning(ImmutableArray<SelectItemSyntax> items, PlanNode plan, Scope scope)
+    {
+        var results = new List<Projection>();
+        foreach (var item in items)
+        {
+            foreach (var (name, value) in TargetList.BindItem(item, scope))
+            {
+                var known = scope.Resolver.Known(value);
+                results.Add(new(scope.AddColumn(name, known.Type), known));
+            }
+
+            BindingBudget.CheckListLength(results.Count, item.Expression.Offset);
+        }
+
+        return new(new ProjectNode(plan, [.. results]), [.. results.Select(result => result.Column)]);
+    }
+}

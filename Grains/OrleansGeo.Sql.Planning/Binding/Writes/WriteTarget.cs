@@ -1,0 +1,131 @@
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>The written table, and the rules for the values of its columns. A row has an expression for each column.</summary>
+internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
+{
+    private static readonly Clause s_definition = new("the definition of a column");
+
+    public SqlTable Table { get; } = TableResolution.Find(syntax, scope.Statement.Catalog);
+
+    /// <summary>The scope of the statement, without relations.</summary>
+    public Scope Scope => scope;
+
+    /// <summary>The parts of the statement that may write this table, including this one.</summary>
+    public IEnumerable<WriteSyntax> Writers =>
+        scope.Statement.Writes.Where(write => write.Table.Name.Text.Equals(Table.Name, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The primary key and the unique indexes.</summary>
+    public IEnumerable<SqlIndex> UniqueKeys => Table.Indexes.Where(index => index.IsUnique)
+        .Prepend(new(Table.PrimaryKeyName, Table.KeyOf(null), IsUnique: true)).Where(index => !index.Columns.IsEmpty);
+
+    /// <summary>Returns the position of a column. Like every name without quotes, it may differ in case if nothing else matches.</summary>
+    public static int FindColumn(SqlTable table, Identifier name)
+    {
+        List<int> Find(StringComparison comparison) =>
+            [.. Enumerable.Range(0, table.Columns.Length).Where(column => table.Columns[column].Name.Equals(name.Text, comparison))];
+        return Find(StringComparison.Ordinal) is [var exact] ? exact
+            : !name.IsQuoted && Find(StringComparison.OrdinalIgnoreCase) is [var similar] ? similar
+            : throw new SqlException(
+                SqlStates.UndefinedColumn, $"column \"{name.Text}\" of relation \"{table.Name}\" does not exist", name.Offset);
+    }
+
+    public int FindColumn(TargetSyntax target)
+    {
+        scope.Budget.SpendOnSearch(Table.Columns.Length, target.Name.Offset);
+        var column = FindColumn(Table, target.Name);
+        return !target.HasField ? column : throw new SqlException(
+            SqlStates.DatatypeMismatch, $"column \"{target.Name.Text}\" is not of a composite type", target.Name.Offset);
+    }
+
+    /// <summary>Returns a new read of the table, and its row.</summary>
+    public StoredRow Read()
+    {
+        scope.Budget.Spend(Table.Columns.Length, syntax.Offset);
+        ImmutableArray<PlanColumn> columns = [.. Table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
+        var handle = scope.AddColumn("row", SqlType.Bytea);
+        var scan = new ScanNode(Table, syntax.Alias?.Name.Text ?? Table.Name, columns.Add(handle));
+        return new(scan, [.. columns.Select(column => column.Reference)], handle.Reference);
+    }
+
+    /// <summary>Makes a row visible under the name that the statement gives to the table.</summary>
+    public Relation Expose(ImmutableArray<Expression> row) =>
+        Expose(row, syntax.Alias?.Name.Text ?? Table.Name) with { IsTable = syntax.Alias is null };
+
+    public Relation Expose(ImmutableArray<Expression> row, string name) =>
+        new(name, [.. Table.Columns.Zip(row, (column, value) => new NamedValue(column.Name, value) { IsHidden = column.IsHidden })]);
+
+    /// <summary>Converts a value to the type of a column.</summary>
+    public Expression Assign(Expression value, int column, int offset)
+    {
+        var (name, type, _) = Table.Columns[column];
+        if (!Conversions.Exists(value.Type, type, CastContext.Assignment))
+        {
+            throw new SqlException(
+                SqlStates.DatatypeMismatch,
+                $"column \"{name}\" is of type {type.Name} but expression is of type {value.Type.Name}",
+                offset);
+        }
+
+        // As in PostgreSQL, a constant that does not fit fails before the statement runs, and so takes no value from a sequence.
+        try
+        {
+            var converted = scope.Resolver.Cast(value, type, CastContext.Assignment);
+            return converted is Cast { Operand: Constant } ? new Constant(scope.Statement.Evaluate(converted, offset), type) : converted;
+        }
+        catch (SqlException error)
+        {
+            throw error.At(offset);
+        }
+    }
+
+    /// <summary>Fails unless a statement may give the column a value other than DEFAULT.</summary>
+    public void RequireAssignable(int column, Overriding overriding, int offset)
+    {
+        var definition = Table.Columns[column];
+        var reason = definition.Default switch
+        {
+            ColumnDefault.Computed => "it is computed from other columns",
+            ColumnDefault.Sequence { IsAlways: true } when overriding == Overriding.Nothing => "it is GENERATED ALWAYS AS IDENTITY",
+            _ => null,
+        };
+        if (reason is not null)
+            throw new SqlException(SqlStates.GeneratedAlways, $"column \"{definition.Name}\" can only be DEFAULT: {reason}", offset);
+    }
+
+    /// <summary>Returns the default of a column. That of a computed column is null until <see cref="Compute"/> replaces it.</summary>
+    public Expression DefaultOf(int column) => Table.Columns[column] switch
+    {
+        { Default: ColumnDefault.Fixed given, Type: var type } =>
+            Assign(new Constant(given.Value, type.WithoutModifiers), column, syntax.Offset),
+        { Default: ColumnDefault.Evaluated given } => BindDefinition(given.Text, column, []),
+        { Default: ColumnDefault.Sequence } => Assign(SequenceBinder.Create(Table, column, [], scope.Statement), column, syntax.Offset),
+        var other => new Constant(default, other.Type),
+    };
+
+    /// <summary>Returns the value of a computed column in a row, or null for another column.</summary>
+    public Expression? Compute(int column, ImmutableArray<Expression> row) =>
+        Table.Columns[column].Default is ColumnDefault.Computed computed
+            ? BindDefinition(computed.Text, column, [Expose(row, Table.Name)]) : null;
+
+    private Expression BindDefinition(string text, int column, ImmutableArray<Relation> relations)
+    {
+        try
+        {
+            var inner = new Scope(scope.Statement, null, scope.Level) { Clause = s_definition, Relations = relations };
+            return Assign(ExpressionBinder.Bind(SchemaExpressions.Parse(text), inner), column, syntax.Offset);
+        }
+        catch (SqlException error)
+        {
+            // The error's own offset is in the stored text, and not in the statement.
+            throw new SqlException(
+                error.State, $"{error.Message}, in the definition of column \"{Table.Columns[column].Name}\"", syntax.Offset);
+        }
+    }
+}
+
+/// <summary>A read of the written table.</summary>
+internal sealed record StoredRow(ScanNode Scan, ImmutableArray<Expression> Values, Expression Handle);

@@ -1,0 +1,28 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql.Planning.Plans;
+
+/// <summary>A call of nextval or setval. Like a subquery it waits for the store, so the executor answers many rows together.</summary>
+/// <param name="Column">The position of the column that owns the sequence.</param>
+/// <param name="Arguments">Empty for nextval. For setval, the value and whether it counts as taken.</param>
+internal sealed record SequenceCall(SqlTable Table, int Column, ImmutableArray<Expression> Arguments) : Expression(SqlType.BigInt)
+{
+    /// <summary>The name of the sequence.</summary>
+    public string Name => NameOf(Table, Column);
+
+    public override ImmutableArray<Expression> Children => Arguments;
+
+    public override Volatility OwnVolatility => Volatility.Volatile;
+
+    public static string NameOf(SqlTable table, int column) => $"{table.Name}_{table.Columns[column].Name}_seq";
+
+    public static bool IsIn(Expression expression) => expression.Contains(node => node is SequenceCall);
+
+    public override Expression WithChildren(ImmutableArray<Expression> children) => this with { Arguments = children };
+
+    public bool Equals(SequenceCall? other) => Table.Name == other?.Table.Name && Column == other.Column && HasSameChildren(other);
+
+    public override int GetHashCode() => HashCode.Combine(Column, HashOfChildren());
+
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => throw SqlException.Unsupported("a sequence in this place");
+}

@@ -1,0 +1,72 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql.Planning.Plans;
+
+/// <summary>
+/// Changes a row of a table for each row of its input, and returns the input rows that caused a change. It skips a row that the statement
+/// has changed already. No node of the statement sees the changes. Its expressions are only columns and constants.
+/// </summary>
+internal abstract record WriteNode(PlanNode Input, SqlTable Table) : UnaryNode(Input);
+
+/// <summary>Deletes stored rows.</summary>
+/// <param name="Row">The handle of the stored row.</param>
+internal sealed record DeleteNode(PlanNode Input, SqlTable Table, Expression Row) : WriteNode(Input, Table)
+{
+    /// <summary>Whether the sequences of the table begin again, as after TRUNCATE with RESTART IDENTITY.</summary>
+    public bool RestartsSequences { get; init; }
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        this with { Input = input(Input), Row = expression(Row) };
+}
+
+internal sealed record UpdateNode(PlanNode Input, SqlTable Table, RowUpdate Update) : WriteNode(Input, Table)
+{
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
+        this with { Input = input(Input), Update = Update.Map(expression) };
+}
+
+/// <summary>Inserts rows, or resolves their conflicts.</summary>
+/// <param name="Values">A value for each column of the table.</param>
+internal sealed record InsertNode(PlanNode Input, SqlTable Table, ImmutableArray<Expression> Values) : WriteNode(Input, Table)
+{
+    /// <summary>The columns whose value is a new random UUID in each row.</summary>
+    public ImmutableArray<int> RandomColumns { get; init; } = [];
+
+    /// <summary>The unique keys of ON CONFLICT. A row whose value of one of them exists is not inserted.</summary>
+    public ImmutableArray<Arbiter> Arbiters { get; init; } = [];
+
+    /// <summary>DO UPDATE, which has exactly one arbiter; or null.</summary>
+    public ConflictUpdate? OnConflict { get; init; }
+
+    public override ImmutableArray<PlanColumn> Columns => OnConflict is null ? Input.Columns : Input.Columns.Add(OnConflict.IsUpdated);
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this with
+    {
+        Input = input(Input),
+        Values = MapAll(Values, expression),
+        Arbiters = [.. Arbiters.Select(arbiter => arbiter with { Row = expression(arbiter.Row) })],
+        OnConflict = OnConflict is null ? null
+            : new(expression(OnConflict.Condition), OnConflict.Update.Map(expression), OnConflict.IsUpdated),
+    };
+}
+
+/// <summary>A unique key on which ON CONFLICT looks for conflicts.</summary>
+/// <param name="Row">The handle of the stored row that has the key of the proposed row, or a null value.</param>
+internal sealed record Arbiter(SqlIndex Key, Expression Row);
+
+/// <summary>The DO UPDATE of ON CONFLICT.</summary>
+/// <param name="Condition">True if there is a stored row, and it passes WHERE.</param>
+/// <param name="IsUpdated">The last column of the node. It tells if the row was updated, and not inserted.</param>
+internal sealed record ConflictUpdate(Expression Condition, RowUpdate Update, PlanColumn IsUpdated);
+
+/// <summary>The new values of a stored row.</summary>
+/// <param name="Row">The handle of the row.</param>
+/// <param name="Columns">The positions of the columns that get <paramref name="Values"/>.</param>
+/// <param name="Keys">
+/// The whole new row, with nulls outside of the unique keys. It is empty unless an ON CONFLICT of the statement must find the row by them.
+/// </param>
+internal sealed record RowUpdate(
+    Expression Row, ImmutableArray<int> Columns, ImmutableArray<Expression> Values, ImmutableArray<Expression> Keys)
+{
+    public RowUpdate Map(Func<Expression, Expression> map) => new(map(Row), Columns, [.. Values.Select(map)], [.. Keys.Select(map)]);
+}
