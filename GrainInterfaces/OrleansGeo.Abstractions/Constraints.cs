@@ -41,3 +41,34 @@ public enum IndexRole : byte
     /// <summary>A <c>PRIMARY KEY</c> that was added to a table that had none.</summary>
     PrimaryKey = 3,
 }
+
+/// <summary>A check that is being added, and the id of the operation that tests the rows.</summary>
+[Encoded]
+internal sealed record PendingCheck(string Operation, CheckSpec Check);
+
+/// <summary>The future declared type of a column, and the id of the operation that tests the rows.</summary>
+[Encoded]
+internal sealed record PendingType(string Operation, int ColumnId, string SqlType);
+
+/// <summary>Finds the parts of definitions that nodes of 0.1.0 would lose or misread. Pure.</summary>
+internal static class NewerDefinitions
+{
+    /// <summary>True if a table has a field that the first formats cannot hold.</summary>
+    public static bool HasFields(TableSpec table) => !table.Checks.IsEmpty || table.PrimaryKeyName is not null
+        || table.Columns.Any(HasFields) || table.Indexes.Any(HasFields);
+
+    public static bool HasFields(ColumnSpec column) => column is not { SqlType: null, Sequence: null, Hidden: false };
+
+    public static bool HasFields(IndexSpec index) => index.Role != IndexRole.Index;
+
+    /// <summary>Describes the first part of a valid table that 0.1.0 does not have; null if there is none.</summary>
+    public static string? FindIn(TableSpec table) =>
+        HasFields(table) ? "the table has declared types, sequences or constraints of SQL"
+        : table.Columns.FirstOrDefault(static one => one is { DefaultFunction: not null, HasRandomUuid: false }) is { } column
+            ? $"the column {column.Name} has the default {column.DefaultFunction}"
+        : !ObjectNames.IsValid(table.Name, isWide: false) ? $"the table has the name {table.Name}"
+        : table.Columns.Select(static one => one.Name).Concat(table.Indexes.Select(static one => one.Name))
+            .FirstOrDefault(static one => !ObjectNames.IsValid(one.ToLowerInvariant(), isWide: false)) is { } name
+            ? $"the table uses the name {name}"
+        : null;
+}

@@ -15,6 +15,20 @@ public partial interface IGeoStore
         AskAsync(new ForbidNull(table, column), options, cancellation);
 
     /// <summary>
+    /// Begins to add a check. New writes must meet it at once. The operation fails, and changes nothing, if an existing row does not.
+    /// </summary>
+    Task<GeoResult<OperationInfo>> AddCheckAsync(TableRef table, CheckSpec check, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new AddCheck(table, check), options, cancellation);
+
+    /// <summary>
+    /// Begins to change <see cref="ColumnSpec.SqlType"/>. With a type that holds every value of the current one, the operation is done at
+    /// once. Otherwise it fails, and changes nothing, if a stored value does not fit or would have to be rewritten.
+    /// </summary>
+    Task<GeoResult<OperationInfo>> SetSqlTypeAsync(
+        TableRef table, string column, string sqlType, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new SetSqlType(table, column, sqlType), options, cancellation);
+
+    /// <summary>
     /// Returns a table with its former names and the histories of its columns, which other answers of a remote store omit.
     /// </summary>
     Task<GeoResult<TableInfo>> GetTableHistoryAsync(

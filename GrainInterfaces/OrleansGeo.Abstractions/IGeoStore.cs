@@ -250,6 +250,12 @@ public static class GeoLimits
     /// <summary>The maximum number of secondary indexes of a table.</summary>
     public const int IndexesMax = 32;
 
+    /// <summary>The maximum number of checks of a table.</summary>
+    public const int ChecksMax = 100;
+
+    /// <summary>The maximum size of the expressions of all checks and defaults of a table, in bytes.</summary>
+    public const int ExpressionBytesMax = 32 * 1024;
+
     /// <summary>The maximum number of rows that the verification of an index reports as inconsistent.</summary>
     public const int IndexFindingsMax = 20;
 

@@ -1,12 +1,21 @@
 namespace OrleansGeo;
 
-/// <summary>The form of the names of databases, tables and columns.</summary>
+/// <summary>
+/// The form of names. Those of tables, columns, indexes and checks are wide, because tools of SQL need that. Those of databases and
+/// backups are not, because they become parts of grants and of paths.
+/// </summary>
 internal static class ObjectNames
 {
-    /// <summary>Returns whether a name begins with a letter, and has only letters, digits, '-' and '_'.</summary>
-    public static bool IsValid(string name, bool upperCase) =>
-        name.Length is > 0 and <= GeoLimits.NameCharsMax && IsLetter(name[0], upperCase)
-        && name.All(c => IsLetter(c, upperCase) || char.IsAsciiDigit(c) || c is '-' or '_');
+    /// <summary>Returns whether a name has the form that <see cref="FormOf"/> describes.</summary>
+    public static bool IsValid(string name, bool isWide) =>
+        name.Length is > 0 and <= GeoLimits.NameCharsMax && MayBegin(name[0], isWide)
+        && name.All(c => MayBegin(c, isWide) || char.IsAsciiDigit(c) || c is '-' or '_');
 
-    private static bool IsLetter(char c, bool upperCase) => char.IsAsciiLetterLower(c) || (upperCase && char.IsAsciiLetterUpper(c));
+    /// <summary>Describes the characters of a name.</summary>
+    public static string FormOf(bool isWide) => isWide
+        ? "letters, digits, '-', '_' and '~', not beginning with a digit or '-'"
+        : "lower-case letters, digits, '-' and '_', beginning with a letter";
+
+    private static bool MayBegin(char c, bool isWide) =>
+        char.IsAsciiLetterLower(c) || (isWide && (char.IsAsciiLetterUpper(c) || c is '_' or '~'));
 }

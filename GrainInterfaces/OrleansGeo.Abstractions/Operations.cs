@@ -81,6 +81,10 @@ public sealed record OperationInfo(
     /// <summary>Why the operation failed or will fail; otherwise null.</summary>
     public string? Failure { get; init; }
 
+    /// <summary>The SQLSTATE of <see cref="Failure"/> if rows violate a new constraint or index, such as 23514; otherwise null.</summary>
+    [Since(2)]
+    public string? FailureSqlState { get; init; }
+
     /// <summary>The number of differences between rows and index entries.</summary>
     public long Faults { get; init; }
 

@@ -94,7 +94,11 @@ public sealed record RowWrite(
     WriteKind Kind,
     ImmutableArray<Datum> Key,
     ImmutableArray<KeyValuePair<string, Datum>> Values,
-    Precondition Precondition);
+    Precondition Precondition)
+{
+    /// <summary>The write as its client sent it, if a gateway has added generated values since. It identifies a repeated request.</summary>
+    internal RowWrite? Sent { get; init; }
+}
 
 /// <summary>The result of a write.</summary>
 /// <param name="Created">True if the row did not exist before.</param>

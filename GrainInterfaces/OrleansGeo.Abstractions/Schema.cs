@@ -55,15 +55,15 @@ public sealed record SuperRegion(string Name, ImmutableArray<string> Regions);
 public sealed record DatabaseInfo(long Id, DatabaseSpec Spec, ImmutableArray<string> Tables);
 
 /// <summary>The definition of a column.</summary>
-/// <param name="Name">The name, with the rules of database names; upper-case letters are allowed too.</param>
+/// <param name="Name">1 to 63 characters: letters, digits, '-', '_' and '~', not beginning with a digit or '-'. Case counts.</param>
 /// <param name="Type">The type of the values.</param>
 /// <param name="Nullable">Whether the column can be null. Columns of the primary key cannot.</param>
 /// <param name="Default">
 /// The value for rows written without one, and for existing rows when the column is added; null if there is none.
 /// </param>
 /// <param name="DefaultFunction">
-/// A function that generates a value for each row, or null. <c>gen_random_uuid()</c> is derived from the request id, so that a retry
-/// generates the same value.
+/// An expression of SQL without columns that generates a value for each row, such as <c>now()</c> or <c>gen_random_uuid()</c>; or null. A
+/// request that is repeated with its idempotency key generates the same key.
 /// </param>
 [Encoded]
 public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = true, Datum? Default = null, string? DefaultFunction = null)
@@ -81,6 +81,14 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     /// <summary>Whether <c>SELECT *</c> leaves the column out. Other interfaces show it like any column.</summary>
     [Since(2)]
     public bool Hidden { get; init; }
+
+    /// <summary>Grows whenever the column gets a new sequence, which must not continue the counter of an earlier one.</summary>
+    internal int SequenceGeneration { get; init; }
+
+    /// <summary>Whether the default is a random UUID, which follows from the request id and which no other row has.</summary>
+    internal bool HasRandomUuid => Type == DatumType.Uuid && DefaultFunction == RandomUuid;
+
+    internal const string RandomUuid = "gen_random_uuid()";
 }
 
 /// <summary>The definition of a table.</summary>
@@ -117,7 +125,7 @@ public sealed record TableSpec(
 
     /// <summary>The conditions that every row must meet, whatever writes it.</summary>
     [Since(2)]
-    public ImmutableArray<CheckSpec> Checks { get; init; } = [];
+    public ImmutableArray<CheckSpec> Checks { get; init => field = value.IsDefault ? [] : value; } = [];
 
     /// <summary>The name of the primary key as a constraint of SQL; null for the name of the table and <c>_pkey</c>.</summary>
     [Since(2)]
@@ -138,7 +146,7 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
 
     /// <summary>What SQL has declared a unique index as.</summary>
     [Since(2)]
-    public IndexRole Role { get; init; } = IndexRole.Index;
+    public IndexRole Role { get; init => field = value == default ? IndexRole.Index : value; } = IndexRole.Index;
 
     /// <summary>Returns the element of <see cref="Columns"/> that indexes a string column without its letter case.</summary>
     public static string Lower(string column) => $"lower({column})";
@@ -289,6 +297,24 @@ public sealed record TableInfo(
 
     /// <summary>The id of the expiry column in the stored record, which stays when the column is renamed; zero if none is stored.</summary>
     internal int StoredExpiryColumnId { get; init; }
+
+    /// <summary>The checks that hold for new writes, while operations test the existing rows.</summary>
+    internal ImmutableArray<PendingCheck> PendingChecks { get; init; } = [];
+
+    /// <summary>The type that new values of a column must fit too, while an operation tests the existing rows; otherwise null.</summary>
+    internal PendingType? PendingType { get; init; }
+
+    /// <summary>True while an operation tests the existing rows for a new constraint.</summary>
+    internal bool IsBeingValidated =>
+        !PendingChecks.IsEmpty || PendingType is not null || ColumnHistories.Any(static column => column.NullCheck is not null);
+
+    /// <summary>Returns the table without the constraints that are not yet known to hold.</summary>
+    internal TableInfo WithoutValidations() => this with
+    {
+        ColumnHistories = [.. ColumnHistories.Select(static history => history with { NullCheck = null })],
+        PendingChecks = [],
+        PendingType = null,
+    };
 
     /// <summary>Where rows were at earlier timestamps, oldest first.</summary>
     internal ImmutableArray<FormerLayout> FormerLayouts { get; init; } = [];

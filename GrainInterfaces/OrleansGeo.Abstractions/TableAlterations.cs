@@ -8,7 +8,7 @@ public abstract record TableAlteration
     {
     }
 
-    /// <summary>Drops a column. A later column with the same name does not have its values.</summary>
+    /// <summary>Drops a column, and the checks that use it. A later column with the same name does not have its values.</summary>
     [Encoded(1)]
     public sealed record DropColumn(string Column) : TableAlteration;
 
@@ -55,6 +55,16 @@ public abstract record TableAlteration
     /// </summary>
     [Encoded(10)]
     public sealed record KeepVersions(TimeSpan? Time) : TableAlteration;
+
+    /// <summary>Drops a check, even while it is being added.</summary>
+    [Encoded(11)]
+    public sealed record DropCheck(string Name) : TableAlteration;
+
+    /// <summary>
+    /// Gives a column a sequence, changes it, or removes it if it is null. A new sequence begins at its start; a changed one continues.
+    /// </summary>
+    [Encoded(12)]
+    public sealed record SetSequence(string Column, ColumnSequence? Sequence) : TableAlteration;
 }
 
 /// <summary>The effects of earlier and running changes of a column.</summary>

@@ -5,7 +5,7 @@ namespace OrleansGeo;
 /// <summary>The names of tables that a restore or copy is still filling. Users can only describe and drop such a table. Pure.</summary>
 internal static class UnfinishedTables
 {
-    // Names that users give begin with a letter.
+    // Users cannot give a name with this prefix.
     private const string Prefix = "_restoring-";
 
     /// <summary>Returns the name that a table has until its restore is complete.</summary>

@@ -11,7 +11,7 @@ internal sealed class RowServices
         (TransactionReads, Resolver) = (new(core), new(core, new(core)));
         Reads = new(core, Catalog, FixedReads, TransactionReads);
         Scans = new(core, Catalog, FixedReads, new(core, Reads, FixedReads, TransactionReads));
-        Removal = new(core, TransactionReads, Resolver);
+        (Removal, Sequences) = (new(core, TransactionReads, Resolver), core.Sequences);
         AddReads(core, handlers);
         AddWrites(core, handlers);
     }
@@ -29,6 +29,8 @@ internal sealed class RowServices
     public TableScans Scans { get; }
 
     public RowRemoval Removal { get; }
+
+    public Sequences Sequences { get; }
 
     private void AddReads(GatewayServices core, RequestHandlers handlers)
     {
@@ -61,7 +63,7 @@ internal sealed class RowServices
         var groups = new GroupedWrites(core, byRow, idempotency);
         var open = new OpenTransactions(core, new(core, Catalog, Reads, Scans, FixedReads, TransactionReads, Resolver));
         handlers.Add("write-row", (RequestState scope, WriteRow request) =>
-            writes.WriteAsync(scope, request.Table, request.Write, scope.IdempotencyKey));
+            writes.WriteAsync(scope, request.Table, request.Write));
         handlers.Add("write-rows", (RequestState scope, WriteRows request) => WriteManyAsync(writes, scope, request));
         handlers.Add("import-rows", (RequestState scope, ImportRows request) => RefuseBatch(request.Writes) is { } error
             ? Task.FromResult(scope.Fail<ImportedRows>(error))
@@ -82,6 +84,5 @@ internal sealed class RowServices
         RowWrites writes, RequestState scope, WriteRows request) =>
         RefuseBatch(request.Writes) is { } error
             ? scope.Fail<Listing<GeoResult<WriteResult>>>(error)
-            : scope.Ok(new Listing<GeoResult<WriteResult>>(
-                await writes.WriteManyAsync(scope, request.Table, request.Writes, scope.IdempotencyKey)));
+            : await writes.WriteManyAsync(scope, request.Table, request.Writes);
 }

@@ -84,7 +84,7 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
         [
             .. table.Spec.Columns.Select((column, at) => new FileColumn(
                 column.Name, column.Type, column.Nullable && !table.IsKey(column.Name),
-                column.Default is not null || column.DefaultFunction is not null
+                column.Default is not null || column.DefaultFunction is not null || column.Sequence is not null
                     || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column)
             {
                 FormerNames = table.HistoryOf(at)?.FormerNames ?? [],

@@ -9,7 +9,7 @@ internal static class MemberLimits
     private static readonly HashSet<(string Body, string Member)> s_names =
     [
         (nameof(DatabaseBody), "name"), (nameof(TableBody), "name"), (nameof(ColumnBody), "name"), (nameof(IndexBody), "name"),
-        (nameof(SavepointBody), "name"),
+        (nameof(SavepointBody), "name"), (nameof(CheckBody), "name"),
     ];
 
     private static readonly Dictionary<(string Body, string Member), int> s_itemsMax = new()
@@ -17,6 +17,7 @@ internal static class MemberLimits
         [(nameof(TableBody), "columns")] = GeoLimits.ColumnsMax,
         [(nameof(TableBody), "primaryKey")] = GeoLimits.KeyColumnsMax,
         [(nameof(TableBody), "indexes")] = GeoLimits.IndexesMax,
+        [(nameof(TableBody), "checks")] = GeoLimits.ChecksMax,
         [(nameof(TableChangeBody), "addColumns")] = GeoLimits.ColumnsMax,
         [(nameof(IndexBody), "columns")] = GeoLimits.KeyColumnsMax,
         [(nameof(BatchBody), "writes")] = GeoLimits.BatchWritesMax,

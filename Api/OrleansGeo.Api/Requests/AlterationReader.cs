@@ -7,31 +7,36 @@ namespace OrleansGeo.Api.Requests;
 /// <summary>Reads changes of columns and names from JSON.</summary>
 internal static class AlterationReader
 {
-    private static readonly string[] s_changes = ["name", "type", "nullable", "default"];
+    private static readonly string[] s_changes = ["name", "type", "sqlType", "nullable", "default", "defaultExpression", "sequence"];
 
-    /// <summary>Reads the change of a column. The result and the error are both null if the request forbids nulls in it.</summary>
-    public static TableAlteration? Column(JsonElement body, TableInfo table, string column, out GeoError? error)
+    /// <summary>
+    /// Reads the change of a column. The result and the error are both null if an operation has to test the rows: for a declared type, or
+    /// else to forbid nulls.
+    /// </summary>
+    public static TableAlteration? Column(JsonElement body, TableInfo table, string column, out string? sqlType, out GeoError? error)
     {
         var members = new JsonMembers(body);
         var name = members.Text("name");
         var type = members.Choice("type", SchemaWords.Types);
+        sqlType = members.Text("sqlType");
         var nullable = members.Flag("nullable");
-        var given = members.Element("default");
-        members.Refuse(SpecReader.WrongName(name, "name", upperCase: true));
+        var sequence = members.Object("sequence", ConstraintReader.Sequence);
+        members.Refuse(SpecReader.WrongName(name, "name", isWide: true));
 
         // The store reports a column that does not exist.
-        var (value, function) = given is { } element && table.IndexOf(column) is >= 0 and var position
-            ? SpecReader.Default(element, table.Spec.Columns[position].Type, members) : default;
+        var position = table.IndexOf(column);
+        var (value, function) = SpecReader.Default(position < 0 ? DatumType.None : table.Spec.Columns[position].Type, members);
         error = members.Finish();
-        if (s_changes.Count(members.IsGiven) != 1 || !(members.IsGiven("default") || s_changes.Any(members.Has)))
+        if (s_changes.Count(members.IsGiven) != 1 || !(members.IsGiven("default") || members.IsGiven("sequence") || s_changes.Any(members.Has)))
         {
-            error ??= Refusal.Wrong("body", "one-change", "The body must have exactly one of name, type, nullable and default.");
+            error ??= Refusal.Wrong("body", "one-change", $"The body must have exactly one of {string.Join(", ", s_changes)}.");
         }
 
-        return error is not null || nullable is false ? null
+        return error is not null || nullable is false || sqlType is not null ? null
             : name is not null ? new TableAlteration.RenameColumn(column, name)
             : type is { } wider ? new TableAlteration.WidenColumn(column, wider)
             : nullable is true ? new TableAlteration.AllowNull(column)
+            : members.IsGiven("sequence") ? new TableAlteration.SetSequence(column, sequence)
             : new TableAlteration.SetDefault(column, value ?? Datum.Null, function);
     }
 
@@ -39,7 +44,7 @@ internal static class AlterationReader
     public static string? TableName(JsonMembers members, bool required)
     {
         var name = members.Text("name", required);
-        members.Refuse(SpecReader.WrongName(name, "name", upperCase: false));
+        members.Refuse(SpecReader.WrongName(name, "name", isWide: true));
         return name;
     }
 }

@@ -349,7 +349,7 @@ internal ref struct ConditionParser
         text.StartsWith(keyword, StringComparison.OrdinalIgnoreCase)
         && (text.Length == keyword.Length || !IsPartOfName(text[keyword.Length]));
 
-    private static bool IsPartOfName(char c) => char.IsLetterOrDigit(c) || c is '-' or '_';
+    private static bool IsPartOfName(char c) => char.IsLetterOrDigit(c) || c is '-' or '_' or '~';
 
     private ScanCondition? Expected(string what) => Fail(Refusal.Malformed(
         _field, "bad-condition",

@@ -11,7 +11,7 @@ namespace OrleansGeo.Api.Requests;
 /// </summary>
 internal static partial class SpecReader
 {
-    private const string UuidFunction = "gen_random_uuid()";
+    private const string UuidFunction = ColumnSpec.RandomUuid;
 
     /// <summary>Reads a database to create.</summary>
     public static DatabaseSpec Database(JsonMembers members)
@@ -23,7 +23,7 @@ internal static partial class SpecReader
         var placement = members.Choice("placement", SchemaWords.Placements) ?? PlacementPolicy.Default;
         var secondary = members.Text("secondaryRegion");
         var witness = members.Text("witnessRegion");
-        members.Refuse(WrongName(name, "name", upperCase: false));
+        members.Refuse(WrongName(name, "name", isWide: false));
         return new(name, primary, regions, survive, placement, secondary, witness);
     }
 
@@ -36,7 +36,7 @@ internal static partial class SpecReader
         var survive = members.Choice("survive", SchemaWords.Goals);
         var indexes = members.Objects(members.Items("indexes", countMax: GeoLimits.IndexesMax), Index);
         var failover = members.Texts("failover");
-        members.Refuse(WrongName(name, "name", upperCase: false));
+        members.Refuse(WrongName(name, "name", isWide: true));
         var specs = members.Objects(columns, column => Column(column, primaryKey));
         var locality = LocalityReader.Read(members, specs) ?? new TableLocality.Regional();
         var expiry = members.Object("expiry", ExpiryReader.Read);
@@ -47,6 +47,7 @@ internal static partial class SpecReader
             Indexes = indexes,
             Expiry = expiry,
             KeepVersions = kept,
+            Checks = members.Objects(members.Items("checks", countMax: GeoLimits.ChecksMax), ConstraintReader.Check),
         };
     }
 
@@ -67,7 +68,7 @@ internal static partial class SpecReader
     public static IndexSpec Index(JsonMembers members)
     {
         var name = members.RequiredText("name");
-        members.Refuse(WrongName(name, members.PathOf("name"), upperCase: true));
+        members.Refuse(WrongName(name, members.PathOf("name"), isWide: true));
         return new(name, members.Texts("columns", required: true), members.Flag("unique") ?? false)
         {
             Storing = members.Texts("storing"),
@@ -75,24 +76,22 @@ internal static partial class SpecReader
     }
 
     /// <summary>Returns an error if a name is invalid. Returns null if it is valid or missing; the caller reports a missing name.</summary>
-    public static GeoError? WrongName(string? name, string path, bool upperCase)
+    public static GeoError? WrongName(string? name, string path, bool isWide)
     {
         if (name is null)
         {
             return null;
         }
 
-        var letters = upperCase ? "letters" : "lower-case letters";
-        return ObjectNames.IsValid(name, upperCase) ? null : Refusal.Wrong(
+        return ObjectNames.IsValid(name, isWide) ? null : Refusal.Wrong(
             path, "bad-name",
-            $"'{path}' must be 1 to {GeoLimits.NameCharsMax} characters: {letters}, digits, '-' and '_', beginning with a letter; "
-                + $"it is {DatumText.Quote(name)}.");
+            $"'{path}' must be 1 to {GeoLimits.NameCharsMax} characters: {ObjectNames.FormOf(isWide)}; it is {DatumText.Quote(name)}.");
     }
 
     private static ColumnSpec Column(JsonMembers members, ImmutableArray<string> primaryKey)
     {
         var name = members.RequiredText("name");
-        members.Refuse(WrongName(name, members.PathOf("name"), upperCase: true));
+        members.Refuse(WrongName(name, members.PathOf("name"), isWide: true));
         members.Element("type", required: true);
         var type = members.Choice("type", SchemaWords.Types) ?? DatumType.None;
         var isKey = primaryKey.Contains(name, StringComparer.Ordinal);
@@ -110,17 +109,40 @@ internal static partial class SpecReader
                 Refusal.Wrong(members.PathOf("nullable"), "key-not-nullable", $"{name} belongs to the primary key, which is never null."));
         }
 
-        var (value, function) = members.Element("default") is { } given && type != DatumType.None ? Default(given, type, members) : default;
-        return new(name, type, nullable ?? !isKey, value, function);
+        var (value, function) = Default(type, members);
+        return new(name, type, nullable ?? !isKey, value, function)
+        {
+            SqlType = members.Text("sqlType"),
+            Sequence = members.Object("sequence", ConstraintReader.Sequence),
+            Hidden = members.Flag("hidden") ?? false,
+        };
     }
 
-    /// <summary>Reads the default of a column: a value, or a function.</summary>
-    internal static (Datum? Value, string? Function) Default(JsonElement given, DatumType type, JsonMembers members)
+    /// <summary>Reads the default of a column: a value, or an expression. The view of a column has an expression in both members.</summary>
+    internal static (Datum? Value, string? Function) Default(DatumType type, JsonMembers members)
     {
+        var expression = members.Text("defaultExpression");
+        if (members.Element("default") is not { } given || type == DatumType.None)
+        {
+            return (null, expression);
+        }
+
         var isText = given.ValueKind == JsonValueKind.String;
-        if (type == DatumType.Uuid && isText && given.ValueEquals(UuidFunction))
+        if (expression is not null)
+        {
+            members.Refuse(isText && given.ValueEquals(expression) ? null
+                : Refusal.Wrong(members.PathOf("default"), "two-defaults", "Give either 'default' or 'defaultExpression'."));
+            return (null, expression);
+        }
+
+        if (isText && type == DatumType.Uuid && given.ValueEquals(UuidFunction))
         {
             return (null, UuidFunction);
+        }
+
+        if (isText && type is DatumType.Timestamp or DatumType.DateTime or DatumType.Date && CurrentTime().IsMatch(given.GetRawText()))
+        {
+            return (null, given.GetString());
         }
 
         // Every row would get the name of the function. Other texts with parentheses are ordinary values.
@@ -128,7 +150,8 @@ internal static partial class SpecReader
         {
             members.Refuse(Refusal.Wrong(
                 members.PathOf("default"), "unknown-function",
-                $"'{members.PathOf("default")}' looks like a function. The only one is {UuidFunction}, for a column of the type uuid."));
+                $"'{members.PathOf("default")}' looks like a function. It can be {UuidFunction} for a uuid, and now() for a time. "
+                + "Give other expressions of SQL as 'defaultExpression'."));
             return default;
         }
 
@@ -141,6 +164,9 @@ internal static partial class SpecReader
         members.Refuse(Refusal.Wrong(members.PathOf("default"), "wrong-type", $"'{members.PathOf("default")}': {why}{also}."));
         return default;
     }
+
+    [GeneratedRegex("""^"(?:now\(\)|current_timestamp|current_date|localtimestamp)"$""", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex CurrentTime();
 
     [GeneratedRegex(
         """^" *(?:(?:\w*uuid\w*|newid|now|getdate|getutcdate|\w+_timestamp|unique_rowid)\( *\)|current_(?:timestamp|date)) *"$""",

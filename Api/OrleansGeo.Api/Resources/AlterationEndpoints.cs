@@ -17,7 +17,8 @@ internal static class AlterationEndpoints
         group.MapPatch("/columns/{column}", ChangeColumn)
             .Describe(
                 "changeColumn",
-                "Changes the name, type or default of a column, or whether it is nullable. To forbid nulls, an operation checks the rows",
+                "Changes the name, type, default or sequence of a column, or whether it is nullable. To forbid nulls or to set a SQL type, "
+                + "an operation checks the rows",
                 RequestShape.Write)
             .Needs(EndpointRight.Admin).Accepts<ColumnChangeBody>("application/json").Produces<TableView>()
             .Produces<OperationView>(StatusCodes.Status202Accepted);
@@ -28,6 +29,11 @@ internal static class AlterationEndpoints
             .Needs(EndpointRight.Admin).Produces<TableView>();
         group.MapDelete("/former-column-names/{name}", DropFormerColumnName)
             .Describe("dropFormerColumnName", "Removes a former name of a renamed column", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Produces<TableView>();
+        group.MapPost("/checks", AddCheck)
+            .Describe("addCheck", "Adds a check. It holds for new writes at once, and an operation checks the rows", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Accepts<CheckBody>("application/json").Produces<OperationView>(StatusCodes.Status202Accepted);
+        group.MapDelete("/checks/{name}", DropCheck).Describe("dropCheck", "Drops a check, even while it is being added", RequestShape.Write)
             .Needs(EndpointRight.Admin).Produces<TableView>();
         group.MapPost("/rename", Rename)
             .Describe("renameTable", "Renames a table. Its rows can still be read and written under the former name", RequestShape.Write)
@@ -65,15 +71,24 @@ internal static class AlterationEndpoints
             return new GeoProblem(found.Error, found.Meta);
         }
 
-        if (AlterationReader.Column(body.Root, found.Value, column, out var error) is { } alteration)
+        if (AlterationReader.Column(body.Root, found.Value, column, out var sqlType, out var error) is { } alteration)
         {
             return await AlterAsync(new(db, table), alteration, http, store);
         }
 
         return error is not null
             ? new GeoProblem(error, found.Meta)
-            : Answer.Accepted(http, await store.ForbidNullAsync(new(db, table), column, http.Options(), http.RequestAborted));
+            : Answer.Accepted(http, await (sqlType is null
+                ? store.ForbidNullAsync(new(db, table), column, http.Options(), http.RequestAborted)
+                : store.SetSqlTypeAsync(new(db, table), column, sqlType, http.Options(), http.RequestAborted)));
     }
+
+    private static Task<IResult> AddCheck(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
+        http, ConstraintReader.Check,
+        async check => Answer.Accepted(http, await store.AddCheckAsync(new(db, table), check, http.Options(), http.RequestAborted)));
+
+    private static Task<IResult> DropCheck(string db, string table, string name, HttpContext http, IGeoStore store) =>
+        AlterAsync(new(db, table), new TableAlteration.DropCheck(name), http, store);
 
     private static Task<IResult> DropColumn(string db, string table, string column, HttpContext http, IGeoStore store) =>
         AlterAsync(new(db, table), new TableAlteration.DropColumn(column), http, store);

@@ -28,6 +28,7 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(TableBody))]
 [JsonSerializable(typeof(TableChangeBody))]
 [JsonSerializable(typeof(ColumnChangeBody))]
+[JsonSerializable(typeof(CheckBody))]
 [JsonSerializable(typeof(RenameBody))]
 [JsonSerializable(typeof(UndropBody))]
 [JsonSerializable(typeof(DroppedTablesView))]

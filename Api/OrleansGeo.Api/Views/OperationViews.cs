@@ -49,6 +49,10 @@ internal sealed record OperationView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Failure { get; init; }
 
+    /// <summary>The SQLSTATE of the failure if rows violate a new constraint or index; otherwise left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FailureSqlState { get; init; }
+
     /// <summary>The version as of which a backup or copy reads the rows; left out for other operations.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? AsOf { get; init; }
@@ -69,6 +73,7 @@ internal sealed record OperationView(
             Index = IndexProgressView.Of(info),
             Examined = info.Examined > 0 ? info.Examined : null,
             Failure = info.Failure,
+            FailureSqlState = info.FailureSqlState,
             AsOf = moment?.ToString(),
             AsOfTime = moment is { } at ? TimeOf(at) : null,
         };

@@ -15,10 +15,14 @@ internal sealed record DatabaseBody(
     string? Survive = "zone", string? Placement = "default");
 
 /// <summary>
-/// A column to create. <c>default</c> is a value of the column's type, or <c>gen_random_uuid()</c> for a uuid. If the column is added to a
-/// table with rows, these rows get the default value too, but null for <c>gen_random_uuid()</c>.
+/// A column to create. <c>default</c> is a value of the column's type, <c>gen_random_uuid()</c> for a uuid, or <c>now()</c> for a time.
+/// <c>defaultExpression</c> is any expression of SQL without columns instead. If the column is added to a table with rows, these rows get
+/// the default too, but null for <c>gen_random_uuid()</c>. <c>sqlType</c> is a type of SQL, such as <c>numeric(8,2)</c>, whose limits and
+/// rounding hold for every write. <c>SELECT *</c> leaves out a <c>hidden</c> column.
 /// </summary>
-internal sealed record ColumnBody(string Name, string Type, bool? Nullable = null, JsonElement? Default = null);
+internal sealed record ColumnBody(
+    string Name, string Type, bool? Nullable = null, JsonElement? Default = null, string? DefaultExpression = null, string? SqlType = null,
+    SequenceBody? Sequence = null, bool? Hidden = false);
 
 /// <summary>
 /// A region, and the conditions for a row to be in it: each column in <c>when</c> has the value, or one of the values in a list. The last
@@ -47,7 +51,7 @@ internal sealed record IndexBody(string Name, ImmutableArray<string> Columns, bo
 internal sealed record TableBody(
     string Name, ImmutableArray<ColumnBody> Columns, ImmutableArray<string> PrimaryKey, ImmutableArray<IndexBody>? Indexes = null,
     LocalityBody? Locality = null, string? Survive = null, ImmutableArray<string>? Failover = null, ExpiryBody? Expiry = null,
-    KeepVersionsBody? KeepVersions = null);
+    KeepVersionsBody? KeepVersions = null, ImmutableArray<CheckBody>? Checks = null);
 
 /// <summary>How long a table keeps old versions of its rows: from 600 seconds to 365 days.</summary>
 internal sealed record KeepVersionsBody(long Seconds);

@@ -33,7 +33,7 @@ internal sealed record DatabasesView(ImmutableArray<DatabaseView> Databases)
     public static DatabasesView Of(Listing<DatabaseInfo> listing) => new([.. listing.Items.Select(DatabaseView.Of)]);
 }
 
-/// <summary>A column. <c>Default</c> is a value of the column's type, or <c>gen_random_uuid()</c>.</summary>
+/// <summary>A column. <c>Default</c> is a value of the column's type, or an expression such as <c>gen_random_uuid()</c>.</summary>
 internal sealed record ColumnView(string Name, string Type, bool Nullable, JsonElement? Default)
 {
     /// <summary>Earlier names, under which requests may still use the column and rows also have its value.</summary>
@@ -44,9 +44,30 @@ internal sealed record ColumnView(string Name, string Type, bool Nullable, JsonE
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? FormerType { get; init; }
 
+    /// <summary>The same as <c>default</c> if that is another expression than a random UUID; otherwise left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DefaultExpression { get; init; }
+
+    /// <summary>The declared type of SQL, whose limits and rounding hold for every write; left out if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SqlType { get; init; }
+
+    /// <summary>The counter that numbers rows without a value; left out if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SequenceBody? Sequence { get; init; }
+
+    /// <summary>True if <c>SELECT *</c> leaves the column out; otherwise left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Hidden { get; init; }
+
     /// <summary>Creates the view.</summary>
-    public static ColumnView Of(ColumnSpec column) =>
-        new(column.Name, SchemaWords.Of(column.Type), column.Nullable, DefaultOf(column));
+    public static ColumnView Of(ColumnSpec column) => new(column.Name, SchemaWords.Of(column.Type), column.Nullable, DefaultOf(column))
+    {
+        DefaultExpression = column.HasRandomUuid ? null : column.DefaultFunction,
+        SqlType = column.SqlType,
+        Sequence = SequenceBody.Of(column.Sequence),
+        Hidden = column.Hidden ? true : null,
+    };
 
     /// <summary>Creates the view of the column at a position of a table.</summary>
     public static ColumnView At(TableInfo table, int position) => Of(table.Spec.Columns[position]) with
@@ -151,6 +172,10 @@ internal sealed record TableView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KeepVersionsBody? KeepVersions { get; init; }
 
+    /// <summary>The conditions that every row meets; left out if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<CheckBody>? Checks { get; init; }
+
     /// <summary>Left out unless a restore or copy is still filling the table.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnfinishedTableView? Unfinished { get; init; }
@@ -165,6 +190,7 @@ internal sealed record TableView(
         FormerNames = info.FormerNames.IsEmpty ? null : info.FormerNames,
         Expiry = ExpiryBody.Of(info.Spec.Expiry),
         KeepVersions = info.Spec.KeepVersions is { } kept ? new((long)kept.TotalSeconds) : null,
+        Checks = info.Spec.Checks.IsEmpty ? null : [.. info.Spec.Checks.Select(CheckBody.Of)],
         Unfinished = UnfinishedTableView.Of(info.Spec.Name),
     };
 }

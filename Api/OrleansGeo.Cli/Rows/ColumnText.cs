@@ -40,7 +40,8 @@ internal static class ColumnText
 
     /// <summary>Reads the default of a column. A function is returned as a string.</summary>
     public static Datum DefaultOf(string name, DatumType type, string text) =>
-        type == DatumType.Uuid && text == RandomUuid ? Datum.FromString(text)
+        (type, text) is (DatumType.Uuid, RandomUuid) or (DatumType.Timestamp or DatumType.DateTime or DatumType.Date, "now()")
+            ? Datum.FromString(text)
         : DatumText.TryParse(type, text, out var value, out var why) ? value
         : throw CommandFailedException.Usage($"the default of {name}: {why}");
 }

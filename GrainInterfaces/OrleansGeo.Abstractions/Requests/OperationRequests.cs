@@ -24,7 +24,7 @@ internal sealed partial record MoveTable(TableRef Table, TableMove Move) : Table
 }
 
 [StoreOperation(33, StoreArea.Catalog, RightLevel.Admin)]
-internal sealed partial record WorkOnIndex(TableRef Table, IndexWork Work) : TableRequest<OperationInfo>(Table)
+internal sealed partial record WorkOnIndex(TableRef Table, [EncodedAs("LastIndexWork")] IndexWork Work) : TableRequest<OperationInfo>(Table)
 {
     protected override AuditName Audit =>
         new(Work is IndexWork.Add ? "addIndex" : Work is IndexWork.Drop ? "dropIndex" : "verifyIndex", $"{Subject}/{Work.Name}");
@@ -32,6 +32,18 @@ internal sealed partial record WorkOnIndex(TableRef Table, IndexWork Work) : Tab
 
 [StoreOperation(56, StoreArea.Catalog, RightLevel.Admin)]
 internal sealed partial record ForbidNull(TableRef Table, string Column) : TableRequest<OperationInfo>(Table)
+{
+    protected override AuditName Audit => new("changeColumn", $"{Subject}/{Column}");
+}
+
+[StoreOperation(121, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record AddCheck(TableRef Table, CheckSpec Check) : TableRequest<OperationInfo>(Table)
+{
+    protected override AuditName Audit => AuditOf($"{Subject}/{Check.Name}");
+}
+
+[StoreOperation(122, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record SetSqlType(TableRef Table, string Column, string SqlType) : TableRequest<OperationInfo>(Table)
 {
     protected override AuditName Audit => new("changeColumn", $"{Subject}/{Column}");
 }

@@ -37,7 +37,7 @@ internal sealed record RetryPolicy(TimeSpan Limit, TimeProvider Time)
     public static bool Settles(GeoError? error) => error is null
         or { Kind: GeoErrorKind.PreconditionFailed or GeoErrorKind.AlreadyExists or GeoErrorKind.IdempotencyMismatch }
         or { Kind: GeoErrorKind.NotFound, Code: "row-not-found" } or { Kind: GeoErrorKind.Unprocessable, Code: "out-of-range" }
-        or { Code: "transaction-conflict" };
+        or { Code: "transaction-conflict" } || IsViolationInStoredRow(error);
 
     /// <summary>Returns the error for which a batch is repeated, given the errors of its writes; null if there is none.</summary>
     public static GeoError? ErrorOfBatch(IEnumerable<GeoError?> errors) =>
@@ -77,6 +77,10 @@ internal sealed record RetryPolicy(TimeSpan Limit, TimeProvider Time)
 
     /// <summary>Waits as after a failed attempt. For callers that poll, or that repeat a whole transaction.</summary>
     public Task PauseAsync(int attempts, CancellationToken cancellation) => Task.Delay(Pause(attempts, null), Time, cancellation);
+
+    // A violation that the request alone shows is found before a range is asked. It is not recorded, and names no version.
+    private static bool IsViolationInStoredRow(GeoError error) =>
+        error.Code is "check-violation" or "value-does-not-fit" && error.Facts?.ContainsKey("version") == true;
 
     // Half of the time is random, so that callers that failed together do not retry together.
     private TimeSpan Pause(int attempts, GeoError? error)

@@ -44,21 +44,40 @@ internal sealed partial record CreateTable(string Database, TableSpec Spec) : Da
         HasVersionedResult = true,
     };
 
-    public override StoreOperation<TableInfo> Operation =>
-        Spec.KeepVersions is not null ? WithKeepVersions : Spec.Expiry is null ? Definition : WithExpiry;
+    // The same for a table with other fields that the first format cannot hold.
+    public static readonly StoreOperation<TableInfo> WithNewerFields = new(
+        120, StoreArea.Catalog, RightLevel.Admin, StoreCodec.WriteTableWithExpiry, StoreCodec.ReadTableWithExpiry,
+        static (ref reader) =>
+        {
+            reader.ReadFieldVersion("a table");
+            return new CreateTable(
+                reader.ReadString(), StoreCodec.ReadTableSpec(ref reader) with { Expiry = reader.ReadOptional(StoreCodec.ReadTableExpiry) });
+        })
+    {
+        HasVersionedResult = true,
+    };
+
+    public override StoreOperation<TableInfo> Operation => NewerDefinitions.HasFields(Spec) ? WithNewerFields
+        : Spec.KeepVersions is not null ? WithKeepVersions : Spec.Expiry is null ? Definition : WithExpiry;
 
     protected override AuditName Audit => AuditOf($"{Database}/{Spec.Name}");
 
     public override void WriteContent(CodecWriter writer)
     {
+        var operation = Operation;
+        if (operation == WithNewerFields)
+        {
+            writer.WriteFieldVersion(StoreCodec.NewerFields);
+        }
+
         writer.WriteString(Database);
         StoreCodec.Write(writer, Spec);
-        if (Operation != Definition)
+        if (operation != Definition)
         {
             writer.WriteOptional(Spec.Expiry, StoreCodec.Write);
         }
 
-        if (Spec.KeepVersions is { } kept)
+        if (operation == WithKeepVersions && Spec.KeepVersions is { } kept)
         {
             writer.WriteInt64(kept.Ticks);
         }
@@ -76,7 +95,8 @@ internal sealed partial record GetTableHistory(TableRef Table, ReadBound Bound) 
 internal sealed partial record ListTables(string Database) : DatabaseRequest<Listing<TableInfo>>(Database);
 
 [StoreOperation(15, StoreArea.Catalog, RightLevel.Admin)]
-internal sealed partial record ChangeTable(TableRef Table, TableChange Change) : TableRequest<TableInfo>(Table);
+internal sealed partial record ChangeTable(TableRef Table, [EncodedAs("LastTableChange")] TableChange Change)
+    : TableRequest<TableInfo>(Table);
 
 [StoreOperation(55, StoreArea.Catalog, RightLevel.Admin)]
 [EncodedAs("TableWithHistory")]
@@ -89,6 +109,8 @@ internal sealed partial record AlterTable(TableRef Table, TableAlteration Altera
         TableAlteration.SetDefault set => new("changeColumn", $"{Subject}/{set.Column}"),
         TableAlteration.AllowNull allow => new("changeColumn", $"{Subject}/{allow.Column}"),
         TableAlteration.WidenColumn widen => new("changeColumn", $"{Subject}/{widen.Column}"),
+        TableAlteration.SetSequence set => new("changeColumn", $"{Subject}/{set.Column}"),
+        TableAlteration.DropCheck drop => new("dropCheck", $"{Subject}/{drop.Name}"),
         TableAlteration.DropFormerColumnName drop => new("dropFormerColumnName", $"{Subject}/{drop.Name}"),
         TableAlteration.DropFormerType drop => new("dropFormerColumnType", $"{Subject}/{drop.Column}"),
         TableAlteration.DropFormerName drop => new("dropFormerTableName", $"{Subject}/{drop.Name}"),

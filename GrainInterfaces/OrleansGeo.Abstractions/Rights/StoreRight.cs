@@ -38,6 +38,6 @@ internal readonly record struct StoreRight(RightLevel Level, string? Database)
 
     private static StoreRight? Parse(RightLevel level, string database) =>
         database == All ? new(level, null)
-        : ObjectNames.IsValid(database, upperCase: false) ? new(level, database)
+        : ObjectNames.IsValid(database, isWide: false) ? new(level, database)
         : null;
 }

@@ -8,6 +8,9 @@ namespace OrleansGeo.Wire;
 [Codec]
 internal static partial class StoreCodec
 {
+    /// <summary>The version of the fields in requests that the first format cannot hold.</summary>
+    public const byte NewerFields = 2;
+
     // Set in the operator of a comparison that is followed by a path. Older builds refuse it as an unknown operator.
     private const byte HasPath = 0x80;
 
@@ -106,6 +109,16 @@ internal static partial class StoreCodec
 
     public static bool ReadTrailingFlag(ref CodecReader reader) =>
         reader.Remaining > 0 && (reader.ReadBool() ? true : throw new CodecException("a request has a stray byte"));
+
+    public static void WriteLastTableChange(CodecWriter writer, TableChange change) =>
+        WriteLast(writer, change, Write, change.AddColumns.Any(NewerDefinitions.HasFields));
+
+    public static TableChange ReadLastTableChange(ref CodecReader reader) => ReadLast(ref reader, ReadTableChange);
+
+    public static void WriteLastIndexWork(CodecWriter writer, IndexWork work) =>
+        WriteLast(writer, work, Write, work is IndexWork.Add add && NewerDefinitions.HasFields(add.Index));
+
+    public static IndexWork ReadLastIndexWork(ref CodecReader reader) => ReadLast(ref reader, ReadIndexWork);
 
     public static void WriteTypeOrZero(CodecWriter writer, DatumType? type) => writer.WriteByte((byte)(type ?? DatumType.None));
 
@@ -252,6 +265,10 @@ internal static partial class StoreCodec
         if (writer.FieldVersion > SinceAttribute.First)
         {
             writer.WriteOptional(operation.AsOf);
+            if (operation.Failure is not null)
+            {
+                writer.WriteOptional(operation.FailureSqlState);
+            }
         }
     }
 
@@ -276,7 +293,34 @@ internal static partial class StoreCodec
             Faults = reader.ReadInt64(),
             Findings = reader.ReadList(ReadIndexFinding),
         };
-        return reader.FieldVersion > SinceAttribute.First ? operation with { AsOf = reader.ReadOptionalTimestamp() } : operation;
+        return reader.FieldVersion == SinceAttribute.First ? operation : operation with
+        {
+            AsOf = reader.ReadOptionalTimestamp(),
+            FailureSqlState = operation.Failure is null ? null : reader.ReadOptionalString(),
+        };
+    }
+
+    // The last field of a request follows again with its newer fields. An older node refuses these bytes, instead of ignoring the fields.
+    private static void WriteLast<T>(CodecWriter writer, T value, ItemWriter<T> write, bool hasNewerFields)
+    {
+        write(writer, value);
+        if (hasNewerFields)
+        {
+            writer.WriteFieldVersion(NewerFields);
+            write(writer, value);
+        }
+    }
+
+    private static T ReadLast<T>(ref CodecReader reader, ItemReader<T> read)
+    {
+        var value = read(ref reader);
+        if (reader.Remaining == 0)
+        {
+            return value;
+        }
+
+        reader.ReadFieldVersion("a request");
+        return read(ref reader);
     }
 
     private static void WriteCase(CodecWriter writer, TableLocality.Global global)

@@ -45,7 +45,7 @@ public static partial class StoreWire
     private const byte WithFieldVersion = 3;
 
     private static readonly ImmutableSortedDictionary<byte, StoreOperation> s_operations =
-        DeclaredOperations().Concat([CreateTable.WithExpiry, CreateTable.WithKeepVersions])
+        DeclaredOperations().Concat([CreateTable.WithExpiry, CreateTable.WithKeepVersions, CreateTable.WithNewerFields])
             .ToImmutableSortedDictionary(static one => one.Number, static one => one);
 
     private static readonly ImmutableSortedDictionary<string, StoreArea> s_areas =

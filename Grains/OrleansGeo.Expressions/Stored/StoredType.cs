@@ -114,6 +114,8 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     private string Padded(string text) =>
         Sql.Length is { } length ? text.PadRight(length + text.Count(char.IsLowSurrogate)) : text;
 
-    // Keys do not keep trailing zeros.
-    private Numeric Padded(Numeric number) => Sql.Scale is { } scale && scale > number.Scale ? number.Round(scale) : number;
+    // Keys do not keep trailing zeros, and a value that was stored before its type was declared may have too many.
+    private Numeric Padded(Numeric number) =>
+        Sql.Scale is { } scale && scale != number.Scale && number.Round(scale) is var fitted && fitted.CompareTo(number) == 0
+            ? fitted : number;
 }

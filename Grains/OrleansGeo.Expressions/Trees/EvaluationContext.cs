@@ -25,6 +25,9 @@ internal sealed class EvaluationContext
 
     public string GatewayRegion { get; init; } = "";
 
+    /// <summary>The limit of <see cref="WorkBytes"/> for one evaluation.</summary>
+    public long EvaluationBytesMax { get; init; } = ValueLimits.StepsMax;
+
     /// <summary>
     /// Grows by about the bytes that functions read and produce. One row can cost as much as a million others, so the executor should
     /// also yield by this number.
@@ -45,7 +48,7 @@ internal sealed class EvaluationContext
     /// <summary>Evaluates with a limit of work, because an evaluation cannot yield.</summary>
     public SqlValue EvaluateBounded(Evaluator evaluator, SqlValue[] row)
     {
-        _workLeftBytes = ValueLimits.StepsMax;
+        _workLeftBytes = EvaluationBytesMax;
         var value = evaluator(row, this);
         _workLeftBytes = long.MaxValue;
         return value;

@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>Errors of requests that name or violate an index.</summary>
@@ -20,13 +22,14 @@ internal static class IndexErrors
     {
         // The refusal may have been recorded before the index was dropped.
         var spec = RowLayout.Of(table).Indexes.FirstOrDefault(one => one.State.Id == index)?.Spec;
-        return new(
+        return new GeoError(
             GeoErrorKind.AlreadyExists,
             "unique-violation",
             spec is null
                 ? $"another row of {table.Spec.Name} had the same values in a unique index that has since been dropped"
                 : $"the index {spec.Name} of {table.Spec.Name} is unique, and another row has the same {string.Join(", ", spec.Columns)}",
             spec is { Columns: [var only] } ? only : null,
-            Facts: spec is null ? null : ImmutableSortedDictionary<string, string>.Empty.Add("index", spec.Name));
+            Facts: spec is null ? null : ImmutableSortedDictionary<string, string>.Empty.Add("index", spec.Name))
+            .WithState(SqlStates.UniqueViolation, table, constraint: spec?.Name);
     }
 }

@@ -1,3 +1,4 @@
+using OrleansGeo.Expressions;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
@@ -23,11 +24,21 @@ internal sealed class RowWrites(
         RequestIds.FromKey(name.Database, idempotencyKey, position), RequestIds.BodyHash(table.Id, write),
         (long)IdempotencyTable.Kept.TotalMilliseconds);
 
+    /// <summary>Executes a request that writes one row.</summary>
+    public Task<GeoResult<WriteResult>> WriteAsync(RequestState scope, TableRef name, RowWrite write) =>
+        WriteAsync(scope, name, write, scope.IdempotencyKey, null);
+
+    /// <summary>Executes a write. If it has a position in a batch, the defaults of the whole batch must have been generated.</summary>
     public async Task<GeoResult<WriteResult>> WriteAsync(
-        RequestState scope, TableRef name, RowWrite write, string? idempotencyKey, int position = 0)
+        RequestState scope, TableRef name, RowWrite write, string? idempotencyKey, int? position)
     {
         var (table, error) = await catalog.TableAsync(scope, name);
-        if (table is null)
+        if (table is not null && GeneratedDefaults.AreMissing(table.Info, write))
+        {
+            (write, error) = await CompleteAsync(scope, table.Info, write, idempotencyKey, isInBatch: position is not null);
+        }
+
+        if (table is null || error is not null)
         {
             return scope.Fail<WriteResult>(error!);
         }
@@ -42,7 +53,7 @@ internal sealed class RowWrites(
             return await WriteFirstAsync(scope, name, table.Info, write, Unnamed(core), isNamed: false);
         }
 
-        var named = NameOf(name, table.Info, write, idempotencyKey, position);
+        var named = NameOf(name, table.Info, write, idempotencyKey, position ?? 0);
         var (key, body) = (new Key([.. named.Id]), named.BodyHash);
         if (idempotency.Begin(key, body) is { } refused)
         {
@@ -65,10 +76,36 @@ internal sealed class RowWrites(
     }
 
     /// <summary>Executes many writes, each on its own.</summary>
-    public Task<ImmutableArray<GeoResult<WriteResult>>> WriteManyAsync(
-        RequestState scope, TableRef name, ImmutableArray<RowWrite> writes, string? idempotencyKey) =>
-        new RowBatch(core, scope, name, writes, (part, position) => WriteAsync(part, name, writes[position], idempotencyKey, position))
+    public async Task<GeoResult<Listing<GeoResult<WriteResult>>>> WriteManyAsync(
+        RequestState scope, TableRef name, ImmutableArray<RowWrite> given)
+    {
+        var (table, error) = await catalog.TableAsync(scope, name);
+        (var writes, error) = table is null ? (given, error) : await core.Defaults.CompleteBatchAsync(scope, table.Info, given);
+        if (table is not null && error is not null)
+        {
+            return scope.Fail<Listing<GeoResult<WriteResult>>>(error);
+        }
+
+        var results = error is not null ? [.. given.Select(_ => scope.Fail<WriteResult>(error))] : await new RowBatch(
+            core, scope, name, writes, (part, position) => WriteAsync(part, name, writes[position], scope.IdempotencyKey, position))
             .RunAsync();
+        return scope.Ok(new Listing<GeoResult<WriteResult>>(results));
+    }
+
+    // A write of a batch lacks values if its table was changed meanwhile. It must not get a key then: a repeated batch would get another.
+    private async Task<(RowWrite Write, GeoError? Error)> CompleteAsync(
+        RequestState scope, TableInfo table, RowWrite write, string? idempotencyKey, bool isInBatch)
+    {
+        var layout = RowLayout.Of(table);
+        if (isInBatch && layout.Defaults.MissingIn(write).Intersect(layout.KeyPositions).Any())
+        {
+            return (write, null);
+        }
+
+        ImmutableArray<byte>? id = idempotencyKey is null || isInBatch ? null : RequestIds.FromKey(table.Database, idempotencyKey, 0);
+        var (writes, error) = await core.Defaults.CompleteAsync(scope, table, [write], id);
+        return (writes[0], error);
+    }
 
     // A request that is repeated through this node is not forwarded, because one read finds its outcome.
     private Task<GeoResult<WriteResult>> WriteFirstAsync(
@@ -154,9 +191,12 @@ internal sealed class RowWrites(
         return refused.Reason switch
         {
             RefusalReason.Exists =>
-                new(GeoErrorKind.AlreadyExists, "row-exists", $"{table.Spec.Name} has a row with this key", "key", Facts: facts),
+                new GeoError(GeoErrorKind.AlreadyExists, "row-exists", $"{table.Spec.Name} has a row with this key", "key", Facts: facts)
+                    .WithState(SqlStates.UniqueViolation, table, constraint: table.Spec.PrimaryKeyName ?? $"{table.Spec.Name}_pkey"),
+            RefusalReason.Violation when RowViolation.Of(refused).ToError(table) is var error =>
+                error with { Facts = error.Facts!.AddRange(facts ?? []) },
             RefusalReason.Missing => new(GeoErrorKind.NotFound, "row-not-found", $"{table.Spec.Name} has no row with this key", "key"),
-            RefusalReason.OutOfRange => TransactionRefusals.OutOfRange(),
+            RefusalReason.OutOfRange => TransactionRefusals.OutOfRange().WithState(SqlStates.NumericOutOfRange, table),
             RefusalReason.NotUnique => IndexErrors.Violation(table, refused.Index),
             RefusalReason.EntryTooLarge => TransactionRefusals.StoresTooMuch with { Field = null },
             RefusalReason.TooLarge when refused.Index != 0 => new(

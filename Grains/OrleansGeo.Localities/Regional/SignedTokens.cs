@@ -211,6 +211,7 @@ internal static class RequestIds
     /// <summary>Returns the hash of a write without the defaults that the server adds, so that a later schema does not change it.</summary>
     public static ImmutableArray<byte> BodyHash(long tableId, RowWrite write)
     {
+        write = write.Sent ?? write;
         var text = new CodecWriter();
         text.WriteInt64(tableId);
         text.WriteByte((byte)write.Kind);

@@ -56,7 +56,9 @@ internal sealed record EarlierRequest(RegionalByRowRequest Request, Key Anchor, 
 
     private static RegionalByRowRequest? Map(
         TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte> requestId, string? region) =>
-        RegionalByRowRequest.TryMap(request, tables, requestId.AsSpan(), region, out var mapped) is null ? mapped : null;
+        RegionalByRowRequest.TryMap(
+            GeneratedDefaults.WithExamples(request, tables, HlcTimestamp.Zero), tables, requestId.AsSpan(), region, out var mapped) is null
+            ? mapped : null;
 
     // A request that was not valid for the table as it was then cannot have been executed then.
     private static List<EarlierRequest> Of(TableInfo table, string? region, Func<TableInfo, RegionalByRowRequest?> map)
@@ -87,6 +89,7 @@ internal sealed record EarlierRequest(RegionalByRowRequest Request, Key Anchor, 
 
     private static RegionalByRowRequest? Map(TableInfo table, RowWrite write, ReadOnlySpan<byte> requestId, string? region)
     {
+        write = RowLayout.Of(table).Defaults.WithExamples(write, HlcTimestamp.Zero);
         if (table.Spec.Locality is TableLocality.RegionalByRow)
         {
             return SingleRegionFastPath.TryPlan(table, write, requestId, (string.Empty, region), isNamed: true, out var first) is null

@@ -69,11 +69,11 @@ internal sealed class RegionalByRowRequest
 
     /// <summary>
     /// Returns true when a transaction has to be executed as such a request: its rows may be in any region or expire, or index
-    /// entries change.
+    /// entries or constraints depend on them.
     /// </summary>
     public static bool IsFor(TransactionRequest request, IReadOnlyDictionary<string, TableInfo> tables) =>
         tables.Values.Any(static table => IsByRow(table) || table.Spec.Expiry is not null) || request.Writes.Any(
-            write => tables.TryGetValue(write.Table, out var table) && RowLayout.Of(table).IsIndexTouchedBy(write.Write));
+            write => tables.TryGetValue(write.Table, out var table) && RowLayout.Of(table).DependsOnStoredRow(write.Write));
 
     /// <summary>Makes a request from one write to a table that is regional by row.</summary>
     public static RegionalByRowRequest Of(TableInfo table, RowWrite write, RegionalWrite mapped) =>
@@ -366,9 +366,14 @@ internal sealed class RegionalByRowRequest
             return new(position, refused, version);
         }
 
+        if (RowLayout.Of(row.Table).Constraints.TestResult(row.Key, write, ref after) is { } violation)
+        {
+            return violation.ToRefusal(position, version);
+        }
+
         var target = after is null ? here!.Key : PlaceOf(row, _regional[position], here, after, origin.Home);
         if (plan.IsContended && here?.Key == target && _regional[position] is not { DependsOnRow: true } && row.Table.Spec.Expiry is null
-            && !RowLayout.Of(row.Table).IsIndexTouchedBy(_request.Writes[position].Write))
+            && !RowLayout.Of(row.Table).DependsOnStoredRow(_request.Writes[position].Write))
         {
             plan.Writes.Add(write with { Key = target });
             AddConditions(plan, row, here);

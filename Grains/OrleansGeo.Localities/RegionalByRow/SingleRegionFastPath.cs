@@ -43,7 +43,7 @@ internal readonly record struct SingleRegionFastPath(RegionalWrite Write, TableP
         // Try a single operation only where the record of the request is stored, and where the attempt costs less than it saves.
         var isLikely = mapped.Write.Kind != WriteKind.Insert && !mapped.DependsOnRow
             && (!isNamed || place == near || mapped.Home is not null);
-        first = new(mapped, place, isOnlyPlace, (isOnlyPlace || isLikely) && !RowLayout.Of(table).IsIndexTouchedBy(write));
+        first = new(mapped, place, isOnlyPlace, (isOnlyPlace || isLikely) && !RowLayout.Of(table).DependsOnStoredRow(write));
         return null;
     }
 }

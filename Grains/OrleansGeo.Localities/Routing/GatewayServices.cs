@@ -14,6 +14,7 @@ internal sealed class GatewayServices
         ReadReplicas = new(this);
         Distances = new(this);
         (Homes, Forwarder) = (new(this), new(this));
+        (Sequences, Defaults) = (new(this), new(this));
     }
 
     public IGatewayHost Host { get; }
@@ -35,6 +36,10 @@ internal sealed class GatewayServices
     public RequestHomes Homes { get; }
 
     public RequestForwarder Forwarder { get; }
+
+    public Sequences Sequences { get; }
+
+    public GeneratedDefaults Defaults { get; }
 
     public SystemView View => Host.System;
 
@@ -122,15 +127,14 @@ internal sealed class GatewayServices
     public ValueTask<bool> FollowSchemaAsync(RequestState scope, GeoError? error) =>
         error is null || scope.IsOver ? new(false)
         : IsOutdated(error) ? new(CatchUpAsync(scope))
-        : error.Code == RowMapper.NullNotAllowed && ChecksForNulls() ? new(HaveTablesChangedAsync(scope))
+        : RowViolation.IsViolation(error) && IsValidating() ? new(HaveTablesChangedAsync(scope))
         : new(false);
 
     /// <summary>Returns true when a range rejected a request because of an outdated schema version.</summary>
     public static bool IsOutdated(GeoError? error) => error is { Code: OutdatedCode };
 
-    // A check for nulls ends by itself. So its client may have learned from another node that nulls are allowed again.
-    private bool ChecksForNulls() =>
-        View.Tables.Values.Any(static table => table.Info.ColumnHistories.Any(static column => column.NullCheck is not null));
+    // A validation ends by itself. So its client may have learned from another node that the constraint is gone again.
+    private bool IsValidating() => View.Tables.Values.Any(static table => table.Info.IsBeingValidated);
 
     private async Task<bool> HaveTablesChangedAsync(RequestState scope)
     {

@@ -25,6 +25,7 @@ internal sealed class RowImport(
     // A row that is not decided has an error if its run has failed, and none if it is left to a single write.
     private readonly bool[] _isDecided = new bool[request.Writes.Length];
     private readonly GeoError?[] _errors = new GeoError?[request.Writes.Length];
+    private ImportRows _batch = null!;
     private SortedBatch _sorted = SortedBatch.Empty;
     private TableRecord _table = null!;
     private HlcTimestamp _version;
@@ -44,11 +45,14 @@ internal sealed class RowImport(
     public async Task<GeoResult<ImportedRows>> RunAsync(RequestState scope)
     {
         var (table, error) = await catalog.TableAsync(scope, request.Table);
-        if (table is null)
+        (var writes, error) = table is null ? (request.Writes, error)
+            : await core.Defaults.CompleteBatchAsync(scope, table.Info, request.Writes);
+        if (error is not null)
         {
-            return scope.Fail<ImportedRows>(error!);
+            return scope.Fail<ImportedRows>(error);
         }
 
+        _batch = request with { Writes = writes };
         while (table is not null)
         {
             await WriteRunsAsync(scope, table);
@@ -87,7 +91,7 @@ internal sealed class RowImport(
             return;
         }
 
-        _sorted = await core.Host.RunBesideAsync(() => SortedBatch.Of(layout, request.Table.Database, request.Writes, idempotencyKey));
+        _sorted = await core.Host.RunBesideAsync(() => SortedBatch.Of(layout, request.Table.Database, _batch.Writes, idempotencyKey));
         await SortedRuns.SendAsync(scope, 0, _sorted.Rows.Length, SendFirstAsync);
     }
 
@@ -187,7 +191,7 @@ internal sealed class RowImport(
             return open;
         }
 
-        var formed = await core.Host.RunBesideAsync(() => RowGroup.Of(table, request, others, idempotencyKey, scope.Region));
+        var formed = await core.Host.RunBesideAsync(() => RowGroup.Of(table, _batch, others, idempotencyKey, scope.Region));
         foreach (var (position, written) in await groups.WriteAsync(scope, formed))
         {
             if (written is null)
@@ -207,7 +211,7 @@ internal sealed class RowImport(
     private async Task WriteSinglesAsync(RequestState scope, HashSet<int> open)
     {
         var others = Undecided();
-        ImmutableArray<RowWrite> writes = [.. others.Select(position => request.Writes[position])];
+        ImmutableArray<RowWrite> writes = [.. others.Select(position => _batch.Writes[position])];
         var batch = new RowBatch(
             core, scope, request.Table, writes, (part, i) => singles.WriteAsync(part, request.Table, writes[i], idempotencyKey, others[i]));
         foreach (var (position, result) in others.Zip(await batch.RunAsync()))

@@ -27,7 +27,7 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
             return Empty;
         }
 
-        var generates = table.Spec.Columns.Any(static column => column.DefaultFunction is not null);
+        var generates = table.Spec.Columns.Any(static column => column.HasRandomUuid);
         var (rows, positions, count, isSorted) = (new KeyWrite[writes.Length], new int[writes.Length], 0, true);
         for (var position = 0; position < writes.Length; position++)
         {
@@ -75,7 +75,7 @@ internal sealed record SortedBatch(KeyWrite[] Rows, int[] Positions, RequestName
         text.WriteInt64(table);
         text.WriteInt32(rows);
         (RowWrite? ordered, int[] order) = (null, []);
-        foreach (var write in writes)
+        foreach (var write in writes.Select(static write => write.Sent ?? write))
         {
             text.WriteByte((byte)write.Kind);
             text.WriteList(write.Key, KeyEncoding.Encode);

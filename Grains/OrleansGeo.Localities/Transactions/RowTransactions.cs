@@ -25,6 +25,18 @@ internal sealed class RowTransactions(
         }
 
         var id = scope.ForwardedAs?.Id ?? (idempotencyKey is null ? core.RandomId() : RequestIds.FromKey(database, idempotencyKey, 0));
+        if (GeneratedDefaults.AreMissing(tables, request.Writes))
+        {
+            (var writes, error) = await core.Defaults.CompleteAsync(scope, tables, request.Writes, idempotencyKey is null ? null : id);
+            if (error is not null)
+            {
+                return scope.Fail<TransactionResult>(error);
+            }
+
+            request = request with { Writes = writes };
+            transact = transact with { Transaction = request };
+        }
+
         var isWrite = !request.Writes.IsEmpty;
         var ((attempt, invalid), bodyHash) = transact.IsBulk ? await core.Host.RunBesideAsync(Prepare) : Prepare();
         if (attempt is null)

@@ -107,7 +107,10 @@ internal static class TransactionMapper
         return SHA256.HashData(text.Written)[..16];
     }
 
-    /// <summary>The transaction without trailing zeros of decimals. Two that differ in nothing else are the same request.</summary>
+    /// <summary>
+    /// The transaction without generated values, and without trailing zeros of decimals. Two that differ in nothing else are the same
+    /// request.
+    /// </summary>
     public static TransactionRequest WithoutTrailingZeros(TransactionRequest transaction) => transaction with
     {
         Reads = [.. transaction.Reads.Select(static read => read with { Key = Plain(read.Key) })],
@@ -122,7 +125,7 @@ internal static class TransactionMapper
             },
             _ => condition,
         })],
-        Writes = [.. transaction.Writes.Select(static write => write with { Write = Plain(write.Write) })],
+        Writes = [.. transaction.Writes.Select(static write => write with { Write = Plain(write.Write.Sent ?? write.Write) })],
     };
 
     private static RowWrite Plain(RowWrite write) => write with

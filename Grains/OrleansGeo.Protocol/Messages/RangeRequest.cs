@@ -275,6 +275,9 @@ internal abstract partial record RangeOutcome
         [NotEncoded]
         public long Index { get; init; }
 
+        /// <summary>The gateway's content of <see cref="RefusalReason.Violation"/> and <see cref="RefusalReason.Note"/>.</summary>
+        internal ImmutableArray<byte> Content { get; init; } = [];
+
         /// <summary>A row on which the request depends expires before the request can commit. It has no position.</summary>
         internal static Refused RowExpires { get; } = new(-2, RefusalReason.Check, HlcTimestamp.Zero);
     }
@@ -395,4 +398,13 @@ public enum RefusalReason : byte
 
     /// <summary>The writes would make too large a log entry. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
     EntryTooLarge = 8,
+
+    /// <summary>The resulting row violates a check or a declared type. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    Violation = 9,
+
+    /// <summary>
+    /// Nothing was to be written: a gateway only uses the record of the refusal, so that later attempts of a request find what the first
+    /// one has chosen. From <see cref="ClusterVersion.TaggedFields"/>.
+    /// </summary>
+    Note = 10,
 }

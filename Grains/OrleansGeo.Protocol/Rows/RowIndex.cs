@@ -174,14 +174,14 @@ internal sealed class RowIndex
         return false;
     }
 
-    /// <summary>True when a write generates a value of the index for its row. No other row has that value.</summary>
+    /// <summary>True when a write generates a random UUID in the index for its row. No other row has that value.</summary>
     public bool IsGeneratedBy(RowWrite write)
     {
         foreach (var position in _columns)
         {
             var column = _layout.Column(position);
             var inKey = Array.IndexOf(_layout.KeyPositions, position);
-            if (column.DefaultFunction is not null && write.Kind is WriteKind.Put or WriteKind.Insert
+            if (column.HasRandomUuid && write.Kind is WriteKind.Put or WriteKind.Insert
                 && (inKey >= 0 ? write.Key[inKey].IsNull : write.Values.All(value => _layout.PositionOf(value.Key) != position)))
             {
                 return true;

@@ -75,6 +75,12 @@ internal sealed class RowLayout
     /// <summary>When rows expire; null if they never do.</summary>
     public RowExpiry? Expiry { get; }
 
+    /// <summary>The declared types and checks. They are bound at the first use, so a node that only reads never pays for them.</summary>
+    public RowConstraints Constraints => field ??= new(this);
+
+    /// <summary>The defaults that a gateway has to generate.</summary>
+    public RowDefaults Defaults => field ??= new(this);
+
     /// <summary>Returns the layout of a table.</summary>
     public static RowLayout Of(TableInfo table) => s_layouts.GetValue(table, static table => new(table));
 
@@ -196,7 +202,7 @@ internal sealed class RowLayout
         return null;
     }
 
-    /// <summary>True for an insert with a generated key. Each such insert creates a new row.</summary>
+    /// <summary>True for an insert whose key gets a random UUID. Each such insert creates a new row.</summary>
     public bool IsKeyGeneratedFor(RowWrite write)
     {
         if (write.Kind != WriteKind.Insert || write.Key.Length != KeyPositions.Length)
@@ -206,7 +212,7 @@ internal sealed class RowLayout
 
         for (var i = 0; i < KeyPositions.Length; i++)
         {
-            if (write.Key[i].IsNull && Column(KeyPositions[i]).DefaultFunction is not null)
+            if (write.Key[i].IsNull && Column(KeyPositions[i]).HasRandomUuid)
             {
                 return true;
             }
@@ -216,12 +222,15 @@ internal sealed class RowLayout
     }
 
     /// <summary>
-    /// True when the gateway has to read a row before it writes it. Besides for index entries, this is needed in a global table if the row
-    /// may be expired: the write may be refused for that only after the row is removed in every region.
+    /// True when the gateway has to read a row before it writes it. Besides <see cref="DependsOnStoredRow"/>, this holds in a global table
+    /// if the row may be expired: the write may be refused for that only after the row is removed in every region.
     /// </summary>
-    public bool IsReadBefore(RowWrite write) => IsIndexTouchedBy(write)
+    public bool IsReadBefore(RowWrite write) => DependsOnStoredRow(write)
         || (Expiry is not null && Table.Spec.Locality is TableLocality.Global
             && write is not { Kind: WriteKind.Put or WriteKind.Insert, Precondition: { IfExists: false, IfMatch.IsEmpty: true } });
+
+    /// <summary>True when a range cannot execute a write alone, because index entries or constraints depend on the stored row.</summary>
+    public bool DependsOnStoredRow(RowWrite write) => IsIndexTouchedBy(write) || Constraints.NeedsStoredRow(write);
 
     /// <summary>True when a write may change index entries of its row.</summary>
     public bool IsIndexTouchedBy(RowWrite write)

@@ -13,7 +13,10 @@ internal static class RowMapper
     /// <summary>The code of the error for a null in a column that accepts none.</summary>
     public const string NullNotAllowed = "null-not-allowed";
 
-    /// <summary>Converts a write and fills in defaults. Returns null on success.</summary>
+    /// <summary>
+    /// Converts a write, fills in defaults, and applies types and checks as far as the write alone allows. Returns null on success. The
+    /// write must have the values of <see cref="RowDefaults"/> already.
+    /// </summary>
     /// <param name="table">The table.</param>
     /// <param name="write">The write of the user.</param>
     /// <param name="requestId">The id of the request. Generated values are derived from it.</param>
@@ -47,7 +50,7 @@ internal static class RowMapper
                 bytes = [];
                 break;
             case WriteKind.Merge:
-                error = TryPatch(layout, values, given, out bytes);
+                error = TryPatch(layout, write, values, given, out bytes);
                 break;
             case WriteKind.Increment:
                 error = TrySum(layout, values, given, out bytes);
@@ -64,6 +67,13 @@ internal static class RowMapper
             ? new(GeoErrorKind.TooLarge, "row-too-large", $"the row has {bytes.Length} bytes; the limit is {GeoLimits.RowBytesMax}")
             : null);
     }
+
+    /// <summary>Returns the error for a null in a column that accepts none.</summary>
+    public static GeoError NullError(TableInfo table, string column) =>
+        ConstraintFacts.NullIn(table, column, NullNotAllowed, $"the column {column} must not be null");
+
+    /// <summary>True if a merge combines this value with the stored one, instead of replacing it.</summary>
+    public static bool IsJsonPatch(Datum value) => value.Type == DatumType.Json && value.AsJson().StartsWith('{');
 
     /// <summary>Converts a key to its stored form. Returns null when the key is valid.</summary>
     public static GeoError? TryKey(TableInfo table, ImmutableArray<Datum> key, out Key rowKey)
@@ -166,7 +176,7 @@ internal static class RowMapper
             if (key[i].Type != column.Type)
             {
                 return key[i].IsNull
-                    ? new(GeoErrorKind.Unprocessable, "null-in-key", $"the key column {column.Name} has no value", column.Name)
+                    ? ConstraintFacts.NullIn(table, column.Name, "null-in-key", $"the key column {column.Name} has no value")
                     : WrongType(column, key[i]);
             }
         }
@@ -193,8 +203,8 @@ internal static class RowMapper
 
             if (completed[i].IsNull)
             {
-                return new(
-                    GeoErrorKind.Unprocessable, "missing-column", $"the key column {column.Name} has no value and no default", column.Name);
+                return ConstraintFacts.NullIn(
+                    layout.Table, column.Name, "missing-column", $"the key column {column.Name} has no value and no default");
             }
         }
 
@@ -235,9 +245,7 @@ internal static class RowMapper
 
             if (value.IsNull ? !layout.AcceptsNull(position) : !layout.Accepts(position, value.Type))
             {
-                return value.IsNull
-                    ? new(GeoErrorKind.Unprocessable, NullNotAllowed, $"the column {name} must not be null", name)
-                    : WrongType(column, value);
+                return value.IsNull ? NullError(layout.Table, name) : WrongType(column, value);
             }
 
             if (write.Kind == WriteKind.Delete && inKey < 0)
@@ -246,24 +254,38 @@ internal static class RowMapper
             }
         }
 
+        for (var i = 0; i < key.Length; i++)
+        {
+            values[layout.KeyPositions[i]] = key[i];
+        }
+
         return null;
     }
 
     private static GeoError? TryValue(RowLayout layout, Datum[] values, bool[] given, ReadOnlySpan<byte> requestId, out byte[] bytes)
     {
         bytes = [];
+        foreach (var position in layout.ValuePositions)
+        {
+            var column = layout.Column(position);
+            values[position] = given[position] ? values[position] : DefaultOf(layout, position, requestId);
+            if (values[position].IsNull && (!layout.AcceptsNull(position) || (!given[position] && RowDefaults.IsGenerated(column))))
+            {
+                return ConstraintFacts.NullIn(
+                    layout.Table, column.Name, "missing-column", $"the column {column.Name} has no value and no default");
+            }
+        }
+
+        if (!layout.Constraints.IsEmpty && layout.Constraints.FitRow(values) is { } violation)
+        {
+            return violation.ToError(layout.Table);
+        }
+
         var stored = new ColumnValue[layout.ValuePositions.Length];
         for (var i = 0; i < stored.Length; i++)
         {
             var position = layout.ValuePositions[i];
-            var column = layout.Column(position);
-            var value = given[position] ? values[position] : DefaultOf(layout, position, requestId);
-            if (value.IsNull && !layout.AcceptsNull(position))
-            {
-                return new(GeoErrorKind.Unprocessable, "missing-column", $"the column {column.Name} has no value and no default",
-                    column.Name);
-            }
-
+            var value = values[position];
             stored[i] = new(layout.ValueIds[i], value, KeepsNull: value.IsNull && !layout.Missing(position).IsNull);
         }
 
@@ -271,8 +293,14 @@ internal static class RowMapper
         return null;
     }
 
-    private static GeoError? TryPatch(RowLayout layout, Datum[] values, bool[] given, out byte[] bytes)
+    private static GeoError? TryPatch(RowLayout layout, RowWrite write, Datum[] values, bool[] given, out byte[] bytes)
     {
+        bytes = [];
+        if (!layout.Constraints.IsEmpty && layout.Constraints.FitMerge(write, values) is { } violation)
+        {
+            return violation.ToError(layout.Table);
+        }
+
         var patches = new List<ColumnPatch>(values.Length);
         for (var i = 0; i < layout.ValuePositions.Length; i++)
         {
@@ -283,7 +311,7 @@ internal static class RowMapper
             }
 
             var (value, missing) = (values[position], layout.Missing(position));
-            var isMerge = value.Type == DatumType.Json && value.AsJson().StartsWith('{');
+            var isMerge = IsJsonPatch(value);
             var action = isMerge ? PatchAction.MergeJson
                 : !value.IsNull ? PatchAction.Set
                 : missing.IsNull ? PatchAction.Clear : PatchAction.StoreNull;
@@ -320,8 +348,7 @@ internal static class RowMapper
 
             if (values[position].IsNull)
             {
-                return new(
-                    GeoErrorKind.Unprocessable, NullNotAllowed, $"null cannot be added to the column {column.Name}", column.Name);
+                return ConstraintFacts.NullIn(layout.Table, column.Name, NullNotAllowed, $"null cannot be added to the column {column.Name}");
             }
 
             patches.Add(new(
@@ -335,7 +362,7 @@ internal static class RowMapper
 
     // A request that is repeated after a column was renamed must generate the same value.
     private static Datum DefaultOf(RowLayout layout, int position, ReadOnlySpan<byte> requestId) =>
-        layout.Column(position).DefaultFunction is not null
+        layout.Column(position).HasRandomUuid
             ? Datum.FromUuid(GeneratedUuid(requestId, layout.GeneratorNameOf(position)))
             : layout.Column(position).Default ?? Datum.Null;
 

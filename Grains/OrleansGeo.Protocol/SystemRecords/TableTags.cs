@@ -39,6 +39,7 @@ internal static class TableTags
             static (ref reader, table) => table with { GatherRegion = reader.ReadString() }),
         RowExpiry.Tag,
         VersionRetention.Tag,
+        .. ConstraintTags.All,
     ];
 
     /// <summary>True if a table has at least one of the fields.</summary>

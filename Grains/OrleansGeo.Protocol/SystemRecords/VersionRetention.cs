@@ -10,9 +10,6 @@ internal static class VersionRetention
     /// <summary>Test builds only: versions are collected although a running operation reads them.</summary>
     public const string BugIgnoresOperations = "garbage.ignores-operations";
 
-    /// <summary>The kind of the job that checks a column for nulls.</summary>
-    public const string NullCheckKind = "forbid-null";
-
     private static readonly ConditionalWeakTable<object, StrongBox<long>> s_longestMs = [];
 
     /// <summary>The field of the setting in the record of a table. Needs <see cref="ClusterVersion.TaggedFields"/>.</summary>
@@ -61,6 +58,6 @@ internal static class VersionRetention
 
     // A backup or copy has its moment, at which a table may have had another name. The checks choose a timestamp after their beginning.
     private static HlcTimestamp? ReadsFrom(OperationRecord operation, TableInfo table) => operation.Job?.AsOf
-        ?? (operation.Table == table.Spec.Name && operation is { Index.Work: IndexWork.Verify } or { Job.Kind: NullCheckKind }
+        ?? (operation.Table == table.Spec.Name && (operation.Index?.Work is IndexWork.Verify || ValidationKinds.Contains(operation.Job))
             ? operation.Begun : null);
 }

@@ -166,11 +166,24 @@ internal static partial class ProtocolCodec
             writer.WriteBool(refused.IsRecorded);
             writer.WriteInt64(refused.Index);
         }
+
+        WriteContent(writer, refused);
     }
 
     private static RangeOutcome.Refused ReadRangeOutcomeRefused(ref CodecReader reader, byte number) => number == RefusalByIndex
         ? ReadRangeOutcomeRefused(ref reader) with { IsRecorded = reader.ReadBool(), Index = reader.ReadInt64() }
-        : ReadRangeOutcomeRefused(ref reader) with { IsRecorded = number == RecordedRefusal };
+        : ReadContent(ref reader, ReadRangeOutcomeRefused(ref reader) with { IsRecorded = number == RecordedRefusal });
+
+    private static void WriteContent(CodecWriter writer, RangeOutcome.Refused refused)
+    {
+        if (refused.Reason is RefusalReason.Violation or RefusalReason.Note)
+        {
+            writer.WriteBytes(refused.Content.AsSpan());
+        }
+    }
+
+    private static RangeOutcome.Refused ReadContent(ref CodecReader reader, RangeOutcome.Refused refused) =>
+        refused.Reason is RefusalReason.Violation or RefusalReason.Note ? refused with { Content = [.. reader.ReadBytes()] } : refused;
 
     private static void WriteCase(CodecWriter writer, RangeOutcome.TransactionalRows read)
     {
@@ -195,9 +208,11 @@ internal static partial class ProtocolCodec
         {
             writer.WriteInt64(recorded.Refusal.Index);
         }
+
+        WriteContent(writer, recorded.Refusal);
     }
 
     private static RecordedOutcome.Refused ReadRecordedOutcomeRefused(ref CodecReader reader, byte number) => number == PlainRecordedRefusal
-        ? ReadRecordedOutcomeRefused(ref reader)
+        ? new(ReadContent(ref reader, ReadRecordedOutcomeRefused(ref reader).Refusal))
         : new(ReadRangeOutcomeRefused(ref reader) with { Index = reader.ReadInt64() });
 }

@@ -7,7 +7,9 @@ namespace OrleansGeo.Schema.Backups;
 /// <param name="Header">Its header.</param>
 /// <param name="Parts">Its own parts.</param>
 /// <param name="HasHeaders">True once the header is in all its locations.</param>
-internal sealed record BackupState(string Location, BackupHeader Header, ImmutableArray<ExportedPart> Parts, bool HasHeaders = false);
+/// <param name="Sequences">The counters of its tables; null until all rows are written, and if the tables have none.</param>
+internal sealed record BackupState(
+    string Location, BackupHeader Header, ImmutableArray<ExportedPart> Parts, bool HasHeaders = false, SavedSequence[]? Sequences = null);
 
 /// <summary>A part of a backup, and the keys that it covers. Their bounds are those of ranges, which all regions know.</summary>
 /// <param name="Table">The id of its table.</param>
@@ -153,12 +155,22 @@ internal sealed class BackupJob(GatewayServices core, TaskSender tasks, BackupCa
             return BackupSteps.After(job, error);
         }
 
-        var tables = schema!.Tables.Where(table => own.Contains(table.Id)).Select(table => ManifestTable.Of(table,
+        TableInfo[] saved = [.. schema!.Tables.Where(table => own.Contains(table.Id))];
+        if (state.Sequences is null && Array.Exists(saved, SavedSequences.HasAny))
+        {
+            var (values, unread) = await new SavedSequences(core).ReadAsync(scope, saved, state.Header.At);
+            return unread is null ? BackupSteps.After(job, state with { Sequences = values }) : BackupSteps.After(job, unread);
+        }
+
+        var tables = saved.Select(table => ManifestTable.Of(table,
         [
             .. own[table.Id].First().Since is null ? [] : earlier[table.Id],
             .. own[table.Id].Where(static part => part.Progress.File is not null).Select(static part =>
                 part.Part with { LastFile = part.Progress.File, Rows = part.Progress.Rows, Bytes = part.Progress.Bytes }),
-        ]));
+        ]) with
+        {
+            Sequences = state.Sequences?.Where(one => one.Table == table.Id).ToArray() is [_, ..] sequences ? sequences : null,
+        });
         var database = schema.Database;
         var manifest = new BackupManifest(
             state.Header, database.Spec.Regions, SystemRecords.Encode(database.Id, database.Spec), [.. tables]);

@@ -112,9 +112,10 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             }
 
             var table = SystemRecords.DecodeTable(bytes, found[0].Version);
-            return (UnfinishedTables.Check(name) ?? CatalogRules.Check(change, table.Info)) is { } invalid
+            var changed = table.Info;
+            return (UnfinishedTables.Check(name) ?? TryChange(scope, change, ref changed)) is { } invalid
                 ? (null, invalid)
-                : (new([IndexRequests.Write(table, Changed(table.Info, added))]), null);
+                : (new([IndexRequests.Write(table, changed)]), null);
         });
         return await fences.AnswerAsync(scope, end);
     }
@@ -207,7 +208,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         }
 
         var owner = SystemRecords.DecodeDatabase(bytes, found[1].Version).Spec;
-        if ((CatalogRules.Check(spec, owner, out var normal) ?? KeepVersionsRules.Check(core, spec.KeepVersions)) is { } invalid)
+        if ((CatalogRules.Check(spec, owner, out var normal) ?? KeepVersionsRules.Check(core, spec.KeepVersions)
+            ?? DefinitionErrors.CheckVersion(core, normal)) is { } invalid)
         {
             return (null, invalid);
         }
@@ -263,17 +265,34 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         IsGlobal = table.Spec.Locality is TableLocality.Global,
     };
 
-    private static TableInfo Changed(TableInfo table, ImmutableArray<ColumnSpec> added)
+    private GeoError? TryChange(RequestState scope, TableChange change, ref TableInfo table)
     {
-        var firstId = table.NextColumnId();
-        var defaults = added.Select((column, i) => new ColumnValue(firstId + i, column.Default ?? Datum.Null))
-            .Where((value, i) => added[i].Nullable && !value.Value.IsNull);
-        return IndexSteps.Newer(table) with
+        if (CatalogRules.Check(change, table, out var added) is { } invalid)
+        {
+            return invalid;
+        }
+
+        var (firstId, defaults) = (table.NextColumnId(), table.AddedDefaults);
+        var inputs = new DefaultInputs(core.Host.WallTime, scope.Region ?? core.Host.Self.Region, 0);
+        foreach (var (i, column) in added.Index())
+        {
+            if (ColumnDefinitions.TryValueOfExistingRows(column, inputs, out var value) is { } unknown)
+            {
+                return unknown;
+            }
+
+            // Without an entry, a column that is not nullable has its constant default.
+            var needsEntry = !value.IsNull && (column.Nullable || column.DefaultFunction is not null);
+            defaults = needsEntry ? defaults.Add(new(firstId + i, value)) : defaults;
+        }
+
+        table = IndexSteps.Newer(table) with
         {
             Spec = table.Spec with { Columns = table.Spec.Columns.AddRange(added) },
             ColumnIds = table.ColumnIds.AddRange(Enumerable.Range(firstId, added.Length)),
-            AddedDefaults = [.. table.AddedDefaults, .. defaults],
+            AddedDefaults = defaults,
         };
+        return ConstraintRules.Check(table) ?? DefinitionErrors.CheckVersion(core, table.Spec);
     }
 
     private SortedSet<string> Regions() => new(core.View.Nodes.Values.Select(node => node.Region), StringComparer.Ordinal);
@@ -296,14 +315,19 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         $"{spec.Name}({string.Join(';', spec.Columns.IsDefault ? [] : spec.Columns.Select(Describe))}) "
         + $"[{string.Join(';', spec.PrimaryKey.IsDefault ? [] : spec.PrimaryKey)}] {Describe(spec.Locality)} {spec.Survive} "
         + string.Join(';', spec.Failover) + string.Concat(spec.Indexes.Select(Describe)) + ExpiryChanges.Describe(spec.Expiry)
-        + KeepVersionsRules.Describe(spec.KeepVersions);
+        + KeepVersionsRules.Describe(spec.KeepVersions)
+        + string.Concat(spec.Checks.Select(static check => $" check {RequestIds.Hex(check, StoreCodec.Write)}"))
+        + (spec.PrimaryKeyName is { } key ? $" key {key}" : "");
 
     private static string Describe(IndexSpec index) =>
-        $" {index.Name} {index.Unique}({string.Join(';', index.Columns)})({string.Join(';', index.Storing)})";
+        $" {index.Name} {index.Unique}({string.Join(';', index.Columns)})({string.Join(';', index.Storing)})"
+        + IndexRules.DescribeRole(index);
 
     private static string Describe(TableLocality locality) => RequestIds.Hex(locality, StoreCodec.Write);
 
     private static string Describe(ColumnSpec column) =>
         $"{column.Name} {column.Type} {column.Nullable} "
-        + $"{(column.Default is { IsNull: false } value ? DatumText.Format(value) : "-")} {column.DefaultFunction}";
+        + $"{(column.Default is { IsNull: false } value ? DatumText.Format(value) : "-")} {column.DefaultFunction}"
+        + (!NewerDefinitions.HasFields(column) ? "" : $" as {column.SqlType} {column.Hidden} "
+            + (column.Sequence is null ? "" : RequestIds.Hex(column.Sequence, StoreCodec.Write)));
 }

@@ -1,15 +1,14 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Schema;
 
 /// <summary>Checks databases and tables. Every error names the invalid field and what is missing. Pure.</summary>
 internal static class CatalogRules
 {
-    /// <summary>The default function that generates a UUID for each row.</summary>
-    public const string GenRandomUuid = "gen_random_uuid()";
-
     /// <summary>Returns null when the database is valid and its regions exist.</summary>
     public static GeoError? Check(DatabaseSpec spec, IReadOnlySet<string> knownRegions)
     {
-        if (CheckName(spec.Name, "name", upperCase: false) is { } badName)
+        if (CheckName(spec.Name, "name", isWide: false) is { } badName)
         {
             return badName;
         }
@@ -46,11 +45,14 @@ internal static class CatalogRules
     /// <summary>Returns null when the table is valid in its database.</summary>
     /// <param name="spec">The table as the client specified it.</param>
     /// <param name="database">Its database.</param>
-    /// <param name="normal">The same table with its region column added and its key columns marked as not nullable.</param>
+    /// <param name="normal">
+    /// The same table with its region column added, its key columns marked as not nullable, and its texts of SQL in their usual form.
+    /// </param>
     public static GeoError? Check(TableSpec spec, DatabaseSpec database, out TableSpec normal)
     {
         normal = spec = LocalityRules.WithRegionColumn(spec);
-        if ((CheckName(spec.Name, "name", upperCase: false) ?? CheckColumns(spec.Columns, "columns") ?? CheckPrimaryKey(spec)) is { } error)
+        var columns = spec.Columns;
+        if ((CheckTableName(spec.Name) ?? CheckColumns(ref columns, "columns") ?? CheckPrimaryKey(spec)) is { } error)
         {
             return error;
         }
@@ -81,39 +83,26 @@ internal static class CatalogRules
             return unknown;
         }
 
-        normal = spec with
-        {
-            Columns = [.. spec.Columns.Select(column => spec.PrimaryKey.Contains(column.Name) ? column with { Nullable = false } : column)],
-        };
-        return null;
+        columns = [.. columns.Select(column => spec.PrimaryKey.Contains(column.Name) ? column with { Nullable = false } : column)];
+        return ConstraintRules.Check(spec with { Columns = columns }, out normal);
     }
 
-    /// <summary>Returns null when the change is valid for the table.</summary>
-    public static GeoError? Check(TableChange change, TableInfo table)
+    /// <summary>Returns null when the new columns are valid for the table.</summary>
+    /// <param name="change">The change as the client specified it.</param>
+    /// <param name="table">The table.</param>
+    /// <param name="added">The new columns in their usual form.</param>
+    public static GeoError? Check(TableChange change, TableInfo table, out ImmutableArray<ColumnSpec> added)
     {
-        if (change.AddColumns.IsDefaultOrEmpty)
+        added = change.AddColumns;
+        if (added.IsDefaultOrEmpty)
         {
             return Invalid("addColumns", "the change must list at least one column to add");
         }
 
-        if ((CheckColumns([.. table.Spec.Columns, .. change.AddColumns], "addColumns") ?? ColumnRules.CheckFree(table, change.AddColumns))
-            is { } error)
-        {
-            return error;
-        }
-
-        foreach (var column in change.AddColumns)
-        {
-            // Existing rows take the default when they are read. A function would return another value for each read.
-            if (!column.Nullable && column.Default is not { IsNull: false })
-            {
-                return Error(
-                    column.Name, "default-needed",
-                        $"the column {column.Name} is not nullable, so it needs a constant default for the existing rows");
-            }
-        }
-
-        return null;
+        var all = table.Spec.Columns.AddRange(added);
+        var error = CheckColumns(ref all, "addColumns") ?? ColumnRules.CheckFree(table, added);
+        added = all[^added.Length..];
+        return error;
     }
 
     private static GeoError? CheckRoles(DatabaseSpec spec, IReadOnlySet<string> knownRegions)
@@ -153,7 +142,7 @@ internal static class CatalogRules
             : CheckRegion(witness, "witnessRegion", knownRegions);
     }
 
-    private static GeoError? CheckColumns(ImmutableArray<ColumnSpec> columns, string field)
+    private static GeoError? CheckColumns(ref ImmutableArray<ColumnSpec> columns, string field)
     {
         if (columns.IsDefaultOrEmpty || columns.Length > GeoLimits.ColumnsMax)
         {
@@ -161,47 +150,23 @@ internal static class CatalogRules
         }
 
         var names = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var column in columns)
+        var normal = columns.ToArray();
+        foreach (ref var column in normal.AsSpan())
         {
-            if ((CheckName(column.Name, field, upperCase: true) ?? CheckColumn(column)) is { } error)
+            if ((CheckName(column.Name, field, isWide: true) ?? ColumnDefinitions.Check(column, out column)) is { } error)
             {
                 return error;
             }
 
             if (!names.Add(column.Name))
             {
-                return Error(column.Name, "duplicate-column", $"the column {column.Name} is listed twice");
+                return Error(column.Name, "duplicate-column", $"the column {column.Name} is listed twice")
+                    .WithState(SqlStates.DuplicateColumn);
             }
         }
 
+        columns = [.. normal];
         return null;
-    }
-
-    /// <summary>Returns null when the type and the default of a column are valid.</summary>
-    internal static GeoError? CheckColumn(ColumnSpec column)
-    {
-        if (column.Type == DatumType.None || !Enum.IsDefined(column.Type))
-        {
-            return Invalid(column.Name, $"the column {column.Name} has an unknown type");
-        }
-
-        if (column.Default is { IsNull: false } value && value.Type != column.Type)
-        {
-            return Error(column.Name, "wrong-type", $"the default of {column.Name} is not {DatumText.Expected(column.Type)}");
-        }
-
-        if (column.DefaultFunction is null)
-        {
-            return null;
-        }
-
-        return !string.Equals(column.DefaultFunction, GenRandomUuid, StringComparison.Ordinal)
-            ? Error(column.Name, "unknown-function",
-                $"the column {column.Name} has the unknown default function {column.DefaultFunction}; use {GenRandomUuid}")
-            : column.Type != DatumType.Uuid
-                ? Error(column.Name, "wrong-type", $"{GenRandomUuid} returns a uuid, but the column {column.Name} has another type")
-            : column.Default is { IsNull: false } ? Error(column.Name, "two-defaults", $"the column {column.Name} has two defaults")
-            : null;
     }
 
     private static GeoError? CheckPrimaryKey(TableSpec spec)
@@ -229,14 +194,18 @@ internal static class CatalogRules
     }
 
     /// <summary>Returns null when a name is valid.</summary>
-    public static GeoError? CheckName(string name, string field, bool upperCase) =>
-        name is not null && ObjectNames.IsValid(name, upperCase) ? null : new(
-            GeoErrorKind.Unprocessable,
+    public static GeoError? CheckName(string name, string field, bool isWide) =>
+        name is not null && ObjectNames.IsValid(name, isWide) ? null : DefinitionErrors.Of(
+            SqlStates.InvalidName,
             "bad-name",
-            $"a name must have 1 to {GeoLimits.NameCharsMax} {(upperCase ? "letters" : "lower-case letters")}, "
-            + "digits, '-' and '_', and begin with a letter: "
+            $"a name must have 1 to {GeoLimits.NameCharsMax} {ObjectNames.FormOf(isWide)}: "
             + (name is null ? "it is missing" : DatumText.Quote(name)),
             field);
+
+    /// <summary>Returns null when users can give a name to a table.</summary>
+    public static GeoError? CheckTableName(string name) => CheckName(name, "name", isWide: true)
+        ?? (!UnfinishedTables.IsName(name) ? null : DefinitionErrors.Of(
+            SqlStates.InvalidName, "bad-name", $"names such as {name} are reserved for tables that are being restored", "name"));
 
     private static GeoError? CheckRegion(string region, string field, IReadOnlySet<string> known) => known.Contains(region)
         ? null

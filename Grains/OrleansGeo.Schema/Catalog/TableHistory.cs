@@ -70,7 +70,8 @@ internal static class TableHistory
             };
 
     private static bool HaveSameColumns(TableInfo a, TableInfo b) =>
-        a.Spec.Columns.SequenceEqual(b.Spec.Columns) && a.ColumnHistories.SequenceEqual(b.ColumnHistories);
+        a.Spec.Columns.SequenceEqual(b.Spec.Columns) && a.ColumnHistories.SequenceEqual(b.ColumnHistories)
+        && a.Spec.Checks.SequenceEqual(b.Spec.Checks) && a.PendingChecks.SequenceEqual(b.PendingChecks) && a.PendingType == b.PendingType;
 
     private static bool MayMoveOutcomes(TableInfo a, TableInfo b)
     {

@@ -39,8 +39,9 @@ internal sealed class ExpiredRowCleanup(GatewayServices core, RowRemoval removal
             : RunAsync([.. _due.Where(table => table.Value <= Now).Select(static table => table.Key)]);
     }
 
-    // A table with a name that users cannot give is still being restored. Its index entries are written later, from rows that must stay.
-    private static bool IsCleaned(TableSpec table) => table.Expiry is not null && ObjectNames.IsValid(table.Name, upperCase: false);
+    // The index entries of a table that is being restored are written later, from rows that must stay. A dropped table does not change.
+    private static bool IsCleaned(TableSpec table) =>
+        table.Expiry is not null && !UnfinishedTables.IsName(table.Name) && !DroppedTables.IsKeptName(table.Name);
 
     private async Task RunAsync(long[] tables)
     {

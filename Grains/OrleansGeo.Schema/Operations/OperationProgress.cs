@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
@@ -23,6 +25,8 @@ internal sealed class OperationProgress(GatewayServices core)
             {
                 Examined = state.Examined,
                 Failure = state.Failure,
+                FailureSqlState = state.Failure is not null && ValidationKinds.Contains(state)
+                    ? ValidationState.Decode(state.Data).SqlState : null,
                 AsOf = state.AsOf,
             };
         }
@@ -81,6 +85,8 @@ internal sealed class OperationProgress(GatewayServices core)
             Index = job.Work.Name,
             Examined = job.Examined,
             Failure = job.Failure,
+            FailureSqlState = job is not { Failure: not null, Work: IndexWork.Add } ? null
+                : job.Faults > 0 ? SqlStates.UniqueViolation : SqlStates.LimitExceeded,
             Faults = job.Faults,
             Findings = job.Findings,
         };

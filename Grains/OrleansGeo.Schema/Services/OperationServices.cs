@@ -25,7 +25,7 @@ internal sealed class OperationServices
         IOperationJob[] jobs =
         [
             new IndexJob(core, fences, new(core, rows.TransactionReads, rows.Resolver), new(core, rows.Reads, rows.FixedReads)),
-            new NullCheckJob(core, fences, rows.FixedReads),
+            .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, rows.FixedReads)),
             .. Backups.Jobs,
             deletion,
         ];
@@ -49,8 +49,7 @@ internal sealed class OperationServices
             scope, request.Table.Database, catalog.Placement.MoveTableAsync(scope, request.Table, request.Move)));
         handlers.Add("work-on-index", (RequestState scope, WorkOnIndex request) =>
             _operations.AnswerAsync(scope, indexes.BeginAsync(scope, request.Table, request.Work)));
-        handlers.Add("forbid-null", (RequestState scope, ForbidNull request) => _operations.AnswerAsync(
-            scope, catalog.Alterations.ForbidNullAsync(scope, request.Table, request.Column)));
+        AddValidations(new(core, reader, commit, fences), handlers);
         handlers.Add("delete-rows", (RequestState scope, DeleteRows request) =>
             _operations.AnswerAsync(scope, deletion.BeginAsync(scope, request.Table, request.Rows)));
         handlers.AddLocal("list-operations", (ListOperations _) => _operations.List());
@@ -67,6 +66,16 @@ internal sealed class OperationServices
     public KnownDifferences Differences { get; }
 
     public JobRunner Runner { get; }
+
+    private void AddValidations(ValidationRequests requests, RequestHandlers handlers)
+    {
+        handlers.Add("forbid-null", (RequestState scope, ForbidNull request) =>
+            _operations.AnswerAsync(scope, requests.ForbidNullAsync(scope, request.Table, request.Column)));
+        handlers.Add("add-check", (RequestState scope, AddCheck request) =>
+            _operations.AnswerAsync(scope, requests.AddCheckAsync(scope, request.Table, request.Check)));
+        handlers.Add("set-type", (RequestState scope, SetSqlType request) =>
+            _operations.AnswerAsync(scope, requests.SetTypeAsync(scope, request.Table, request.Column, request.SqlType)));
+    }
 
     // If every node is live, new partitions accept rows when the client gets its answer. Otherwise they do as soon as all nodes are.
     private async Task<GeoResult<OperationInfo>> MoveAsync(RequestState scope, string database, Task<CatalogEnd> change)

@@ -21,9 +21,13 @@ internal static class SchemaExpressions
 
     /// <summary>Binds a condition on one row. The id of each column is its position.</summary>
     /// <exception cref="SqlException">The condition is wrong.</exception>
-    public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, EvaluationContext context)
+    public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, EvaluationContext context) =>
+        BindCheck(check, table, columns, new BindingContext(catalog: null, [], context));
+
+    /// <summary>Does the same in a context, which then has the names of the columns that the condition uses.</summary>
+    public static Expression BindCheck(ExpressionSyntax check, string table, IReadOnlyList<SqlColumn> columns, BindingContext statement)
     {
-        var scope = Scope.Outermost(new(catalog: null, [], context));
+        var scope = Scope.Outermost(statement);
         var values = columns.Select(column =>
             new NamedValue(column.Name, new ColumnRef(scope.AddColumn(column.Name, column.Type).Id, column.Type)));
         return ExpressionBinder.BindCondition(check, scope with { Clause = s_check, Relations = [new(table, [.. values])] }, "CHECK");

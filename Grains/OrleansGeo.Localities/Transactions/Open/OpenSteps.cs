@@ -146,6 +146,12 @@ internal sealed class OpenSteps(
                 : OpenTransactionErrors.TooMany("writes", "the step has too many writes", GeoLimits.TransactionStepsMax));
         }
 
+        (given, var incomplete) = await core.Defaults.CompleteStepAsync(scope, transaction.Database, given);
+        if (incomplete is not null)
+        {
+            return Fail(scope, incomplete);
+        }
+
         // Generated values are derived from a new id for each step: a step that was executed is never executed again.
         var id = core.RandomId();
         var caller = scope.Region ?? core.Host.Self.Region;

@@ -55,6 +55,12 @@ internal static class OpenWrites
                 return transaction.Writes;
             }
 
+            if (RowLayout.Of(table).Constraints.TestResult(key, write, ref after) is { } violation)
+            {
+                refusal = TransactionRefusals.Write(i, violation.ToError(table));
+                return transaction.Writes;
+            }
+
             all[write.Key] = new(table, key, after, own?.Order ?? order++);
         }
 

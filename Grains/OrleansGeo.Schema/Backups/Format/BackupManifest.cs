@@ -47,6 +47,9 @@ internal sealed record BackupManifest(
 internal sealed record ManifestTable(
     string Name, ImmutableArray<ManifestColumn> Columns, ImmutableArray<string> PrimaryKey, byte[] Record, ImmutableArray<BackupPart> Parts)
 {
+    /// <summary>The counters of its sequences, in the order of their columns; null if it has none.</summary>
+    public SavedSequence[]? Sequences { get; init; }
+
     public static ManifestTable Of(TableInfo table, IEnumerable<BackupPart> parts) => new(
         table.Spec.Name,
         [.. table.Spec.Columns.Zip(table.ColumnIds, ManifestColumn.Of)],

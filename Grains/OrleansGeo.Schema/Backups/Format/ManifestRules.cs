@@ -41,6 +41,7 @@ internal static class ManifestRules
                 "a table in the manifest is incomplete");
             var record = table.DecodeTable();
             Require(ids.Add(record.Id) && IsConsistent(record), $"the record of the table {table.Name} is invalid");
+            Require(SavedSequences.Fit(record, table.Sequences ?? []), $"the sequences of the table {table.Name} are invalid");
             Require(table.Parts.All(part => IsValid(part, header)), $"a part of the table {table.Name} is invalid");
         }
 

@@ -10,9 +10,12 @@ namespace OrleansGeo.Schema.Backups;
 /// <param name="Folder">The folder of the backup; null for a copy.</param>
 /// <param name="NewDatabase">The id of the database if the restore has created it.</param>
 /// <param name="Originals">The partitions that a copy reads; null for a restore.</param>
+/// <param name="Sequences">The counters that are still to be written, or null.</param>
+/// <param name="SequencesOf">The id of the table whose counters a copy still has to read, or null.</param>
 internal sealed record RestoreState(
     HlcTimestamp At, ImmutableArray<string> Tables, ImmutableArray<RestoredPart> Parts, string? Location = null,
-    string? Folder = null, long? NewDatabase = null, long[]? Originals = null);
+    string? Folder = null, long? NewDatabase = null, long[]? Originals = null, SavedSequence[]? Sequences = null,
+    long? SequencesOf = null);
 
 /// <summary>Work on one partition of a new table: rows from files, rows from another partition, or else index entries.</summary>
 /// <param name="Table">The position of the table.</param>
@@ -82,9 +85,19 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
             return new(job with { Waits = late.Detail }) { IsWaiting = true };
         }
 
-        return state.Parts.IsEmpty
-            ? await PublishAsync(job, state, database, tables)
-            : await RunPassAsync(job, state, database.Spec, tables);
+        return !state.Parts.IsEmpty ? await RunPassAsync(job, state, database.Spec, tables)
+            : state is { Sequences: null, SequencesOf: null } ? await PublishAsync(job, state, database, tables)
+            : await RestoreSequencesAsync(scope, job, state, [.. tables.Select(static table => table.Info)]);
+    }
+
+    private async Task<JobStep> RestoreSequencesAsync(RequestState scope, JobState job, RestoreState state, TableInfo[] tables)
+    {
+        var sequences = new SavedSequences(core);
+        var (values, error) = state.SequencesOf is { } original
+            ? await sequences.ReadAsync(scope, [tables[0] with { Id = original }], state.At)
+            : (state.Sequences!, null);
+        error ??= await sequences.WriteAsync(scope, tables, state.SequencesOf is null ? values : [.. values.Select(static one => one with { Table = 0 })]);
+        return error is null ? BackupSteps.After(job, state with { Sequences = null, SequencesOf = null }) : BackupSteps.After(job, error);
     }
 
     private static KeyWrite Remove(TableRecord table) =>

@@ -39,6 +39,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             var original = WithRows(
                 table.DecodeTable(), partition => table.Parts.Any(part => part.Partition == partition && part.Rows > 0));
             var name = spec.Tables.GetValueOrDefault(table.Name, table.Name);
+            plan.Sequences.AddRange((table.Sequences ?? []).Select(one => one with { Table = plan.Tables.Count }));
             error ??= await AddAsync(scope, plan, original, name, HomesOf(manifest, table, regions), (partition, pattern, isShared) =>
                 table.Parts.Where(part => part.Partition == partition.Id).SelectMany(part => Passes(part, pattern, isShared)));
         }
@@ -75,7 +76,10 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         (original, error) = KeptAtHome(WithRows(original, static _ => true), database.Spec);
-        var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions);
+        var plan = new Plan(id, database, false, nextId, RegionMapping.None, database.Spec.Regions)
+        {
+            SequencesOf = SavedSequences.HasAny(original) ? original.Id : null,
+        };
         error ??= await AddAsync(
             scope, plan, original, copy.Name, [], (partition, pattern, _) => [pattern with { Original = partition.Id }]);
         if (error is not null)
@@ -136,7 +140,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         var regions = database.Regions.Append(database.WitnessRegion)
             .Concat(manifest.Tables.SelectMany(static table => table.DecodeTable().Partitions)
                 .Select(static partition => partition.Region));
-        return CatalogRules.CheckName(spec.Database, "database", upperCase: false)
+        return CatalogRules.CheckName(spec.Database, "database", isWide: false)
             ?? BackupUses.CheckUsable(core.View, spec.Backup.Location, manifest.Backup)
             ?? (spec.Tables.Keys.Except(tables).FirstOrDefault() is { } table ? Missing("table", table, tables)
             : spec.Regions.Keys.Except(regions).FirstOrDefault() is { } region ? Missing("region", region, database.Regions)
@@ -158,7 +162,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         if ((RestoredTables.Check(original, name, database, plan.Regions, plan.RegionsBefore)
-            ?? KeepVersionsRules.Check(core, original.Spec.KeepVersions)) is { } refused)
+            ?? KeepVersionsRules.Check(core, original.Spec.KeepVersions)
+            ?? DefinitionErrors.CheckVersion(core, original.Spec with { Name = name })) is { } refused)
         {
             return refused;
         }
@@ -207,10 +212,16 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         public List<KeyWrite> Writes { get; } = [];
 
+        public List<SavedSequence> Sequences { get; } = [];
+
+        public long? SequencesOf { get; init; }
+
         public PlannedOperation Finish(string kind, string what, HlcTimestamp at, string? location = null, string? folder = null)
         {
             long[]? originals = folder is null ? [.. Parts.Select(static part => part.Original).OfType<long>()] : null;
-            var state = new RestoreState(at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals);
+            var state = new RestoreState(
+                at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals,
+                Sequences.Count == 0 ? null : [.. Sequences], SequencesOf);
             var owner = RestoreJob.Touch(Database);
             return new(Database.Spec.Name, new(kind, what, BackupJson.Encode(state)) { Ranges = Parts.Count })
             {

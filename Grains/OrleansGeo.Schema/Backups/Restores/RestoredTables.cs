@@ -47,7 +47,7 @@ internal static class RestoredTables
         var next = nextId + empty.Partitions.Length;
         var dropped = spec.Locality is not TableLocality.RegionalByRow ? []
             : original.Partitions.Select(partition => regions.Map(partition.Region)).Except(database.Regions);
-        var table = original with
+        var table = original.WithoutValidations() with
         {
             Id = empty.Id,
             Database = database.Name,
@@ -62,7 +62,6 @@ internal static class RestoredTables
             FormerLayouts = [],
             Earlier = [],
             FormerNames = [],
-            ColumnHistories = [.. original.ColumnHistories.Select(static history => history with { NullCheck = null })],
         };
         nextId = next;
         return table;

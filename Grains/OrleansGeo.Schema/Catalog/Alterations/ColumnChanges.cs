@@ -16,11 +16,13 @@ internal static class ColumnChanges
         var (column, next) = (table.Spec.Columns[position], IndexSteps.Newer(table));
         return alteration switch
         {
-            TableAlteration.DropColumn => TableHistory.KeepColumns(table, Drop(next, position)),
+            TableAlteration.DropColumn => TableHistory.KeepColumns(table, Drop(ConstraintRules.WithoutUses(next, column.Name), position)),
             TableAlteration.DropFormerColumnName drop => TableHistory.KeepColumns(
                 table, WithHistory(next, position, history => history with { FormerNames = history.FormerNames.Remove(drop.Name) })),
-            TableAlteration.RenameColumn rename => rename.Name == column.Name ? next : Rename(next, position, rename.Name),
-            TableAlteration.SetDefault set => TableHistory.KeepColumns(table, WithColumn(next, position, WithDefault(column, set))),
+            TableAlteration.RenameColumn rename => rename.Name == column.Name ? next
+                : Rename(ConstraintRules.Rename(next, column.Name, rename.Name), position, rename.Name),
+            TableAlteration.SetDefault set => TableHistory.KeepColumns(table, WithColumn(next, position, Normal(WithDefault(column, set)))),
+            TableAlteration.SetSequence set => TableHistory.KeepColumns(table, WithColumn(next, position, WithSequence(column, set))),
             TableAlteration.WidenColumn widen => widen.Type == column.Type ? next : Widen(next, position, widen.Type),
             TableAlteration.DropFormerType => WithHistory(next, position, static history => history with { ReturnsFormerType = false }),
             _ => EndNullCheck(table, position, isNullable: true),
@@ -30,6 +32,13 @@ internal static class ColumnChanges
     /// <summary>Returns a column with another default.</summary>
     public static ColumnSpec WithDefault(ColumnSpec column, TableAlteration.SetDefault set) =>
         column with { Default = set.Value.IsNull ? null : DatumWidening.To(column.Type, set.Value), DefaultFunction = set.Function };
+
+    /// <summary>Returns a column with another sequence, or with none.</summary>
+    public static ColumnSpec WithSequence(ColumnSpec column, TableAlteration.SetSequence set) => column with
+    {
+        Sequence = set.Sequence,
+        SequenceGeneration = column.SequenceGeneration + (column.Sequence is null && set.Sequence is not null ? 1 : 0),
+    };
 
     /// <summary>Returns a table in whose column no null can be written, while an operation checks the existing rows.</summary>
     public static TableInfo BeginNullCheck(TableInfo table, int position, string operation) => TableHistory.KeepColumns(
@@ -41,6 +50,8 @@ internal static class ColumnChanges
         position,
         table.Spec.Columns[position] with { Nullable = isNullable });
 
+    private static ColumnSpec Normal(ColumnSpec valid) => ColumnDefinitions.Check(valid, out var normal) is null ? normal : valid;
+
     private static TableInfo Drop(TableInfo table, int position)
     {
         var id = table.ColumnIds[position];
@@ -50,6 +61,7 @@ internal static class ColumnChanges
             ColumnIds = table.ColumnIds.RemoveAt(position),
             AddedDefaults = table.AddedDefaults.RemoveAll(value => value.ColumnId == id),
             ColumnHistories = table.ColumnHistories.RemoveAll(history => history.ColumnId == id),
+            PendingType = table.PendingType?.ColumnId == id ? null : table.PendingType,
             HighestDroppedColumnId = PlantedBug.Is(BugReusesId) ? 0 : Math.Max(table.HighestDroppedColumnId, id),
         };
     }
@@ -81,25 +93,26 @@ internal static class ColumnChanges
             one with { When = [.. one.When.Select(test => test.Column == former ? test with { Column = name } : test)] };
     }
 
-    private static TableInfo Widen(TableInfo table, int position, DatumType type)
+    /// <summary>Returns a table whose column stores a wider type, without a declared one.</summary>
+    public static TableInfo Widen(TableInfo table, int position, DatumType type)
     {
-        var column = table.Spec.Columns[position];
+        var column = table.Spec.Columns[position] with { SqlType = null };
         return WithColumn(
             WithHistory(table, position, history => history with { FormerType = column.Type, ReturnsFormerType = true }),
             position,
             column with { Type = type, Default = column.Default is { } value ? DatumWidening.To(type, value) : null });
     }
 
-    // Without an entry, the value in rows that do not store the column would follow from the new definition.
-    private static TableInfo WithColumn(TableInfo table, int position, ColumnSpec column)
+    /// <summary>Returns a table with another definition of a column. Rows that do not store the column keep their value.</summary>
+    public static TableInfo WithColumn(TableInfo table, int position, ColumnSpec column)
     {
         var missing = DatumWidening.To(column.Type, RowLayout.Of(table).Missing(position));
         var entry = new ColumnValue(table.ColumnIds[position], missing, KeepsNull: missing.IsNull);
         return table with
         {
             Spec = table.Spec with { Columns = table.Spec.Columns.SetItem(position, column) },
-            AddedDefaults =
-                [.. table.AddedDefaults.Where(one => one.ColumnId != entry.ColumnId).Append(entry).OrderBy(static one => one.ColumnId)],
+            AddedDefaults = table.IsKey(column.Name) ? table.AddedDefaults
+                : [.. table.AddedDefaults.Where(one => one.ColumnId != entry.ColumnId).Append(entry).OrderBy(static one => one.ColumnId)],
         };
     }
 

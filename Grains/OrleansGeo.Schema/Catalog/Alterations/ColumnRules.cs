@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Schema;
 
 /// <summary>Checks changes of columns. Every error says what prevents the change. Pure.</summary>
@@ -10,6 +12,7 @@ internal static class ColumnRules
         TableAlteration.RenameColumn rename => rename.Column,
         TableAlteration.DropFormerColumnName drop => drop.Name,
         TableAlteration.SetDefault set => set.Column,
+        TableAlteration.SetSequence set => set.Column,
         TableAlteration.AllowNull allow => allow.Column,
         TableAlteration.DropFormerType drop => drop.Column,
         _ => ((TableAlteration.WidenColumn)alteration).Column,
@@ -40,14 +43,22 @@ internal static class ColumnRules
             TableAlteration.RenameColumn rename =>
                 InUse(name, "be renamed", RegionUse(table, name)) ?? CheckName(table, name, rename.Name),
             TableAlteration.SetDefault set => InUse(name, "get another default", KeyUse(table, name) ?? RegionUse(table, name))
-                ?? CatalogRules.CheckColumn(ColumnChanges.WithDefault(column, set)),
+                ?? ColumnDefinitions.Check(ColumnChanges.WithDefault(column, set), out _),
+            TableAlteration.SetSequence set => ColumnDefinitions.Check(ColumnChanges.WithSequence(column, set), out _),
             TableAlteration.WidenColumn widen => widen.Type == column.Type ? null : CheckWider(column, widen.Type)
-                ?? InUse(name, "get another type", KeyUse(table, name) ?? RuleUse(table, name) ?? IndexUse(table, name)),
+                ?? CheckStorageChange(table, name) ?? InUse(name, "be widened in this way", ConstraintUse(table, name)),
             TableAlteration.DropFormerType => table.HistoryOf(table.IndexOf(name)) is { ReturnsFormerType: true } ? null
                 : new(GeoErrorKind.NotFound, "former-type-not-found", $"the column {name} has no former type", "column"),
             _ => InUse(name, "be nullable", KeyUse(table, name) ?? RegionUse(table, name)),
         };
     }
+
+    /// <summary>Returns null when a column can store another type.</summary>
+    public static GeoError? CheckStorageChange(TableInfo table, string column) => InUse(
+        column, "get another type",
+        KeyUse(table, column) ?? RuleUse(table, column) ?? IndexUse(table, column)
+        ?? (table.Spec.Columns[table.IndexOf(column)].Sequence is null ? null : "it has a sequence"))
+        ?.WithState(SqlStates.FeatureNotSupported);
 
     /// <summary>Returns null when a table has a column with this name. A change never accepts a former name.</summary>
     public static GeoError? CheckExists(TableInfo table, string name) =>
@@ -71,7 +82,7 @@ internal static class ColumnRules
             ? current : null;
 
     private static GeoError? CheckName(TableInfo table, string column, string name) =>
-        CatalogRules.CheckName(name, "name", upperCase: true) is { } invalid ? invalid
+        CatalogRules.CheckName(name, "name", isWide: true) is { } invalid ? invalid
         : table.IndexOf(name) == table.IndexOf(column) ? null
         : table.IndexOf(name) >= 0 ? FormerNameInUse(table, name)
             ?? new(GeoErrorKind.AlreadyExists, "column-exists", $"{table.Spec.Name} already has a column {name}", "name")
@@ -100,6 +111,11 @@ internal static class ColumnRules
     private static string? RuleUse(TableInfo table, string column) =>
         table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
         && rule.Cases.Any(one => one.When.Any(test => test.Column == column)) ? "the region of each row is computed from it" : null;
+
+    private static string? ConstraintUse(TableInfo table, string column) =>
+        table.PendingType?.ColumnId == table.ColumnIds[table.IndexOf(column)] ? "its SQL type is being changed"
+        : ConstraintRules.FindUse(table, column) is { } check ? $"the check {check.Name} uses it; set its SQL type to numeric instead"
+        : null;
 
     private static string? ExpiryUse(TableInfo table, string column) =>
         table.Spec.Expiry?.Column == column ? "rows expire by it; change the expiry of the table first" : null;

@@ -20,7 +20,7 @@ internal sealed class DroppedTableRequests(
     public async Task<GeoResult<TableInfo>> UndropAsync(RequestState scope, TableRef dropped, string? name)
     {
         var target = dropped with { Table = name ?? DroppedTables.PlainName(dropped.Table) };
-        if (CatalogRules.CheckName(target.Table, "name", upperCase: false) is { } badName)
+        if (CatalogRules.CheckTableName(target.Table) is { } badName)
         {
             return scope.Fail<TableInfo>(badName);
         }
@@ -72,7 +72,8 @@ internal sealed class DroppedTableRequests(
             return (null, database.Value is null ? CatalogReader.NoDatabase(dropped.Database) : NotKept(dropped));
         }
 
-        if (TableNames.CheckFree(target, found.Values[0], found.Values[1]) is { } taken)
+        if ((TableNames.CheckFree(target, found.Values[0], found.Values[1])
+            ?? DefinitionErrors.CheckVersion(core, kept.Info.Spec with { Name = target.Table })) is { } taken)
         {
             return (null, taken);
         }
@@ -91,10 +92,9 @@ internal sealed class DroppedTableRequests(
         return await placement.PlanReturnAsync(scope, table, database, counter, [removal, .. DropLeavingIndexes(table)]);
     }
 
-    // The operations that were building or dropping an index, or checking a column, ended with the drop of the table.
-    private static TableInfo WithoutUnfinishedWork(TableInfo table) => table with
+    // The operations that were building or dropping an index, or testing a constraint, ended with the drop of the table.
+    private static TableInfo WithoutUnfinishedWork(TableInfo table) => table.WithoutValidations() with
     {
-        ColumnHistories = [.. table.ColumnHistories.Select(static history => history with { NullCheck = null })],
         IndexStates = [.. table.IndexStates.Select(static one => one.Phase == IndexPhase.Ready ? one : new(one.Id, IndexPhase.Leaving))],
     };
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Expressions;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Schema;
@@ -11,7 +12,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
     public async Task<GeoResult<TableInfo>> AlterAsync(RequestState scope, TableRef name, TableAlteration alteration)
     {
         var newName = (alteration as TableAlteration.Rename)?.Name ?? name.Table;
-        if (alteration is TableAlteration.Rename && CatalogRules.CheckName(newName, "name", upperCase: false) is { } badName)
+        if (alteration is TableAlteration.Rename && CatalogRules.CheckTableName(newName) is { } badName)
         {
             return scope.Fail<TableInfo>(badName);
         }
@@ -23,26 +24,6 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         var answer = await fences.AnswerAsync(scope, end);
         return alteration is TableAlteration.Rename ? await fences.AnswerNamedAsync(scope, answer) : answer;
     }
-
-    /// <summary>Begins to make a column not nullable; <c>NullCheckJob</c> does the rest. The result is the operation.</summary>
-    public Task<CatalogEnd> ForbidNullAsync(RequestState scope, TableRef name, string column) =>
-        commit.BeginOperationAsync(scope, name.Database, $"forbid null {name.Database} {name.Table} {column}", async id =>
-        {
-            var (table, _, error) = await catalog.ReadTableAsync(scope, name);
-            if ((error ?? ColumnRules.CheckExists(table!.Info, column) ?? OperationRecords.TooMany(core)) is { } refused)
-            {
-                return (null, refused);
-            }
-
-            var (position, now) = (table!.Info.IndexOf(column), core.Host.Clock);
-            var operation = new OperationRecord(id, name.Database, name.Table, OperationState.Running, now, null)
-            {
-                Job = NullCheckState.Begin(table.Info, position),
-            };
-            return (new(table.Info.Spec.Columns[position].Nullable
-                ? [OperationRecords.Begin(operation), IndexRequests.Write(table, ColumnChanges.BeginNullCheck(table.Info, position, id))]
-                : [OperationRecords.Begin(operation with { State = OperationState.Done, Ended = now })]), null);
-        });
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanAsync(RequestState scope, TableRef name, TableAlteration alteration)
     {
@@ -71,10 +52,28 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
                     GeoErrorKind.NotFound, "former-name-not-found", $"{name.Table} has no former name {DatumText.Quote(former)}", "name"));
         }
 
-        return ColumnRules.Check(table.Info, alteration) is { } refused
-            ? (null, refused)
-            : (new([IndexRequests.Write(table, ColumnChanges.Apply(table.Info, alteration))]), null);
+        if (alteration is TableAlteration.DropCheck { Name: var check })
+        {
+            return PlanDropCheck(table, check);
+        }
+
+        if (ColumnRules.Check(table.Info, alteration) is { } refused)
+        {
+            return (null, refused);
+        }
+
+        var altered = ColumnChanges.Apply(table.Info, alteration);
+        return (ConstraintRules.Check(altered) ?? DefinitionErrors.CheckVersion(core, altered.Spec)) is { } unfit
+            ? (null, unfit)
+            : (new([IndexRequests.Write(table, altered)]), null);
     }
+
+    private static (CatalogPlan? Plan, GeoError? Error) PlanDropCheck(TableRecord table, string name) =>
+        ConstraintRules.WithPending(table.Info).Checks.Any(check => check.Name == name)
+            ? (new([IndexRequests.Write(table, ConstraintRules.Without(IndexSteps.Newer(table.Info), check => check.Name == name))]), null)
+            : (null, new GeoError(
+                GeoErrorKind.NotFound, "check-not-found", $"{table.Info.Spec.Name} has no check {DatumText.Quote(name)}", "name")
+                .WithState(SqlStates.UndefinedObject));
 
     private async Task<(CatalogPlan? Plan, GeoError? Error)> PlanRenameAsync(RequestState scope, TableRef name, string newName)
     {
@@ -84,7 +83,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
 
         // The view shows the open operations, so it must be as new as the read.
         if ((error ?? TableNames.CheckFree(target, found[2], found[3], table!.Info.Id) ?? await core.RefreshSystemAsync(scope)
-            ?? CheckIdle(name)) is { } refused)
+            ?? CheckIdle(name) ?? DefinitionErrors.CheckVersion(core, table!.Info.Spec with { Name = newName })) is { } refused)
         {
             return (null, refused);
         }

@@ -11,7 +11,9 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
 {
     /// <summary>Begins work on an index. The result is the record of its operation.</summary>
     public Task<CatalogEnd> BeginAsync(RequestState scope, TableRef table, IndexWork work) => commit.BeginOperationAsync(
-        scope, table.Database, $"index of {table.Database} {table.Table} {RequestIds.Hex(work, StoreCodec.Write)}",
+        scope, table.Database,
+        $"index of {table.Database} {table.Table} {RequestIds.Hex(work, StoreCodec.Write)}"
+        + IndexRules.DescribeRole((work as IndexWork.Add)?.Index),
         id => PlanAsync(scope, table, work, id));
 
     /// <summary>Returns the writes that cancel an operation.</summary>
@@ -32,7 +34,9 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
         }
 
         var index = table.Info.Spec.Indexes.IndexOf(table.Info.Spec.Indexes.FirstOrDefault(one => one.Name == work.Name)!);
-        if ((IndexRules.Check(table.Info, work, index) ?? OperationRecords.TooMany(core)) is { } refused)
+        var spec = table.Info.Spec with { Indexes = work is IndexWork.Add { Index: var added } ? [added] : [] };
+        if ((IndexRules.Check(table.Info, work, index) ?? DefinitionErrors.CheckVersion(core, spec) ?? OperationRecords.TooMany(core))
+            is { } refused)
         {
             return (null, refused);
         }

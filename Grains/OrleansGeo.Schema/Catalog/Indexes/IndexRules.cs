@@ -42,7 +42,8 @@ internal static class IndexRules
     {
         if (work is IndexWork.Add { Index: var added })
         {
-            var wrong = Check(table.Spec with { Indexes = table.Spec.Indexes.Add(added) });
+            var spec = table.Spec with { Indexes = table.Spec.Indexes.Add(added) };
+            var wrong = Check(spec) ?? ConstraintRules.Check(table with { Spec = spec });
             return position >= 0
                 ? new(GeoErrorKind.AlreadyExists, "index-exists", $"{table.Spec.Name} already has an index {added.Name}", "name")
                 : wrong?.Field is { } field && field.IndexOf("].", StringComparison.Ordinal) is > 0 and var end
@@ -57,9 +58,17 @@ internal static class IndexRules
             : null;
     }
 
+    /// <summary>Returns the role of an index as text for the hash of a request; empty for that of all earlier requests.</summary>
+    public static string DescribeRole(IndexSpec? index) => index is not null && NewerDefinitions.HasFields(index) ? $" as {index.Role}" : "";
+
     private static GeoError? Check(TableSpec table, IndexSpec index, string field)
     {
-        if (CatalogRules.CheckName(index.Name, $"{field}.name", upperCase: true) is { } badName)
+        if (index.Role != IndexRole.Index && !(index.Unique && Enum.IsDefined(index.Role)))
+        {
+            return Error($"{field}.role", "invalid", $"the index {index.Name} must be unique to be a constraint");
+        }
+
+        if (CatalogRules.CheckName(index.Name, $"{field}.name", isWide: true) is { } badName)
         {
             return badName;
         }

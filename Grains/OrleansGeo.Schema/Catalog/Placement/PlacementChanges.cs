@@ -189,7 +189,8 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
         }
 
         var plan = new Plan(found[2]);
-        if (TableLocalityChanges.Check(table.Info, move, database, ref plan.NextId, out var moved) is { } refused)
+        if ((TableLocalityChanges.Check(table.Info, move, database, ref plan.NextId, out var moved)
+            ?? DefinitionErrors.CheckVersion(core, moved.Spec)) is { } refused)
         {
             return (null, refused);
         }

@@ -90,7 +90,7 @@ public abstract partial class GeoStoreConformance
         var many = Enumerable.Range(0, GeoLimits.ColumnsMax).Select(i => new ColumnSpec($"c{i}", DatumType.Bool));
         foreach (var spec in new[]
         {
-            s_plain with { Name = "Bad" }, s_plain with { PrimaryKey = [] }, s_plain with { PrimaryKey = ["nope"] },
+            s_plain with { Name = "a b" }, s_plain with { PrimaryKey = [] }, s_plain with { PrimaryKey = ["nope"] },
             s_plain with { PrimaryKey = ["k", "k"] },
             s_plain with { Columns = s_plain.Columns.Add(s_plain.Columns[1]) },
             s_plain with { Locality = new TableLocality.Regional("mars") },

@@ -67,7 +67,7 @@ public sealed class BackupEndpointTests(BackupEndpointTests.Nodes nodes) : IClas
     [InlineData(Disk, """{"database":"d","name":"b","regionLocations":{"x":"disk"}}""",
         422, "region-not-in-database", "regionLocations")]
     [InlineData("/v1/databases/d/tables/t/copy", """{"name":"t"}""", 409, "table-exists", "name")]
-    [InlineData("/v1/databases/d/tables/t/copy", """{"name":"_t"}""", 422, "bad-name", "name")]
+    [InlineData("/v1/databases/d/tables/t/copy", """{"name":"_restoring-t"}""", 422, "bad-name", "name")]
     [InlineData("/v1/databases/d/tables/t/copy", """{"name":"u","at":"2020-01-01T00:00:00Z"}""", 404, "database-not-found", "database")]
     [InlineData("/v1/backups/disk/none/verify", null, 404, "backup-not-found", "backup")]
     public async Task An_invalid_request_is_refused_with_its_field(string path, string? body, int status, string code, string field) =>

@@ -1,0 +1,37 @@
+using System.Text.Json;
+using OrleansGeo.Api.Views;
+
+namespace OrleansGeo.Api.Requests;
+
+/// <summary>Reads checks and sequences from JSON. The store checks their meaning.</summary>
+internal static class ConstraintReader
+{
+    /// <summary>Reads a check.</summary>
+    public static CheckSpec Check(JsonMembers members)
+    {
+        var name = members.RequiredText("name");
+        members.Refuse(SpecReader.WrongName(name, members.PathOf("name"), isWide: true));
+        return new(name, members.RequiredText("expression"));
+    }
+
+    /// <summary>Reads a sequence.</summary>
+    public static ColumnSequence Sequence(JsonMembers members) => new(
+        members.Choice("kind", SequenceBody.Kinds) ?? SequenceKind.ByDefault, Number(members, "start") ?? 1, Number(members, "increment") ?? 1,
+        Number(members, "cache") is { } cache ? int.CreateSaturating(cache) : null);
+
+    private static long? Number(JsonMembers members, string name)
+    {
+        if (members.Element(name) is not { } given)
+        {
+            return null;
+        }
+
+        if (given.ValueKind == JsonValueKind.Number && given.TryGetInt64(out var number))
+        {
+            return number;
+        }
+
+        members.Refuse(name, "bad-sequence", "must be a whole number of 64 bits.");
+        return null;
+    }
+}

@@ -1,0 +1,200 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// Adds the values of sequences and of expressions such as now() to the writes of a request, before it is mapped or forwarded. Everything
+/// afterwards treats them as values that the client has sent. Each sequence is asked once for the whole request.
+/// </summary>
+internal sealed class GeneratedDefaults(GatewayServices core)
+{
+    // The defaults of more rows are computed beside the node's thread.
+    private const int FewRows = 32;
+
+    // No single write of a batch has this position, and neither have its runs.
+    private const int BatchPosition = -2;
+
+    /// <summary>True if a write lacks values that must be generated.</summary>
+    public static bool AreMissing(TableInfo table, RowWrite write) => RowLayout.Of(table).Defaults.MissingIn(write).Length > 0;
+
+    /// <summary>True if a write of a transaction does.</summary>
+    public static bool AreMissing(Dictionary<string, TableInfo> tables, ImmutableArray<TransactionWrite> writes) =>
+        writes.Any(write => tables.TryGetValue(write.Table, out var table) && AreMissing(table, write.Write));
+
+    /// <summary>Returns a transaction with the values of <see cref="RowDefaults.WithExamples"/>.</summary>
+    public static TransactionRequest WithExamples(TransactionRequest request, Dictionary<string, TableInfo> tables, HlcTimestamp now) =>
+        request with
+        {
+            Writes =
+            [
+                .. request.Writes.Select(write => !tables.TryGetValue(write.Table, out var table) ? write
+                    : write with { Write = RowLayout.Of(table).Defaults.WithExamples(write.Write, now) }),
+            ],
+        };
+
+    /// <summary>Completes the writes of a batch or import.</summary>
+    public Task<(ImmutableArray<RowWrite> Writes, GeoError? Error)> CompleteBatchAsync(
+        RequestState scope, TableInfo table, ImmutableArray<RowWrite> writes) =>
+        CompleteAsync(scope, table, writes, scope.IdempotencyKey is { } key ? RequestIds.FromKey(table.Database, key, BatchPosition) : null);
+
+    /// <summary>Completes the writes of a step of an open transaction. The step itself reports a table that does not exist.</summary>
+    public async ValueTask<(ImmutableArray<TransactionWrite> Writes, GeoError? Error)> CompleteStepAsync(
+        RequestState scope, string database, ImmutableArray<TransactionWrite> writes)
+    {
+        var (catalog, tables) = (new CatalogReader(core), new Dictionary<string, TableInfo>(StringComparer.Ordinal));
+        foreach (var name in writes.Select(static write => write.Table).Distinct())
+        {
+            var (table, error) = await catalog.TableAsync(scope, new(database, name));
+            if (table is null)
+            {
+                return (writes, error!.Kind is GeoErrorKind.NotFound or GeoErrorKind.Unprocessable ? null : error);
+            }
+
+            tables[name] = table.Info;
+        }
+
+        return AreMissing(tables, writes) ? await CompleteAsync(scope, tables, writes, null) : (writes, null);
+    }
+
+    /// <summary>Completes the writes of a transaction.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="tables">Its tables by name, without those that do not exist. A table may occur under several names.</param>
+    /// <param name="given">The writes.</param>
+    /// <param name="requestId">The id of the request if it may be repeated; otherwise null.</param>
+    public async Task<(ImmutableArray<TransactionWrite> Writes, GeoError? Error)> CompleteAsync(
+        RequestState scope, Dictionary<string, TableInfo> tables, ImmutableArray<TransactionWrite> given, ImmutableArray<byte>? requestId)
+    {
+        var writes = given.ToArray();
+        foreach (var rows in given.Index().Where(row => tables.ContainsKey(row.Item.Table)).GroupBy(row => tables[row.Item.Table].Id))
+        {
+            var (completed, error) = await CompleteAsync(
+                scope, tables[rows.First().Item.Table], [.. rows.Select(static row => row.Item.Write)], requestId);
+            if (error is not null)
+            {
+                return (given, error);
+            }
+
+            foreach (var ((position, sent), write) in rows.Zip(completed))
+            {
+                writes[position] = sent with { Write = write };
+            }
+        }
+
+        return (ImmutableCollectionsMarshal.AsImmutableArray(writes), null);
+    }
+
+    /// <summary>Completes writes to one table.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="table">The table.</param>
+    /// <param name="writes">The writes.</param>
+    /// <param name="requestId">The id of the request if it may be repeated; otherwise null.</param>
+    public async Task<(ImmutableArray<RowWrite> Writes, GeoError? Error)> CompleteAsync(
+        RequestState scope, TableInfo table, ImmutableArray<RowWrite> writes, ImmutableArray<byte>? requestId)
+    {
+        var defaults = RowLayout.Of(table).Defaults;
+        var missing = defaults.IsEmpty ? [] : await RunAsync(writes.Length, () => writes.Select(defaults.MissingIn).ToArray());
+        var counts = missing.SelectMany(static positions => positions).CountBy(static position => position).OrderBy(static one => one.Key);
+        KeyValuePair<int, int>[] columns = [.. counts];
+        if (columns.Length == 0)
+        {
+            return (writes, null);
+        }
+
+        var noteId = Array.Exists(columns, column => defaults.MustRepeat(column.Key)) ? requestId : null;
+        var (note, error) = await ChooseAsync(scope, table, columns, noteId);
+        var id = noteId ?? core.RandomId();
+        return note is null ? (writes, error) : await RunAsync(writes.Length, () => Fill(table, writes, missing, note, id));
+    }
+
+    /// <summary>Returns the keys that are written to complete some writes, in rounds. A cache is taken to have enough values.</summary>
+    public IEnumerable<Key[]> WrittenKeys(IEnumerable<(TableInfo Table, RowWrite Write)> writes, bool mayRepeat)
+    {
+        foreach (var rows in writes.GroupBy(static row => row.Table.Id))
+        {
+            var (table, defaults) = (rows.First().Table, RowLayout.Of(rows.First().Table).Defaults);
+            int[] missing = [.. rows.SelectMany(row => defaults.MissingIn(row.Write)).Distinct()];
+            var counters = missing.Where(position => table.Spec.Columns[position].Sequence is not null)
+                .Select(position => new SequenceCounter(core, table, position)).Where(static counter => counter.Block == 1);
+            if (counters.Select(static counter => counter.Key).ToArray() is [_, ..] keys)
+            {
+                yield return keys;
+            }
+
+            if (mayRepeat && Array.Exists(missing, defaults.MustRepeat))
+            {
+                yield return [DefaultsNote.AnchorOf(table, [])];
+            }
+        }
+    }
+
+    private async ValueTask<T> RunAsync<T>(int rows, Func<T> work) => rows > FewRows ? await core.Host.RunBesideAsync(work) : work();
+
+    // The columns are positions, each with the number of its missing values.
+    private async Task<(DefaultsNote? Note, GeoError? Error)> ChooseAsync(
+        RequestState scope, TableInfo table, KeyValuePair<int, int>[] columns, ImmutableArray<byte>? noteId)
+    {
+        var numbered = Array.FindAll(columns, column => table.Spec.Columns[column.Key].Sequence is not null);
+        var taken = await scope.InParallelAsync(numbered, (part, one) => core.Sequences.NextAsync(part, table, one.Key, one.Value));
+        var error = taken.Select(static one => one.Error).FirstOrDefault(static error => error is not null);
+        var numbers = numbered.Zip(taken).Where(static one => one.Second.Values is not null)
+            .ToImmutableSortedDictionary(one => table.ColumnIds[one.First.Key], static one => one.Second.Values!);
+        var own = new DefaultsNote(core.Host.WallTime, scope.Region ?? core.Host.Self.Region, numbers);
+        if (noteId is not { } id || error is { Kind: not GeoErrorKind.Unprocessable })
+        {
+            return (error is null ? own : null, error);
+        }
+
+        // An earlier attempt may have taken the last values of a sequence.
+        (var first, error) = error is null
+            ? await own.RecordAsync(core, scope, table, id)
+            : (await DefaultsNote.FindAsync(core, scope, table, id), error);
+        if (first is null)
+        {
+            return (null, error);
+        }
+
+        // A column may have got its sequence after the first attempt.
+        numbers = numbers.SetItems(first.Numbers);
+        return Array.TrueForAll(numbered, column => numbers.GetValueOrDefault(table.ColumnIds[column.Key])?.Length == column.Value)
+            ? (first with { Numbers = numbers }, null)
+            : (null, error ?? IdempotencyTable.Mismatch);
+    }
+
+    private static (ImmutableArray<RowWrite> Writes, GeoError? Error) Fill(
+        TableInfo table, ImmutableArray<RowWrite> given, int[][] missing, DefaultsNote note, ImmutableArray<byte> id)
+    {
+        var (defaults, writes, used) = (RowLayout.Of(table).Defaults, given.ToArray(), new int[table.ColumnIds.Length]);
+        for (var i = 0; i < writes.Length; i++)
+        {
+            foreach (var position in missing[i])
+            {
+                var (column, columnId) = (table.Spec.Columns[position], table.ColumnIds[position]);
+                try
+                {
+                    writes[i] = defaults.With(writes[i], position, column.Sequence is not null
+                        ? Datum.FromInt64(note.Numbers[columnId][used[position]++])
+                        : defaults.Evaluate(position, new(note.Now, note.Region, SeedOf(id, table.Id, i, columnId))));
+                }
+                catch (SqlException failure)
+                {
+                    var violation = new RowViolation(failure.State, column.Name, null) { Message = $"its default fails: {failure.Message}" };
+                    return (given, violation.ToError(table));
+                }
+            }
+        }
+
+        return (ImmutableCollectionsMarshal.AsImmutableArray(writes), null);
+    }
+
+    private static ulong SeedOf(ImmutableArray<byte> requestId, long table, int row, int columnId)
+    {
+        var text = new CodecWriter(48);
+        text.WriteBytes(requestId.AsSpan());
+        text.WriteInt64(table);
+        text.WriteInt32(row);
+        text.WriteInt32(columnId);
+        return BinaryPrimitives.ReadUInt64LittleEndian(RequestIds.Hash(text.Written).AsSpan());
+    }
+}

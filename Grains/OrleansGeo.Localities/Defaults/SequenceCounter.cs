@@ -1,0 +1,109 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// The stored counter of the sequence of a column: a row with the next value, which is missing until the first one is taken. It lies in
+/// the partition with the id of the table, which every locality has, and under an index id of its own, which no scan, count, change feed
+/// or backup reads. The value is a decimal, so that it can pass the end of the column's type.
+/// </summary>
+internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int position)
+{
+    /// <summary>The index of counters, and of <see cref="DefaultsNote"/>. Indexes of users have ids above that of the rows.</summary>
+    public const long Index = 0;
+
+    private const int ValueId = 1;
+
+    // Otherwise every insert into a table that is regional by row would ask one region.
+    private const int RegionalBlock = 256;
+    private const int BlockMax = 10_000;
+
+    public TableInfo Table => table;
+
+    public ColumnSequence Sequence { get; } = table.Spec.Columns[position].Sequence!;
+
+    public Key Key { get; } = TableKeys.Row(
+        table.Id, Index, Datum.FromInt64(table.ColumnIds[position]), Datum.FromInt64(table.Spec.Columns[position].SequenceGeneration));
+
+    /// <summary>The least number of values that a node takes at once.</summary>
+    public int Block => Math.Min(Sequence.Cache ?? (table.Spec.Locality is TableLocality.RegionalByRow ? RegionalBlock : 1), BlockMax);
+
+    /// <summary>The greatest value of the column's type.</summary>
+    public long Max => MaxOf(RowLayout.Of(table).Types[position].Sql);
+
+    private string Column => table.Spec.Columns[position].Name;
+
+    /// <summary>Returns the greatest value of a type of whole numbers.</summary>
+    public static long MaxOf(SqlType type) =>
+        type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
+
+    /// <summary>Returns the error for a value that the sequence cannot be set to; null for other values.</summary>
+    public GeoError? CheckBounds(long value)
+    {
+        var (min, max) = Sequence.Increment > 0 ? (Math.Min(1, Sequence.Start), Max) : (~Max, Math.Max(-1, Sequence.Start));
+        return value >= min && value <= max ? null : new GeoError(
+            GeoErrorKind.Unprocessable, "out-of-range",
+            FormattableString.Invariant($"{value} is out of the bounds of the sequence of {Column}, which are {min} and {max}"), Column)
+            .WithState(SqlStates.NumericOutOfRange, table, Column);
+    }
+
+    public GeoError Exhausted() => new GeoError(
+        GeoErrorKind.Unprocessable, "sequence-exhausted",
+        $"the sequence of {Column} in {table.Spec.Name} has reached the end of its type; give the column a wider type", Column)
+        .WithState(SqlStates.SequenceExhausted, table, Column);
+
+    /// <summary>Takes values with one write, and returns the first. After an error, the values may be lost.</summary>
+    public async Task<(decimal First, GeoError? Error)> TakeAsync(RequestState scope, int count)
+    {
+        var distance = (decimal)count * Sequence.Increment;
+        var sum = RowPatch.Encode([new(ValueId, PatchAction.Add, Datum.FromDecimal(distance), Datum.FromDecimal(0))]);
+        while (true)
+        {
+            var end = await WriteAsync(scope, WriteKind.Increment, sum);
+            if (end.Outcome is RangeOutcome.Written { Keys: [{ Value: { } row }] })
+            {
+                return (Decode(row) - distance, null);
+            }
+
+            if (end.Outcome is RangeOutcome.Refused { Reason: RefusalReason.OutOfRange })
+            {
+                return (0, Exhausted());
+            }
+
+            if (end.Outcome is not RangeOutcome.Refused { Reason: RefusalReason.Missing })
+            {
+                return (0, ErrorOf(end));
+            }
+
+            end = await WriteAsync(scope, WriteKind.Insert, Encode(Sequence.Start + distance));
+            if (end.Outcome is not RangeOutcome.Refused { Reason: RefusalReason.Exists })
+            {
+                return end.Outcome is RangeOutcome.Written ? (Sequence.Start, null) : (0, ErrorOf(end));
+            }
+        }
+    }
+
+    /// <summary>Sets the next value. With <paramref name="onlyIfUnused"/>, a counter that exists stays as it is.</summary>
+    public async Task<GeoError?> SetAsync(RequestState scope, decimal next, bool onlyIfUnused = false) =>
+        await WriteAsync(scope, onlyIfUnused ? WriteKind.Insert : WriteKind.Put, Encode(next)) is var end
+        && end.Outcome is RangeOutcome.Written or RangeOutcome.Refused { Reason: RefusalReason.Exists } ? null : ErrorOf(end);
+
+    /// <summary>Returns the next value now, or at a timestamp.</summary>
+    public async Task<(decimal Next, GeoError? Error)> ReadAsync(RequestState scope, HlcTimestamp? at) =>
+        await core.AskAsync(scope, Key, new RangeOperation.Get([Key], at)) is var end && end.Outcome is RangeOutcome.Found found
+            ? (found.Values[0].Value is { } row ? Decode(row) : Sequence.Start, null)
+            : (0, ErrorOf(end));
+
+    private static byte[] Encode(decimal next) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))]);
+
+    private static decimal Decode(byte[] row) => RowCodec.Decode(row)[0].Value.AsDecimal();
+
+    private static GeoError ErrorOf(CallEnd end) => end.Error ?? CatalogReader.Unexpected(end.Outcome);
+
+    private Task<CallEnd> WriteAsync(RequestState scope, WriteKind kind, byte[] value)
+    {
+        var name = RowWrites.Unnamed(core);
+        return core.AskAsync(
+            scope, Key, new RangeOperation.Write([new(kind, Key, value, Precondition.None)], name.Id, name.BodyHash, name.RetainMs, false));
+    }
+}

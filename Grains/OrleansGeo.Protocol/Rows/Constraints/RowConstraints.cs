@@ -1,0 +1,240 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>
+/// Enforces the declared types and checks of a table, including those that are being added. Pure, and any thread may use it.
+/// <para>
+/// <see cref="RowMapper"/> tests what a write shows by itself: all of a put or insert, and the values of a merge. Only a merge or increment
+/// for which <see cref="NeedsStoredRow"/> is true must be read first, and be tested by <see cref="TestResult"/>. A write is not tested
+/// for a check whose columns it leaves alone, because that check has the same result as before.
+/// </para>
+/// </summary>
+internal sealed class RowConstraints
+{
+    /// <summary>Test builds only: a check holds for new writes only when the existing rows have been tested.</summary>
+    public const string BugIgnoresPendingChecks = "checks.ignores-pending";
+
+    /// <summary>Test builds only: the row that results from a merge or increment is not tested.</summary>
+    public const string BugSkipsResults = "checks.skips-results";
+
+    // Assignments read nothing from a context, and only add up their work in it.
+    private static EvaluationContext Context => s_context ??= new();
+
+    [ThreadStatic]
+    private static EvaluationContext? s_context;
+
+    private readonly RowLayout _layout;
+    private readonly CompiledCheck[] _checks;
+    private readonly bool[] _hasLimits;
+    private readonly int _changing = -1;
+    private readonly StoredType? _nextType;
+
+    internal RowConstraints(RowLayout layout)
+    {
+        var (table, spec) = (layout.Table, layout.Table.Spec);
+        var pending = PlantedBug.Is(BugIgnoresPendingChecks) ? [] : table.PendingChecks.Select(static one => one.Check);
+        var checks = spec.Checks.Concat(pending).Select(check => new CompiledCheck(check, spec)).ToList();
+        if (table.PendingType is { } next)
+        {
+            _changing = table.ColumnIds.IndexOf(next.ColumnId);
+            var column = spec.Columns[_changing] with { SqlType = next.SqlType };
+            var later = spec with { Columns = spec.Columns.SetItem(_changing, column) };
+            _nextType = RowLayout.TypeOf(column);
+            checks.AddRange(spec.Checks.Select(check => new CompiledCheck(check, later)).Where(one => one.Positions.Contains(_changing)));
+        }
+
+        // PostgreSQL reports the first violated check by name.
+        _checks = [.. checks.OrderBy(static check => check.Name, StringComparer.Ordinal)];
+        _hasLimits = [.. layout.Types.Select((type, position) => type.HasLimits() || position == _changing)];
+        (_layout, IsEmpty) = (layout, _checks.Length == 0 && !_hasLimits.Contains(true));
+    }
+
+    /// <summary>True if every value of the stored types is allowed.</summary>
+    public bool IsEmpty { get; }
+
+    /// <summary>True if a check uses the column at a position.</summary>
+    public bool IsChecked(int position) => Array.Exists(_checks, check => check.Positions.Contains(position));
+
+    /// <summary>Tests a whole row, given by position, for NOT NULL and the checks. Its region may still be null.</summary>
+    public GeoError? Check(ReadOnlySpan<Datum> row)
+    {
+        for (var position = 0; position < row.Length; position++)
+        {
+            if (row[position].IsNull && !_layout.AcceptsNull(position) && position != _layout.Regions?.Position)
+            {
+                return RowMapper.NullError(_layout.Table, _layout.Column(position).Name);
+            }
+        }
+
+        return Test(row, static _ => true)?.ToError(_layout.Table);
+    }
+
+    /// <summary>Tests an existing row for the type that a column is changing to, and for the checks of that column.</summary>
+    public RowViolation? TestNextType(ReadOnlySpan<Datum> row) =>
+        TestNextType(row[_changing]) ?? Test(row, check => check.Positions.Contains(_changing));
+
+    /// <summary>Rounds the values of a whole row, given by position, to their types, and tests it.</summary>
+    public RowViolation? FitRow(Span<Datum> row)
+    {
+        for (var position = 0; position < row.Length; position++)
+        {
+            var given = row[position];
+            if (Assign(position, ref row[position]) is { } violation)
+            {
+                return violation;
+            }
+
+            // The row could not be found again under the key that its client knows.
+            if (_hasLimits[position] && row[position] != given && _layout.KeyPositions.Contains(position))
+            {
+                return new(SqlStates.InvalidParameterValue, _layout.Column(position).Name, null)
+                {
+                    Message = $"a key is never rounded; send {row[position]}",
+                };
+            }
+        }
+
+        return Test(row, static _ => true);
+    }
+
+    /// <summary>Rounds the given values of a merge to their types, and tests the checks that need no other values.</summary>
+    /// <param name="write">The merge.</param>
+    /// <param name="values">Its values and its key, by position.</param>
+    public RowViolation? FitMerge(RowWrite write, Span<Datum> values)
+    {
+        foreach (var position in _layout.ValuePositions)
+        {
+            if (Assign(position, ref values[position]) is { } violation)
+            {
+                return violation;
+            }
+        }
+
+        var changes = ChangesOf(write);
+        return Test(values, check => IsTouched(check, changes) && IsDecided(check, changes));
+    }
+
+    /// <summary>True if it depends on the stored row whether a write is allowed, or what it stores.</summary>
+    public bool NeedsStoredRow(RowWrite write) =>
+        !IsEmpty && write.Kind is WriteKind.Merge or WriteKind.Increment && NeedsStoredRow(ChangesOf(write));
+
+    /// <summary>Tests the row that results from a write, and rounds the sums of an increment in it.</summary>
+    /// <param name="key">The key of the row.</param>
+    /// <param name="write">The write, as <see cref="RowMapper"/> has made it.</param>
+    /// <param name="result">The encoded row after the write; null if it is deleted.</param>
+    public RowViolation? TestResult(ImmutableArray<Datum> key, KeyWrite write, ref byte[]? result)
+    {
+        if (IsEmpty || write.Kind is not (WriteKind.Merge or WriteKind.Increment) || PlantedBug.Is(BugSkipsResults)
+            || (ChangesOf(write) is var changes && !NeedsStoredRow(changes)))
+        {
+            return null;
+        }
+
+        var row = _layout.Decode(key.AsSpan(), result);
+        var sums = new List<ColumnPatch>();
+        foreach (var position in _layout.ValuePositions.Where(position => changes[position] == PatchAction.Add && _hasLimits[position]))
+        {
+            if (Assign(position, ref row[position]) is { } violation)
+            {
+                return violation;
+            }
+
+            sums.Add(new(_layout.Table.ColumnIds[position], PatchAction.Set, row[position]));
+        }
+
+        if (sums.Count > 0 && RowPatch.TryApply(result, RowPatch.Encode([.. sums]), out var rounded))
+        {
+            result = rounded;
+        }
+
+        return Test(row, check => IsTouched(check, changes));
+    }
+
+    private static bool IsTouched(CompiledCheck check, PatchAction?[] changes) =>
+        Array.Exists(check.Positions, position => changes[position] is not null);
+
+    private bool IsDecided(CompiledCheck check, PatchAction?[] changes) => Array.TrueForAll(check.Positions, position =>
+        changes[position] is not (null or PatchAction.Add or PatchAction.MergeJson) || _layout.KeyPositions.Contains(position));
+
+    private bool NeedsStoredRow(PatchAction?[] changes) =>
+        changes.Where((change, position) => change == PatchAction.Add && _hasLimits[position]).Any()
+        || Array.Exists(_checks, check => IsTouched(check, changes) && !IsDecided(check, changes));
+
+    // The change of each column by position; null if it stays.
+    private PatchAction?[] ChangesOf(RowWrite write)
+    {
+        var changes = new PatchAction?[_hasLimits.Length];
+        foreach (var (name, value) in write.Values)
+        {
+            if (_layout.PositionOf(name) is >= 0 and var position && !_layout.KeyPositions.Contains(position))
+            {
+                changes[position] = write.Kind == WriteKind.Increment ? PatchAction.Add
+                    : RowMapper.IsJsonPatch(value) ? PatchAction.MergeJson : PatchAction.Set;
+            }
+        }
+
+        return changes;
+    }
+
+    private PatchAction?[] ChangesOf(KeyWrite write)
+    {
+        var changes = new PatchAction?[_hasLimits.Length];
+        foreach (var change in RowPatch.Decode(write.Value.Span))
+        {
+            changes[_layout.Table.ColumnIds.IndexOf(change.ColumnId)] = change.Action;
+        }
+
+        return changes;
+    }
+
+    private RowViolation? Test(ReadOnlySpan<Datum> row, Func<CompiledCheck, bool> applies)
+    {
+        foreach (var check in _checks)
+        {
+            if (applies(check) && check.Test(row) is { } violation)
+            {
+                return violation;
+            }
+        }
+
+        return null;
+    }
+
+    private RowViolation? Assign(int position, ref Datum value)
+    {
+        if (!_hasLimits[position])
+        {
+            return null;
+        }
+
+        try
+        {
+            value = _layout.Types[position].Assign(value, Context);
+        }
+        catch (SqlException error)
+        {
+            return new(error.State, _layout.Column(position).Name, null) { Message = error.Message };
+        }
+
+        return position == _changing ? TestNextType(value) : null;
+    }
+
+    // The change may still fail, so a value must be the same in both types.
+    private RowViolation? TestNextType(Datum value)
+    {
+        var column = _layout.Column(_changing).Name;
+        try
+        {
+            return _layout.Types[_changing].Convert(_nextType!, value, Context) == DatumWidening.To(_nextType!.Storage, value) ? null
+                : new(SqlStates.FeatureNotSupported, column, null)
+                {
+                    Message = $"the new type {_nextType.Sql} would change the value, and a change of a type never rewrites values",
+                };
+        }
+        catch (SqlException error)
+        {
+            return new(error.State, column, null) { Message = error.Message };
+        }
+    }
+}

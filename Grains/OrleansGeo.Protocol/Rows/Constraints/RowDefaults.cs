@@ -1,0 +1,103 @@
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Binding;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>The inputs of the expressions of defaults.</summary>
+/// <param name="Now">The result of now().</param>
+/// <param name="Region">The result of gateway_region().</param>
+/// <param name="Seed">The seed of random values.</param>
+internal readonly record struct DefaultInputs(HlcTimestamp Now, string Region, ulong Seed);
+
+/// <summary>
+/// The defaults of a table that do not follow from the request alone: sequences, and all expressions but a random UUID. A gateway adds
+/// their values to a write before it maps it. Pure, and any thread may use it.
+/// </summary>
+internal sealed class RowDefaults
+{
+    private readonly RowLayout _layout;
+    private readonly int[] _positions;
+    private readonly Expression?[] _expressions;
+
+    internal RowDefaults(RowLayout layout)
+    {
+        var columns = layout.Table.Spec.Columns;
+        _layout = layout;
+        _positions = [.. Enumerable.Range(0, columns.Length).Where(position => IsGenerated(columns[position]))];
+        _expressions = [.. columns.Select(static column => IsGenerated(column) && column.Sequence is null ? Bind(column) : null)];
+    }
+
+    /// <summary>True if the table has no such default.</summary>
+    public bool IsEmpty => _positions.Length == 0;
+
+    /// <summary>True if a gateway has to generate the default of a column.</summary>
+    public static bool IsGenerated(ColumnSpec column) => column is { Sequence: not null } or { DefaultFunction: not null, HasRandomUuid: false };
+
+    /// <exception cref="SqlException">The default function of the column is not valid.</exception>
+    public static Expression Bind(ColumnSpec column) =>
+        StoredExpression.OfDefault(column.DefaultFunction!, RowLayout.TypeOf(column).Sql).Bound;
+
+    /// <summary>Returns the value of a bound default.</summary>
+    /// <exception cref="SqlException">The expression fails, or its value does not fit.</exception>
+    public static Datum Evaluate(Expression expression, StoredType type, DefaultInputs inputs) =>
+        type.Store(ExpressionCompiler.Evaluate(expression, new()
+        {
+            NowUnixMicroseconds = inputs.Now.WallMillis * 1_000,
+            GatewayRegion = inputs.Region,
+            Random = new(inputs.Seed),
+            EvaluationBytesMax = CompiledCheck.WorkBytesMax,
+        }));
+
+    /// <summary>Returns the value of the column at a position, whose default is an expression.</summary>
+    /// <exception cref="SqlException">The expression fails, or its value does not fit.</exception>
+    public Datum Evaluate(int position, DefaultInputs inputs) => Evaluate(_expressions[position]!, _layout.Types[position], inputs);
+
+    /// <summary>Returns the positions of the columns whose values must be generated for a write.</summary>
+    public int[] MissingIn(RowWrite write) =>
+        IsEmpty || write.Kind is not (WriteKind.Put or WriteKind.Insert) || write.Key.Length != _layout.KeyPositions.Length
+            ? [] : Find(write);
+
+    /// <summary>
+    /// True if every attempt of a request must generate the same value for a column: the value decides where the outcome of the request is
+    /// recorded, or whether the request is refused before that record is read.
+    /// </summary>
+    public bool MustRepeat(int position) =>
+        _layout.KeyPositions.Contains(position) || _layout.Regions?.DependsOn(position) == true || _layout.Constraints.IsChecked(position);
+
+    /// <summary>Returns a write with a generated value.</summary>
+    public RowWrite With(RowWrite write, int position, Datum value) => Array.IndexOf(_layout.KeyPositions, position) is >= 0 and var inKey
+        ? write with { Key = write.Key.SetItem(inKey, value), Sent = write.Sent ?? write }
+        : write with { Values = write.Values.Add(new(_layout.Column(position).Name, value)), Sent = write.Sent ?? write };
+
+    /// <summary>
+    /// Returns a write that can be mapped, for callers that do not execute it. Missing values are examples. Values that were generated for
+    /// columns of a later version of the table are left out.
+    /// </summary>
+    public RowWrite WithExamples(RowWrite write, HlcTimestamp now)
+    {
+        if (write.Sent is { Values.Length: var sent })
+        {
+            write = write with { Values = [.. write.Values.Where((value, i) => i < sent || _layout.PositionOf(value.Key) >= 0)] };
+        }
+
+        foreach (var position in MissingIn(write))
+        {
+            try
+            {
+                write = With(write, position, _layout.Column(position).Sequence is { } sequence
+                    ? Datum.FromInt64(sequence.Start) : Evaluate(position, new(now, _layout.Table.HomeRegion, 0)));
+            }
+            catch (SqlException)
+            {
+                // The mapping then reports that the column has no value.
+            }
+        }
+
+        return write;
+    }
+
+    private int[] Find(RowWrite write) => Array.FindAll(_positions, position =>
+        Array.IndexOf(_layout.KeyPositions, position) is >= 0 and var inKey
+            ? write.Kind == WriteKind.Insert && write.Key[inKey].IsNull
+            : write.Values.All(value => _layout.PositionOf(value.Key) != position));
+}

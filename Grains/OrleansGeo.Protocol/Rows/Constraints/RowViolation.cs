@@ -1,0 +1,59 @@
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>A row violates a check, or one of its values does not fit the declared type of its column.</summary>
+/// <param name="State">The SQLSTATE. For a check it is 23514, unless the expression has failed with an error.</param>
+/// <param name="Column">The column; null for a check.</param>
+/// <param name="Check">The name of the check; null for a type.</param>
+[Encoded]
+internal sealed record RowViolation(string State, string? Column, string? Check)
+{
+    private const string CheckCode = "check-violation";
+    private const string TypeCode = "value-does-not-fit";
+
+    private static readonly RecordFormat<RowViolation> s_format = new("a violation", ProtocolCodec.Write, ProtocolCodec.ReadRowViolation);
+
+    /// <summary>The message of the error, or null. It is not recorded, because it may quote values that must stay in a region.</summary>
+    [NotEncoded]
+    public string? Message { get; init; }
+
+    /// <summary>The violation in words, after the subject "the row".</summary>
+    public string Description => (Check is null ? $"has a value in {Column} that does not fit the type of the column"
+        : State == SqlStates.CheckViolation ? $"violates the check {Check}"
+        : $"makes the check {Check} fail with an error") + (Message is null ? "" : $": {Message}");
+
+    /// <summary>True for the errors of <see cref="ToError"/>, and for that of a null that is not allowed.</summary>
+    public static bool IsViolation(GeoError error) => error.Code is CheckCode or TypeCode or RowMapper.NullNotAllowed;
+
+    /// <summary>Reads the result of <see cref="ToRefusal"/>.</summary>
+    public static RowViolation Of(RangeOutcome.Refused refused) => s_format.Decode(refused.Content.AsSpan());
+
+    /// <summary>Returns the refusal of the write at a position, as a range can record it.</summary>
+    public RangeOutcome.Refused ToRefusal(int position, HlcTimestamp version) =>
+        new(position, RefusalReason.Violation, version) { Content = [.. s_format.Encode(this)] };
+
+    public GeoError ToError(TableInfo table) =>
+        new GeoError(
+            GeoErrorKind.Unprocessable, Check is null ? TypeCode : CheckCode, $"the row of {table.Spec.Name} {Description}", Column)
+            .WithState(State, table, Column, Check);
+}
+
+/// <summary>Adds the facts by which drivers of SQL recognise an error.</summary>
+internal static class ConstraintFacts
+{
+    /// <summary>Returns an error with a SQLSTATE, and with those of the other facts that are given.</summary>
+    public static GeoError WithState(
+        this GeoError error, string state, TableInfo? table = null, string? column = null, string? constraint = null)
+    {
+        var facts = (error.Facts ?? ImmutableSortedDictionary<string, string>.Empty).SetItem(SqlFacts.State, state);
+        facts = table is null ? facts : facts.SetItem(SqlFacts.Table, table.Spec.Name);
+        facts = column is null ? facts : facts.SetItem(SqlFacts.Column, column);
+        return error with { Facts = constraint is null ? facts : facts.SetItem(SqlFacts.Constraint, constraint) };
+    }
+
+    /// <summary>Returns the error for a column that needs a value.</summary>
+    public static GeoError NullIn(TableInfo table, string column, string code, string detail) =>
+        new GeoError(GeoErrorKind.Unprocessable, code, detail, column).WithState(SqlStates.NotNullViolation, table, column);
+}

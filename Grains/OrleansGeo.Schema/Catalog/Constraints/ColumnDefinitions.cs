@@ -1,0 +1,159 @@
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql.Planning.Binding;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>Checks the type, the default and the sequence of one column. Pure.</summary>
+internal static class ColumnDefinitions
+{
+    // Any moment serves to find out whether a default can be computed and stored.
+    private static readonly DefaultInputs s_example = new(HlcTimestamp.FromMillis(1_700_000_000_000), "", 0);
+
+    /// <summary>Returns null when a column is valid.</summary>
+    /// <param name="column">The column as the client specified it.</param>
+    /// <param name="normal">The same column with the usual name of its declared type, and with its default rounded to that type.</param>
+    public static GeoError? Check(ColumnSpec column, out ColumnSpec normal)
+    {
+        normal = column;
+        if (column.Type == DatumType.None || !Enum.IsDefined(column.Type))
+        {
+            return new(GeoErrorKind.Unprocessable, "invalid", $"the column {column.Name} has an unknown type", column.Name);
+        }
+
+        var type = StoredType.Of(column.Type);
+        if (column.SqlType is not null && TryParseType(column.Name, column.SqlType, out type) is { } unknown)
+        {
+            return unknown;
+        }
+
+        if (type.Storage != column.Type)
+        {
+            return WrongType(
+                column, $"{type.Sql} is stored as {ColumnType.NameOf(type.Storage)}, but the column {column.Name} has another type");
+        }
+
+        normal = column with { SqlType = type.IsDeclared ? type.Sql.ToString() : null };
+        return (column.Default is { IsNull: false }, column.DefaultFunction is not null, column.Sequence is not null) switch
+        {
+            (false, false, false) => null,
+            (true, false, false) => CheckValue(type, ref normal),
+            (false, true, false) => CheckFunction(type, ref normal),
+            (false, false, true) => CheckSequence(type, column),
+            _ => DefinitionErrors.Of(SqlStates.SyntaxError, "two-defaults", $"the column {column.Name} has two defaults", column.Name),
+        };
+    }
+
+    /// <summary>Reads a declared type. Returns null if a column can have it.</summary>
+    public static GeoError? TryParseType(string column, string text, out StoredType type)
+    {
+        try
+        {
+            type = text.Length <= GeoLimits.ExpressionBytesMax
+                ? StoredType.Declared(SchemaExpressions.ParseType(text))
+                : throw new SqlException(SqlStates.LimitExceeded, "the name is too long");
+
+            // Without a length, this type keeps trailing spaces, and has no name that reads as the same type again.
+            return (type.Sql.Element ?? type.Sql) is { Kind: TypeKind.Char, Length: null }
+                ? throw SqlException.Unsupported("bpchar without a length") : null;
+        }
+        catch (SqlException error)
+        {
+            type = null!;
+            return DefinitionErrors.Of(error.State, "bad-sql-type", $"the SQL type of {column} is invalid: {error.Message}", column);
+        }
+    }
+
+    /// <summary>
+    /// Finds the value that the existing rows get in a valid new column. They take it when they are read, so it is the same for all of
+    /// them. A random UUID leaves them null.
+    /// </summary>
+    public static GeoError? TryValueOfExistingRows(ColumnSpec column, DefaultInputs inputs, out Datum value)
+    {
+        value = column.Default ?? Datum.Null;
+        if (RowDefaults.IsGenerated(column))
+        {
+            if (column.Sequence is not null || RowDefaults.Bind(column) is not { IsVolatile: false } expression)
+            {
+                return DefinitionErrors.Unsupported(
+                    "default-needed",
+                    $"the existing rows would each need their own value in {column.Name}: add the column without this default, then set it",
+                    column.Name);
+            }
+
+            try
+            {
+                value = RowDefaults.Evaluate(expression, RowLayout.TypeOf(column), inputs);
+            }
+            catch (SqlException error)
+            {
+                return BadDefault(column, error);
+            }
+        }
+
+        return column.Nullable || !value.IsNull ? null : DefinitionErrors.Of(
+            column.HasRandomUuid ? SqlStates.FeatureNotSupported : SqlStates.NotNullViolation, "default-needed",
+            $"the column {column.Name} is not nullable, so it needs a default that is the same for all existing rows", column.Name);
+    }
+
+    private static GeoError? CheckValue(StoredType type, ref ColumnSpec column)
+    {
+        var value = column.Default!.Value;
+        if (value.Type != column.Type)
+        {
+            return WrongType(column, $"the default of {column.Name} is not {DatumText.Expected(column.Type)}");
+        }
+
+        try
+        {
+            column = column with { Default = type.Assign(value, new()) };
+            return null;
+        }
+        catch (SqlException error)
+        {
+            return BadDefault(column, error);
+        }
+    }
+
+    private static GeoError? CheckFunction(StoredType type, ref ColumnSpec column)
+    {
+        try
+        {
+            var expression = column.DefaultFunction!.Length <= GeoLimits.ExpressionBytesMax
+                ? RowDefaults.Bind(column) : throw new SqlException(SqlStates.LimitExceeded, "the expression is too long");
+            var isUuid = expression is Call { Function.Name: "gen_random_uuid" };
+            RowDefaults.Evaluate(expression, type, s_example);
+            column = column with { DefaultFunction = isUuid ? ColumnSpec.RandomUuid : column.DefaultFunction.Trim() };
+            return null;
+        }
+        catch (SqlException error)
+        {
+            return BadDefault(column, error);
+        }
+    }
+
+    private static GeoError? CheckSequence(StoredType type, ColumnSpec column)
+    {
+        var (sequence, max) = (column.Sequence!, SequenceCounter.MaxOf(type.Sql));
+        var fault = !type.Sql.IsInteger ? "needs a column of whole numbers"
+            : !Enum.IsDefined(sequence.Kind) ? "has an unknown kind"
+            : sequence.Increment == 0 ? "must not have an increment of zero"
+            : sequence.Start > max || sequence.Start < ~max ? $"starts outside of the type {type.Sql}"
+            : sequence.Cache < 1 ? "must cache at least one value"
+            : null;
+        return fault is null ? null
+            : DefinitionErrors.Of(SqlStates.InvalidParameterValue, "bad-sequence", $"the sequence of {column.Name} {fault}", column.Name);
+    }
+
+    private static GeoError BadDefault(ColumnSpec column, SqlException error) => DefinitionErrors.Of(
+        error.State,
+        error.State switch
+        {
+            SqlStates.UndefinedFunction => "unknown-function",
+            SqlStates.DatatypeMismatch => "wrong-type",
+            _ => "bad-default",
+        },
+        $"the default of {column.Name} is invalid: {error.Message}", column.Name);
+
+    private static GeoError WrongType(ColumnSpec column, string detail) =>
+        DefinitionErrors.Of(SqlStates.DatatypeMismatch, "wrong-type", detail, column.Name);
+}

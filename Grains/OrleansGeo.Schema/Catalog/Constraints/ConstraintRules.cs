@@ -1,0 +1,130 @@
+using System.Text;
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>Checks the constraints of a table whose columns are valid, and makes the checks follow changes of columns. Pure.</summary>
+internal static class ConstraintRules
+{
+    private const string Field = "checks";
+
+    /// <summary>Returns null when the checks of a table are valid, and its declared types fit its key and indexes.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="normal">The same table, whose checks have the exact names of their columns.</param>
+    public static GeoError? Check(TableSpec table, out TableSpec normal)
+    {
+        normal = table;
+        if ((CheckLimits(table) ?? CheckNames(table) ?? CheckKeys(table) ?? CheckRegionColumn(table)) is { } invalid)
+        {
+            return invalid;
+        }
+
+        var (checks, region) = (table.Checks.ToArray(), (table.Locality as TableLocality.RegionalByRow)?.Column);
+        for (var i = 0; i < checks.Length; i++)
+        {
+            try
+            {
+                // A row may move to another region without a write of its client.
+                var expression = CompiledCheck.Bind(checks[i], table);
+                checks[i] = expression.Columns.Contains(region)
+                    ? throw SqlException.Unsupported($"a check on the region column {region}")
+                    : checks[i] with { Expression = expression.WithColumnNames(static name => name) };
+                _ = new CompiledCheck(checks[i], table);
+            }
+            catch (SqlException error)
+            {
+                return DefinitionErrors.Of(error.State, "bad-check", $"the check {checks[i].Name} is invalid: {error.Message}", Field);
+            }
+        }
+
+        normal = table with { Checks = [.. checks] };
+        return null;
+    }
+
+    /// <summary>Does the same for a changed table, with the checks that are being added.</summary>
+    public static GeoError? Check(TableInfo table) => Check(WithPending(table), out _);
+
+    /// <summary>Returns the definition of a table with the checks that are being added. They come last.</summary>
+    public static TableSpec WithPending(TableInfo table) =>
+        table.Spec with { Checks = [.. table.Spec.Checks, .. table.PendingChecks.Select(static one => one.Check)] };
+
+    /// <summary>Returns the first check that uses a column, even one that is being added; null if there is none.</summary>
+    public static CheckSpec? FindUse(TableInfo table, string column) =>
+        WithPending(table).Checks.FirstOrDefault(check => Uses(table.Spec, check, column));
+
+    /// <summary>Returns a table without some checks, including those that are being added.</summary>
+    public static TableInfo Without(TableInfo table, Predicate<CheckSpec> isDropped) => table with
+    {
+        Spec = table.Spec with { Checks = table.Spec.Checks.RemoveAll(isDropped) },
+        PendingChecks = table.PendingChecks.RemoveAll(pending => isDropped(pending.Check)),
+    };
+
+    /// <summary>Returns a table without the checks that use a column.</summary>
+    public static TableInfo WithoutUses(TableInfo table, string column) => Without(table, check => Uses(table.Spec, check, column));
+
+    /// <summary>Returns a table whose checks use the new name of a column. The column itself is renamed afterwards.</summary>
+    public static TableInfo Rename(TableInfo table, string column, string name)
+    {
+        return table with
+        {
+            Spec = table.Spec with { Checks = [.. table.Spec.Checks.Select(Renamed)] },
+            PendingChecks = [.. table.PendingChecks.Select(pending => pending with { Check = Renamed(pending.Check) })],
+        };
+
+        CheckSpec Renamed(CheckSpec check) =>
+            check with { Expression = CompiledCheck.Bind(check, table.Spec).WithColumnNames(one => one == column ? name : one) };
+    }
+
+    private static bool Uses(TableSpec table, CheckSpec check, string column) => CompiledCheck.Bind(check, table).Columns.Contains(column);
+
+    // The record of a table also keeps earlier versions of it, and all must fit into one row.
+    private static GeoError? CheckLimits(TableSpec table) =>
+        table.Checks.Length > GeoLimits.ChecksMax ? TooMany($"a table can have at most {GeoLimits.ChecksMax} checks")
+        : table.Checks.Select(static check => check.Expression).Concat(table.Columns.Select(static column => column.DefaultFunction))
+            .Sum(static text => (long)Encoding.UTF8.GetByteCount(text ?? "")) > GeoLimits.ExpressionBytesMax
+            ? TooMany($"the checks and defaults of a table can have at most {GeoLimits.ExpressionBytesMax} bytes together")
+        : null;
+
+    private static GeoError TooMany(string detail) => DefinitionErrors.Of(SqlStates.LimitExceeded, "too-many-checks", detail, Field);
+
+    private static GeoError? CheckNames(TableSpec table)
+    {
+        if (table.PrimaryKeyName is { } key && CatalogRules.CheckName(key, "primaryKeyName", isWide: true) is { } badKey)
+        {
+            return badKey;
+        }
+
+        var taken = table.Indexes.Where(NewerDefinitions.HasFields).Select(static index => index.Name).Append(table.PrimaryKeyName)
+            .ToHashSet(StringComparer.Ordinal);
+        foreach (var check in table.Checks)
+        {
+            if (CatalogRules.CheckName(check.Name, Field, isWide: true) is { } badName)
+            {
+                return badName;
+            }
+
+            if (!taken.Add(check.Name))
+            {
+                return new GeoError(GeoErrorKind.AlreadyExists, "check-exists", $"{table.Name} already has a constraint {check.Name}", Field)
+                    .WithState(SqlStates.DuplicateObject);
+            }
+        }
+
+        return null;
+    }
+
+    // Their stored form has neither the order nor the equality of SQL.
+    private static GeoError? CheckKeys(TableSpec table)
+    {
+        var keyed = table.Indexes.SelectMany(static index => index.ColumnNames()).Concat(table.PrimaryKey).ToHashSet(StringComparer.Ordinal);
+        return table.Columns.FirstOrDefault(one => keyed.Contains(one.Name) && RowLayout.TypeOf(one).Sql.Kind is TypeKind.Array or TypeKind.Interval)
+            is not { } column ? null : DefinitionErrors.Unsupported(
+                "wrong-type", $"the column {column.Name} has the type {column.SqlType}, which is not supported in a key or index", column.Name);
+    }
+
+    private static GeoError? CheckRegionColumn(TableSpec table) =>
+        table.Locality is TableLocality.RegionalByRow { Column: var name } && table.Columns.First(one => one.Name == name) is var column
+        && (column.DefaultFunction is not null || RowLayout.TypeOf(column).Sql.Kind is not (TypeKind.Text or TypeKind.VarChar))
+            ? DefinitionErrors.Unsupported("wrong-type", $"the region column {name} must be text, and its default can only be a region", name)
+            : null;
+}

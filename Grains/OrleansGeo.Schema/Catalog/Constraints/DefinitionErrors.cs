@@ -1,0 +1,19 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>The errors of definitions that SQL can cause. Each has the SQLSTATE that PostgreSQL gives.</summary>
+internal static class DefinitionErrors
+{
+    public static GeoError Of(string state, string code, string detail, string field) =>
+        new GeoError(GeoErrorKind.Unprocessable, code, detail, field).WithState(state);
+
+    /// <summary>Returns the error for something that PostgreSQL can do.</summary>
+    public static GeoError Unsupported(string code, string detail, string field) => Of(SqlStates.FeatureNotSupported, code, detail, field);
+
+    /// <summary>Returns null unless a valid table needs a newer version than the cluster has.</summary>
+    public static GeoError? CheckVersion(GatewayServices core, TableSpec table) =>
+        core.View.Version < ClusterVersion.TaggedFields && NewerDefinitions.FindIn(table) is { } need
+            ? ClusterVersions.Refusal(need, core.Host.OlderNodes(), null).WithState(SqlStates.WrongObjectState)
+            : null;
+}

@@ -1,0 +1,52 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>Changes the declared type of a column. No row is rewritten, so each stored value must be the same in both types. Pure.</summary>
+internal static class TypeChanges
+{
+    private const string Field = "sqlType";
+
+    /// <summary>Returns null if a column can get a declared type, provided that its values fit.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="position">The position of the column.</param>
+    /// <param name="sqlType">The type.</param>
+    /// <param name="changed">The next version of the table, with that type.</param>
+    public static GeoError? TryApply(TableInfo table, int position, string sqlType, out TableInfo changed)
+    {
+        changed = IndexSteps.Newer(table);
+        var (column, from) = (table.Spec.Columns[position], RowLayout.Of(table).Types[position]);
+        if ((ColumnDefinitions.TryParseType(column.Name, sqlType, out var to) ?? CheckConversion(table, column, from, to)) is { } refused)
+        {
+            return refused;
+        }
+
+        changed = to.Storage == from.Storage ? changed : ColumnChanges.Widen(changed, position, to.Storage);
+        if (ColumnDefinitions.Check(changed.Spec.Columns[position] with { SqlType = sqlType }, out var normal) is { } invalid)
+        {
+            return invalid;
+        }
+
+        changed = ColumnChanges.WithColumn(changed, position, normal);
+        return ConstraintRules.Check(changed);
+    }
+
+    /// <summary>True if the rows must be tested before a change: a value may not fit, or a check may get another meaning.</summary>
+    public static bool NeedsValidation(TableInfo table, TableInfo changed, int position)
+    {
+        var (from, to) = (RowLayout.Of(table).Types[position], RowLayout.Of(changed).Types[position]);
+        return !to.Holds(from)
+            || (!to.Sql.SharesBehaviorWith(from.Sql) && ConstraintRules.FindUse(table, table.Spec.Columns[position].Name) is not null);
+    }
+
+    private static GeoError? CheckConversion(TableInfo table, ColumnSpec column, StoredType from, StoredType to) =>
+        !Conversions.Exists(from.Sql, to.Sql, CastContext.Assignment) ? DefinitionErrors.Of(
+            SqlStates.DatatypeMismatch, "not-wider", $"the column {column.Name} cannot be cast automatically to the type {to.Sql}", Field)
+        : to.Storage == from.Storage ? null
+        : DatumWidening.Widens(from.Storage, to.Storage) ? ColumnRules.CheckStorageChange(table, column.Name)
+        : DefinitionErrors.Unsupported(
+            "not-wider",
+            $"a change of {column.Name} from {from.Sql} to {to.Sql} would rewrite its values, which is not supported: "
+            + "add a column and copy to it",
+            Field);
+}

@@ -1,0 +1,78 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Schema.Operations;
+
+/// <summary>A row violates a new constraint.</summary>
+/// <param name="SqlState">The SQLSTATE.</param>
+/// <param name="Description">The violation in words, after the subject "the row".</param>
+internal sealed record RowFault(string SqlState, string Description);
+
+/// <summary>A constraint that holds for new writes, while <see cref="ValidationJob"/> tests the existing rows. Pure.</summary>
+internal abstract class NewConstraint
+{
+    /// <summary>Returns the constraint of an operation; null if a later change of the table has removed it.</summary>
+    public static NewConstraint? Of(TableInfo table, string operation) =>
+        table.ColumnHistories.FirstOrDefault(history => history.NullCheck == operation) is { } column
+            ? new NotNull(table, table.ColumnIds.IndexOf(column.ColumnId))
+        : table.PendingChecks.FirstOrDefault(pending => pending.Operation == operation) is { } check ? new Check(table, check)
+        : table.PendingType is { } type && type.Operation == operation ? new DeclaredType(table, type)
+        : null;
+
+    /// <summary>Returns null if a row, given by position, meets the constraint.</summary>
+    public abstract RowFault? Test(Datum[] row);
+
+    /// <summary>Computes the next record of the table, in which the constraint holds for all rows. Returns null if that is possible.</summary>
+    public abstract GeoError? TryAccept(out TableInfo next);
+
+    /// <summary>Returns the next record of the table, without the constraint.</summary>
+    public abstract TableInfo Withdraw();
+
+    private static RowFault? FaultOf(RowViolation? violation) => violation is null ? null : new(violation.State, violation.Description);
+
+    private sealed class NotNull(TableInfo table, int position) : NewConstraint
+    {
+        public override RowFault? Test(Datum[] row) => !row[position].IsNull ? null : new(
+            SqlStates.NotNullViolation, $"has no value in {table.Spec.Columns[position].Name}: give all rows a value, then try again");
+
+        public override GeoError? TryAccept(out TableInfo next)
+        {
+            next = ColumnChanges.EndNullCheck(table, position, isNullable: false);
+            return null;
+        }
+
+        public override TableInfo Withdraw() => ColumnChanges.EndNullCheck(table, position, isNullable: true);
+    }
+
+    private sealed class Check(TableInfo table, PendingCheck pending) : NewConstraint
+    {
+        private readonly CompiledCheck _check = new(pending.Check, table.Spec);
+
+        public override RowFault? Test(Datum[] row) => FaultOf(_check.Test(row));
+
+        public override GeoError? TryAccept(out TableInfo next)
+        {
+            next = Withdraw() with { Spec = table.Spec with { Checks = table.Spec.Checks.Add(pending.Check) } };
+            return null;
+        }
+
+        public override TableInfo Withdraw() => IndexSteps.Newer(table) with { PendingChecks = table.PendingChecks.Remove(pending) };
+    }
+
+    private sealed class DeclaredType(TableInfo table, PendingType pending) : NewConstraint
+    {
+        private readonly RowLayout _layout = RowLayout.Of(table);
+
+        public override RowFault? Test(Datum[] row) => FaultOf(_layout.Constraints.TestNextType(row));
+
+        // The column may have got a default or an index meanwhile.
+        public override GeoError? TryAccept(out TableInfo next)
+        {
+            var error = TypeChanges.TryApply(
+                table with { PendingType = null }, table.ColumnIds.IndexOf(pending.ColumnId), pending.SqlType, out next);
+            next = TableHistory.KeepColumns(table, next);
+            return error;
+        }
+
+        public override TableInfo Withdraw() => IndexSteps.Newer(table) with { PendingType = null };
+    }
+}

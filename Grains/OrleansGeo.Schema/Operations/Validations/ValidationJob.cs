@@ -1,0 +1,134 @@
+using OrleansGeo.Schema.Jobs;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Schema.Operations;
+
+/// <summary>
+/// Tests the rows of a table for a <see cref="NewConstraint"/>. The record of the table already forbids writes that violate it. First the
+/// ranges reject older records. Then the job takes a timestamp above all writes by these records, and reads every row at it. One timestamp
+/// is necessary: a row could move to a region that was already read. If a row violates the constraint, or the operation is cancelled, the
+/// constraint is removed again.
+/// </summary>
+internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFences fences, FixedTimestampReads reads) : IOperationJob
+{
+    /// <summary>Test builds only: the rows are read while nodes with an older record can still violate the constraint.</summary>
+    public const string BugSkipsFence = "columns.checks-without-fence";
+
+    private const int RowsPerStep = 1_000;
+    private const int BytesPerStep = 1024 * 1024;
+
+    public string Kind => kind;
+
+    public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
+    {
+        var (job, progress) = (operation.Job!, ValidationState.Decode(operation.Job!.Data));
+        var table = core.View.Dropped.ContainsKey(progress.Table) ? null : core.View.TableOf(progress.Table);
+        if (table is null || NewConstraint.Of(table.Info, operation.Id) is not { } constraint)
+        {
+            var changed = kind == ValidationKinds.AddCheck ? "the check, one of its columns or" : "the column was changed again, or it or";
+            return new(job with { Failure = $"{changed} its table was dropped" }) { IsLast = true };
+        }
+
+        if (operation.State == OperationState.Cancelling)
+        {
+            return End(job, table, constraint.Withdraw());
+        }
+
+        scope.AddTable(table.Info);
+        if (progress.At != HlcTimestamp.Zero)
+        {
+            return await TestAsync(scope, job, progress, table, constraint);
+        }
+
+        if (await ChooseTimestampAsync(scope, table.Info) is not { } at)
+        {
+            return null;
+        }
+
+        progress = progress with { At = at };
+        job = job with { Data = progress.Encode(), Waits = "checking the rows" };
+        return await TestAsync(scope, job, progress, table, constraint) ?? new(job);
+    }
+
+    // The question waits for transactions that wrote their intents before the fence, and may commit at a later timestamp.
+    private async Task<HlcTimestamp?> ChooseTimestampAsync(RequestState scope, TableInfo table)
+    {
+        if (!PlantedBug.Is(BugSkipsFence) && await fences.RaiseAsync(scope, table) is not null)
+        {
+            return null;
+        }
+
+        var answers = new List<RangeOutcome?>();
+        var error = await SpansByRange.AskAsync(
+            core, scope, IndexSpans.Rows(table, null), static span => new RangeOperation.LatestTimestamp(span),
+            end => answers.Add(end.Outcome));
+        return error is null && answers.TrueForAll(static answer => answer is RangeOutcome.Found)
+            ? answers.Cast<RangeOutcome.Found>().Select(static found => found.ReadAt).Aggregate(core.Host.Clock, HlcTimestamp.Later)
+            : null;
+    }
+
+    private async Task<JobStep?> TestAsync(
+        RequestState scope, JobState job, ValidationState progress, TableRecord table, NewConstraint constraint)
+    {
+        core.Host.TryObserve(progress.At);
+        var (layout, throttle) = (RowLayout.Of(table.Info), new JobThrottle(core));
+        var pin = new FixedReadTimestamp(progress.At, false, $"at;ts={progress.At}", 0, core.Host.Clock.WallMillis);
+        while (IndexSpans.Rows(table.Info, progress.Next).ToArray() is [var todo, ..])
+        {
+            var end = await reads.AskAsync(
+                scope, todo.Start, false, pin, new RangeOperation.Scan(todo, pin.At, false, RowsPerStep, BytesPerStep));
+            if (end.Outcome is not RangeOutcome.Scanned scanned)
+            {
+                // After a long pause, the versions at the timestamp are gone. Then the check begins again.
+                return end.Outcome is not RangeOutcome.TooOld ? null
+                    : new(job with { Data = (progress with { At = HlcTimestamp.Zero, Next = null }).Encode(), Examined = 0 });
+            }
+
+            if (await core.Host.ScanBesideAsync(() => FindFault(layout, constraint, scanned.Rows)) is { } fault)
+            {
+                return Fail(job, progress, fault.SqlState, fault.Description, table, constraint);
+            }
+
+            progress = progress with { Next = scanned.Resume?.Start ?? todo.End };
+            job = job with { Examined = job.Examined + scanned.Rows.Length };
+            if (throttle.IsOver)
+            {
+                return new(Counted(job with { Data = progress.Encode() }, table.Info, progress.Next));
+            }
+
+            await (scanned.Rows.IsEmpty ? Task.CompletedTask : throttle.RestAsync());
+        }
+
+        job = Counted(job, table.Info, TableKeys.Span(table.Info.Partitions.Max(static one => one.Id)).End);
+        return constraint.TryAccept(out var next) is { } error
+            ? Fail(job, progress, error.Facts?.GetValueOrDefault(SqlFacts.State), error.Detail, table, constraint)
+            : End(job, table, next);
+    }
+
+    private static RowFault? FindFault(RowLayout layout, NewConstraint constraint, ImmutableArray<FoundValue> rows)
+    {
+        foreach (var row in rows)
+        {
+            var key = RowMapper.KeyOf(row.Key);
+            if (constraint.Test(layout.Decode(key.AsSpan(), row.Key, row.Value)) is { } fault)
+            {
+                return fault with { Description = $"the row {string.Join('/', key)} {fault.Description}" };
+            }
+        }
+
+        return null;
+    }
+
+    private JobState Counted(JobState job, TableInfo table, Key? next)
+    {
+        RangeDescriptor[] ranges = [.. core.View.RangesByStart.Values.Where(range => table.HomeOf(range.PartitionId) is not null)];
+        return job with { Ranges = ranges.Length, RangesDone = ranges.Count(range => range.Span.End <= next) };
+    }
+
+    private static JobStep Fail(
+        JobState job, ValidationState progress, string? sqlState, string why, TableRecord table, NewConstraint constraint) =>
+        End(job with { Failure = why, Data = (progress with { SqlState = sqlState }).Encode() }, table, constraint.Withdraw());
+
+    private static JobStep End(JobState job, TableRecord table, TableInfo next) =>
+        new(job) { IsLast = true, Writes = [IndexRequests.Write(table, next)] };
+}

@@ -1,0 +1,99 @@
+using System.Text;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql.Planning.Binding;
+
+/// <summary>A check or default that the catalog keeps as text. Every node binds it again, and must get the same meaning.</summary>
+internal sealed class StoredExpression
+{
+    // Text that reads as the current time, such as 'now', gives other constants at these two moments.
+    private const long OtherMomentMicros = (400 * Calendar.Day) + Calendar.Second;
+
+    private static readonly string[] s_relativeTimes = ["now", "today", "tomorrow", "yesterday"];
+
+    private readonly string _text;
+    private readonly Dictionary<int, string> _columnsByOffset;
+
+    private StoredExpression(string text, Expression bound, Dictionary<int, string> columnsByOffset) =>
+        (_text, Bound, _columnsByOffset) = (text, bound, columnsByOffset);
+
+    public Expression Bound { get; }
+
+    /// <summary>The names of the columns that it uses, each once.</summary>
+    public IEnumerable<string> Columns => _columnsByOffset.OrderBy(one => one.Key).Select(one => one.Value).Distinct();
+
+    /// <summary>Binds a check. The id of each column is its position.</summary>
+    /// <exception cref="SqlException">The text is wrong, or may give another result for the same row later.</exception>
+    public static StoredExpression OfCheck(string text, string table, IReadOnlyList<SqlColumn> columns)
+    {
+        var statement = new BindingContext(catalog: null, [], new());
+        var syntax = Parse(text, "check constraint");
+        var bound = SchemaExpressions.BindCheck(syntax, table, columns, statement);
+        RefuseRelativeTimes(text, bound, context => SchemaExpressions.BindCheck(syntax, table, columns, context));
+        return bound.Contains(node => node.OwnVolatility != Volatility.Immutable)
+            ? throw SqlException.Unsupported("a check constraint whose result can change for the same row, as with now() or random(),")
+            : new(text, bound, statement.ResolvedNames);
+    }
+
+    /// <summary>Binds a default, with the cast to the type of its column.</summary>
+    /// <exception cref="SqlException">The text is wrong.</exception>
+    public static StoredExpression OfDefault(string text, SqlType type)
+    {
+        var syntax = Parse(text, "DEFAULT expression");
+        var bound = SchemaExpressions.BindDefault(syntax, type, new());
+        RefuseRelativeTimes(text, bound, context => SchemaExpressions.BindDefault(syntax, type, context));
+        return new(text, bound, []);
+    }
+
+    /// <summary>Returns the text with the exact names of its columns, and without the name of the table, which may change.</summary>
+    /// <param name="rename">Returns the new name of a column.</param>
+    public string WithColumnNames(Func<string, string> rename)
+    {
+        var (tokens, result, copied) = (new TokenCursor(_text), new StringBuilder(), 0);
+        while (tokens.Current.Kind != TokenKind.End)
+        {
+            var token = tokens.Take();
+            if (!_columnsByOffset.TryGetValue(token.Offset, out var column))
+                continue;
+            while (tokens.Accept("."))
+                tokens.Take();
+            var name = rename(column);
+            if (tokens.TakenEnd == token.End && token.Text == name)
+                continue;
+            result.Append(_text, copied, token.Offset - copied).Append(Spell(name, token));
+            copied = tokens.TakenEnd;
+        }
+
+        return result.Append(_text, copied, _text.Length - copied).ToString().Trim();
+    }
+
+    // A word in place of a quoted name could join the word before or after it.
+    private static string Spell(string name, Token replaced) =>
+        replaced.Kind == TokenKind.Word && Keywords.IsName(replaced with { Text = name }) && char.IsAsciiLetterLower(name[0])
+        && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_') ? name : $"\"{name}\"";
+
+    private static ExpressionSyntax Parse(string text, string place)
+    {
+        for (var tokens = new TokenCursor(text); tokens.Current.Kind != TokenKind.End; tokens.Take())
+        {
+            if (tokens.AtQueryInParentheses)
+                throw new SqlException(SqlStates.FeatureNotSupported, $"cannot use subquery in {place}", tokens.Offset);
+        }
+
+        return SchemaExpressions.Parse(text);
+    }
+
+    private static void RefuseRelativeTimes(string text, Expression bound, Func<EvaluationContext, Expression> bind)
+    {
+        if (s_relativeTimes.Any(word => text.Contains(word, StringComparison.OrdinalIgnoreCase))
+            && !TimesOf(bound).SequenceEqual(TimesOf(bind(new() { NowUnixMicroseconds = OtherMomentMicros }))))
+            throw SqlException.Unsupported("a text that stands for the current time, such as 'now', in the definition of a table");
+    }
+
+    private static IEnumerable<string> TimesOf(Expression expression) =>
+        expression is Constant { Value.IsNull: false, Type: var type } constant
+        && (type.Element ?? type).Kind is >= TypeKind.Date and <= TypeKind.TimestampTz
+            ? [type.Format(constant.Value)]
+            : expression.Children.SelectMany(TimesOf);
+}
