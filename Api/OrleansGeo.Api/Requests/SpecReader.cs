@@ -150,8 +150,8 @@ internal static partial class SpecReader
         {
             members.Refuse(Refusal.Wrong(
                 members.PathOf("default"), "unknown-function",
-                $"'{members.PathOf("default")}' looks like a function. It can be {UuidFunction} for a uuid, and now() for a time. "
-                + "Give other expressions of SQL as 'defaultExpression'."));
+                $"'{members.PathOf("default")}' looks like a function. It can be {UuidFunction} for a column of the type uuid, "
+                + "and now() for a time. Give other expressions of SQL as 'defaultExpression'."));
             return default;
         }
 

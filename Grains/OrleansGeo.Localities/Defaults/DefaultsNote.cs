@@ -1,3 +1,5 @@
+using OrleansGeo.Transactions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>

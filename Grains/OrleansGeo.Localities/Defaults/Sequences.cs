@@ -117,8 +117,7 @@ internal sealed class Sequences(GatewayServices core)
 
     private sealed record Caller(RequestState Scope, SequenceCounter Counter, int Count)
     {
-        public TaskCompletionSource<(long[]? Values, GeoError? Error, WanPath? Path)> Answer { get; } =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<(long[]? Values, GeoError? Error, WanPath? Path)> Answer { get; } = new();
     }
 
     /// <summary>The values of a sequence that this node has taken and not handed out, and the callers that wait for more.</summary>

@@ -194,7 +194,7 @@ internal sealed class RowWrites(
                 new GeoError(GeoErrorKind.AlreadyExists, "row-exists", $"{table.Spec.Name} has a row with this key", "key", Facts: facts)
                     .WithState(SqlStates.UniqueViolation, table, constraint: table.Spec.PrimaryKeyName ?? $"{table.Spec.Name}_pkey"),
             RefusalReason.Violation when RowViolation.Of(refused).ToError(table) is var error =>
-                error with { Facts = error.Facts!.AddRange(facts ?? []) },
+                error with { Facts = facts?.AddRange(error.Facts!) ?? error.Facts },
             RefusalReason.Missing => new(GeoErrorKind.NotFound, "row-not-found", $"{table.Spec.Name} has no row with this key", "key"),
             RefusalReason.OutOfRange => TransactionRefusals.OutOfRange().WithState(SqlStates.NumericOutOfRange, table),
             RefusalReason.NotUnique => IndexErrors.Violation(table, refused.Index),

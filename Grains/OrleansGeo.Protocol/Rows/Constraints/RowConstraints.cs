@@ -6,8 +6,8 @@ namespace OrleansGeo.Protocol;
 /// Enforces the declared types and checks of a table, including those that are being added. Pure, and any thread may use it.
 /// <para>
 /// <see cref="RowMapper"/> tests what a write shows by itself: all of a put or insert, and the values of a merge. Only a merge or increment
-/// for which <see cref="NeedsStoredRow"/> is true must be read first, and be tested by <see cref="TestResult"/>. A write is not tested
-/// for a check whose columns it leaves alone, because that check has the same result as before.
+/// for which <see cref="NeedsStoredRow(RowWrite)"/> is true must be read first, and be tested by <see cref="TestResult"/>. A write is
+/// not tested for a check whose columns it leaves alone, because that check has the same result as before.
 /// </para>
 /// </summary>
 internal sealed class RowConstraints

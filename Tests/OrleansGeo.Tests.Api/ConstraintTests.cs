@@ -1,0 +1,55 @@
+using OrleansGeo.Tests.Api.Limits;
+
+namespace OrleansGeo.Tests.Api;
+
+/// <summary>Declared types, checks, sequences and defaults, over REST on a real embedded cluster.</summary>
+public sealed class ConstraintTests(EngineApi engine) : IClassFixture<EngineApi>
+{
+    private const string Tables = "/v1/databases/d/tables";
+
+    [Fact]
+    public async Task A_table_with_constraints_is_created_shown_enforced_and_changed()
+    {
+        const string Orders = $"{Tables}/_Orders~";
+        var table = (await SendAsync("POST", Tables, """
+            {"name": "_Orders~", "primaryKey": ["id"], "checks": [{"name": "paid", "expression": "total >= 0"}], "columns": [
+             {"name": "id", "type": "int64", "sqlType": "int4", "sequence": {"start": 7}, "hidden": true},
+             {"name": "total", "type": "decimal", "sqlType": "numeric(6, 2)"}, {"name": "at", "type": "timestamp", "default": "now()"},
+             {"name": "_Due~", "type": "date", "defaultExpression": "current_date + 30"}]}
+            """)).Is(201).Text;
+        Assert.Contains(
+            """ "sqlType":"integer","sequence":{"kind":"by-default","start":7,"increment":1,"cache":null},"hidden":true""".Trim(), table,
+            StringComparison.Ordinal);
+        Assert.Contains(""" "checks":[{"name":"paid",""".Trim(), table, StringComparison.Ordinal);
+
+        var added = (await SendAsync("POST", $"{Orders}/checks", """{"name": "small", "expression": "total < 100"}""")).Is(202);
+        Assert.Equal("done", added.Json.GetProperty("state").GetString());
+        (await SendAsync("POST", $"{Orders}/rows", """{"total": 1.005}""")).Is(201);
+        (await SendAsync("POST", $"{Orders}/import?format=csv", "total\n2.5\n")).Is(200);
+        var rows = (await SendAsync("GET", $"{Orders}/rows?where=_Due~>2000-01-01")).Is(200).Text;
+        Assert.All((string[])["\"id\":7", "1.01", "\"id\":8", "2.50"], part => Assert.Contains(part, rows, StringComparison.Ordinal));
+
+        var refused = (await SendAsync("PATCH", $"{Orders}/rows/7", """{"total": 100}""")).Is(422).Json;
+        Assert.Equal(
+            """check-violation {"constraint":"small","sqlstate":"23514","table":"_Orders~"}""",
+            $"{refused.GetProperty("code")} {refused.GetProperty("facts")}");
+        (await SendAsync("DELETE", $"{Orders}/checks/small")).Is(200);
+        (await SendAsync("PATCH", $"{Orders}/columns/total", """{"sqlType": "numeric(9,2)"}""")).Is(202);
+        (await SendAsync("PATCH", $"{Orders}/rows/7", """{"total": 1000000}""")).Is(200);
+        (await SendAsync("PATCH", $"{Orders}/columns/id", """{"sequence": null}""")).Is(200);
+        (await SendAsync("POST", $"{Orders}/rows", "{}")).IsProblem(422, "missing-column", "id");
+    }
+
+    [Theory]
+    [InlineData("\"sqlType\": \"varchar(3)\"", "wrong-type", "n")]
+    [InlineData("\"sqlType\": \"money\"", "bad-sql-type", "n")]
+    [InlineData("\"sequence\": {\"start\": 1.5}", "bad-sequence", "columns[0].sequence.start")]
+    [InlineData("\"default\": 1, \"defaultExpression\": \"2\"", "two-defaults", "columns[0].default")]
+    [InlineData("\"defaultExpression\": \"1 +\"", "bad-default", "n")]
+    public async Task An_invalid_column_is_refused_with_its_field(string members, string code, string field) => (await SendAsync(
+        "POST", Tables, $$"""{"name": "bad", "primaryKey": ["n"], "columns": [{"name": "n", "type": "int64", {{members}} }]}"""))
+        .IsProblem(422, code, field);
+
+    private Task<Reply> SendAsync(string method, string target, string? body = null) =>
+        engine.Api.SendAsync(method, target, body, ("Geo-Timeout-Ms", "60000"));
+}
