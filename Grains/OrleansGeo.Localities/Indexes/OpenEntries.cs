@@ -12,58 +12,86 @@ internal sealed class OpenEntries(OpenReads reads)
     /// <param name="before">Its writes before the step.</param>
     /// <param name="found">The step's rows as they are stored, without those that do not exist.</param>
     /// <param name="writes">The writes of the step.</param>
-    public async Task<GeoError?> AddEntriesAsync(
-        RequestState scope, OpenTransaction transaction, ImmutableSortedDictionary<Key, WrittenRow> before,
-        IReadOnlyDictionary<Key, FoundValue> found, StepWrite[] writes)
+    public Task<GeoError?> AddEntriesAsync(
+        RequestState scope, OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found, StepWrite[] writes)
     {
-        var changes = new IndexChanges();
-        var rows = transaction.Writes.Where(
-            left => !left.Value.IsEntry && !left.Value.Table.Spec.Indexes.IsEmpty
-                && !ReferenceEquals(before.GetValueOrDefault(left.Key), left.Value));
-
-        // In this order, so that the later one of two writes with the same unique value is rejected.
-        foreach (var (position, place, row) in rows
-            .Select(left => (Position: PositionOf(left.Value, writes), left.Key, left.Value)).OrderBy(static left => left.Position))
+        // A step may write a row more than once. The last write counts.
+        var positions = new SortedDictionary<Key, int>();
+        foreach (var (position, write) in writes.Index().Where(static one => !one.Item.Row.Table.Spec.Indexes.IsEmpty))
         {
-            var old = before.TryGetValue(place, out var earlier) ? earlier.Value : found.GetValueOrDefault(place)?.Value;
-            changes.Add(position, (row.Table, row.Key), place, old, row.Value, null);
+            foreach (var place in write.Row.Places)
+            {
+                positions[place] = position;
+            }
         }
 
+        return ChangeAsync(scope, transaction, ChangesOf(transaction, before, found, positions), writes);
+    }
+
+    /// <summary>Removes the entries of expired rows that the transaction has just deleted. Returns null, or the error.</summary>
+    public Task<GeoError?> RemoveEntriesAsync(
+        RequestState scope, OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> expired) => ChangeAsync(
+        scope, transaction, ChangesOf(transaction, before, expired, expired.Keys.Order().Select(static key => KeyValuePair.Create(key, -1))), []);
+
+    private static IndexChanges ChangesOf(
+        OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found,
+        IEnumerable<KeyValuePair<Key, int>> positions)
+    {
+        // In this order, so that the later one of two writes with the same unique value is rejected.
+        var changes = new IndexChanges();
+        foreach (var (place, position) in positions.OrderBy(static one => one.Value))
+        {
+            var earlier = before.Find(place);
+            if (transaction.Writes.Find(place) is { } row && !ReferenceEquals(row, earlier))
+            {
+                var old = earlier is not null ? earlier.Value : found.GetValueOrDefault(place)?.Value;
+                changes.Add(position, (row.Table, row.Key), place, old, row.Value, null);
+            }
+        }
+
+        return changes;
+    }
+
+    private async Task<GeoError?> ChangeAsync(RequestState scope, OpenTransaction transaction, IndexChanges changes, StepWrite[] writes)
+    {
         if (changes.Writes.Count == 0 && changes.Incomplete.IsEmpty)
         {
             return null;
         }
 
         var error = changes.IsTooLarge ? TransactionRefusals.StoresTooMuch
-            : changes.Refusal is { } refusal ? ErrorOf(writes[refusal.Position].Table, refusal)
-            : await ReadAsync(scope, transaction, changes);
+            : changes.Refusal is { } refusal ? ErrorOf(writes[refusal.Position].Row.Table, refusal)
+            : await ReadAsync(scope, transaction, changes, writes);
         if (error is not null)
         {
             return error;
         }
 
-        var all = transaction.Writes.ToBuilder();
-        var order = all.Values.Max(row => row.Order) + 1;
         foreach (var (entry, left) in changes.Writes)
         {
-            all[entry] = new(left.Table, left.Row, left.Value, order++) { IsEntry = true };
+            transaction.Writes = transaction.Writes.With(
+                entry, new(left.Table, left.Row, left.Value, transaction.Writes.NextOrder) { IsEntry = true });
         }
 
-        transaction.Writes = all.ToImmutable();
         return null;
     }
 
     // Entries in spans that the transaction has scanned are also read one by one, as rows are, so that the commit checks them.
-    private async Task<GeoError?> ReadAsync(RequestState scope, OpenTransaction transaction, IndexChanges changes)
+    private async Task<GeoError?> ReadAsync(RequestState scope, OpenTransaction transaction, IndexChanges changes, StepWrite[] writes)
     {
         var toRead = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>();
-        UniquenessCheck[] checks = [.. changes.UniquenessChecks()];
+        UniquenessCheck[] checks =
+            [.. changes.UniquenessChecks().Where(check => check.IsWritten || !HasRandomValue(check.Index, writes[check.Position]))];
         foreach (var check in checks.Where(check => !transaction.Writes.ContainsKey(check.Entry)))
         {
             toRead[check.Entry] = (check.Table.Spec.Name, check.Row);
+            if (check.IsWritten)
+            {
+                transaction.AssumeAbsent(check.Entry, check.Table, check.Row);
+            }
         }
 
-        foreach (var (entry, left) in changes.Writes.Where(one => transaction.Spans.Exists(span => span.Contains(one.Key))))
+        foreach (var (entry, left) in changes.Writes.Where(one => transaction.Spans.Contains(one.Key)))
         {
             toRead[entry] = (left.Table.Spec.Name, left.Row);
         }
@@ -112,7 +140,6 @@ internal sealed class OpenEntries(OpenReads reads)
     private static GeoError ErrorOf(TableInfo table, RangeOutcome.Refused refusal) =>
         TransactionRefusals.Write(refusal.Position, RowWrites.Refusal(table, refusal));
 
-    // Compares completed keys, because the caller has not sent the generated ones. A step may write a row more than once.
-    private static int PositionOf(WrittenRow row, StepWrite[] writes) => Array.FindLastIndex(
-        writes, write => write.Table.Id == row.Table.Id && write.Key.AsSpan().SequenceEqual(row.Key.AsSpan()));
+    private static bool HasRandomValue(RowIndex index, StepWrite write) => !write.RandomColumns.IsEmpty
+        && index.Spec.ColumnNames().Any(column => write.RandomColumns.Contains(write.Row.Table.IndexOf(column)));
 }

@@ -1,11 +1,5 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>A write of an open transaction to a row that may be in any region.</summary>
-/// <param name="Row">The row.</param>
-/// <param name="Write">The write, on the row's key without a partition.</param>
-/// <param name="Regional">The write with its region; null unless the table is regional by row.</param>
-internal sealed record OpenWrite(RowLocations Row, KeyWrite Write, RegionalWrite? Regional);
-
 /// <summary>
 /// Finds the rows of open transactions in any region. Every stored key that is read counts as a read of the transaction. So at the commit,
 /// a row that was found is still where it was, and a row that was not found still exists nowhere.
@@ -73,7 +67,7 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
     /// <param name="found">The rows as they are stored.</param>
     /// <param name="caller">The region of new rows that name none.</param>
     public static GeoError? Apply(
-        OpenTransaction transaction, IReadOnlyList<OpenWrite> writes, IReadOnlyDictionary<Key, FoundValue> found, string caller)
+        OpenTransaction transaction, IReadOnlyList<StepWrite> writes, IReadOnlyDictionary<Key, FoundValue> found, string caller)
     {
         var before = transaction.Writes;
         for (var i = 0; i < writes.Count; i++)
@@ -81,7 +75,7 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
             var (row, write, regional) = writes[i];
             var here = Seen(transaction, row, found);
             var place = here?.Key ?? RegionalByRowRequest.PlaceOf(row, regional, here, null, caller);
-            var one = new StepWrite(row.Table, row.Key, write with { Key = place });
+            var one = writes[i] with { Write = write with { Key = place } };
             var after = OpenWrites.Apply(transaction, [one], found, out var refusal);
             if (refusal is not null)
             {
@@ -90,10 +84,10 @@ internal sealed class TransactionRowLocator(GatewayServices core, OpenReads read
             }
 
             transaction.Writes = after;
-            var left = after[place];
+            var left = after.Find(place)!;
             if (left.Value is { } value && RegionalByRowRequest.PlaceOf(row, regional, here, value, caller) is var home && home != place)
             {
-                transaction.Writes = after.SetItem(place, left with { Value = null }).SetItem(home, left);
+                transaction.Writes = after.With(place, left with { Value = null }).With(home, left);
             }
         }
 

@@ -69,7 +69,7 @@ public sealed class OpenTransactionTests
         transaction.AddRow(gone, new("t", [], new(8)));
         transaction.AddRow(came, new("t", [], HlcTimestamp.Zero));
         transaction.Writes = transaction.Writes
-            .Add(blind, Row([1], 2)).Add(gone, Row(null, 0)).Add(came, Row(null, 1));
+            .With(blind, Row([1], 2)).With(gone, Row(null, 0)).With(came, Row(null, 1));
         var plan = transaction.Plan();
         Assert.Equal([(WriteKind.Delete, gone), (WriteKind.Put, blind)], plan.Writes.Select(write => (write.Kind, write.Key)));
         Assert.Equal([came, gone, kept], plan.Checks.Select(check => check.Key));
@@ -77,6 +77,31 @@ public sealed class OpenTransactionTests
             [Precondition.Absent, Precondition.VersionIs(new(8)), Precondition.VersionIs(new(7))],
             plan.Checks.Select(check => check.Precondition), (one, other) =>
                 one!.IfAbsent == other!.IfAbsent && one.IfMatch.SequenceEqual(other.IfMatch));
+    }
+
+    [Fact]
+    public void Scanned_spans_are_joined_and_any_cover_contains_them()
+    {
+        var prng = new Prng(38);
+        Key KeyOf(int n) => TableKeys.Row(100 + (n / 100), TableKeys.PrimaryIndex, Datum.FromInt64(n % 100 * 50));
+        for (var round = 0; round < 200; round++)
+        {
+            var (spans, read) = (new ScannedSpans(), new HashSet<int>());
+            for (var i = 0; i < 20; i++)
+            {
+                var (first, length) = ((prng.Below(2) * 100) + prng.Below(90), prng.Below(6));
+                spans.Add(new(KeyOf(first), KeyOf(first + length)));
+                read.UnionWith(Enumerable.Range(first, length));
+            }
+
+            Assert.Equal(read.Order(), Enumerable.Range(0, 200).Where(n => spans.Contains(KeyOf(n))));
+            Assert.Equal(read.Count(n => !read.Contains(n - 1)), spans.All.Count);
+            var countMax = 1 + prng.Below(12);
+            var cover = ScannedSpans.Cover(spans.All, countMax);
+            Assert.InRange(cover.Length, 1, Math.Max(2, countMax));
+            Assert.All(spans.All, span => Assert.Contains(cover, one => one.Contains(span)));
+            Assert.All(cover, static span => Assert.Equal(TableKeys.TableOf(span.Start.Span), TableKeys.TableOf(span.End.Span)));
+        }
     }
 
     [Fact]
@@ -89,9 +114,9 @@ public sealed class OpenTransactionTests
         }
 
         Assert.False(transaction.TryAddSavepoint("more"));
-        transaction.Writes = transaction.Writes.Add(new([1]), Row([1], 0));
+        transaction.Writes = transaction.Writes.With(new([1]), Row([1], 0));
         Assert.True(transaction.TryAddSavepoint("s0"));
-        transaction.Writes = transaction.Writes.Clear();
+        transaction.Writes = WriteBuffer.Empty;
         Assert.True(transaction.TryRollBackTo("s0"));
         Assert.Single(transaction.Writes);
 
@@ -106,7 +131,7 @@ public sealed class OpenTransactionTests
     {
         var transaction = Begun();
         Assert.Equal(0, transaction.Bytes);
-        transaction.Writes = transaction.Writes.Add(new([1]), Row(new byte[GeoLimits.TransactionBytesMax], 0));
+        transaction.Writes = transaction.Writes.With(new([1]), Row(new byte[GeoLimits.TransactionBytesMax], 0));
         Assert.True(transaction.TryAddSavepoint("a") && transaction.TryAddSavepoint("b") && transaction.TryAddSavepoint("c"));
         Assert.False(transaction.TryAddSavepoint("d"));
         Assert.InRange(transaction.Bytes, 4L * GeoLimits.TransactionBytesMax, (4L * GeoLimits.TransactionBytesMax) + 2_000);

@@ -5,6 +5,9 @@ namespace OrleansGeo.Localities;
 /// <summary>Estimates the memory that values take, headers and padding included, so that limits count real bytes.</summary>
 internal static class HeapSize
 {
+    /// <summary>An entry in a dictionary or list, with its share of the unused capacity, and the object to which it refers.</summary>
+    public const int EntryBytes = 96;
+
     // The header of an array on 64 bits, its length, and half of the padding to 8 bytes.
     private const int ArrayBytes = 28;
 

@@ -12,12 +12,12 @@ internal sealed class OpenBody : ITransactionBody
     private bool _wasCalled;
     private GeoError? _conflict;
 
-    public OpenBody(GatewayServices core, OpenReads reads, OpenTransaction transaction)
+    public OpenBody(GatewayServices core, OpenReads reads, OpenTransaction transaction, Key? anchor = null)
     {
         (_core, _reads, _transaction) = (core, reads, transaction);
-        Plan = transaction.Plan();
+        Plan = transaction.Plan(anchor);
         ReadOnlyKeys = [.. Plan.Checks.Select(check => check.Key).Except(Plan.Keys)];
-        Spans = [.. transaction.SpansWithout(Plan.Keys).Where(span => !span.IsEmpty)];
+        Spans = transaction.SpansToCommit();
     }
 
     public WritePlan Plan { get; }
@@ -35,8 +35,9 @@ internal sealed class OpenBody : ITransactionBody
         // If the reads are recent, the writes can probably commit at the same timestamp, so skip the refresh. This fails if a row that is
         // written was also read, because the read keeps it from being written at that timestamp, and if the timestamp is about to be
         // closed. A strict transaction checks its reads again in any case once the writes are locked. If that has failed, find out why.
-        var readAt = _transaction.ReadAt!.Value;
-        var isNow = at.WallMillis - readAt.WallMillis < _core.Host.ClosedTargetMs / 2 && !Plan.Keys.Any(_transaction.Rows.ContainsKey);
+        var readAt = _transaction.ReadAt ?? at;
+        var isNow = at.WallMillis - readAt.WallMillis < _core.Host.ClosedTargetMs / 2
+            && !Plan.Keys.Any(key => _transaction.Rows.GetValueOrDefault(key) is { IsAssumed: false });
         var found = ReadOnlyKeys.ToDictionary(key => key, key => new FoundValue(key, _transaction.Rows[key].Version, null));
 
         // Writes at the timestamp of old reads would be refused by a range that has collected its versions up to there.
@@ -71,7 +72,7 @@ internal sealed class OpenBody : ITransactionBody
     }
 
     public TransactionResult Result(HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) =>
-        new(at, [], [.. Plan.Keys.Select((key, i) => (Row: _transaction.Writes[key], Key: key, Created: created[i] || IsExpired(key)))
+        new(at, [], [.. Plan.Keys.Select((key, i) => (Row: _transaction.Writes.Find(key)!, Key: key, Created: created[i] || IsExpired(key)))
             .Where(one => !one.Row.IsEntry && !one.Row.IsExpired)
             .GroupBy(one => RowLayout.Of(one.Row.Table).Regions?.NameOf(one.Key) ?? one.Key)
             .Select(row => new TransactionWritten(row.First().Row.Key, at, row.All(one => one.Created)))]);

@@ -12,8 +12,8 @@ internal sealed class OpenSteps(
 
     private readonly OpenReads _reads = new(core, transactionReads);
     private readonly TransactionRowLocator _locator = new(core, new(core, transactionReads));
-    private readonly RehomedVersions _rehomed = new(core, rowReads);
-    private readonly OpenEntries _entries = new(new(core, transactionReads));
+    private readonly OpenScans _scans = new(core, new(core, transactionReads));
+    private readonly OpenWriter _writer = new(core, new(core, transactionReads), rowReads);
 
     /// <summary>Checks whether a transaction can begin. Returns null, or the error that prevents it.</summary>
     public async Task<GeoError?> CheckAsync(RequestState scope, string database, TransactionBegin begin)
@@ -129,10 +129,9 @@ internal sealed class OpenSteps(
             return Fail(scope, OpenTransactionErrors.Conflict($"the index {scan.Request.Index} was added after the transaction began"));
         }
 
-        var (rest, unread) = await _reads.ScanAsync(scope, transaction, builder, span);
+        var (rest, unread) = await _scans.ScanAsync(scope, transaction, [(builder, span)]);
         return unread is null
-            ? Ok(scope, transaction, new TransactionAnswer.Page(
-                builder.End(rest, transaction.ReadAt!.Value)))
+            ? Ok(scope, transaction, new TransactionAnswer.Page(builder.End(rest[0], transaction.ReadAt!.Value)))
             : Fail(scope, unread);
     }
 
@@ -155,124 +154,20 @@ internal sealed class OpenSteps(
         // Generated values are derived from a new id for each step: a step that was executed is never executed again.
         var id = core.RandomId();
         var caller = scope.Region ?? core.Host.Self.Region;
-        var (writes, regional) = (new StepWrite[given.Length], new RegionalWrite?[given.Length]);
+        var writes = new StepWrite[given.Length];
         for (var i = 0; i < given.Length; i++)
         {
             var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, given[i].Table));
             var writeId = TransactionMapper.WriteId(id.AsSpan(), i);
-            if ((error ?? TryMap(table!.Info, given[i].Write, writeId, caller, out writes[i], out regional[i])) is { } invalid)
+            if ((error ?? StepWrite.TryMap(table!.Info, given[i].Write, writeId, caller, out writes[i])) is { } invalid)
             {
                 return Fail(scope, TransactionMapper.At("writes", i, invalid));
             }
         }
 
-        var (before, isMade) = (transaction.Writes, false);
-        try
-        {
-            var error = await ApplyWithoutExpiredAsync(scope, transaction, () => Array.Exists(regional, static write => write is not null)
-                ? ApplyAsync(scope, transaction, writes, regional, caller)
-                : ApplyAsync(scope, transaction, writes));
-            isMade = error is null;
-            return error is null
-                ? Ok(scope, transaction, new TransactionAnswer.Written([.. writes.Select(write => write.Key)]))
-                : Fail(scope, error);
-        }
-        finally
-        {
-            // A row without its index entries must never be committed. So however the step fails, all its writes are undone together.
-            (transaction.Writes, transaction.ExpiredInStep) = (isMade ? transaction.Writes : before, null);
-        }
-    }
-
-    // If the writes meet expired rows, the transaction deletes these rows and their index entries first, and applies the writes again.
-    private async Task<GeoError?> ApplyWithoutExpiredAsync(RequestState scope, OpenTransaction transaction, Func<Task<GeoError?>> apply)
-    {
-        var met = transaction.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
-        while (true)
-        {
-            var before = transaction.Writes;
-            var error = await apply();
-            var expired = met?.Where(row => !before.ContainsKey(row.Key)).ToDictionary();
-            if (expired is not { Count: > 0 } || error is { Kind: GeoErrorKind.Conflict or >= GeoErrorKind.Overloaded })
-            {
-                return error;
-            }
-
-            var order = before.Values.Select(static row => row.Order).Append(-1).Max() + 1;
-            transaction.Writes = before;
-            foreach (var key in expired.Keys.Order())
-            {
-                var table = transaction.Tables.ExpiringTableOf(key)!;
-                transaction.Writes = transaction.Writes.Add(key, new(table, RowMapper.KeyOf(key), null, order++) { IsExpired = true });
-            }
-
-            if (await _entries.AddEntriesAsync(scope, transaction, before, expired, []) is { } unread)
-            {
-                return unread;
-            }
-        }
-    }
-
-    private async Task<GeoError?> ApplyAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes)
-    {
-        var (found, unread) = await _reads.ReadAsync(scope, transaction, OpenWrites.ToRead(transaction, writes));
-        if (found is null)
-        {
-            return unread;
-        }
-
-        var before = transaction.Writes;
-        transaction.Writes = OpenWrites.Apply(transaction, writes, found, out var refusal);
-        return refusal ?? await _entries.AddEntriesAsync(scope, transaction, before, found, writes);
-    }
-
-    private async Task<GeoError?> ApplyAsync(
-        RequestState scope, OpenTransaction transaction, StepWrite[] writes, RegionalWrite?[] regional, string caller)
-    {
-        OpenWrite[] all =
-            [.. writes.Select((write, i) => new OpenWrite(new(write.Table, write.Key, write.Write.Key), write.Write, regional[i]))];
-        RowLocations[] rows = [.. all.Where(write => write.Regional is not { HasGeneratedKey: true }).Select(write => write.Row)];
-        var (found, unread) = await _locator.FindAsync(scope, transaction, rows);
-        if (found is null)
-        {
-            return unread;
-        }
-
-        for (var i = 0; i < all.Length; i++)
-        {
-            var (row, write, _) = all[i];
-            (var precondition, unread) = await _rehomed.ExtendAsync(scope, row, row.FoundIn(found), write.Precondition);
-            if (unread is not null)
-            {
-                return unread;
-            }
-
-            all[i] = all[i] with { Write = write with { Precondition = precondition } };
-        }
-
-        var before = transaction.Writes;
-        return TransactionRowLocator.Apply(transaction, all, found, caller)
-            ?? await _entries.AddEntriesAsync(scope, transaction, before, found, writes);
-    }
-
-    private static GeoError? TryMap(
-        TableInfo table, RowWrite given, byte[] id, string caller, out StepWrite write, out RegionalWrite? regional)
-    {
-        (write, regional) = (null!, null);
-        if (table.Spec.Locality is not TableLocality.RegionalByRow)
-        {
-            var error = RowMapper.TryMap(table, given, id, out var key, out var mapped);
-            write = new(table, key, mapped);
-            return error;
-        }
-
-        if (RegionalWrite.TryMap(table, given, id, RegionalByRowRequest.FallbackOf(table, caller), out regional) is { } refused)
-        {
-            return refused;
-        }
-
-        write = new(table, regional.Key, regional.Write);
-        return null;
+        return await _writer.WriteAsync(scope, transaction, writes, caller) is { } refused
+            ? Fail(scope, refused)
+            : Ok(scope, transaction, new TransactionAnswer.Written([.. writes.Select(static write => write.Row.Key)]));
     }
 
     private static GeoResult<TransactionAnswer> AddSavepoint(RequestState scope, OpenTransaction transaction, string name) =>

@@ -8,20 +8,12 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
 {
     /// <summary>The row is stored, but the transaction does not see it.</summary>
     public bool IsExpired { get; init; }
-}
 
-/// <summary>A row that an open transaction is going to write.</summary>
-/// <param name="Table">Its table.</param>
-/// <param name="Key">Its key, as the user sees it.</param>
-/// <param name="Value">The encoded row; null when it is deleted.</param>
-/// <param name="Order">Rows are answered in the order in which they were first written.</param>
-internal sealed record WrittenRow(TableInfo Table, ImmutableArray<Datum> Key, byte[]? Value, int Order)
-{
-    /// <summary>This is the row's entry in an index, which is not shown to users.</summary>
-    public bool IsEntry { get; init; }
+    /// <summary>The key was not read. The commit writes it, and fails if it has a row.</summary>
+    public bool IsAssumed { get; init; }
 
-    /// <summary>This removes an expired row that was in the way of a write, which is not shown to users.</summary>
-    public bool IsExpired { get; init; }
+    /// <summary>The stored row, if the transaction keeps it.</summary>
+    public byte[]? Value { get; init; }
 }
 
 /// <summary>
@@ -33,23 +25,33 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>Test builds only: versions above the transaction's timestamp are ignored, even those that existed when it began.</summary>
     public const string BugTrustsClocks = "transactions.trusts-clocks";
 
+    /// <summary>Test builds only: a key that was assumed to be free is not checked if the transaction deletes its row again.</summary>
+    public const string BugTrustsAssumed = "transactions.trusts-assumed";
+
     // The savepoints of a transaction may hold several times the bytes that it may write, but not more than this.
     private const long SavepointBytesMax = 4L * GeoLimits.TransactionBytesMax;
 
-    // The size of an entry in a dictionary or list, with its share of the unused capacity, and of the object to which it refers.
-    private const int EntryBytes = 96;
-
     private readonly Dictionary<Key, ReadRow> _rows = [];
-    private readonly List<KeySpan> _spans = [];
     private readonly List<(KeySpan Span, HlcTimestamp UpTo)> _spansRead = [];
     private readonly Dictionary<Key, HlcTimestamp> _keysRead = [];
     private long _readBytes;
+    private long _keptBytes;
 
-    private readonly List<(string Name, ImmutableSortedDictionary<Key, WrittenRow> Writes)> _savepoints = [];
+    private readonly List<(string Name, WriteBuffer Writes)> _savepoints = [];
 
     public TransactionHandle Handle => handle;
 
     public string Database => database;
+
+    public TransactionLimits Limits { get; init; } = TransactionLimits.OfSteps;
+
+    /// <summary>
+    /// Whether keys of new rows and new unique values are taken as free, which saves their reads. Only for a caller that can execute the
+    /// transaction again, and that reports nothing unless it has committed.
+    /// </summary>
+    public bool MayAssume { get; init; }
+
+    public bool HasAssumed { get; private set; }
 
     /// <summary>True once a commit had an unknown outcome. A later commit that fails does not show what happened to that one.</summary>
     public bool IsInDoubt { get; set; }
@@ -80,7 +82,13 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public IReadOnlyDictionary<Key, ReadRow> Rows => _rows;
 
     /// <summary>The spans of which it has read every row; <see cref="AddSpan"/> adds one.</summary>
-    public List<KeySpan> Spans => _spans;
+    public ScannedSpans Spans { get; private set; } = new();
+
+    /// <summary>The number of answers to its scans.</summary>
+    public int Scans { get; private set; }
+
+    /// <summary>The rows and index entries in these answers.</summary>
+    public long ScannedRows { get; private set; }
 
     /// <summary>The number of spans that a read is compared with, one after the other. Reads of single keys add none.</summary>
     public int SpansSearched => _spansRead.Count;
@@ -89,38 +97,61 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public RequestSchemaVersions Tables { get; } = new();
 
     /// <summary>The rows that it is going to write.</summary>
-    public ImmutableSortedDictionary<Key, WrittenRow> Writes { get; set; } = ImmutableSortedDictionary<Key, WrittenRow>.Empty;
+    public WriteBuffer Writes { get; set; } = WriteBuffer.Empty;
 
     /// <summary>The estimated memory of all its keys and values. Savepoints count as if they shared nothing.</summary>
-    public long Bytes => _readBytes + HeapBytesOf(Writes) + _savepoints.Sum(static savepoint => HeapBytesOf(savepoint.Writes));
-
-    /// <summary>Returns the bytes of keys and values.</summary>
-    public static long BytesOf(IEnumerable<KeyValuePair<Key, WrittenRow>> writes) =>
-        writes.Sum(row => (long)row.Key.Length + (row.Value.Value?.Length ?? 0));
+    public long Bytes => _readBytes + Writes.HeapBytes + _savepoints.Sum(static savepoint => savepoint.Writes.HeapBytes);
 
     /// <summary>Adds a row that was read; the version that was found first stays.</summary>
-    public void AddRow(Key key, ReadRow row)
+    public void AddRow(Key key, ReadRow row, byte[]? value = null)
     {
-        if (_rows.TryAdd(key, row))
+        var kept = _keptBytes + value?.Length <= Limits.KeptBytesMax ? value : null;
+        if (_rows.TryAdd(key, kept is null ? row : row with { Value = kept }))
         {
-            _readBytes += EntryBytes + HeapSize.Of(key) + HeapSize.Of(row.Key);
+            _keptBytes += kept?.Length ?? 0;
+            _readBytes += HeapSize.EntryBytes + HeapSize.Of(key) + HeapSize.Of(row.Key) + HeapSize.Of(kept);
         }
     }
 
-    /// <summary>Records that the transaction depends on a row being alive.</summary>
-    public void NoteExpiry(Key key, HlcTimestamp expiresAt)
+    /// <summary>Returns what is stored under a key, if the transaction knows that without reading again; else null.</summary>
+    public FoundValue? Kept(Key key) =>
+        Limits.KeptBytesMax > 0 && _rows.TryGetValue(key, out var row) && (row.Value is not null || row.Version == HlcTimestamp.Zero)
+            ? new(key, row.Version, row.Value)
+            : null;
+
+    /// <summary>Takes a key that is about to be written as free, if the transaction may do so and has not seen the key.</summary>
+    public void AssumeAbsent(Key key, TableInfo table, ImmutableArray<Datum> row)
     {
+        if (MayAssume && !_rows.ContainsKey(key) && !Writes.ContainsKey(key) && !Spans.Contains(key))
+        {
+            AddRow(key, new(table.Spec.Name, row, HlcTimestamp.Zero) { IsAssumed = true });
+            HasAssumed = true;
+        }
+    }
+
+    /// <summary>Returns true if a stored row is expired. Otherwise the transaction now depends on the row being alive.</summary>
+    public bool NoteExpiry(FoundValue found)
+    {
+        var expiresAt = Tables.HasExpiry ? ExpiredRows.ExpiresAt(Tables, found) : HlcTimestamp.Max;
+        if (expiresAt <= ReadAt)
+        {
+            return true;
+        }
+
         if (expiresAt < ExpiresAt)
         {
-            (ExpiresAt, FirstToExpire) = (expiresAt, key);
+            (ExpiresAt, FirstToExpire) = (expiresAt, found.Key);
         }
+
+        return false;
     }
 
     /// <summary>Adds a span of which every row was read.</summary>
-    public void AddSpan(KeySpan span)
+    public void AddSpan(KeySpan span, int rows)
     {
-        _spans.Add(span);
-        _readBytes += EntryBytes + HeapSize.Of(span.Start) + HeapSize.Of(span.End);
+        Spans.Add(span);
+        (Scans, ScannedRows) = (Scans + 1, ScannedRows + rows);
+        _readBytes += HeapSize.EntryBytes + HeapSize.Of(span.Start) + HeapSize.Of(span.End);
     }
 
     /// <summary>
@@ -157,7 +188,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         if (!span.IsEmpty && IgnoredAbove(span) == HlcTimestamp.Max)
         {
             _spansRead.Add((span, upTo));
-            _readBytes += EntryBytes + HeapSize.Of(span.Start) + HeapSize.Of(span.End);
+            _readBytes += HeapSize.EntryBytes + HeapSize.Of(span.Start) + HeapSize.Of(span.End);
         }
     }
 
@@ -168,7 +199,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     {
         if (IgnoredAbove(key) == HlcTimestamp.Max && _keysRead.TryAdd(key, upTo))
         {
-            _readBytes += EntryBytes + HeapSize.Of(key);
+            _readBytes += HeapSize.EntryBytes + HeapSize.Of(key);
         }
     }
 
@@ -178,7 +209,8 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public bool TryAddSavepoint(string name)
     {
         _savepoints.RemoveAll(savepoint => string.Equals(savepoint.Name, name, StringComparison.Ordinal));
-        if (_savepoints.Count >= GeoLimits.SavepointsMax || SavepointBytes() + BytesOf(Writes) > SavepointBytesMax)
+        if (_savepoints.Count >= GeoLimits.SavepointsMax
+            || _savepoints.Sum(static savepoint => savepoint.Writes.Bytes) + Writes.Bytes > SavepointBytesMax)
         {
             return false;
         }
@@ -211,7 +243,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <param name="descending">Rows come in reverse key order.</param>
     public ImmutableArray<FoundValue> Overlay(ImmutableArray<FoundValue> stored, KeySpan covered, bool descending)
     {
-        var written = Writes.Where(write => covered.Contains(write.Key)).ToDictionary();
+        var written = Writes.In(covered).ToDictionary();
         if (written.Count == 0)
         {
             return stored;
@@ -225,42 +257,46 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     /// <summary>Returns a stored row as the transaction sees it.</summary>
     public FoundValue Seen(FoundValue found) =>
-        Writes.TryGetValue(found.Key, out var write) ? new(found.Key, HlcTimestamp.Zero, write.Value) : found;
+        Writes.Find(found.Key) is { } write ? new(found.Key, HlcTimestamp.Zero, write.Value) : found;
 
     /// <summary>
     /// Returns the plan of the commit: it writes the rows that the transaction changes, and checks that every row it has read is unchanged.
     /// </summary>
-    public WritePlan Plan()
+    /// <param name="anchor">A key without a row, beside which the record of the request is stored; null for the first written key.</param>
+    public WritePlan Plan(Key? anchor = null)
     {
-        var writes = Writes.Where(pair => pair.Value.Value is not null
-                || (Rows.TryGetValue(pair.Key, out var read) ? read.Version > HlcTimestamp.Zero : pair.Value.IsEntry))
-            .OrderBy(pair => pair.Value.Order)
-            .Select(pair => pair.Value.Value is { } value ? new KeyWrite(WriteKind.Put, pair.Key, value, Precondition.None)
-                : pair.Value.IsEntry ? KeyWrite.Nothing(pair.Key)
-                : new KeyWrite(WriteKind.Delete, pair.Key, default, Precondition.None));
-        var checks = Rows.OrderBy(pair => pair.Key).Select(pair => KeyCheck.AsFound(pair.Key, pair.Value.Version));
-        return new([.. writes], [.. checks]);
+        var writes = Writes.OrderBy(static pair => pair.Value.Order).Select(pair => WriteOf(pair.Key, pair.Value)).OfType<KeyWrite>();
+        var checks = Rows.OrderBy(static pair => pair.Key).Select(static pair => KeyCheck.AsFound(pair.Key, pair.Value.Version));
+        return new([.. anchor is { } first ? writes.Prepend(KeyWrite.Nothing(first)) : writes], [.. checks]);
     }
 
-    private static long HeapBytesOf(IEnumerable<KeyValuePair<Key, WrittenRow>> writes) => writes.Sum(static row =>
-        EntryBytes + HeapSize.Of(row.Key) + HeapSize.Of(row.Value.Key) + HeapSize.Of(row.Value.Value));
+    /// <summary>Returns all reads, to check them at a later timestamp.</summary>
+    public ReadSet AllReads() => new(
+        [.. Rows.Where(static row => !row.Value.IsAssumed).Select(static row => row.Key).Order()],
+        ScannedSpans.Cover(Spans.All, Limits.RefreshedSpansMax),
+        null);
 
-    private long SavepointBytes() => _savepoints.Sum(savepoint => BytesOf(savepoint.Writes));
-
-    /// <summary>Returns the spans that it has read, without the rows that it has also read on their own and writes.</summary>
-    public IEnumerable<KeySpan> SpansWithout(IReadOnlyCollection<Key> written)
+    /// <summary>
+    /// Returns the spans that the commit has to check. Rows that it has also read on their own and writes are left out, unless they are
+    /// many: a conflict on such a row is then found by its write, which gives the next attempt a position in the queue.
+    /// </summary>
+    public ImmutableArray<KeySpan> SpansToCommit()
     {
-        foreach (var span in Spans)
+        var pieces = new List<KeySpan>();
+        foreach (var span in Spans.All)
         {
             var start = span.Start;
-            foreach (var key in written.Where(key => Rows.ContainsKey(key) && span.Contains(key)).Order())
+            foreach (var (key, _) in Writes.In(span).Where(write => Rows.ContainsKey(write.Key) && WriteOf(write.Key, write.Value) is not null))
             {
-                yield return new(start, key);
+                pieces.Add(new(start, key));
                 start = key.Successor;
             }
 
-            yield return new(start, span.End);
+            pieces.Add(new(start, span.End));
         }
+
+        pieces.RemoveAll(static span => span.IsEmpty);
+        return pieces.Count <= Limits.RefreshedSpansMax ? [.. pieces] : ScannedSpans.Cover(Spans.All, Limits.RefreshedSpansMax);
     }
 
     /// <summary>Releases all reads and writes, because the transaction has ended.</summary>
@@ -268,14 +304,23 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     {
         _rows.Clear();
         _rows.TrimExcess();
-        _spans.Clear();
-        _spans.TrimExcess();
         _spansRead.Clear();
         _spansRead.TrimExcess();
         _keysRead.Clear();
         _keysRead.TrimExcess();
-        Writes = Writes.Clear();
+        (Spans, Writes) = (new(), WriteBuffer.Empty);
         _savepoints.Clear();
         _readBytes = 0;
     }
+
+    // Null for the deletion of a key that had no row. An assumed key is always written, because only its write checks it.
+    private KeyWrite? WriteOf(Key key, WrittenRow row) => (row, Rows.GetValueOrDefault(key)) switch
+    {
+        ({ Value: { } value }, _) => new(WriteKind.Put, key, value, Precondition.None),
+        (_, { IsAssumed: true }) when !PlantedBug.Is(BugTrustsAssumed) => KeyWrite.Nothing(key),
+        (_, { } read) when read.Version == HlcTimestamp.Zero => null,
+        ({ IsEntry: true }, _) => KeyWrite.Nothing(key),
+        (_, null) => null,
+        _ => new(WriteKind.Delete, key, default, Precondition.None),
+    };
 }

@@ -1,11 +1,5 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>One write in a step of an open transaction.</summary>
-/// <param name="Table">The table.</param>
-/// <param name="Key">The row's key, with defaults filled in.</param>
-/// <param name="Write">The write on the stored key.</param>
-internal sealed record StepWrite(TableInfo Table, ImmutableArray<Datum> Key, KeyWrite Write);
-
 /// <summary>Evaluates the writes of an open transaction on the rows that it sees. The results are kept until the commit. Pure.</summary>
 internal static class OpenWrites
 {
@@ -18,10 +12,10 @@ internal static class OpenWrites
         OpenTransaction transaction, IEnumerable<StepWrite> writes)
     {
         var rows = new Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>();
-        foreach (var (table, key, write) in writes)
+        foreach (var ((table, key, _), write, _) in writes)
         {
             var isBlind = write.Kind == WriteKind.Put && write.Precondition == Precondition.None && table.Spec.Indexes.IsEmpty
-                && table.Spec.Expiry is null && !transaction.Spans.Exists(span => span.Contains(write.Key));
+                && table.Spec.Expiry is null && !transaction.Spans.Contains(write.Key);
             var isKnown = transaction.Writes.ContainsKey(write.Key) && transaction.Rows.ContainsKey(write.Key);
             if (!isBlind && !isKnown)
             {
@@ -32,21 +26,35 @@ internal static class OpenWrites
         return rows;
     }
 
+    /// <summary>Takes the places of inserted rows as free, if the transaction may do so. Other writes need to know the stored row.</summary>
+    public static void AssumeNewRows(OpenTransaction transaction, StepWrite[] writes, string caller)
+    {
+        if (!transaction.MayAssume)
+        {
+            return;
+        }
+
+        var needed = writes.Where(static one => one.Write.Kind != WriteKind.Insert).Select(static one => one.Row.Name).ToHashSet();
+        foreach (var insert in writes.Where(one => !needed.Contains(one.Row.Name) && !one.IsNewEverywhere))
+        {
+            transaction.AssumeAbsent(insert.NewPlace(caller), insert.Row.Table, insert.Row.Key);
+        }
+    }
+
     /// <summary>Returns all writes of the transaction after a step. If one write is refused, none of the step is applied.</summary>
     /// <param name="transaction">The transaction.</param>
-    /// <param name="writes">The writes, in order; a row may be written again.</param>
+    /// <param name="writes">The writes on their stored keys, in order; a row may be written again.</param>
     /// <param name="found">The rows of <see cref="ToRead"/> as they are stored.</param>
     /// <param name="refusal">The error of the refused write; null when none was refused.</param>
-    public static ImmutableSortedDictionary<Key, WrittenRow> Apply(
+    public static WriteBuffer Apply(
         OpenTransaction transaction, IReadOnlyList<StepWrite> writes, IReadOnlyDictionary<Key, FoundValue> found, out GeoError? refusal)
     {
-        refusal = null;
-        var all = transaction.Writes.ToBuilder();
-        var order = all.Count == 0 ? 0 : all.Values.Max(row => row.Order) + 1;
+        var all = transaction.Writes;
         for (var i = 0; i < writes.Count; i++)
         {
-            var (table, key, write) = writes[i];
-            var before = all.TryGetValue(write.Key, out var own) ? own.Value : found.GetValueOrDefault(write.Key)?.Value;
+            var ((table, key, _), write, _) = writes[i];
+            var own = all.Find(write.Key);
+            var before = own is not null ? own.Value : found.GetValueOrDefault(write.Key)?.Value;
             var version = transaction.Rows.GetValueOrDefault(write.Key) is { IsExpired: false } read ? read.Version : HlcTimestamp.Zero;
             byte[]? after = null;
             if ((WriteRules.Refuses(write, before is not null, version) ?? Evaluate(write, before, out after)) is { } reason)
@@ -61,27 +69,16 @@ internal static class OpenWrites
                 return transaction.Writes;
             }
 
-            all[write.Key] = new(table, key, after, own?.Order ?? order++);
+            all = all.With(write.Key, new(table, key, after, own?.Order ?? all.NextOrder));
         }
 
-        refusal = CheckSize(all);
-        return refusal is null ? all.ToImmutable() : transaction.Writes;
+        refusal = transaction.Limits.Check(all);
+        return refusal is null ? all : transaction.Writes;
     }
 
     private static RefusalReason? Evaluate(KeyWrite write, byte[]? before, out byte[]? after)
     {
         (after, var reason) = WriteRules.Result(write, before);
         return reason;
-    }
-
-    private static GeoError? CheckSize(ImmutableSortedDictionary<Key, WrittenRow>.Builder all)
-    {
-        if (all.Values.Count(static row => !row.IsEntry && !row.IsExpired) > GeoLimits.TransactionStepsMax)
-        {
-            return OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows", GeoLimits.TransactionStepsMax);
-        }
-
-        var bytes = OpenTransaction.BytesOf(all);
-        return bytes <= GeoLimits.TransactionBytesMax ? null : TransactionRefusals.TooLarge(bytes);
     }
 }

@@ -1,0 +1,25 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>How much an open transaction may read and write, besides <see cref="GeoLimits.TransactionBytesMax"/>.</summary>
+/// <param name="RowsMax">The rows that it writes.</param>
+/// <param name="KeysMax">The rows and index entries that it writes.</param>
+/// <param name="ReadsMax">The keys that it reads, and its scans.</param>
+/// <param name="RefreshedSpansMax">More scanned spans are checked together with the gaps between them, because each needs a call.</param>
+/// <param name="KeptBytesMax">It keeps so many bytes of the rows that it has read by key, and does not read these again.</param>
+internal sealed record TransactionLimits(int RowsMax, int KeysMax, int ReadsMax, int RefreshedSpansMax, long KeptBytesMax)
+{
+    /// <summary>For a transaction whose client sends each step. It may stay open for minutes, so it keeps no rows.</summary>
+    public static TransactionLimits OfSteps { get; } =
+        new(GeoLimits.TransactionStepsMax, int.MaxValue, GeoLimits.TransactionReadsMax, int.MaxValue, KeptBytesMax: 0);
+
+    /// <summary>For the statements of one request of SQL.</summary>
+    public static TransactionLimits OfStatements { get; } = new(100_000, 100_000, 500_000, 128, GeoLimits.TransactionBytesMax);
+
+    /// <summary>Returns null unless the writes exceed a limit.</summary>
+    public GeoError? Check(WriteBuffer writes) =>
+        writes.Rows > RowsMax ? OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows", RowsMax)
+        : writes.Count > KeysMax
+            ? OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows and index entries", KeysMax)
+        : writes.Bytes > GeoLimits.TransactionBytesMax ? TransactionRefusals.TooLarge(writes.Bytes)
+        : null;
+}

@@ -1,0 +1,88 @@
+using System.Collections;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>A row that an open transaction is going to write.</summary>
+/// <param name="Table">Its table.</param>
+/// <param name="Key">Its key, as the user sees it.</param>
+/// <param name="Value">The encoded row; null when it is deleted.</param>
+/// <param name="Order">Rows are answered in the order in which they were first written.</param>
+internal sealed record WrittenRow(TableInfo Table, ImmutableArray<Datum> Key, byte[]? Value, int Order)
+{
+    /// <summary>This is the row's entry in an index, which is not shown to users.</summary>
+    public bool IsEntry { get; init; }
+
+    /// <summary>This removes an expired row that was in the way of a write, which is not shown to users.</summary>
+    public bool IsExpired { get; init; }
+}
+
+/// <summary>
+/// The pending writes of an open transaction, in the order of their stored keys. It is immutable, so a savepoint is a reference to it. No
+/// change and no total takes time in proportion to its size.
+/// </summary>
+internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
+{
+    private static readonly Comparer<KeyValuePair<Key, WrittenRow>> s_byKey =
+        Comparer<KeyValuePair<Key, WrittenRow>>.Create(static (a, b) => a.Key.CompareTo(b.Key));
+
+    private readonly ImmutableList<KeyValuePair<Key, WrittenRow>> _writes;
+
+    private WriteBuffer(ImmutableList<KeyValuePair<Key, WrittenRow>> writes) => _writes = writes;
+
+    public static WriteBuffer Empty { get; } = new([]);
+
+    /// <summary>The number of keys, also of index entries.</summary>
+    public int Count => _writes.Count;
+
+    /// <summary>The number of rows that the user writes.</summary>
+    public int Rows { get; private init; }
+
+    /// <summary>The length of all keys and values.</summary>
+    public long Bytes { get; private init; }
+
+    /// <summary>The estimated memory.</summary>
+    public long HeapBytes { get; private init; }
+
+    /// <summary>An <see cref="WrittenRow.Order"/> above all others.</summary>
+    public int NextOrder { get; private init; }
+
+    /// <summary>Returns the write of a key; null if there is none.</summary>
+    public WrittenRow? Find(Key key) => PositionOf(key) is >= 0 and var position ? _writes[position].Value : null;
+
+    public bool ContainsKey(Key key) => PositionOf(key) >= 0;
+
+    /// <summary>Adds or replaces the write of a key.</summary>
+    public WriteBuffer With(Key key, WrittenRow row)
+    {
+        var position = PositionOf(key);
+        var (added, removed) = (SizeOf(key, row), position < 0 ? default : SizeOf(key, _writes[position].Value));
+        return new(position < 0 ? _writes.Insert(~position, new(key, row)) : _writes.SetItem(position, new(key, row)))
+        {
+            Rows = Rows + added.Rows - removed.Rows,
+            Bytes = Bytes + added.Bytes - removed.Bytes,
+            HeapBytes = HeapBytes + added.HeapBytes - removed.HeapBytes,
+            NextOrder = Math.Max(NextOrder, row.Order + 1),
+        };
+    }
+
+    /// <summary>Returns the writes in a span, in ascending order.</summary>
+    public IEnumerable<KeyValuePair<Key, WrittenRow>> In(KeySpan span)
+    {
+        var first = PositionOf(span.Start);
+        for (var i = first < 0 ? ~first : first; i < _writes.Count && _writes[i] is var write && write.Key < span.End; i++)
+        {
+            yield return write;
+        }
+    }
+
+    public IEnumerator<KeyValuePair<Key, WrittenRow>> GetEnumerator() => _writes.GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    private static (int Rows, long Bytes, long HeapBytes) SizeOf(Key key, WrittenRow row) => (
+        row.IsEntry || row.IsExpired ? 0 : 1,
+        key.Length + (row.Value?.Length ?? 0),
+        HeapSize.EntryBytes + HeapSize.Of(key) + HeapSize.Of(row.Key) + HeapSize.Of(row.Value));
+
+    private int PositionOf(Key key) => _writes.BinarySearch(new(key, null!), s_byKey);
+}
