@@ -11,7 +11,7 @@ internal sealed class RowServices
         (TransactionReads, Resolver) = (new(core), new(core, new(core)));
         Reads = new(core, Catalog, FixedReads, TransactionReads);
         Scans = new(core, Catalog, FixedReads, new(core, Reads, FixedReads, TransactionReads));
-        (Removal, Sequences) = (new(core, TransactionReads, Resolver), core.Sequences);
+        (Removal, Idempotency) = (new(core, TransactionReads, Resolver), new(core.Host.Time));
         AddReads(core, handlers);
         AddWrites(core, handlers);
     }
@@ -30,7 +30,7 @@ internal sealed class RowServices
 
     public RowRemoval Removal { get; }
 
-    public Sequences Sequences { get; }
+    public IdempotencyTable Idempotency { get; }
 
     private void AddReads(GatewayServices core, RequestHandlers handlers)
     {
@@ -54,7 +54,7 @@ internal sealed class RowServices
 
     private void AddWrites(GatewayServices core, RequestHandlers handlers)
     {
-        var idempotency = new IdempotencyTable(core.Host.Time);
+        var idempotency = Idempotency;
         var byRow = new RegionalByRowRequests(core, TransactionReads, Resolver, Reads);
         Reads.Regional.Rehoming = new(core, byRow, Reads.Regional);
         var lookup = new IdempotencyLookup(core, byRow);

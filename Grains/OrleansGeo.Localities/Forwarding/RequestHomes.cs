@@ -6,7 +6,7 @@ internal readonly record struct RequestHome(NodeId Node, string Region, RangeId 
 /// <summary>
 /// Decides which requests are forwarded, and where. Forwarding is faster if a request may call ranges several times in a row, and their
 /// leases are in one other region. One range of each table stands for the others, whose leases prefer the same region. Requests for tables
-/// that are regional by row are never forwarded, because they depend on the region of the called node.
+/// that are regional by row depend on the region of the called node, so only SQL, which sends that region along, forwards them.
 /// </summary>
 internal sealed class RequestHomes(GatewayServices core)
 {
@@ -53,10 +53,27 @@ internal sealed class RequestHomes(GatewayServices core)
         return homes is [{ } first, ..] && Array.TrueForAll(homes, home => home?.Region == first.Region) ? first : null;
     }
 
-    private RequestHome? Of(TableInfo table, ImmutableArray<Datum> key)
+    /// <summary>Returns the home of stored keys of any tables, if all their ranges have the same.</summary>
+    public RequestHome? OfKeys(IEnumerable<Key> stored)
     {
-        if (table.Spec.Locality is not TableLocality.Regional || core.View.Version < ClusterVersion.TaggedFields
-            || RangeOf(table, key) is not { } range)
+        RequestHome? first = null;
+        foreach (var range in stored.Select(key => core.Router.Find(core.View, key)).Distinct())
+        {
+            if (Of(range) is not { } home || (first ??= home).Region != home.Region)
+            {
+                return null;
+            }
+        }
+
+        return first;
+    }
+
+    private RequestHome? Of(TableInfo table, ImmutableArray<Datum> key) =>
+        table.Spec.Locality is TableLocality.Regional ? Of(RangeOf(table, key)) : null;
+
+    private RequestHome? Of(RangeDescriptor? range)
+    {
+        if (range is null || core.View.Version < ClusterVersion.TaggedFields)
         {
             return null;
         }

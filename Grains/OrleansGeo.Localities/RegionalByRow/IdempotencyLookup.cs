@@ -139,11 +139,16 @@ internal sealed class IdempotencyLookup(GatewayServices core, RegionalByRowReque
         return null;
     }
 
+    /// <summary>Asks for the record of a request at an anchor, after nodes below a schema version can no longer record it there.</summary>
+    public static async Task<CallEnd> FindRecordAsync(
+        GatewayServices core, RequestState scope, Key anchor, int fenceVersion, RequestName name) =>
+        await FenceAsync(core, scope, anchor, fenceVersion) ?? await core.AskAsync(scope, anchor, FindRecord(anchor, name));
+
     private async Task<RegionalByRowAnswer?> FindOutcomeAsync(RequestState scope, EarlierRequest earlier, RequestName name)
     {
         for (var round = 0; !scope.IsOver; round++)
         {
-            var end = await FenceAsync(scope, earlier) ?? await core.AskAsync(scope, earlier.Anchor, FindRecord(earlier.Anchor, name));
+            var end = await FindRecordAsync(core, scope, earlier.Anchor, earlier.FenceVersion, name);
             if (end.Outcome is RangeOutcome.Refused { IsRecorded: false })
             {
                 return null;
@@ -162,17 +167,17 @@ internal sealed class IdempotencyLookup(GatewayServices core, RegionalByRowReque
     }
 
     // Null when the range rejects every node that could still record the request there.
-    private async Task<CallEnd?> FenceAsync(RequestState scope, EarlierRequest earlier)
+    private static async Task<CallEnd?> FenceAsync(GatewayServices core, RequestState scope, Key anchor, int version)
     {
-        if (earlier.FenceVersion == 0)
+        if (version == 0)
         {
             return null;
         }
 
-        var fence = new RangeOperation.Fence(new(earlier.Anchor, earlier.Anchor.Successor), earlier.FenceVersion);
-        var end = await core.AskAsync(scope, earlier.Anchor, fence);
+        var fence = new RangeOperation.Fence(KeySpan.Of(anchor), version);
+        var end = await core.AskAsync(scope, anchor, fence);
         return end.Outcome is not RangeOutcome.Described { Descriptors: [var range] } ? end
-            : range.MinSchemaVersion >= earlier.FenceVersion ? null
+            : range.MinSchemaVersion >= version ? null
             : new(new RangeOutcome.Moved([]), null);
     }
 

@@ -76,7 +76,7 @@ internal sealed class RegionalByRowBody : ITransactionBody
     public TransactionResult Result(
         HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) => new(at, [], []);
 
-    public TransactionResult? Replayed(HlcTimestamp at)
+    public TransactionResult? Replayed(HlcTimestamp at, ImmutableArray<byte> answer)
     {
         CommittedAt = at;
         return new(at, [], []);

@@ -116,6 +116,7 @@ internal sealed class TransactionCoordinator(
             ChecksAreGuards = isNamed && body.ChecksAreGuards,
             Before = ExpiresAt,
             IsDivisible = true,
+            Answer = name.Answer,
         };
         var end = await core.AskAsync(scope, Anchor, write);
 
@@ -304,7 +305,7 @@ internal sealed class TransactionCoordinator(
             {
                 case TransactionStatus.Committed:
                     resolver.Resolve(attempt, record.Timestamp);
-                    return await ReplayAsync(record.Timestamp);
+                    return await ReplayAsync(record.Timestamp, name.Answer);
                 case TransactionStatus.Aborted:
                     break;
                 default:
@@ -341,7 +342,7 @@ internal sealed class TransactionCoordinator(
         switch (end.Outcome)
         {
             case RangeOutcome.Written written:
-                return await ReplayAsync(written.Version);
+                return await ReplayAsync(written.Version, written.Answer);
             case RangeOutcome.RequestMismatch:
                 return Fail(IdempotencyTable.Mismatch);
             case RangeOutcome.Claimed claimed:
@@ -369,9 +370,9 @@ internal sealed class TransactionCoordinator(
     }
 
     // The transaction is committed, but this node does not have the rows for the answer: read them again.
-    private async Task<GeoResult<TransactionResult>?> ReplayAsync(HlcTimestamp at)
+    private async Task<GeoResult<TransactionResult>?> ReplayAsync(HlcTimestamp at, ImmutableArray<byte> answer)
     {
-        if (body.Replayed(at) is { } known)
+        if (body.Replayed(at, answer) is { } known)
         {
             return Ok(known);
         }

@@ -131,7 +131,9 @@ internal interface ITransactionBody
     /// <summary>
     /// Returns the answer when an earlier attempt has committed; null if the coordinator has to read the rows of that attempt again.
     /// </summary>
-    TransactionResult? Replayed(HlcTimestamp at) => null;
+    /// <param name="at">The commit timestamp.</param>
+    /// <param name="answer">The <see cref="Transactions.RequestName.Answer"/> of that attempt.</param>
+    TransactionResult? Replayed(HlcTimestamp at, ImmutableArray<byte> answer) => null;
 
     /// <summary>Returns the answer after the commit.</summary>
     /// <param name="at">The commit timestamp.</param>

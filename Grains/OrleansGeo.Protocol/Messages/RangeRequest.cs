@@ -104,7 +104,7 @@ internal abstract partial record RangeOperation
     /// <param name="BodyHash">A 16-byte hash of the request's content. The same id with another hash is rejected.</param>
     /// <param name="RetainMs">How long the record of the request is kept.</param>
     /// <param name="MayRepeat">An earlier attempt may still arrive, so a refusal is recorded too.</param>
-    [Encoded(3, 11, 30, 72, 90)]
+    [Encoded(3, 11, 30, 72, 90, 120)]
     public sealed record Write(
         ImmutableArray<KeyWrite> Writes, ImmutableArray<byte> RequestId, ImmutableArray<byte> BodyHash, long RetainMs,
         bool MayRepeat) : RangeOperation
@@ -128,6 +128,9 @@ internal abstract partial record RangeOperation
 
         /// <summary>If set, the writes are a run, which is not atomic. It is answered with <see cref="RangeOutcome.RunDecided"/>.</summary>
         internal RunRules? Run { get; init; }
+
+        /// <summary>See <see cref="Transactions.RequestName.Answer"/>.</summary>
+        internal ImmutableArray<byte> Answer { get; init; } = [];
 
         /// <summary>The sender can write the keys in parts, so the range may answer <see cref="RangeOutcome.TooHeavy"/>.</summary>
         [Since(2)]
@@ -251,13 +254,16 @@ internal abstract partial record RangeOutcome
     /// <param name="Replayed">An earlier attempt had executed the write; this is its answer.</param>
     /// <param name="Index">Its log index.</param>
     /// <param name="QuorumPath">The hops of the acknowledgement that made it durable.</param>
-    [Encoded(3, 16)]
+    [Encoded(3, 16, 120)]
     public sealed record Written(
         HlcTimestamp Version, ImmutableArray<KeyWritten> Keys, bool Replayed, LogIndex Index, WanPath? QuorumPath) : RangeOutcome
     {
         /// <summary>The value found for each check; empty when the write was replayed.</summary>
         [NotEncoded]
         public ImmutableArray<FoundValue> Checked { get; init; } = [];
+
+        /// <summary>The answer that was recorded with a replayed write, if any.</summary>
+        internal ImmutableArray<byte> Answer { get; init; } = [];
     }
 
     /// <summary>A condition does not hold; nothing was written.</summary>

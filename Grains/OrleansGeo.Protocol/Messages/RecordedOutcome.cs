@@ -32,6 +32,14 @@ internal abstract record RecordedOutcome
     [Encoded(4)]
     public sealed record Run(RunResult Result) : RecordedOutcome;
 
+    /// <summary>Executed at a version, with an answer that does not follow from the rows.</summary>
+    [Encoded(5)]
+    public sealed record Answered(HlcTimestamp Version, ImmutableArray<byte> Answer) : RecordedOutcome;
+
+    /// <summary>Returns the outcome of a request that was executed.</summary>
+    public static RecordedOutcome Executed(HlcTimestamp version, bool[] created, ImmutableArray<byte> answer) =>
+        answer.IsEmpty ? new Made(version, created) : new Answered(version, answer);
+
     /// <summary>Reads what <see cref="Encode"/> wrote.</summary>
     public static RecordedOutcome Read(ReadOnlySpan<byte> bytes) => s_format.Decode(bytes);
 

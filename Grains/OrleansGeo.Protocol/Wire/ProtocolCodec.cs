@@ -18,6 +18,7 @@ internal static partial class ProtocolCodec
     private const byte WriteWithGuards = 30;
     private const byte WriteWithExpiry = 72;
     private const byte WriteOfRun = 90;
+    private const byte WithAnswer = 120;
     private const byte PlainIntents = 12;
     private const byte IntentsWithRequests = 91;
 
@@ -90,6 +91,14 @@ internal static partial class ProtocolCodec
 
     private static void WriteCase(CodecWriter writer, RangeOperation.Write write)
     {
+        if (!write.Answer.IsEmpty)
+        {
+            writer.WriteByte(WithAnswer);
+            WriteCase(writer, write with { Answer = [] });
+            writer.WriteBytes(write.Answer.AsSpan());
+            return;
+        }
+
         if (write.Run is { } rules)
         {
             writer.WriteByte(WriteOfRun);
@@ -125,6 +134,9 @@ internal static partial class ProtocolCodec
         WriteWithExpiry => ReadRangeOperation(ref reader) is RangeOperation.Write write
             ? write with { Expiry = reader.ReadOptional(ReadRowExpiry), Before = reader.ReadTimestamp() }
             : throw new CodecException("only a write can have an expiry"),
+        WithAnswer => ReadRangeOperation(ref reader) is RangeOperation.Write write
+            ? write with { Answer = [.. reader.ReadBytes()] }
+            : throw new CodecException("only a write can have an answer"),
         WriteWithChecks => ReadRangeOperationWrite(ref reader) with { Checks = reader.ReadList(ReadKeyCheck) },
         _ => ReadRangeOperationWrite(ref reader) with { Checks = reader.ReadList(ReadKeyCheck), ChecksAreGuards = true },
     };
@@ -145,17 +157,25 @@ internal static partial class ProtocolCodec
 
     private static void WriteCase(CodecWriter writer, RangeOutcome.Written written)
     {
-        writer.WriteByte(written.Checked.IsEmpty ? PlainWritten : WrittenWithChecked);
+        // Only a replayed write has an answer, and it has no checked values.
+        writer.WriteByte(!written.Answer.IsEmpty ? WithAnswer : written.Checked.IsEmpty ? PlainWritten : WrittenWithChecked);
         WriteFields(writer, written);
-        if (!written.Checked.IsEmpty)
+        if (!written.Answer.IsEmpty)
+        {
+            writer.WriteBytes(written.Answer.AsSpan());
+        }
+        else if (!written.Checked.IsEmpty)
         {
             writer.WriteList(written.Checked, Write);
         }
     }
 
-    private static RangeOutcome.Written ReadRangeOutcomeWritten(ref CodecReader reader, byte number) => number == PlainWritten
-        ? ReadRangeOutcomeWritten(ref reader)
-        : ReadRangeOutcomeWritten(ref reader) with { Checked = reader.ReadList(ReadFoundValue) };
+    private static RangeOutcome.Written ReadRangeOutcomeWritten(ref CodecReader reader, byte number) => number switch
+    {
+        PlainWritten => ReadRangeOutcomeWritten(ref reader),
+        WithAnswer => ReadRangeOutcomeWritten(ref reader) with { Answer = [.. reader.ReadBytes()] },
+        _ => ReadRangeOutcomeWritten(ref reader) with { Checked = reader.ReadList(ReadFoundValue) },
+    };
 
     private static void WriteCase(CodecWriter writer, RangeOutcome.Refused refused)
     {

@@ -137,7 +137,7 @@ internal sealed class RecordEvaluator(
         if (isCommitted)
         {
             RecordedRequests.Remember(
-                command, tag.Anchor, record.Request, record.Timestamp, new RecordedOutcome.Made(record.Timestamp, []));
+                command, tag.Anchor, record.Request, record.Timestamp, RecordedOutcome.Executed(record.Timestamp, [], record.Request.Answer));
         }
     }
 

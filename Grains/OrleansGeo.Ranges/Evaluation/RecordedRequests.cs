@@ -59,6 +59,7 @@ internal sealed class RecordedRequests(IRangeView view, RangeData data)
             {
                 RecordedOutcome.Refused refused => refused.Refusal with { IsRecorded = true },
                 RecordedOutcome.Made made => new RangeOutcome.Written(made.Version, [], true, view.Applied, null),
+                RecordedOutcome.Answered answered => Replayed(answered),
                 RecordedOutcome.Claimed claimed => claimed.By.Id == self || IsOver(claimed.By.Id)
                     ? null
                     : new RangeOutcome.Claimed(claimed.By),
@@ -95,6 +96,8 @@ internal sealed class RecordedRequests(IRangeView view, RangeData data)
                 return refused.Refusal with { IsRecorded = true };
             case RecordedOutcome.Claimed claimed:
                 return IsOver(claimed.By.Id) ? null : new RangeOutcome.Claimed(claimed.By);
+            case RecordedOutcome.Answered answered:
+                return Replayed(answered);
             case RecordedOutcome.Run run:
                 return new RangeOutcome.RunDecided(run.Result, null);
             default:
@@ -115,6 +118,9 @@ internal sealed class RecordedRequests(IRangeView view, RangeData data)
                 return new RangeOutcome.Written(version, keys.MoveToImmutable(), true, view.Applied, null);
         }
     }
+
+    private RangeOutcome.Written Replayed(RecordedOutcome.Answered answered) =>
+        new(answered.Version, [], true, view.Applied, null) { Answer = answered.Answer };
 
     // True if the claim names an attempt that was aborted. A committed attempt would have left its outcome instead.
     private bool IsOver(TransactionId id) => data.Records.Find(id) is null or { Status: TransactionStatus.Aborted };

@@ -157,9 +157,9 @@ internal sealed class WriteEvaluator(
             pending.Timestamp = clock.Now();
         }
 
-        RecordedOutcome outcome = pending.Refusal is { } refusal
+        var outcome = pending.Refusal is { } refusal
             ? new RecordedOutcome.Refused(refusal)
-            : new RecordedOutcome.Made(pending.Timestamp, pending.Result.Created);
+            : RecordedOutcome.Executed(pending.Timestamp, pending.Result.Created, write.Answer);
         var stamp = new RequestStamp(
             write.Writes[0].Key, write.RequestId, write.BodyHash, pending.Timestamp.AddMillis(write.RetainMs), outcome.Encode());
         var operations = pending.Refusal is null ? write.Writes.Length : 0;

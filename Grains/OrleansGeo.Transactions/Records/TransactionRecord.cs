@@ -33,8 +33,16 @@ internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte>
     /// </summary>
     public const long UnnamedRetainMs = 6 * 60_000;
 
+    /// <summary>The largest <see cref="Answer"/>.</summary>
+    public const int AnswerBytesMax = 64 << 10;
+
     /// <summary>No request id.</summary>
     public static RequestName None { get; } = new([], [], 0);
+
+    /// <summary>
+    /// The answer that a repetition gets if this attempt commits; empty if it can be read from the rows again. From cluster version 2.
+    /// </summary>
+    public ImmutableArray<byte> Answer { get; init; } = [];
 
     /// <summary>True if the client named the request.</summary>
     public bool IsSome => !Id.IsEmpty;
@@ -44,14 +52,20 @@ internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte>
     {
         writer.WriteBytes(Id.AsSpan());
         writer.WriteBytes(BodyHash.AsSpan());
-        writer.WriteInt64(RetainMs);
+
+        // The format has no version. A negative time says that an answer follows.
+        writer.WriteInt64(Answer.IsEmpty ? RetainMs : ~RetainMs);
+        if (!Answer.IsEmpty)
+        {
+            writer.WriteBytes(Answer.AsSpan());
+        }
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     public static RequestName Read(ref CodecReader reader)
     {
         var (id, hash, retain) = (reader.ReadBytes().ToArray(), reader.ReadBytes().ToArray(), reader.ReadInt64());
-        return new([.. id], [.. hash], retain);
+        return retain >= 0 ? new([.. id], [.. hash], retain) : new([.. id], [.. hash], ~retain) { Answer = [.. reader.ReadBytes()] };
     }
 }
 
