@@ -31,6 +31,7 @@ internal static class SqlStates
     public const string UniqueViolation = "23505";
     public const string CheckViolation = "23514";
     public const string ReadOnlyTransaction = "25006";
+    public const string NoActiveTransaction = "25P01";
     public const string DependentObjects = "2BP01";
     public const string InvalidCatalogName = "3D000";
     public const string UndefinedSchema = "3F000";

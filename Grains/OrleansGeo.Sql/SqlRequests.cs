@@ -1,26 +1,40 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
+using OrleansGeo.Wire;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>
-/// Executes requests of SQL. The called node binds the statements to learn their tables. If those are at home in one other region, it
-/// sends the text there, so that the whole request crosses the wide-area network once. See docs/adr/0038.
-/// </summary>
-internal sealed class SqlRequests(GatewayServices core, RowServices rows)
+/// <summary>Executes requests of SQL: parses the text, and runs its parts one after the other until one fails. See docs/adr/0038.</summary>
+/// <param name="core">The services of the gateway.</param>
+/// <param name="rows">Its parts for rows.</param>
+/// <param name="gateway">Executes changes of the schema.</param>
+/// <param name="log">Returns the audit log, or null.</param>
+internal sealed class SqlRequests(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
 {
     /// <summary>The maximum number of requests that a node executes at once.</summary>
     public const int RunningMax = 256;
 
-    private readonly SharedMemory _memory = new();
+    // Parsing takes time in proportion to the length. For a short text, that is less than a change of threads costs.
+    private const int CharsOnThreadMax = 512;
+
+    private readonly TransactionRunner _transactions = new(core, rows);
+    private readonly DefinitionRunner _definitions = new(core);
     private int _running;
 
     public async Task<GeoResult<SqlResults>> ExecuteAsync(RequestState scope, ExecuteSql request)
     {
         var result = _running < RunningMax ? await CountedAsync(scope, request) : scope.Fail<SqlResults>(new(
             GeoErrorKind.Overloaded, "overloaded", $"this node is executing {RunningMax} requests of SQL, which is the limit",
-                RetryAfterMs: 100));
+            RetryAfterMs: 100));
         return result.Error is { } error ? result with { Error = SqlErrors.WithState(error) } : result;
+    }
+
+    private static ImmutableArray<byte> HashOf(SqlText sql)
+    {
+        var bytes = new CodecWriter();
+        StoreCodec.Write(bytes, new SqlText(sql.Text, sql.Parameters));
+        return RequestIds.Hash(bytes.Written);
     }
 
     private async Task<GeoResult<SqlResults>> CountedAsync(RequestState scope, ExecuteSql request)
@@ -28,24 +42,17 @@ internal sealed class SqlRequests(GatewayServices core, RowServices rows)
         _running++;
         try
         {
-            var prepared = await PrepareAsync(scope, request);
-            var home = scope.ForwardedAs is null && prepared is { Bound: ReadBound.StrongRead, ReadsRows: true }
-                ? core.Homes.OfTables(prepared.Tables)
-                : null;
-            return home is null ? await RunHereAsync(false) : await core.Forwarder.RunAsync(
-                scope, home.Value, request with { Sql = request.Sql with { GatewayRegion = core.Host.Self.Region } }, RequestName.None,
-                [.. prepared.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
-                RunHereAsync);
-
-            Task<GeoResult<SqlResults>> RunHereAsync(bool _) => RunAsync(scope, prepared, prepared.ReadsAtMostOnce);
+            var text = request.Sql.Text;
+            Func<string, ImmutableArray<ScriptPart>> parse = scope.ForwardedAs is null ? Script.Parse : Script.ParsePart;
+            var parts = text.Length <= CharsOnThreadMax ? parse(text) : await core.Host.ScanBesideAsync(() => parse(text));
+            return scope.ForwardedAs is { } name ? await _transactions.RunAsync(new(scope, request, parts[0], name))
+                : RefusalOf(request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
+                : scope.IdempotencyKey is { } key && parts.Any(static part => part.Changes) ? await RunOnceAsync(scope, request, parts, key)
+                : await RunPartsAsync(scope, request, parts, static _ => RequestName.None);
         }
         catch (SqlException failure)
         {
             return scope.Fail<SqlResults>(SqlErrors.Of(failure, request.Sql.Text));
-        }
-        catch (StoreFailedException failure)
-        {
-            return scope.Fail<SqlResults>(failure.Error);
         }
         finally
         {
@@ -53,61 +60,115 @@ internal sealed class SqlRequests(GatewayServices core, RowServices rows)
         }
     }
 
-    // Other nodes may know a table or a column already.
-    private async Task<PreparedRequest> PrepareAsync(RequestState scope, ExecuteSql request)
+    private GeoError? RefusalOf(ExecuteSql request, ImmutableArray<ScriptPart> parts)
     {
-        if (await rows.Catalog.DatabaseAsync(scope, request.Database) is (_, { } missing))
+        var writes = parts.Any(static part => part.FirstWritten is not null);
+        var first = parts.FirstOrDefault(static part => part.Changes);
+        return (writes ? CallerStore.RefusalOfWrites(request) : null)
+            ?? (first is null ? null
+                : request.Bound is not ReadBound.StrongRead ? SqlErrors.Of(SqlErrors.StaleWrite(first.Offset), request.Sql.Text)
+                : core.View.Version < ClusterVersion.TaggedFields
+                    ? ClusterVersions.Refusal("a statement of SQL writes", core.Host.OlderNodes(), "sql")
+                : null);
+    }
+
+    private async Task<GeoResult<SqlResults>> RunOnceAsync(
+        RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, string idempotencyKey)
+    {
+        var hash = request.Sql is { Text.Length: <= CharsOnThreadMax } && request.Sql.Parameters.All(static value => value.Type is not (
+            DatumType.String or DatumType.Json or DatumType.Bytes)) ? HashOf(request.Sql)
+            : await core.Host.RunBesideAsync(() => HashOf(request.Sql));
+        var key = new Key([.. RequestIds.FromKey(request.Database, idempotencyKey, 0)]);
+        if (rows.Idempotency.Begin(key, hash) is { } refused)
         {
-            throw new StoreFailedException(missing);
+            return scope.Fail<SqlResults>(refused);
         }
 
-        var known = core.View;
+        var mayHaveBeenExecuted = true;
         try
         {
-            return await BindAsync(request);
+            var result = await RunPartsAsync(scope, request, parts, part => !part.Changes ? RequestName.None
+                : new(RequestIds.FromKey(request.Database, idempotencyKey, part.First), hash, (long)IdempotencyTable.Kept.TotalMilliseconds));
+            mayHaveBeenExecuted = result.IsOk || result.Error.Kind == GeoErrorKind.OutcomeUnknown;
+            return result;
         }
-        catch (SqlException unknown) when (unknown.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn
-            && !FixedTimestampReads.IsLocalOnly(request.Bound))
+        finally
         {
-            if (await core.RefreshSystemAsync(scope) is { } late)
-            {
-                throw new StoreFailedException(late);
-            }
-
-            if (ReferenceEquals(known.Tables, core.View.Tables))
-            {
-                throw;
-            }
-
-            return await BindAsync(request);
+            rows.Idempotency.End(key, hash, mayHaveBeenExecuted);
         }
     }
 
-    private Task<PreparedRequest> BindAsync(ExecuteSql request)
+    private async Task<GeoResult<SqlResults>> RunPartsAsync(
+        RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, Func<ScriptPart, RequestName> nameOf)
     {
-        var node = new NodeFacts(core.View, core.Host.WallTime, core.Host.Prng.Fork(0), core.Host.Self.Region);
-        return core.Host.ScanBesideAsync(() => new PreparedRequest(request, node));
+        var results = ImmutableArray.CreateBuilder<SqlResult>();
+        var (done, completed, bytes) = (default(GeoResult<SqlResults>), 0, 0L);
+        foreach (var part in parts)
+        {
+            done = bytes > RequestRun.ResultBytesMax ? scope.Fail<SqlResults>(SqlErrors.Of(RequestRun.ResultTooLarge(), ""))
+                : await RunPartAsync(new(scope, request, part, nameOf(part)));
+            if (!done.IsOk)
+            {
+                return done with { Error = SqlErrors.After(completed, SqlErrors.InText(done.Error, request.Sql.Text, part.Offset)) };
+            }
+
+            if (parts.Length == 1)
+            {
+                return done;
+            }
+
+            results.AddRange(done.Value.Items);
+            bytes += done.Value.Items.Sum(static result => result.Rows.Sum(HeapSize.Of));
+            completed = part.Changes ? results.Count : completed;
+
+            // The next part is a request of its own.
+            (scope.Tables, scope.ReliesOnSchema, scope.HasOpenWrite) = (null, false, false);
+            scope.RestartAge();
+        }
+
+        return (done ?? scope.Ok(new SqlResults([]))) with { Value = new(results.DrainToImmutable()) };
     }
 
-    // An error of the store is a result here, because the forwarder may still get an answer from the other node.
-    private async Task<GeoResult<SqlResults>> RunAsync(RequestState scope, PreparedRequest prepared, bool isOnlyRead)
+    // SHOW reads only the catalog, which the transaction does not change. So it runs first, and nothing can fail after the commit.
+    private async Task<GeoResult<SqlResults>> RunPartAsync(PartRequest request)
     {
-        var snapshot = new Snapshot(core, rows, scope, prepared.Bound, prepared.Tables);
-        using var memory = _memory.Open();
+        var (scope, _, part, _) = request;
+        if (part.Queries.Length == part.Statements.Length)
+        {
+            return await _transactions.RunAsync(request);
+        }
+
+        var defined = new Queue<SqlResult>();
         try
         {
-            var results = await new RequestRun(prepared, new(core.Host), snapshot, scope, memory) { IsOnlyRead = isOnlyRead }.RunAsync();
-            return snapshot.Taken is var (consistency, at, stalenessMs) ? scope.Ok(results, consistency, at, stalenessMs)
-                : scope.Ok(results);
+            foreach (var statement in part.Statements.OfType<DefinitionStatement>())
+            {
+                defined.Enqueue(await DefineAsync(request, statement));
+            }
+        }
+        catch (SqlException failure)
+        {
+            return request.Fail(failure);
         }
         catch (StoreFailedException failure)
         {
             return scope.Fail<SqlResults>(failure.Error);
         }
-        catch (TimestampNeededException)
+
+        var done = part.Queries.IsEmpty ? scope.Ok(new SqlResults([])) : await _transactions.RunAsync(request);
+        var queried = new Queue<SqlResult>(done.Value?.Items ?? []);
+        return !done.IsOk ? done : done with
         {
-            memory.TrySet(0);
-            return await RunAsync(scope, prepared, isOnlyRead: false);
-        }
+            Value = new([.. part.Statements.Select(statement => statement is TransactionStatement control
+                ? new([], []) { Command = control.Tag }
+                : (statement is DefinitionStatement ? defined : queried).Dequeue())]),
+        };
+    }
+
+    private Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
+    {
+        var store = new CallerStore(gateway, request.Whole, request.Scope.Options.Source, log());
+        var key = request.Name.IsSome ? Convert.ToHexStringLower(request.Name.Id.AsSpan()) : null;
+        return _definitions.RunAsync(new(store, request.Scope, request.Whole.Database, key), statement);
     }
 }

@@ -4,6 +4,7 @@ using OrleansGeo.Api.OpenApi;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Views;
+using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Resources;
 
@@ -31,7 +32,13 @@ internal static class SqlEndpoints
             return new GeoProblem(error);
         }
 
-        var done = await store.ExecuteSqlAsync(db, sql, GeoRequest.Of(http).Bound, http.Options(), http.RequestAborted);
-        return done.IsOk ? new SqlAnswer(done.Value, done.Meta) : new GeoProblem(done.Error, done.Meta);
+        var rights = Credential.Of(http) is { } caller
+            ? SqlRights.All.LimitedTo(db, needed => caller.Allows(EndpointRight.Of(needed), needed.Database))
+            : SqlRights.All;
+        var done = await store.ExecuteSqlAsync(
+            db, sql with { Rights = rights }, GeoRequest.Of(http).Bound, http.Options(), http.RequestAborted);
+        return done.IsOk ? new SqlAnswer(done.Value, done.Meta)
+            : done.Error.Code == RefusedChanges.Code ? new GeoProblem(ProblemKinds.OfStatus(StatusCodes.Status403Forbidden), done.Error)
+            : new GeoProblem(done.Error, done.Meta);
     }
 }

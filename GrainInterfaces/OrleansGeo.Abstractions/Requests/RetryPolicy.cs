@@ -1,3 +1,5 @@
+using OrleansGeo.Sql;
+
 namespace OrleansGeo.Requests;
 
 /// <summary>
@@ -37,7 +39,8 @@ internal sealed record RetryPolicy(TimeSpan Limit, TimeProvider Time)
     public static bool Settles(GeoError? error) => error is null
         or { Kind: GeoErrorKind.PreconditionFailed or GeoErrorKind.AlreadyExists or GeoErrorKind.IdempotencyMismatch }
         or { Kind: GeoErrorKind.NotFound, Code: "row-not-found" } or { Kind: GeoErrorKind.Unprocessable, Code: "out-of-range" }
-        or { Code: "transaction-conflict" } || IsViolationInStoredRow(error);
+        or { Code: "transaction-conflict" }
+        || IsViolationInStoredRow(error) || error.Facts?.ContainsKey(SqlFacts.Recorded) == true;
 
     /// <summary>Returns the error for which a batch is repeated, given the errors of its writes; null if there is none.</summary>
     public static GeoError? ErrorOfBatch(IEnumerable<GeoError?> errors) =>

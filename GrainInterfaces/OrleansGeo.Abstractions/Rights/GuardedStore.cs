@@ -40,7 +40,10 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
         var needed = request.Right;
         if (Has(needed))
         {
-            return request.CallAsync(store, options with { Source = Source }, cancellation);
+            var limited = request is ExecuteSql sql
+                ? (StoreRequest<T>)(object)(sql with { Sql = sql.Sql with { Rights = sql.Sql.Rights.LimitedTo(sql.Database, Has) } })
+                : request;
+            return limited.CallAsync(store, options with { Source = Source }, cancellation);
         }
 
         if (request.Audited is { } name)

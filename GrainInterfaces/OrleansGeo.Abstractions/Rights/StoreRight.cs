@@ -1,7 +1,7 @@
 namespace OrleansGeo.Rights;
 
 /// <summary>The levels of rights. Each includes those before it.</summary>
-internal enum RightLevel
+internal enum RightLevel : byte
 {
     Observe = 1,
     Read,

@@ -23,6 +23,10 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
     public ImmutableArray<string> Notices { get; init; } = [];
 }
 
+/// <summary>The outcome of a transaction of SQL, as it is recorded for a repetition. Both are null if the results were too large.</summary>
+[Encoded]
+internal sealed record SqlOutcome(SqlResults? Results, GeoError? Error);
+
 /// <summary>The results of the statements of one request, in their order.</summary>
 [Encoded]
 internal sealed record SqlResults(ImmutableArray<SqlResult> Items);

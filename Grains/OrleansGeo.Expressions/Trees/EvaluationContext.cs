@@ -20,6 +20,9 @@ internal sealed class EvaluationContext
 
     public Prng Random { get; init; } = new(0);
 
+    /// <summary>Makes UUIDs unpredictable, and gives them more random bits than the seed of <see cref="Random"/> has.</summary>
+    public ImmutableArray<byte> UuidSecret { get; init; } = [];
+
     /// <summary>Without them, only UTC and offsets are known.</summary>
     public ITimeZones? TimeZones { get; init; }
 

@@ -15,6 +15,8 @@ internal static class SqlParser
                 continue;
             if (DefinitionParser.Begins(tokens.Current))
                 statements.Add(DefinitionParser.Parse(tokens));
+            else if (TransactionParser.TryParse(tokens) is { } control)
+                statements.Add(control);
             else
                 statements.Add(tokens.At("explain") ? ParseExplain(tokens) : ParseQuery(tokens));
             if (tokens.Current.Kind != TokenKind.End)

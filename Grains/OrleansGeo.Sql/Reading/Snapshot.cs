@@ -18,6 +18,9 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
 
     private ReadBound? _fixed;
 
+    /// <summary>False to fail with a <see cref="TimestampNeededException"/> instead of fixing the timestamp.</summary>
+    public bool MayAskAllRanges { get; init; } = true;
+
     /// <summary>The consistency of the reads; null before the first.</summary>
     public (string Consistency, HlcTimestamp? At, double StalenessMs)? Taken { get; private set; }
 
@@ -66,7 +69,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         {
             var (pin, error) = bound switch
             {
-                ReadBound.StrongRead => await LatestAsync(),
+                ReadBound.StrongRead => MayAskAllRanges ? await LatestAsync() : throw new TimestampNeededException(),
                 ReadBound.Bounded bounded => await rows.FixedReads.BoundedAsync(
                     bounded, (await PartsAsync(bounded.LocalOnly)).ConvertAll(static part => part.Range), scope),
                 _ => rows.FixedReads.Named(bound, scope),

@@ -6,16 +6,17 @@ namespace OrleansGeo.Sql;
 /// <param name="view">The node's catalog.</param>
 /// <param name="database">The database.</param>
 /// <param name="oldest">The statements read at this timestamp or a later one. Younger indexes lack entries then.</param>
-internal sealed class StoreCatalog(SystemView view, string database, HlcTimestamp oldest) : ISqlCatalog
+/// <param name="caller">The region of new rows that name none.</param>
+internal sealed class StoreCatalog(SystemView view, string database, HlcTimestamp oldest, string caller) : ISqlCatalog
 {
     private readonly SortedDictionary<long, SqlTable> _used = [];
-
-    /// <summary>The tables that were found so far.</summary>
-    public IReadOnlyList<TableInfo> Used => [.. _used.Values.Select(InfoOf)];
 
     public IEnumerable<string> TableNames => view.Tables.Keys.Where(name => name.Database == database).Select(static name => name.Table);
 
     public static TableInfo InfoOf(SqlTable table) => (TableInfo)table.Tag!;
+
+    /// <summary>Returns the name of the primary key as a constraint.</summary>
+    public static string KeyNameOf(TableInfo table) => table.Spec.PrimaryKeyName ?? $"{table.Spec.Name}_pkey";
 
     /// <summary>Returns the name of the secondary index, or null for the primary key.</summary>
     public static string? NameOf(SqlIndex? index) => (string?)index?.Tag;
@@ -32,16 +33,36 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             .Select(index => IndexOf(table, index.First) with { Tag = index.First.Name });
         return new(
             table.Spec.Name,
-            [
-                .. table.Spec.Columns.Select((column, i) => new SqlColumn(
-                    column.Name, RowLayout.Of(table).Types[i].Sql, column.Nullable && !table.IsKey(column.Name))),
-            ],
+            [.. table.Spec.Columns.Select((_, position) => ColumnOf(RowLayout.Of(table), position))],
             key.IsUnique ? [.. key.Columns.Select(static column => column.Column)] : [],
             [.. (key.IsUnique ? secondary : secondary.Prepend(key)).Where(static index => !index.Columns.IsEmpty)])
         {
             Tag = table,
+            PrimaryKeyName = KeyNameOf(table),
         };
     }
+
+    private SqlColumn ColumnOf(RowLayout layout, int position)
+    {
+        var (column, type) = (layout.Column(position), layout.Types[position]);
+        var isRegion = layout.Regions?.Position == position;
+        return new(column.Name, type.Sql, column.Nullable && !layout.Table.IsKey(column.Name) && !isRegion)
+        {
+            IsHidden = column.Hidden,
+            Default = isRegion ? RegionOf(layout.Table, column)
+                : column.Sequence is { } sequence ?
+                    new ColumnDefault.Sequence(sequence.Kind == SequenceKind.Always) { IsSerial = sequence.Kind == SequenceKind.Serial }
+                : column.DefaultFunction is { } text ? new ColumnDefault.Evaluated(text)
+                : column.Default is { IsNull: false } value ? new ColumnDefault.Fixed(type.ToSql(value, new()))
+                : null,
+        };
+    }
+
+    // RETURNING needs the region before the row is written, so it is chosen here, as the store would choose it.
+    private ColumnDefault RegionOf(TableInfo table, ColumnSpec column) =>
+        table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule } ? new ColumnDefault.Computed(TablePrinter.RuleOf(rule, table.Spec))
+            : new ColumnDefault.Fixed(
+                SqlValue.Text(column.Default is { IsNull: false } usual ? usual.AsString() : RegionalByRowRequest.FallbackOf(table, caller).Region));
 
     // Stored times that SQL sees as equal can differ in their nanoseconds. So the columns after a time have no order, and the index is not
     // unique for SQL. JSON has another order in keys than in SQL.

@@ -1,8 +1,9 @@
 using System.Globalization;
+using OrleansGeo.Rights;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The store could not do what a query needs.</summary>
+/// <summary>The store could not do what a statement needs, or has refused it.</summary>
 internal sealed class StoreFailedException(GeoError error) : Exception(error.Detail)
 {
     public GeoError Error => error;
@@ -11,31 +12,115 @@ internal sealed class StoreFailedException(GeoError error) : Exception(error.Det
 /// <summary>Gives each error of a statement its SQLSTATE.</summary>
 internal static class SqlErrors
 {
-    /// <summary>Converts an error in a text.</summary>
-    public static GeoError Of(SqlException failure, string text)
-    {
-        var facts = ImmutableSortedDictionary<string, string>.Empty.Add(SqlFacts.State, failure.State);
-        if (failure.Offset is { } offset)
-        {
-            var before = text[..Math.Min(offset, text.Length)];
-            var position = 1 + before.Length - before.Count(char.IsLowSurrogate);
-            facts = facts.Add(SqlFacts.Position, position.ToString(CultureInfo.InvariantCulture));
-        }
+    /// <summary>The code of all errors that the statements cause themselves, with their text or with the rows that they meet.</summary>
+    public const string Code = "sql-error";
 
-        var kind = failure.State is SqlStates.OutOfMemory or SqlStates.LimitExceeded ? GeoErrorKind.TooLarge : GeoErrorKind.Unprocessable;
-        return new(kind, "sql-error", failure.Message, "sql", Facts: facts);
+    public static GeoError OutOfTime { get; } =
+        GatewayServices.Deadline("the deadline passed while the statement ran; give it more time, or let it read fewer rows");
+
+    public static GeoError ConflictsUntilDeadline { get; } = With(
+        GatewayServices.Deadline("the transaction conflicted with other transactions until its deadline; nothing was written"),
+        SqlFacts.State, SqlStates.SerializationFailure);
+
+    public static SqlException StaleWrite(int offset) =>
+        new(SqlStates.ReadOnlyTransaction, "a request that reads stale rows or the past cannot write; use the consistency strong", offset);
+
+    /// <summary>Converts an error in a text. Its position counts from an index of the text.</summary>
+    public static GeoError Of(SqlException failure, string text, int start = 0)
+    {
+        var error = Make(failure.State, failure.Message);
+        return failure.Offset is not { } offset ? error
+            : With(error, SqlFacts.Position, 1 + CodePoints(text.AsSpan(start..Math.Clamp(offset, start, text.Length))));
     }
 
+    /// <summary>Lets the position in an error of a part count from the beginning of the whole text.</summary>
+    public static GeoError InText(GeoError error, string text, int start) => error.Facts?.GetValueOrDefault(SqlFacts.Position) is { } position
+        ? With(error, SqlFacts.Position, int.Parse(position, CultureInfo.InvariantCulture) + CodePoints(text.AsSpan(..start)))
+        : error;
+
+    /// <summary>Adds that earlier statements have taken effect. Then no error may say that the request was not executed.</summary>
+    public static GeoError After(int completed, GeoError error)
+    {
+        if (completed == 0)
+        {
+            return error;
+        }
+
+        var told = With(WithState(error), SqlFacts.Completed, completed) with
+        {
+            Detail = $"{error.Detail}; the changes of the first {(completed == 1 ? "statement" : $"{completed} statements")} stay",
+        };
+        return error.Kind is >= GeoErrorKind.Overloaded or GeoErrorKind.Conflict
+            ? told with { Kind = GeoErrorKind.OutcomeUnknown, Code = RequestState.UnknownOutcome.Code }
+            : told;
+    }
+
+    public static GeoError AsRecorded(GeoError error) => With(error, SqlFacts.Recorded, "true");
+
+    public static GeoError NullIn(TableInfo table, int position)
+    {
+        var column = table.Spec.Columns[position].Name;
+        var error = Make(
+            SqlStates.NotNullViolation, $"null value in column \"{column}\" of relation \"{table.Spec.Name}\" violates not-null constraint");
+        return With(With(error, SqlFacts.Table, table.Spec.Name), SqlFacts.Column, column);
+    }
+
+    /// <summary>Converts an error of the store that the statement has caused. Other errors stay as they are.</summary>
+    /// <param name="error">The error.</param>
+    /// <param name="write">The refused write, if it is known.</param>
+    public static GeoError OfRefusal(GeoError error, StepWrite? write = null) =>
+        error.Kind == GeoErrorKind.AlreadyExists && write is not null ? Duplicate(error, write)
+        : error.Kind is GeoErrorKind.Invalid or GeoErrorKind.Unprocessable or GeoErrorKind.TooLarge && WithState(error) is var stated
+            ? Make(stated.Facts![SqlFacts.State], error.Detail) with { Facts = stated.Facts }
+        : error;
+
     /// <summary>Adds the SQLSTATE to an error of the store, which keeps its kind and code.</summary>
-    public static GeoError WithState(GeoError error) => error.Facts?.ContainsKey(SqlFacts.State) == true ? error
-        : error with { Facts = (error.Facts ?? ImmutableSortedDictionary<string, string>.Empty).Add(SqlFacts.State, StateOf(error)) };
+    public static GeoError WithState(GeoError error) =>
+        error.Facts?.ContainsKey(SqlFacts.State) == true ? error : With(error, SqlFacts.State, StateOf(error));
+
+    private static GeoError Make(string state, string message) => With(
+        new(state is SqlStates.OutOfMemory or SqlStates.LimitExceeded ? GeoErrorKind.TooLarge : GeoErrorKind.Unprocessable, Code, message, "sql"),
+        SqlFacts.State, state);
+
+    private static GeoError Duplicate(GeoError error, StepWrite write)
+    {
+        var (table, layout) = (write.Row.Table, RowLayout.Of(write.Row.Table));
+        var index = error.Facts?.GetValueOrDefault("index") is { } name ? layout.IndexOf(name)?.Spec : null;
+        var (constraint, columns) = (index?.Name ?? StoreCatalog.KeyNameOf(table), index?.Columns ?? table.Spec.PrimaryKey);
+        var row = layout.Decode(write.Row.Key.AsSpan(), write.Write.Value.Span);
+        var values = columns.Select(column => DatumText.Quote(row[layout.PositionOf(IndexSpec.ColumnOf(column))].ToString()));
+        var duplicate = Make(
+            SqlStates.UniqueViolation,
+            $"duplicate key value violates unique constraint \"{constraint}\": ({string.Join(", ", columns)})=({string.Join(", ", values)})");
+        return With(With(duplicate, SqlFacts.Table, table.Spec.Name), SqlFacts.Constraint, constraint);
+    }
+
+    private static int CodePoints(ReadOnlySpan<char> text)
+    {
+        var count = text.Length;
+        foreach (var unit in text)
+        {
+            count -= char.IsLowSurrogate(unit) ? 1 : 0;
+        }
+
+        return count;
+    }
+
+    private static GeoError With(GeoError error, string fact, int value) => With(error, fact, value.ToString(CultureInfo.InvariantCulture));
+
+    private static GeoError With(GeoError error, string fact, string value) =>
+        error with { Facts = (error.Facts ?? ImmutableSortedDictionary<string, string>.Empty).SetItem(fact, value) };
 
     private static string StateOf(GeoError error) => error.Kind switch
     {
+        _ when error.Code == StoreRight.RefusalCode => SqlStates.InsufficientPrivilege,
         GeoErrorKind.NotFound => error.Code == "database-not-found" ? SqlStates.InvalidCatalogName : SqlStates.UndefinedTable,
         GeoErrorKind.DeadlineExceeded => SqlStates.QueryCanceled,
         GeoErrorKind.QuorumUnavailable or GeoErrorKind.RegionUnavailable or GeoErrorKind.TooFresh => SqlStates.CannotConnectNow,
+        GeoErrorKind.OutcomeUnknown or GeoErrorKind.IdempotencyInFlight => SqlStates.OutcomeUnknown,
+        GeoErrorKind.Conflict => SqlStates.SerializationFailure,
         GeoErrorKind.Overloaded => SqlStates.InsufficientResources,
+        GeoErrorKind.StorageFull => SqlStates.DiskFull,
         GeoErrorKind.TooLarge => SqlStates.LimitExceeded,
         GeoErrorKind.TooOld => SqlStates.SnapshotTooOld,
         _ => SqlStates.InvalidParameterValue,

@@ -1,48 +1,58 @@
 using OrleansGeo.Requests;
 using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
 /// <summary>The state of the node that a request uses. It is captured on the node's thread, and read on another thread.</summary>
-internal sealed record NodeFacts(SystemView View, HlcTimestamp Now, Prng Random, string Region);
-
-/// <summary>The statements of a request, bound and planned. Created beside the node's thread.</summary>
-internal sealed class PreparedRequest
+/// <param name="View">The catalog.</param>
+/// <param name="Now">The result of now().</param>
+/// <param name="Random">The source of random().</param>
+/// <param name="GatewayRegion">The region of the called node.</param>
+internal sealed record NodeFacts(SystemView View, HlcTimestamp Now, Prng Random, string GatewayRegion)
 {
-    private const int StatementsMax = 1_000;
+    /// <summary>The region of new rows that name none.</summary>
+    public required string CallerRegion { get; init; }
 
-    /// <summary>Parses, binds and plans all statements.</summary>
+    public required ImmutableArray<byte> UuidSecret { get; init; }
+}
+
+/// <summary>The statements of a transaction, bound and planned. Created beside the node's thread.</summary>
+internal sealed class PreparedPart
+{
     /// <exception cref="SqlException">A statement is wrong.</exception>
-    public PreparedRequest(ExecuteSql request, NodeFacts node)
+    public PreparedPart(ExecuteSql request, ScriptPart part, NodeFacts node)
     {
-        var sql = request.Sql;
-        if (sql.Text.Length > SqlText.CharsMax)
-        {
-            throw new SqlException(SqlStates.LimitExceeded, $"the text has {sql.Text.Length} characters; the limit is {SqlText.CharsMax}");
-        }
-
-        var statements = SqlParser.Parse(sql.Text);
-        if (statements.Length > StatementsMax)
-        {
-            throw new SqlException(SqlStates.LimitExceeded, $"the text has {statements.Length} statements; the limit is {StatementsMax}");
-        }
-
+        var (sql, statements) = (request.Sql, part.Queries);
+        CallerRegion = node.CallerRegion;
         Context = new()
         {
             NowUnixMicroseconds = node.Now.WallMillis * 1_000,
             Random = node.Random,
+            UuidSecret = node.UuidSecret,
             TimeZones = SystemTimeZones.Instance,
-            GatewayRegion = sql.GatewayRegion ?? node.Region,
+            GatewayRegion = node.GatewayRegion,
         };
         Context.Parameters = [.. sql.Parameters.Select(value => StoredType.Of(value.Type).ToSql(value, Context))];
         SqlType[] types = [.. sql.Parameters.Select(TypeOf)];
         Bound = SystemTimeClause.BoundOf(statements, request.Bound, types, Context);
-        var catalog = new StoreCatalog(node.View, request.Database, OldestOf(Bound, node.Now));
+        if (part.FirstWritten is { } written && Bound is not ReadBound.StrongRead)
+        {
+            throw SqlErrors.StaleWrite(written.Offset);
+        }
+
+        var catalog = new StoreCatalog(node.View, request.Database, OldestOf(Bound, node.Now), CallerRegion);
         var options = new QueryOptions { DescribeScan = HomeOf };
         Queries = [.. statements.Select(statement => new PreparedQuery(statement, catalog, types, Context, options))];
-        Tables = catalog.Used;
+        if (Bound is not ReadBound.StrongRead && Queries.Any(static query => query.LocksRows || query.UsesSequences))
+        {
+            throw SqlErrors.StaleWrite(part.Offset);
+        }
+
+        FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.Find(first, catalog)) : null;
+        Tables = [.. Queries.SelectMany(static query => query.Tables).Select(StoreCatalog.InfoOf).DistinctBy(static table => table.Id)];
         ReadsRows = Queries.Any(static query => !query.Tables.IsEmpty)
             && !statements.All(static one => one is ExplainStatement { Analyze: false });
     }
@@ -56,7 +66,15 @@ internal sealed class PreparedRequest
 
     public IReadOnlyList<TableInfo> Tables { get; }
 
+    /// <summary>See <see cref="ScriptPart.FirstWritten"/>.</summary>
+    public TableInfo? FirstWritten { get; }
+
+    /// <summary>See <see cref="NodeFacts.CallerRegion"/>.</summary>
+    public string CallerRegion { get; }
+
     public bool ReadsRows { get; }
+
+    public bool UsesSequences => Queries.Any(static query => query.UsesSequences);
 
     /// <summary>True if all statements together open at most one cursor.</summary>
     public bool ReadsAtMostOnce => Queries.Where(static query => !query.Tables.IsEmpty).ToArray() is [] or [{ ReadsAtMostOnce: true }];

@@ -1,0 +1,19 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>One part of a request. Positions in its errors count from its own beginning, so they are the same on every node.</summary>
+/// <param name="Scope">The state of the request.</param>
+/// <param name="Whole">The request.</param>
+/// <param name="Part">The statements.</param>
+/// <param name="Name">The name under which its outcome is recorded; none if only this node executes it, once.</param>
+internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptPart Part, RequestName Name)
+{
+    /// <summary>The region that holds its record if its first table is regional by row; null for the first partition.</summary>
+    public string? RecordRegion { get; init; } = Scope.ForwardedAs is null ? Scope.Region : Whole.Sql.RecordRegion;
+
+    public GeoError ErrorOf(SqlException failure) => SqlErrors.Of(failure, Whole.Sql.Text, Part.Offset);
+
+    public GeoResult<SqlResults> Fail(SqlException failure) => Scope.Fail<SqlResults>(ErrorOf(failure));
+}

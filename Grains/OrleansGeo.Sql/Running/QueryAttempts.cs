@@ -1,0 +1,58 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes statements that only read, in the cheapest way that gives them one timestamp. A <see cref="Snapshot"/> for several calls asks
+/// all ranges of the tables first. If these are many, or in several regions, a <see cref="SqlTransaction"/> is tried before, which asks
+/// only the ranges that it reads. It is given up after a conflict or many rows, so a query never fails because of a writer.
+/// </summary>
+internal sealed class QueryAttempts(PartRun run)
+{
+    private const int FewRanges = 8;
+    private const long TransactionRowsMax = 20_000;
+
+    /// <exception cref="SqlException">A statement failed.</exception>
+    /// <exception cref="StoreFailedException">Rows could not be read in time.</exception>
+    public async Task<GeoResult<SqlResults>> RunAsync() =>
+        (run.Prepared.ReadsAtMostOnce ? await TryOneCallAsync() : null)
+        ?? (run.Prepared.Bound is ReadBound.StrongRead && AreTablesWide() ? await TryTransactionAsync() : null)
+        ?? await ReadAsync(isOneCall: false);
+
+    private async Task<GeoResult<SqlResults>?> TryOneCallAsync()
+    {
+        try
+        {
+            return await ReadAsync(isOneCall: true);
+        }
+        catch (TimestampNeededException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<GeoResult<SqlResults>?> TryTransactionAsync()
+    {
+        var transaction = new SqlTransaction(run, mayAssume: false) { RowsReadMax = TransactionRowsMax };
+        try
+        {
+            return transaction.Ok(await new RequestRun(run, transaction).RunAsync());
+        }
+        catch (StoreFailedException failure) when (SqlTransaction.IsConflict(failure.Error))
+        {
+            return null;
+        }
+    }
+
+    private async Task<GeoResult<SqlResults>> ReadAsync(bool isOneCall)
+    {
+        var snapshot = new Snapshot(run.Core, run.Rows, run.Scope, run.Prepared.Bound, run.Prepared.Tables)
+        {
+            MayAskAllRanges = !isOneCall || run.Prepared.Bound is not ReadBound.StrongRead || !AreTablesWide(),
+        };
+        var results = await new RequestRun(run, snapshot) { IsOnlyRead = isOneCall }.RunAsync();
+        return snapshot.Taken is var (consistency, at, stalenessMs) ? run.Scope.Ok(results, consistency, at, stalenessMs)
+            : run.Scope.Ok(results);
+    }
+
+    private bool AreTablesWide() => run.Prepared.Tables.Any(table => table.Spec.Locality is TableLocality.RegionalByRow
+        || (run.Core.Router.TryCover(run.Core.View, TableKeys.Span(table.Id), out var ranges) && ranges.Count > FewRanges));
+}

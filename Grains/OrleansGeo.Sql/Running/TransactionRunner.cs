@@ -1,0 +1,161 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes the statements of one transaction where their rows are. The called node binds them to learn their tables. If those are at home
+/// in one other region, it sends the text there, so that the whole transaction crosses the wide-area network once. Tables that are regional
+/// by row have no home. A transaction on them is sent on if the first rows that it needs are in one other region.
+/// </summary>
+internal sealed class TransactionRunner(GatewayServices core, RowServices rows)
+{
+    private readonly SharedMemory _memory = new();
+    private readonly RequestRecords _records = new(core, rows);
+
+    public async Task<GeoResult<SqlResults>> RunAsync(PartRequest request)
+    {
+        // The gateway would follow a change of the schema with the whole text, and so repeat the earlier parts.
+        var scope = request.Scope;
+        GeoResult<SqlResults> result;
+        do
+        {
+            result = await AttemptAsync(request);
+            if (scope.RowsToRemove is not null)
+            {
+                var committedAt = request.Part.Changes ? result.Meta.ReadTimestamp : null;
+                result = await rows.Removal.RemoveBeforeAnswerAsync(scope, result);
+                result = result.IsOk || committedAt is not { } at ? result
+                    : scope.Fail<SqlResults>(TransactionRefusals.CommittedWithoutResult(at));
+            }
+        }
+        while (scope.ForwardedAs is null && await core.FollowSchemaAsync(scope, result.Error));
+
+        return result;
+    }
+
+    private static GeoError? RefusalOfSequences(PartRequest request) => CallerStore.RefusalOfWrites(request.Whole)
+        ?? (!request.Part.IsReadOnly ? null
+            : request.ErrorOf(new(SqlStates.ReadOnlyTransaction, "a read-only transaction cannot change a sequence", request.Part.Offset)));
+
+    private async Task<GeoResult<SqlResults>> AttemptAsync(PartRequest request)
+    {
+        PreparedPart part;
+        try
+        {
+            part = await PrepareAsync(request);
+        }
+        catch (SqlException failure)
+        {
+            // The statements may have been valid, and executed, before a table was changed.
+            return (request.Name.IsSome ? await _records.FindAnywhereAsync(request) : null) ?? request.Fail(failure);
+        }
+        catch (StoreFailedException failure)
+        {
+            return request.Scope.Fail<SqlResults>(failure.Error);
+        }
+
+        if (part.UsesSequences && RefusalOfSequences(request) is { } refusal)
+        {
+            return request.Scope.Fail<SqlResults>(refusal);
+        }
+
+        var mayLeave = request.Scope.ForwardedAs is null && part is { Bound: ReadBound.StrongRead, ReadsRows: true };
+        if (mayLeave && core.Homes.OfTables(part.Tables) is { } home)
+        {
+            return await ForwardAsync(request, part, home);
+        }
+
+        try
+        {
+            return await RunHereAsync(
+                request, part, mayLeave && !part.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional));
+        }
+        catch (RowsElsewhereException elsewhere)
+        {
+            return await ForwardAsync(request, part, elsewhere.Home);
+        }
+    }
+
+    // Other nodes may know a table, a column or a unique index already.
+    private async Task<PreparedPart> PrepareAsync(PartRequest request)
+    {
+        if (await rows.Catalog.DatabaseAsync(request.Scope, request.Whole.Database) is (_, { } missing))
+        {
+            throw new StoreFailedException(missing);
+        }
+
+        var known = core.View;
+        try
+        {
+            return await BindAsync(request);
+        }
+        catch (SqlException unknown) when (!FixedTimestampReads.IsLocalOnly(request.Whole.Bound)
+            && unknown.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference)
+        {
+            if (await core.RefreshSystemAsync(request.Scope) is { } late)
+            {
+                throw new StoreFailedException(late);
+            }
+
+            if (ReferenceEquals(known.Tables, core.View.Tables))
+            {
+                throw;
+            }
+
+            return await BindAsync(request);
+        }
+    }
+
+    private Task<PreparedPart> BindAsync(PartRequest request)
+    {
+        var called = (request.Scope.ForwardedAs is null ? null : request.Whole.Sql.GatewayRegion) ?? core.Host.Self.Region;
+        var node = new NodeFacts(core.View, core.Host.WallTime, core.Host.Prng.Fork(0), called)
+        {
+            CallerRegion = request.Scope.Region ?? called,
+            UuidSecret = [.. core.RandomId(), .. core.Host.TokenSecret.Span],
+        };
+        return core.Host.ScanBesideAsync(() => new PreparedPart(request.Whole, request.Part, node));
+    }
+
+    // Both nodes may execute a write, so it needs a name even without an idempotency key. Its record is then kept where its rows are.
+    private Task<GeoResult<SqlResults>> ForwardAsync(PartRequest request, PreparedPart part, RequestHome home)
+    {
+        var named = request.Name.IsSome || !request.Part.Changes ? request
+            : request with { Name = RequestForwarder.NameOf(core.RandomId()), RecordRegion = home.Region };
+        var sql = request.Whole.Sql with
+        {
+            Text = request.Whole.Sql.Text.Substring(request.Part.Offset, request.Part.Length),
+            GatewayRegion = core.Host.Self.Region,
+            RecordRegion = named.RecordRegion,
+        };
+        return core.Forwarder.RunAsync(
+            request.Scope, home, request.Whole with { Sql = sql }, named.Name,
+            [.. part.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
+            isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false));
+    }
+
+    // An error is a result here, because the forwarder may still get an answer from the other node.
+    private async Task<GeoResult<SqlResults>> RunHereAsync(PartRequest request, PreparedPart part, bool mayLeave)
+    {
+        using var memory = _memory.Open();
+        var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
+        try
+        {
+            return await (request.Part.FirstWritten is null ? new QueryAttempts(run).RunAsync() : new WriteAttempts(run, _records).RunAsync());
+        }
+        catch (SqlException failure)
+        {
+            return request.Fail(failure);
+        }
+        catch (StoreFailedException failure)
+        {
+            return request.Scope.Fail<SqlResults>(failure.Error);
+        }
+    }
+}
+
+/// <summary>The first rows that a transaction needs are in one other region, where it should run. It has read and written nothing.</summary>
+internal sealed class RowsElsewhereException(RequestHome home) : Exception("the rows of the transaction are in another region")
+{
+    public RequestHome Home => home;
+}

@@ -1,0 +1,116 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Transactions;
+using OrleansGeo.Wire;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// The records of named transactions. Other requests have theirs beside their first row, but the rows of a statement depend on the data.
+/// So the anchor is a key without a row, made from the request id, in the first table that the text writes. In a table that is regional
+/// by row, it is in the caller's home region, or else in the first partition. If the partitions have changed, the earlier places are
+/// searched first, as <see cref="IdempotencyLookup"/> explains.
+/// </summary>
+internal sealed class RequestRecords(GatewayServices core, RowServices rows)
+{
+    /// <summary>Test builds only: a record is not searched where it was kept before the partitions of its table changed.</summary>
+    public const string BugForgetsEarlierPlaces = "sql.forgets-earlier-places";
+
+    // No index has this id, so no scan meets an anchor.
+    private const long NoIndex = 0;
+
+    // Values take more memory than bytes of their encoding. Larger results are not encoded to find out that they do not fit.
+    private const long ResultBytesMax = 16L * RequestName.AnswerBytesMax;
+    private const int DetailCharsMax = 1_000;
+
+    private static readonly RecordFormat<SqlOutcome> s_format = new("the outcome of SQL", StoreCodec.Write, StoreCodec.ReadSqlOutcome);
+
+    public static Key AnchorOf(PartRequest request, TableInfo table)
+    {
+        var partition = table.Spec.Locality is TableLocality.RegionalByRow && request.RecordRegion is { } region
+            ? table.PartitionIn(region) : null;
+        return TableKeys.Row(partition?.Id ?? table.Id, NoIndex, Datum.FromUuid(new(request.Name.Id.AsSpan())));
+    }
+
+    /// <summary>Returns the form of an outcome in a record. Results that do not fit are left out.</summary>
+    public static ImmutableArray<byte> Encode(SqlOutcome outcome, long resultBytes)
+    {
+        if (outcome.Error is { Detail.Length: > DetailCharsMax } error)
+        {
+            outcome = outcome with { Error = error with { Detail = DatumText.Quote(error.Detail) } };
+        }
+
+        return resultBytes <= ResultBytesMax && s_format.Encode(outcome) is { Length: <= RequestName.AnswerBytesMax } bytes ? [.. bytes]
+            : [.. s_format.Encode(new(null, null))];
+    }
+
+    public static SqlOutcome Decode(ImmutableArray<byte> answer) => s_format.Decode(answer.AsSpan());
+
+    /// <summary>Returns the answer to a request whose outcome was committed at a timestamp.</summary>
+    public static GeoResult<SqlResults> ResultOf(RequestState scope, SqlOutcome outcome, HlcTimestamp at)
+    {
+        scope.AddTimestamp(at);
+        return outcome.Results is { } results ? scope.Ok(results, "strong", at)
+            : scope.Fail<SqlResults>(outcome.Error ?? TransactionRefusals.CommittedWithoutResult(at));
+    }
+
+    /// <summary>Returns the answer to a request that was executed when its table had other partitions; null if it was not.</summary>
+    public async Task<GeoResult<SqlResults>?> FindEarlierAsync(PartRequest request, TableInfo table)
+    {
+        var now = AnchorOf(request, table);
+        foreach (var place in table.Earlier.GroupBy(earlier => AnchorOf(request, earlier.Table)).Where(place => place.Key != now))
+        {
+            var fenceVersion = place.Any(static earlier => earlier.LeftAt == HlcTimestamp.Zero) ? table.MinSchemaVersion : 0;
+            if (!PlantedBug.Is(BugForgetsEarlierPlaces) && await FindAsync(request, place.Key, fenceVersion) is { } known)
+            {
+                return known;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the answer to a request that cannot be executed now, if it was executed before; else null.</summary>
+    public async Task<GeoResult<SqlResults>?> FindAnywhereAsync(PartRequest request)
+    {
+        TableInfo table;
+        try
+        {
+            var catalog = new StoreCatalog(core.View, request.Whole.Database, HlcTimestamp.Max, core.Host.Self.Region);
+            table = StoreCatalog.InfoOf(TableResolution.Find(request.Part.FirstWritten!, catalog));
+        }
+        catch (SqlException)
+        {
+            return null;
+        }
+
+        return await FindAsync(request, AnchorOf(request, table), fenceVersion: 0) ?? await FindEarlierAsync(request, table);
+    }
+
+    private async Task<GeoResult<SqlResults>?> FindAsync(PartRequest request, Key anchor, int fenceVersion)
+    {
+        var scope = request.Scope;
+        for (var round = 0; !scope.IsOver; round++)
+        {
+            var end = await IdempotencyLookup.FindRecordAsync(core, scope, anchor, fenceVersion, request.Name);
+            switch (end.Outcome)
+            {
+                case RangeOutcome.Refused:
+                    return null;
+                case RangeOutcome.Written written:
+                    return ResultOf(scope, Decode(written.Answer), written.Version);
+                case RangeOutcome.RequestMismatch:
+                    return scope.Fail<SqlResults>(IdempotencyTable.Mismatch);
+                case RangeOutcome.Claimed claimed:
+                    await rows.Resolver.Recovery.DecideAsync(scope, claimed.By, mustEnd: true);
+                    break;
+                case not RangeOutcome.Moved:
+                    return scope.Fail<SqlResults>(end.Error ?? CatalogReader.Unexpected(end.Outcome));
+            }
+
+            await core.BackOffAsync(scope, round);
+        }
+
+        return scope.Fail<SqlResults>(
+            GatewayServices.Deadline("the deadline passed before it was known whether this request was already executed"));
+    }
+}

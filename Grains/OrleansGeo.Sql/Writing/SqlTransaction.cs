@@ -1,0 +1,175 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// One attempt at the statements of a transaction. It is an <see cref="OpenTransaction"/> that begins and ends within its request: it locks
+/// nothing, sees its own writes, and checks its reads when it commits. Runs on the node's thread. Each method throws a
+/// <see cref="StoreFailedException"/> where it has no error to return.
+/// </summary>
+internal sealed class SqlTransaction : IStoreReads
+{
+    // The plan of a larger commit is made beside the node's thread.
+    private const int KeysOnThreadMax = 256;
+
+    private readonly GatewayServices _core;
+    private readonly RowServices _rows;
+    private readonly RequestState _scope;
+    private readonly OpenReads _reads;
+    private readonly OpenTransaction _state;
+    private readonly string _caller;
+    private bool _mayLeave;
+
+    /// <param name="run">The request.</param>
+    /// <param name="mayAssume">See <see cref="OpenTransaction.MayAssume"/>.</param>
+    public SqlTransaction(PartRun run, bool mayAssume)
+    {
+        (_core, _rows, _scope, _caller, _mayLeave) = (run.Core, run.Rows, run.Scope, run.Prepared.CallerRegion, run.MayLeave);
+        _reads = new(_core, _rows.TransactionReads);
+        _state = new(new(_core.Host.Self.Id, 0, []), run.Request.Whole.Database, new())
+        {
+            Limits = TransactionLimits.OfStatements,
+            MayAssume = mayAssume,
+        };
+
+        // The ranges refuse the versions to which the statements were bound, if newer ones mean something else.
+        (_scope.Tables, _scope.ReliesOnSchema) = (_state.Tables, true);
+        foreach (var table in run.Prepared.Tables)
+        {
+            _scope.AddTable(table);
+        }
+    }
+
+    /// <summary>The transaction ends as if with a conflict when it has read more rows.</summary>
+    public long RowsReadMax { get; init; } = long.MaxValue;
+
+    public bool HasAssumed => _state.HasAssumed;
+
+    /// <summary>The estimated memory of its reads and writes.</summary>
+    public long Bytes => _state.Bytes;
+
+    private bool HasReadTooMuch => _state.ScannedRows + _state.Rows.Count > RowsReadMax;
+
+    /// <summary>True if an error has ended only this attempt.</summary>
+    public static bool IsConflict(GeoError error) => error.Code == OpenTransactionErrors.ConflictCode;
+
+    public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
+        [.. (await FindAsync(table, keys)).OfType<VersionedRow>()];
+
+    /// <summary>Returns the row of each key, or null.</summary>
+    public async Task<VersionedRow?[]> FindAsync(TableInfo table, IEnumerable<ImmutableArray<Datum>> keys)
+    {
+        // A key that names a wrong region has no row.
+        RowLocations?[] rows =
+        [
+            .. keys.Select(key => (RowMapper.TryKey(table, key, out var name) ?? RowLayout.Of(table).Regions?.PartitionOf(key.AsSpan()).Error)
+                is null ? new RowLocations(table, key, name) : null),
+        ];
+        RowLocations[] possible = [.. rows.OfType<RowLocations>()];
+        LeaveIfElsewhere(table, possible.SelectMany(static row => row.Places));
+        var (found, error) = await new TransactionRowLocator(_core, _reads).FindAsync(_scope, _state, possible);
+        Check(error);
+        return Array.ConvertAll(rows, row =>
+            row is not null && TransactionRowLocator.Seen(_state, row, found!) is { } seen ? RowMapper.ToRow(table, row.Key, seen) : null);
+    }
+
+    public async Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall)
+    {
+        // A key is cheaper to check at the commit than a span.
+        if (scans.All(scan => scan is { Index: null, From: null, To: null } && scan.Prefix.Length == table.Spec.PrimaryKey.Length))
+        {
+            return Array.ConvertAll(
+                await FindAsync(table, scans.Select(static scan => scan.Prefix)), static row => new ScanPage(row is null ? [] : [row], null));
+        }
+
+        var planned = scans.Select(scan => Plan(table, scan)).ToArray();
+        LeaveIfElsewhere(table, planned.SelectMany(static one => one.Page.PlacesOf(one.Span)).Select(static place => place.Start));
+        var here = _core.Host.Self.Region;
+        if (!Array.TrueForAll(planned, one =>
+            one.Page is { IsOfOneRow: true, Partitions.Length: > 1 } && one.Page.Partitions.Any(partition => partition.Region == here)))
+        {
+            return await FillAsync(planned);
+        }
+
+        // A unique value is in one partition. The others are asked only if this region does not have it.
+        var near = await FillAsync([.. scans.Select(scan => Plan(table, scan with { Region = here }))]);
+        var far = new Queue<ScanPage>(await FillAsync([.. planned.Where((_, i) => near[i].Rows.IsEmpty)]));
+        return Array.ConvertAll(near, page => page.Rows.IsEmpty ? far.Dequeue() : page with { Next = null });
+    }
+
+    /// <summary>Applies writes to one table. If one is refused, the transaction must not be committed.</summary>
+    public async Task<bool> WriteAsync(StepWrite[] writes)
+    {
+        LeaveIfElsewhere(writes[0].Row.Table, writes.SelectMany(write =>
+            write.Write.Kind == WriteKind.Insert ? [write.NewPlace(_caller)] : write.Row.Places));
+        var error = await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller)
+            ?? _state.Limits.Check(_state.Writes);
+        return error is null ? true : throw new StoreFailedException(
+            SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
+    }
+
+    /// <summary>Returns the answer to a transaction that is not committed.</summary>
+    public GeoResult<SqlResults> Ok(SqlResults results)
+    {
+        _scope.AddTimestamp(_state.ReadAt ?? HlcTimestamp.Zero);
+        return _scope.Ok(results, "strong", _state.ReadAt);
+    }
+
+    /// <summary>Commits. If an attempt of the request has committed before, the result has its timestamp and its recorded answer.</summary>
+    /// <param name="name">The name of the request, with its answer; or none.</param>
+    /// <param name="anchor">The key beside which a named request is recorded.</param>
+    public async Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAsync(RequestName name, Key? anchor)
+    {
+        var body = _state.Writes.Count + _state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await _core.Host.ScanBesideAsync(MakeBody);
+        if (body.Plan.Writes.IsEmpty)
+        {
+            return (_state.ReadAt ?? _core.Host.Clock, [], null);
+        }
+
+        var made = await new TransactionCoordinator(
+            _core, _rows.Resolver, _rows.TransactionReads, _scope, body, name.IsSome ? name : RowWrites.Unnamed(_core), name.IsSome).RunAsync();
+
+        // This attempt may find its own record, which can lack the results.
+        var isOwn = body.EarlierAnswer == name.Answer;
+        return (made.Value?.CommitTimestamp ?? default, isOwn ? [] : body.EarlierAnswer, made.Error);
+
+        RequestBody MakeBody() => new(new(_core, _reads, _state, anchor));
+    }
+
+    private (ScanPageBuilder Page, KeySpan Span) Plan(TableInfo table, ScanRequest scan)
+    {
+        Check(ScanPageBuilder.TryPlan(table, new(table.Database, table.Spec.Name), scan, _core.Host, out var page, out var span, out _)
+            ?? (_state.ReadAt < page.ReadableFrom ? OpenTransactionErrors.Conflict("an index is newer than the transaction") : null));
+        page.IsTimeUp = () => HasReadTooMuch || _scope.IsOver;
+        return (page, span);
+    }
+
+    private async Task<ScanPage[]> FillAsync((ScanPageBuilder Page, KeySpan Span)[] scans)
+    {
+        var (left, error) = await new OpenScans(_core, _reads).ScanAsync(_scope, _state, scans);
+        Check(error ?? (_scope.IsOver ? SqlErrors.OutOfTime : null));
+        return [.. scans.Zip(left, (scan, rest) => scan.Page.End(rest, _state.ReadAt ?? HlcTimestamp.Zero))];
+    }
+
+    // A global table is read everywhere, so it does not show where the transaction belongs.
+    private void LeaveIfElsewhere(TableInfo table, IEnumerable<Key> places)
+    {
+        if (_mayLeave && table.Spec.Locality is not TableLocality.Global)
+        {
+            _mayLeave = false;
+            if (_core.Homes.OfKeys(places) is { } home)
+            {
+                throw new RowsElsewhereException(home);
+            }
+        }
+    }
+
+    private void Check(GeoError? error)
+    {
+        error ??= HasReadTooMuch || RowRemoval.IsBatchFull(_scope) ? OpenTransactionErrors.Conflict("the attempt has read enough") : null;
+        if (error is not null)
+        {
+            throw new StoreFailedException(SqlErrors.OfRefusal(error));
+        }
+    }
+}

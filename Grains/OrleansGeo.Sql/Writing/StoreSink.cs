@@ -1,0 +1,54 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Passes the changes of a statement to its transaction. It encodes them beside the node's thread, and the node applies them in short steps.
+/// </summary>
+/// <param name="run">The request.</param>
+/// <param name="thread">The thread of the statement.</param>
+/// <param name="transaction">Null for statements that change only sequences.</param>
+internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction? transaction) : IRowSink
+{
+    private const int StepRows = 128;
+
+    public async ValueTask WriteAsync(IReadOnlyList<RowChange> changes)
+    {
+        foreach (var table in changes.GroupBy(static change => StoreCatalog.InfoOf(change.Table).Id))
+        {
+            var writes = new TableWrites(table.First().Table, run.Prepared.CallerRegion, isDivided: table.Skip(StepRows / 2).Any());
+            foreach (var some in table.Chunk(StepRows))
+            {
+                var keys = some.OfType<RowChange.Update>().Select(static update => RowHandles.KeyOf(update.Row)).ToArray();
+                var stored = keys.Length == 0 && !writes.IsDivided ? []
+                    : await OnNodeAsync(() => keys.Length == 0 ? Task.FromResult<VersionedRow?[]>([]) : transaction!.FindAsync(writes.Table, keys));
+                writes.Add(some, stored);
+            }
+
+            foreach (var step in writes.InOrder().Chunk(StepRows))
+            {
+                await OnNodeAsync(() => transaction!.WriteAsync(step));
+            }
+        }
+    }
+
+    public void Check(SqlTable table, SqlValue[] row) => new TableWrites(table, run.Prepared.CallerRegion, isDivided: false).Check(row);
+
+    public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count)
+    {
+        var (values, error) = await OnNodeAsync(() => run.Core.Sequences.NextAsync(run.Scope, StoreCatalog.InfoOf(table), column, count));
+        return values ?? throw new StoreFailedException(SqlErrors.OfRefusal(error!));
+    }
+
+    public async ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled)
+    {
+        if (await OnNodeAsync(() => run.Core.Sequences.SetAsync(run.Scope, StoreCatalog.InfoOf(table), column, value, isCalled)) is { } error)
+        {
+            throw new StoreFailedException(SqlErrors.OfRefusal(error));
+        }
+    }
+
+    private Task<T> OnNodeAsync<T>(Func<Task<T>> work) =>
+        thread.OnNodeAsync(() => run.Scope.IsOver ? throw new StoreFailedException(SqlErrors.OutOfTime) : work());
+}

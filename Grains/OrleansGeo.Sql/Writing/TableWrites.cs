@@ -1,0 +1,107 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Converts the changes of one statement in one table to writes of whole rows, and orders them so that keys and unique values are given up
+/// before they are taken. Columns that an UPDATE does not assign keep their stored values exactly. Pure.
+/// </summary>
+/// <param name="described">The table.</param>
+/// <param name="caller">The region of new rows that name none.</param>
+/// <param name="isDivided">The writes may need several steps. Only within one step can two rows exchange unique values.</param>
+internal sealed class TableWrites(SqlTable described, string caller, bool isDivided)
+{
+    private readonly RowLayout _layout = RowLayout.Of(StoreCatalog.InfoOf(described));
+    private readonly List<StepWrite> _removals = [];
+    private readonly List<StepWrite> _rows = [];
+    private long _bytes;
+
+    public TableInfo Table => _layout.Table;
+
+    public bool IsDivided => isDivided;
+
+    /// <summary>Adds changes.</summary>
+    /// <param name="changes">The changes.</param>
+    /// <param name="stored">The row of each update among them.</param>
+    public void Add(IEnumerable<RowChange> changes, IEnumerable<VersionedRow?> stored)
+    {
+        var rows = new Queue<VersionedRow?>(stored);
+        foreach (var change in changes)
+        {
+            switch (change)
+            {
+                case RowChange.Insert insert:
+                    _rows.Add(Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with { RandomColumns = insert.RandomColumns });
+                    break;
+                case RowChange.Update update:
+                    Add(update, rows.Dequeue()!);
+                    break;
+                default:
+                    Remove(RowHandles.KeyOf(((RowChange.Delete)change).Row));
+                    break;
+            }
+        }
+    }
+
+    public IEnumerable<StepWrite> InOrder() => _removals.Concat(_rows);
+
+    /// <summary>Refuses a row that could not be inserted into an empty table.</summary>
+    public void Check(SqlValue[] values) => Map(WriteKind.Insert, Stored(values), namesRegion: true);
+
+    private Datum[] Stored(SqlValue[] values) => [.. values.Select((value, position) => Stored(position, value))];
+
+    // The store would take a null in a key or in the region as a request for the default.
+    private Datum Stored(int position, SqlValue value) => value.IsNull && !described.Columns[position].IsNullable
+        ? throw new StoreFailedException(SqlErrors.NullIn(Table, position))
+        : _layout.Types[position].Store(value);
+
+    private void Add(RowChange.Update update, VersionedRow before)
+    {
+        Datum[] row = [.. Table.Spec.Columns.Select(column => before.Row[column.Name])];
+        var changesUnique = false;
+        foreach (var (position, value) in update.Columns.Zip(update.Values))
+        {
+            var after = Stored(position, value);
+            changesUnique |= isDivided && after != row[position] && IsUnique(position);
+            row[position] = after;
+        }
+
+        if (changesUnique || RowHandles.Of(_layout.KeyOf(row)) != update.Row)
+        {
+            Remove(before.Key);
+            _rows.Add(Map(WriteKind.Insert, row, namesRegion: true));
+        }
+        else
+        {
+            _rows.Add(Map(WriteKind.Put, row, namesRegion: _layout.Regions is { } regions && update.Columns.Contains(regions.Position)));
+        }
+    }
+
+    private bool IsUnique(int position) =>
+        Table.Spec.Indexes.Any(index => index.Unique && index.ColumnNames().Contains(_layout.Column(position).Name));
+
+    private void Remove(ImmutableArray<Datum> key) => _removals.Add(Map(new(WriteKind.Delete, key, [], Precondition.None)));
+
+    // Without its region a row stays where it is, also in a region that accepts no new rows.
+    private StepWrite Map(WriteKind kind, Datum[] row, bool namesRegion)
+    {
+        IEnumerable<int> positions = namesRegion && _layout.Regions is { IsComputed: false, IsInKey: false } regions
+            ? [.. _layout.ValuePositions, regions.Position]
+            : _layout.ValuePositions;
+        return Map(new(
+            kind, _layout.KeyOf(row), [.. positions.Select(position => KeyValuePair.Create(_layout.Column(position).Name, row[position]))],
+            Precondition.None));
+    }
+
+    private StepWrite Map(RowWrite given)
+    {
+        var error = StepWrite.TryMap(Table, given, id: [], caller, out var write);
+        if (error is null && (_bytes += write.Write.Value.Length) > GeoLimits.TransactionBytesMax)
+        {
+            error = TransactionRefusals.TooLarge(_bytes);
+        }
+
+        return error is null ? write : throw new StoreFailedException(SqlErrors.OfRefusal(error));
+    }
+}

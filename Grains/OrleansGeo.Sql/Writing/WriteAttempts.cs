@@ -1,0 +1,103 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes statements that write, again and again until they commit without a conflict, fail, or the deadline passes. The attempts keep
+/// the age of the request, so the oldest of several writers of a row goes first.
+/// <para>
+/// <b>Exactly once.</b> The commit of a named request also records its results, beside a key that follows from the name and the text
+/// (<see cref="RequestRecords"/>). A repetition runs the statements again, but its commit finds that record instead of writing. It may
+/// also fail, for example on the row that the first has inserted. So an error is committed too, without any change of rows: it counts
+/// only if no other attempt was first.
+/// </para>
+/// </summary>
+internal sealed class WriteAttempts(PartRun run, RequestRecords records)
+{
+    /// <summary>Test builds only: the error of a named request is reported without asking for its record.</summary>
+    public const string BugFailsUnrecorded = "sql.fails-unrecorded";
+
+    // A conflict gives the request a position in the queue of the row, and others wait while it pauses.
+    private const int RoundsWithoutPause = 2;
+
+    // Only a commit shows that an assumption was right.
+    private bool _mayAssume = !run.Request.Part.IsRolledBack;
+
+    /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
+    public async Task<GeoResult<SqlResults>> RunAsync()
+    {
+        if (run.Request.Name.IsSome && await records.FindEarlierAsync(run.Request, run.Prepared.FirstWritten!) is { } known)
+        {
+            return known;
+        }
+
+        for (var round = 0; !run.Scope.IsOver; round++)
+        {
+            if (await AttemptAsync() is { } ended)
+            {
+                return ended;
+            }
+
+            _mayAssume = false;
+            run.Core.Host.Metrics?.Retried("transaction");
+            if (run.Scope.RowsToRemove is not null
+                && await run.Rows.Removal.RemoveBeforeAnswerAsync(run.Scope, run.Scope.Ok(new SqlResults([]))) is { IsOk: false } unremoved)
+            {
+                return unremoved;
+            }
+
+            if (round >= RoundsWithoutPause)
+            {
+                await run.Core.BackOffAsync(run.Scope, round - RoundsWithoutPause);
+            }
+        }
+
+        return run.Scope.Fail<SqlResults>(SqlErrors.ConflictsUntilDeadline);
+    }
+
+    // Null if another attempt is needed.
+    private async Task<GeoResult<SqlResults>?> AttemptAsync()
+    {
+        var transaction = new SqlTransaction(run, _mayAssume);
+        var statements = new RequestRun(run, transaction);
+        SqlResults results;
+        try
+        {
+            results = await statements.RunAsync();
+        }
+        catch (SqlException failure)
+        {
+            return await FailAsync(transaction, run.Request.ErrorOf(failure));
+        }
+        catch (StoreFailedException failure) when (failure.Error.Code == SqlErrors.Code || SqlTransaction.IsConflict(failure.Error))
+        {
+            return SqlTransaction.IsConflict(failure.Error) ? null : await FailAsync(transaction, failure.Error);
+        }
+
+        return run.Request.Part.IsRolledBack ? transaction.Ok(results)
+            : await CommitAsync(transaction, new(results, null), statements.ResultBytes);
+    }
+
+    // After a wrong assumption, the true error is an earlier one.
+    private async Task<GeoResult<SqlResults>?> FailAsync(SqlTransaction failed, GeoError error) =>
+        failed.HasAssumed && error.Kind != GeoErrorKind.TooLarge ? null
+        : await HasValidationEndedAsync() ? run.Scope.Fail<SqlResults>(GatewayServices.Outdated)
+        : !run.Request.Name.IsSome || PlantedBug.Is(BugFailsUnrecorded) ? run.Scope.Fail<SqlResults>(error)
+        : await CommitAsync(new(run, mayAssume: false), new(null, SqlErrors.AsRecorded(error)), resultBytes: 0);
+
+    // A constraint whose validation fails is removed again, and the caller may have learned that from another node.
+    private async Task<bool> HasValidationEndedAsync() => run.Prepared.Tables.Any(static table => table.IsBeingValidated)
+        && await run.Core.RefreshSystemAsync(run.Scope) is null
+        && run.Prepared.Tables.Any(table => run.Core.View.TableOf(table.Id)?.Info.SchemaVersion != table.SchemaVersion);
+
+    private async Task<GeoResult<SqlResults>?> CommitAsync(SqlTransaction transaction, SqlOutcome outcome, long resultBytes)
+    {
+        var (request, name) = (run.Request, run.Request.Name);
+        var (at, answer, error) = name.IsSome
+            ? await transaction.CommitAsync(
+                name with { Answer = RequestRecords.Encode(outcome, resultBytes) }, RequestRecords.AnchorOf(request, run.Prepared.FirstWritten!))
+            : await transaction.CommitAsync(RequestName.None, anchor: null);
+        return error is not null ? SqlTransaction.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(SqlErrors.OfRefusal(error))
+            : RequestRecords.ResultOf(run.Scope, answer.IsEmpty ? outcome : RequestRecords.Decode(answer), at);
+    }
+}

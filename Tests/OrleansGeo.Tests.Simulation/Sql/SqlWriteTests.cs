@@ -1,0 +1,205 @@
+using OrleansGeo.Localities;
+using OrleansGeo.Rights;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Sql;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Sql;
+
+/// <summary>Tests statements that write: what they store, what they cost, and how they behave beside other writers.</summary>
+public sealed class SqlWriteTests
+{
+    private const int Europe = 7;
+
+    private readonly ScenarioHost _host = new(880_003, syncMicros: 200);
+
+    [Fact]
+    public void The_statements_of_a_request_are_one_transaction_in_one_round_trip()
+    {
+        _host.CreateItems("regional");
+        var done = _host.Query(Europe, """
+            INSERT INTO items (id, u, n) VALUES (1, 1, 10), (2, 2, 20);
+            UPDATE items SET n = n + (SELECT sum(n) FROM items) WHERE u = 2 RETURNING n;
+            DELETE FROM items WHERE id = 1;
+            SELECT id, n FROM items
+            """);
+        Assert.Equal(("50; 2 50", 1), (done.Text(), done.Meta.RoundTrips));
+        Assert.Equal(["INSERT 2", "UPDATE 1", "DELETE 1", "SELECT 1"], done.Value!.Items.Select(static one => $"{one.Command} {one.RowCount}"));
+        Assert.Equal(0, _host.Query(2, "UPDATE items SET n = n + 1").Meta.RoundTrips);
+
+        var refused = _host.Query(Europe, "DELETE FROM items WHERE id = 2; INSERT INTO items (id, u) VALUES (3, 7), (4, 7)");
+        Assert.Equal(("23505", "byU", "items"), (refused.State(), refused.Error!.Facts!["constraint"], refused.Error.Facts["table"]));
+        Assert.Contains("(u)=(\"7\")", refused.Error.Detail, StringComparison.Ordinal);
+        Assert.Equal("23505", _host.Query(1, "INSERT INTO items (id) VALUES (2); SELECT 1 / (n - n) FROM items WHERE id = 2").State());
+        Assert.Equal("23502", _host.Query(1, "INSERT INTO items (id) VALUES (NULL)").State());
+        Assert.Equal("2 51", _host.Query(1, "SELECT id, n FROM items").Text());
+    }
+
+    [Fact]
+    public void Begin_and_its_end_must_be_in_one_request()
+    {
+        _host.CreateItems("regional");
+        const string Insert = "INSERT INTO items (id) VALUES";
+        var done = _host.Query(Europe, $"BEGIN; {Insert} (1); COMMIT; BEGIN; {Insert} (2); SELECT count(*) FROM items; ROLLBACK");
+        Assert.Equal(["BEGIN", "INSERT", "COMMIT", "BEGIN", "INSERT", "SELECT", "ROLLBACK"], Ok(done).Items.Select(static one => one.Command));
+        Assert.Equal("2", done.Text());
+
+        Assert.Equal("23505", _host.Query(1, $"BEGIN; {Insert} (1); ROLLBACK").State());
+        Assert.Equal("0A000", _host.Query(1, $"BEGIN; {Insert} (3)").State());
+        Assert.Equal("25P01", _host.Query(1, $"{Insert} (3); ROLLBACK").State());
+        Assert.Equal("25006", _host.Query(1, $"BEGIN READ ONLY; {Insert} (3); COMMIT").State());
+        Assert.Equal("0A000", _host.Query(1, $"BEGIN; {Insert} (3); DROP TABLE items; ROLLBACK").State());
+        Assert.Equal("25006", _host.Query(1, $"{Insert} (3)", ReadBound.BoundedStaleness(TimeSpan.FromSeconds(5))).State());
+        Assert.Equal("25006", _host.Query(1, $"{Insert} (3); SELECT 1 FROM items AS OF SYSTEM TIME '-1s'").State());
+
+        var text = $"BEGIN; {Insert} (4); COMMIT; SELECT '😀', nothing FROM items";
+        var late = _host.Query(Europe, text).Error!.Facts!;
+        Assert.Equal(("3", $"{text.IndexOf("nothing", StringComparison.Ordinal)}"), (late["completed"], late["position"]));
+        Assert.Equal("1; 4", _host.Query(1, "SELECT id FROM items ORDER BY id").Text());
+    }
+
+    [Fact]
+    public void An_update_keeps_the_exact_values_that_it_does_not_assign()
+    {
+        _host.Create(new("events", [new("at", DatumType.Timestamp), new("doc", DatumType.Json), new("n", DatumType.Int64)], ["at"], SqlHost.LocalityOf("regional")));
+        ImmutableArray<Datum>[] keys = [[Datum.FromTimestamp(1_000, 1)], [Datum.FromTimestamp(1_000, 2)]];
+        _host.Fill(1, "events", keys.Select(static (key, n) =>
+            new RowWrite(WriteKind.Put, key, [new("doc", Datum.FromJson("""{"a":1}""")), new("n", Datum.FromInt64(n))], Precondition.None)));
+
+        Ok(_host.Query(1, """UPDATE events SET doc = '{"b": null}' WHERE n = 1; DELETE FROM events WHERE n = 0"""));
+        var rows = Ok(_host.Ask(1, store => store.ReadRowsAsync(new(SqlHost.Database, "events"), [.. keys], ReadBound.Strong, SqlHost.Patient, default)));
+        Assert.Equal([null, """{"b":null}"""], rows.Items.Select(static row => row?.Row["doc"].AsJson()));
+    }
+
+    [Theory]
+    [InlineData("regional")]
+    [InlineData("by row")]
+    public void Rows_can_exchange_keys_and_unique_values_in_a_large_statement(string locality)
+    {
+        _host.CreateItems(locality);
+        Ok(_host.Query(1, "INSERT INTO items (id, u, n) SELECT n, n, n FROM generate_series(1, 400) n"));
+        Ok(_host.Query(1, "UPDATE items SET u = 401 - u; UPDATE items SET id = id + 1"));
+        Assert.Equal("400 400", _host.Query(1, "SELECT count(*), count(*) FILTER (WHERE id = n + 1 AND u = 401 - n) FROM items").Text());
+        Assert.Equal("401", _host.Query(1, "SELECT id FROM items WHERE u = 1").Text());
+        Assert.Equal("23505", _host.Query(1, "UPDATE items SET u = u % 399").State());
+    }
+
+    [Fact]
+    [ShowsPlantedBug(OpenTransaction.BugTrustsAssumed, "a duplicate key was accepted")]
+    public void An_insert_of_an_existing_key_fails_although_the_request_deletes_it()
+    {
+        _host.CreateItems("regional");
+        Ok(_host.Query(1, "INSERT INTO items (id) VALUES (1)"));
+        var done = _host.Query(1, "INSERT INTO items (id) VALUES (1); DELETE FROM items WHERE id = 1");
+        Assert.True(done.State() == "23505", "a duplicate key was accepted");
+    }
+
+    [Theory]
+    [InlineData("UPDATE items SET n = n + 1 WHERE id = 1 RETURNING n")]
+    [InlineData("INSERT INTO items (id, n) VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = items.n + 1 RETURNING n")]
+    [InlineData("UPDATE items SET n = n + 1 WHERE u = 1 RETURNING n")]
+    public void All_writers_of_one_row_succeed_from_every_region(string increment)
+    {
+        _host.CreateItems("regional");
+        Ok(_host.Query(1, "INSERT INTO items (id, u, n) VALUES (1, 1, 0)"));
+        var answers = new List<GeoResult<SqlResults>>();
+        foreach (var node in _host.Nodes)
+        {
+            _host.Begin(async () =>
+            {
+                for (var i = 0; i < 5; i++)
+                {
+                    answers.Add(await _host.StoreOf(node)!.ExecuteSqlAsync(
+                        SqlHost.Database, new(increment, []), ReadBound.Strong, RequestOptions.Default, default));
+                }
+            });
+        }
+
+        _host.RunUntil(() => answers.Count == 45, 60_000, "the writers have not ended");
+        Assert.Equal(Enumerable.Range(1, 45).Select(static n => $"{n}").Order(), answers.Select(static answer => answer.Text()).Order());
+    }
+
+    [Fact]
+    public void Rows_of_the_own_region_cost_no_round_trip_and_need_no_other_region()
+    {
+        var (city, uuid) = (new ColumnSpec("city", DatumType.String), new ColumnSpec("id", DatumType.Uuid, DefaultFunction: "gen_random_uuid()"));
+        var rule = new RegionRule([new("europe-west1", [new("city", [Datum.FromString("rome")])]), new("us-east1", [])]);
+        _host.Create(new("rides", [city, uuid, new("n", DatumType.Int64)], ["city", "id"], new TableLocality.RegionalByRow("region", rule)));
+        _host.Create(new("users", [uuid, city], ["id"], new TableLocality.RegionalByRow("region")));
+        const string Ride = """
+            INSERT INTO rides (city, n) VALUES ('rome', 1) RETURNING region;
+            UPDATE rides SET n = n + 1 WHERE city = 'rome';
+            SELECT count(*) FROM rides a JOIN rides b USING (city, id) WHERE city = 'rome'
+            """;
+        Assert.Equal(("europe-west1; 1", 1), CostOf(1, Ride));
+
+        _host.Crash(ScenarioHost.NodesOf("us-west1"));
+        _host.RunFor(5_000);
+        Assert.Equal(("europe-west1; 2", 0), CostOf(Europe, Ride));
+        Assert.Equal(("europe-west1", 0), CostOf(Europe, "INSERT INTO users (city) VALUES ('rome') RETURNING region"));
+        Assert.Equal(("2; 2", 0), CostOf(Europe, "SELECT count(*) FROM rides WHERE city = 'rome'; SELECT min(n) FROM rides WHERE city = 'rome'"));
+    }
+
+    [Fact]
+    [ShowsPlantedBug(OpenReads.BugScansAtManyTimestamps, "the transaction saw half of another")]
+    public void A_scan_in_a_transaction_sees_all_regions_at_one_timestamp()
+    {
+        _host.CreateItems("by row");
+        Ok(_host.Query(1, "INSERT INTO items (id, n, region) VALUES (1, 0, 'us-east1'), (2, 0, 'europe-west1')"));
+        var (sums, isOver) = (new List<string>(), false);
+        _host.Begin(async () =>
+        {
+            while (!isOver)
+            {
+                await _host.StoreOf(new(Europe))!.ExecuteSqlAsync(
+                    SqlHost.Database, new("UPDATE items SET n = n + 3 - 2 * id WHERE id IN (1, 2)", []), ReadBound.Strong, SqlHost.Patient, default);
+            }
+        });
+        for (var i = 0; i < 25; i++)
+        {
+            sums.Add(_host.Query(1 + (i % 9), "SELECT sum(n) FROM items; SELECT 0 FROM items WHERE id = 1").Text());
+            _host.RunFor(37);
+        }
+
+        isOver = true;
+        Assert.True(sums.TrueForAll(static sum => sum == "0; 0"), "the transaction saw half of another");
+    }
+
+    [Fact]
+    public void Each_statement_needs_its_right()
+    {
+        _host.CreateItems("regional");
+        string? StateWith(RightLevel level, string text) => _host.Ask(Europe, store => store.ExecuteSqlAsync(
+            SqlHost.Database, new(text, []) { Rights = new(level, null) }, ReadBound.Strong, SqlHost.Patient, default)).State();
+
+        Assert.Null(StateWith(RightLevel.Read, "SELECT 1 FROM items; EXPLAIN DELETE FROM items; SHOW TABLES"));
+        Assert.Equal("42501", StateWith(RightLevel.Read, "WITH gone AS (DELETE FROM items) SELECT 1"));
+        Assert.Equal("42501", StateWith(RightLevel.Read, "EXPLAIN ANALYZE DELETE FROM items"));
+        Assert.Null(StateWith(RightLevel.Write, "TRUNCATE items"));
+        Assert.Equal("42501", StateWith(RightLevel.Write, "DROP TABLE items"));
+        Assert.Equal("42501", StateWith(RightLevel.Admin, "CREATE DATABASE other"));
+        Assert.Null(StateWith(RightLevel.Admin, "DROP TABLE items; CREATE TABLE counted (id serial)"));
+        Assert.Equal("42501", StateWith(RightLevel.Read, "SELECT nextval('counted_id_seq')"));
+    }
+
+    [Fact]
+    [Long]
+    public void A_transaction_writes_up_to_its_limit_and_is_refused_above_it()
+    {
+        _host.CreateItems("regional");
+        var rows = TransactionLimits.OfStatements.KeysMax / 2;
+        Assert.Equal("54000", _host.Query(1, $"INSERT INTO items (id, u) SELECT n, n FROM generate_series(0, {rows}) n").State());
+        Ok(_host.Query(1, $"INSERT INTO items (id, u) SELECT n, n FROM generate_series(1, {rows}) n"));
+        Ok(_host.Query(1, "UPDATE items SET n = id"));
+        Assert.Equal($"{rows}", _host.Query(1, "SELECT count(*) FROM items WHERE n = u").Text());
+        Assert.Equal(rows, Ok(_host.Query(1, "DELETE FROM items")).Items[0].RowCount);
+        Assert.Equal("0", _host.Query(1, "SELECT count(*) FROM items WHERE u > 0").Text());
+    }
+
+    private (string Rows, int RoundTrips) CostOf(int node, string sql)
+    {
+        var answer = _host.Query(node, sql);
+        return (answer.Text(), answer.Meta.RoundTrips);
+    }
+}
