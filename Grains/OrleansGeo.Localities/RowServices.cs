@@ -11,6 +11,7 @@ internal sealed class RowServices
         (TransactionReads, Resolver) = (new(core), new(core, new(core)));
         Reads = new(core, Catalog, FixedReads, TransactionReads);
         Scans = new(core, Catalog, FixedReads, new(core, Reads, FixedReads, TransactionReads));
+        Fragments = new(core, FixedReads, Scans.Timestamps);
         (Removal, Idempotency) = (new(core, TransactionReads, Resolver), new(core.Host.Time));
         AddReads(core, handlers);
         AddWrites(core, handlers);
@@ -27,6 +28,8 @@ internal sealed class RowServices
     public RowReads Reads { get; }
 
     public TableScans Scans { get; }
+
+    public FragmentReads Fragments { get; }
 
     public RowRemoval Removal { get; }
 

@@ -126,6 +126,59 @@ public static class RowCodec
         return values;
     }
 
+    /// <summary>
+    /// Finds the fields of some columns without decoding them. A field is a type and a value; that of a column which the row does not
+    /// store is empty. The ids must be strictly ascending. The bytes after the last of them are not read.
+    /// </summary>
+    public static void FindFields(ReadOnlySpan<byte> row, ReadOnlySpan<int> columnIds, Span<Range> fields)
+    {
+        fields.Clear();
+        var input = new CodecReader(row);
+        var version = input.ReadVersion("a row", Version);
+        long id = -1;
+        for (var (left, at) = (input.ReadCount(), 0); left > 0 && at < columnIds.Length; left--)
+        {
+            id = NextId(ref input, id);
+            var start = row.Length - input.Remaining;
+            if (!TryTakeNull(ref input, version))
+            {
+                ReadType(ref input).SkipValue(ref input);
+            }
+
+            for (; at < columnIds.Length && columnIds[at] <= id; at++)
+            {
+                fields[at] = columnIds[at] == id ? start..(row.Length - input.Remaining) : default;
+            }
+        }
+    }
+
+    /// <summary>Returns the value of a field of <see cref="FindFields"/> that is not empty.</summary>
+    public static Datum ReadField(ReadOnlySpan<byte> field)
+    {
+        var input = new CodecReader(field);
+        return field[0] == (byte)DatumType.None ? Datum.Null : ReadValue(ref input);
+    }
+
+    /// <summary>Returns the UTF-8 of a field that holds a string; empty for any other field.</summary>
+    public static ReadOnlySpan<byte> TextOfField(ReadOnlySpan<byte> field) =>
+        field is [(byte)DatumType.String, .. var value] ? new CodecReader(value).ReadBytes() : [];
+
+    /// <summary>Appends a row that has only the fields that <see cref="FindFields"/> has found.</summary>
+    public static void EncodeFields(CodecWriter output, ReadOnlySpan<byte> row, ReadOnlySpan<int> columnIds, ReadOnlySpan<Range> fields)
+    {
+        output.WriteByte(row[0]);
+        output.WriteUInt64((ulong)(fields.Length - fields.Count(default(Range))));
+        for (var (i, previous) = (0, -1); i < fields.Length; i++)
+        {
+            if (row[fields[i]] is { IsEmpty: false } field)
+            {
+                output.WriteUInt64((ulong)(columnIds[i] - previous - 1));
+                output.WriteRaw(field);
+                previous = columnIds[i];
+            }
+        }
+    }
+
     private static long NextId(ref CodecReader input, long previous)
     {
         var distance = input.ReadUInt64();

@@ -20,6 +20,9 @@ internal interface IRowCursor : IAsyncDisposable
     /// </summary>
     ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync();
 
+    /// <summary>Returns the groups into which the last <see cref="NextAsync"/> has put rows instead of returning them.</summary>
+    IReadOnlyList<PartialGroup> TakeGroups() => [];
+
     /// <summary>Tells that no more rows of a span are needed, because its limit is reached. The cursor may ignore this.</summary>
     /// <param name="span">An index into <see cref="TableRead.Spans"/>.</param>
     void Abandon(int span);
@@ -42,6 +45,9 @@ internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<
 
     /// <summary>Conditions that each needed row meets. The source may ignore them.</summary>
     public IReadOnlyList<ColumnCondition> Hints { get; init; } = [];
+
+    /// <summary>Work that the source may do for any of the rows. The ids of its columns are indexes into <see cref="Columns"/>.</summary>
+    public Fragment? Fragment { get; init; }
 }
 
 /// <summary>

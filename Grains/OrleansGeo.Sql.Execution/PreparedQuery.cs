@@ -14,6 +14,12 @@ internal sealed record QueryOptions
     /// <summary>Whether the optimiser runs. Tests turn it off to get a second opinion.</summary>
     public bool Optimizes { get; init; } = true;
 
+    /// <summary>Whether reads carry fragments. Tests turn it off to get a second opinion.</summary>
+    public bool PushesDown { get; init; } = true;
+
+    /// <summary>Tells if the replicas of a scan have all its columns, so that they can evaluate a fragment.</summary>
+    public Func<ScanNode, bool> TakesFragments { get; init; } = static _ => true;
+
     /// <summary>Returns a line that EXPLAIN adds to the read of a table, such as its regions, or null.</summary>
     public Func<ScanNode, string?>? DescribeScan { get; init; }
 }
@@ -25,6 +31,7 @@ internal sealed class PreparedQuery
     private readonly QueryOptions _options;
     private readonly ExplainStatement? _explain;
     private readonly QuerySyntax _syntax;
+    private readonly Dictionary<PlanNode, PushedWork>? _pushed;
 
     /// <summary>Binds and plans a statement. It reads no rows.</summary>
     /// <exception cref="SqlException">The statement is wrong, unsupported or too complex.</exception>
@@ -42,6 +49,7 @@ internal sealed class PreparedQuery
         (UsesSequences, LocksRows) = (Executes && !bound.SequenceTables.IsEmpty, Executes && bound.LocksRows);
         Columns = _explain is null ? bound.Columns : [new(0, SqlType.Text, "QUERY PLAN")];
         Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
+        _pushed = options is { Optimizes: true, PushesDown: true } ? Pushdown.Find(Plan, options.TakesFragments) : null;
     }
 
     /// <summary>The names and types of the result. A write without RETURNING has none.</summary>
@@ -99,7 +107,7 @@ internal sealed class PreparedQuery
             var (run, rows) = (new StatementRun(_context, source, sink, host, _options.Limits), 0L);
             await using (run)
             {
-                var root = new OperatorCompiler(run, Plan, rowCounts).Compile(Plan, []);
+                var root = new OperatorCompiler(run, Plan, rowCounts) { Pushed = _pushed }.Compile(Plan, []);
                 await foreach (var batch in root.RunAsync(Frame.Root(run), Operator.AllRows))
                 {
                     rows += batch.Count;
@@ -117,9 +125,15 @@ internal sealed class PreparedQuery
 
         if (_explain is not null)
         {
-            yield return PlanPrinter.Print(Plan, _options.DescribeScan, rowCounts).ConvertAll(line => new[] { SqlValue.Text(line) });
+            yield return PlanPrinter.Print(Plan, Describe, rowCounts).ConvertAll(line => new[] { SqlValue.Text(line) });
         }
     }
+
+    private string? Describe(ScanNode scan) => (_options.DescribeScan?.Invoke(scan), _pushed?.GetValueOrDefault(scan)?.Describe()) switch
+    {
+        ({ } own, { } pushed) => $"{own}\n{pushed}",
+        var (own, pushed) => own ?? pushed,
+    };
 
     private static bool RunsOnce(PlanNode node, ScanNode scan) => ReferenceEquals(node, scan)
         || node.Inputs.Take(node is ApplyNode or LookupJoinNode or RecursiveUnionNode ? 1 : 2).Any(input => RunsOnce(input, scan));

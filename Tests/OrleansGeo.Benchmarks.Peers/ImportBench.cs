@@ -29,6 +29,28 @@ internal sealed class ImportBench(int rows)
     /// <summary>True if an interface takes files.</summary>
     public static bool RunsOn(PeerInterface one) => one.Word is "rest" or "npgsql";
 
+    /// <summary>Imports CSV into a table of OrleansGeo.</summary>
+    public static async Task ImportAsync(string url, string table, byte[] file, CancellationToken cancellation)
+    {
+        using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+        using var content = new ByteArrayContent(file);
+        using var answer = await http.PostAsync(
+            new Uri($"{url}/v1/databases/{BenchCluster.Database}/tables/{table}/rows:import"), content, cancellation);
+        var report = await answer.Content.ReadAsStringAsync(cancellation);
+        if (!answer.IsSuccessStatusCode || JsonElement.Parse(report).GetProperty("failed").GetInt64() > 0)
+        {
+            throw new BenchFailedException($"the import has failed: {report}");
+        }
+    }
+
+    /// <summary>Imports CSV into a table of PostgreSQL.</summary>
+    public static async Task CopyAsync(NpgsqlDataSource source, string table, byte[] file, CancellationToken cancellation)
+    {
+        await using var open = await source.OpenConnectionAsync(cancellation);
+        await using var copy = await open.BeginTextImportAsync($"COPY {table} FROM STDIN (FORMAT csv, HEADER)", cancellation);
+        await ((StreamWriter)copy).BaseStream.WriteAsync(file, cancellation);
+    }
+
     /// <summary>Measures one round, after an import that warms the servers up.</summary>
     public async Task MeasureAsync(PeerInterface one, PeerServers servers, CancellationToken cancellation)
     {
@@ -128,18 +150,8 @@ internal sealed class ImportBench(int rows)
             KvBench.Check(await _client.Store.CreateTableAsync(BenchCluster.Database, spec, s_patient, cancellation));
         }
 
-        public async Task ImportAsync(byte[] file, CancellationToken cancellation)
-        {
-            using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
-            using var content = new ByteArrayContent(file);
-            using var answer = await http.PostAsync(
-                new Uri($"{url}/v1/databases/{BenchCluster.Database}/tables/{table.Name}/rows:import"), content, cancellation);
-            var report = await answer.Content.ReadAsStringAsync(cancellation);
-            if (!answer.IsSuccessStatusCode || JsonElement.Parse(report).GetProperty("failed").GetInt64() > 0)
-            {
-                throw new BenchFailedException($"the import has failed: {report}");
-            }
-        }
+        public Task ImportAsync(byte[] file, CancellationToken cancellation) =>
+            ImportBench.ImportAsync(url, table.Name, file, cancellation);
 
         public async Task<long> CountAsync(CancellationToken cancellation)
         {
@@ -173,12 +185,7 @@ internal sealed class ImportBench(int rows)
                 + (table.HasIndex ? $"CREATE INDEX ON {table.Name} (name)" : ""),
             cancellation);
 
-        public async Task ImportAsync(byte[] file, CancellationToken cancellation)
-        {
-            await using var open = await _source.OpenConnectionAsync(cancellation);
-            await using var copy = await open.BeginTextImportAsync($"COPY {table.Name} FROM STDIN (FORMAT csv, HEADER)", cancellation);
-            await ((StreamWriter)copy).BaseStream.WriteAsync(file, cancellation);
-        }
+        public Task ImportAsync(byte[] file, CancellationToken cancellation) => CopyAsync(_source, table.Name, file, cancellation);
 
         public async Task<long> CountAsync(CancellationToken cancellation) =>
             (long)(await RunAsync($"SELECT count(*) FROM {table.Name}", cancellation))!;

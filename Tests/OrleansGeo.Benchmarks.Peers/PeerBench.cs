@@ -13,6 +13,7 @@ internal static class PeerBench
         Directory.CreateDirectory(folder.Path);
         var sync = DiskSync.Measure(folder.Path);
         var (results, imports) = (new PeerResults(), new ImportBench(options.ImportRows));
+        var sql = new SqlBench(options.Bench, options.ImportRows);
         var versions = new SortedSet<string>(StringComparer.OrdinalIgnoreCase);
         for (var round = 1; round <= options.Rounds; round++)
         {
@@ -39,6 +40,12 @@ internal static class PeerBench
                         await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: import into {one.System}");
                         await imports.MeasureAsync(one, servers, cancellation);
                     }
+
+                    foreach (var one in system.Where(one => options.Sql && ImportBench.RunsOn(one)))
+                    {
+                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: SQL on {one.System}");
+                        await sql.MeasureAsync(one, servers, cancellation);
+                    }
                 }
 
                 Directory.Delete(data, true);
@@ -57,6 +64,7 @@ internal static class PeerBench
         }
 
         imports.Write(Console.Out);
+        sql.Write(Console.Out);
         if (options.Plot is { } plot && !options.Loads.IsEmpty)
         {
             PeerChart.Create(results.Rows).Save(plot);

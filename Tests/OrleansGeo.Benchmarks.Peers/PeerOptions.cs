@@ -7,15 +7,16 @@ internal sealed record PeerOptions(BenchOptions Bench)
     private const string Usage = """
         usage: bench peers [options]
           puts, strong gets, a mix of both, and transfers on OrleansGeo, etcd and PostgreSQL, each with three servers on this machine;
-          then the import of a CSV file, sorted, shuffled, with an index and regional by row, beside PostgreSQL's COPY
+          then the import of a CSV file, sorted, shuffled, with an index and regional by row, beside PostgreSQL's COPY;
+          then SQL by key beside the rows interface, and aggregates and joins beside PostgreSQL
           --seconds N          length of each measurement after the warm-up (5)
           --warmup N           seconds before it (2)
           --clients A,B,...    closed-loop clients (1,64,1000)
           --rows N             rows, and as many accounts for transfers (10000)
-          --import-rows N      rows of the CSV file (1000000)
+          --import-rows N      rows of the CSV file, and of the table that SQL aggregates (1000000)
           --rounds N           how often each system is measured, in turns (3)
           --only A,B,...       systems: orleansgeo, etcd, postgresql; interfaces: orleans, tls, rest, grpc, json, npgsql;
-                               loads: put, get, mix, transfer, import
+                               loads: put, get, mix, transfer, import, sql (alone, it has one round)
           --plot FILE          also write a bar chart as SVG
           --dir DIR            where the servers keep their data; emptied folders are deleted at the end (artifacts/bench)
         """;
@@ -31,6 +32,9 @@ internal sealed record PeerOptions(BenchOptions Bench)
 
     /// <summary>Whether imports are measured after the loads.</summary>
     public bool Imports { get; private init; } = true;
+
+    /// <summary>Whether SQL is measured last.</summary>
+    public bool Sql { get; private init; } = true;
 
     public int ImportRows { get; private init; } = 1_000_000;
 
@@ -82,18 +86,22 @@ internal sealed record PeerOptions(BenchOptions Bench)
         var systems = PeerInterface.All.Where(one => words.Contains(SystemWord(one))).ToList();
         var interfaces = PeerInterface.All.Where(one => words.Contains(one.Word)).ToList();
         var loads = PeerLoad.Names.Where(words.Contains).ToList();
-        var imports = words.Contains(ImportBench.Name);
-        var known = systems.Select(SystemWord).Concat(interfaces.Select(static one => one.Word)).Concat(loads).Append(ImportBench.Name);
+        var (imports, sql) = (words.Contains(ImportBench.Name), words.Contains(SqlBench.Name));
+        var namesLoads = loads.Count > 0 || imports || sql;
+        var known = systems.Select(SystemWord).Concat(interfaces.Select(static one => one.Word)).Concat(loads)
+            .Concat([ImportBench.Name, SqlBench.Name]);
         var chosen = PeerInterface.All
             .Where(one => (systems.Count == 0 || systems.Contains(one)) && (interfaces.Count == 0 || interfaces.Contains(one)))
-            .Where(one => loads.Count > 0 || !imports || ImportBench.RunsOn(one));
+            .Where(one => loads.Count > 0 || !namesLoads || ImportBench.RunsOn(one));
         return words.Except(known).Any() || !chosen.Any()
             ? null
             : this with
             {
                 Interfaces = [.. chosen],
-                Loads = loads.Count > 0 || imports ? [.. loads] : Loads,
-                Imports = imports || loads.Count == 0,
+                Loads = namesLoads ? [.. loads] : Loads,
+                Imports = imports || !namesLoads,
+                Sql = sql || !namesLoads,
+                Rounds = sql && !imports && loads.Count == 0 ? 1 : Rounds,
             };
     }
 

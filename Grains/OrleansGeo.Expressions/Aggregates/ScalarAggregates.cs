@@ -3,9 +3,12 @@ namespace OrleansGeo.Expressions;
 /// <summary>The aggregates of numbers, booleans and text, and min and max of all types that have them.</summary>
 internal static class ScalarAggregates
 {
+    /// <summary>count(*), which counts of REST use without the catalog.</summary>
+    public static readonly AggregateFunction CountAll = new("count", [], SqlType.BigInt, _ => new CountState());
+
     public static void AddTo(FunctionCatalog catalog)
     {
-        catalog.AddAggregate("count", [], SqlType.BigInt, _ => new CountState());
+        catalog.Add(CountAll);
         catalog.AddAggregate("count", [SqlType.Any], SqlType.BigInt, _ => new CountState());
         AddFold(catalog, "bool_and", SqlType.Boolean, SqlType.Boolean, (a, b) => a.IsTrue ? b : a);
         AddFold(catalog, "every", SqlType.Boolean, SqlType.Boolean, (a, b) => a.IsTrue ? b : a);

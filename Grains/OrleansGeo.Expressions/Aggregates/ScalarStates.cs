@@ -9,6 +9,10 @@ internal sealed class CountState : AggregateState
     public override void Add(ReadOnlySpan<SqlValue> arguments) => _count += arguments is [{ IsNull: true }] ? 0 : 1;
 
     public override SqlValue Result() => SqlValue.Int64(_count);
+
+    public override PartialState Save() => new(SqlValue.Null, _count);
+
+    public override void Merge(PartialState other) => _count += other.Count;
 }
 
 /// <summary>Begins with the first value that is not null, and combines it with each further one.</summary>
@@ -65,6 +69,11 @@ internal sealed class ExactSumState(bool isInteger, bool isAverage) : AggregateS
 
     public override SqlValue Result() =>
         _count == 0 ? default : (isAverage ? NumericArithmetic.Divide(Sum(), new(_count, 0)) : Sum()).ToValue();
+
+    public override PartialState Save() => new(Sum().ToValue(), _count);
+
+    public override void Merge(PartialState other) =>
+        (_others, _count) = (NumericArithmetic.Add(_others, other.Value.AsNumeric), _count + other.Count);
 
     private Numeric Sum() => NumericArithmetic.Add(_others, new Numeric(_small, _smallScale));
 }

@@ -20,6 +20,17 @@ internal static class StoredScalars
     public static SqlValue ToSql((long Seconds, int Nanos) time) =>
         SqlValue.Int64((time.Seconds * Calendar.Second) + (time.Nanos / NanosPerMicro));
 
+    /// <summary>Converts a number without an allocation; null if it has too many digits for that.</summary>
+    public static SqlValue? ToSmall(decimal number)
+    {
+        Span<int> bits = stackalloc int[4];
+        decimal.GetBits(number, bits);
+        var digits = ((long)bits[1] << 32) | (uint)bits[0];
+        return bits[2] == 0 && digits >= 0 && number.Scale <= Numeric.SmallScaleMax
+            ? Numeric.Small(bits[3] < 0 ? -digits : digits, number.Scale)
+            : null;
+    }
+
     public static SqlValue ToSql(DateOnly date) => SqlValue.Int64(date.DayNumber - s_epochDay);
 
     public static Datum? TextOf(string text) => DatumText.IsWellFormed(text) ? Datum.FromString(text) : null;

@@ -29,7 +29,7 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
         TypeKind.Char => SqlValue.Text(Padded(value.AsString())),
         TypeKind.Real => SqlValue.Double((float)value.AsFloat64()),
         TypeKind.Double => SqlValue.Double(value.AsFloat64()),
-        TypeKind.Numeric => Padded(Numeric.Of(DatumWidening.To(Storage, value).AsDecimal())).ToValue(),
+        TypeKind.Numeric => NumericOf(DatumWidening.To(Storage, value).AsDecimal()),
         TypeKind.Boolean => SqlValue.Boolean(value.AsBool()),
         TypeKind.Uuid => StoredScalars.ToSql(value.AsUuid()),
         TypeKind.TimestampTz => StoredScalars.ToSql(value.AsTimestamp()),
@@ -113,6 +113,9 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
 
     private string Padded(string text) =>
         Sql.Length is { } length ? text.PadRight(length + text.Count(char.IsLowSurrogate)) : text;
+
+    private SqlValue NumericOf(decimal number) =>
+        ((Sql.Scale ?? number.Scale) == number.Scale ? StoredScalars.ToSmall(number) : null) ?? Padded(Numeric.Of(number)).ToValue();
 
     // Keys do not keep trailing zeros, and a value that was stored before its type was declared may have too many.
     private Numeric Padded(Numeric number) =>

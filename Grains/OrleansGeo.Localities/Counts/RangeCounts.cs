@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>The rows that were counted, from the start of some spans.</summary>
@@ -51,9 +53,10 @@ internal sealed class RangeCounts(GatewayServices core, FixedTimestampReads fixe
         for (var rows = 0L; ;)
         {
             var end = await fixedReads.AskAsync(scope, part.Start, before: false, pin, page.CountOf(part, pin.At));
-            if (end.Outcome is RangeOutcome.Counted counted)
+            if (end.Outcome is RangeOutcome.Scanned counted)
             {
-                rows += counted.Rows;
+                rows += counted.Rows.Length
+                    + (counted.Result?.Groups is { } groups ? Fragment.Count.Grouping!.Decode(groups)[0].States[0].Count : 0);
                 if (counted.Resume is not { } rest || isTimeUp())
                 {
                     return new(rows, counted.Resume?.Start, null);

@@ -153,7 +153,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
                 var result = await CallNearbyAsync(node, node == nearby[^1], range, LocalOnly(operation), scope);
                 switch (result.Outcome)
                 {
-                    case RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.Counted or RangeOutcome.TooOld:
+                    case RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.TooOld:
                         scope.AddHops(result.Path);
                         scope.SetServer(result.ServedBy, core.Host.LeaderHint(range.Id));
                         return new(result.Outcome, null);
@@ -223,7 +223,7 @@ internal sealed class FixedTimestampReads(GatewayServices core)
     private async Task<CallResult> CallNearbyAsync(
         NodeId node, bool isLast, RangeDescriptor range, RangeOperation operation, RequestState scope)
     {
-        var timeoutMs = isLast || operation is RangeOperation.Scan { IsCount: true }
+        var timeoutMs = isLast || operation is RangeOperation.Scan { Fragment.Reduces: true }
             ? LocalTimeoutMs
             : LocalRetryTimeoutMs + ((core.Host.RttMicros(node) ?? 0) * 4 / 1000.0);
         var timeout = TimeSpan.FromMilliseconds(Math.Min(timeoutMs, Math.Max(1, scope.Remaining.TotalMilliseconds)));

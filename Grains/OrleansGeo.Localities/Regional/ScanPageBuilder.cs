@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Localities;
 
 /// <summary>Builds one page of a scan.</summary>
@@ -13,7 +15,7 @@ internal sealed class ScanPageBuilder
     private readonly TableInfo _table;
     private readonly ScanRequest _scan;
     private readonly RowFilter _filter;
-    private readonly ImmutableArray<byte> _queryHash;
+    private readonly TableRef _name;
     private readonly List<VersionedRow> _rows = [];
     private readonly RowLayout _layout;
     private readonly RowIndex? _index;
@@ -27,9 +29,8 @@ internal sealed class ScanPageBuilder
     private ScanPageBuilder(
         IGatewayHost host, TableInfo table, TableRef name, ScanRequest scan, RowFilter filter, ImmutableArray<TablePartition> partitions)
     {
-        (_host, Partitions) = (host, partitions);
+        (_host, _name, Partitions) = (host, name, partitions);
         (_table, _scan, _filter, _layout) = (table, scan, filter, RowLayout.Of(table));
-        _queryHash = PageToken.HashOf(name, scan);
         _index = scan.Index is { } index ? _layout.IndexOf(index) : null;
         _wanted = scan.Columns.IsEmpty ? null
             : [.. table.Spec.Columns.Select((_, position) => scan.Columns.Any(name => _layout.PositionOf(name) == position))];
@@ -111,7 +112,7 @@ internal sealed class ScanPageBuilder
         ? new(place, at, Descending, RowsWanted, BytesWanted)
         : new(place, at, Descending, RowsWantedIf(areAllTaken: true), BytesWanted)
         {
-            Selector = RowSelector.Of(_layout, _index, _scan.Where, place.Start) with
+            Fragment = ScanFragment.Of(_layout, _index, _scan.Where, place.Start) with
             {
                 // What one partition examines beyond the end of the page is examined again for the next one.
                 SkippedMax = Math.Clamp(ExaminedRowsMax - _examined, 1, Partitions.Length > 1 ? GeoLimits.PageRowsMax : int.MaxValue),
@@ -119,12 +120,9 @@ internal sealed class ScanPageBuilder
         };
 
     /// <summary>Returns the operation that counts the rows of a stored span. Only if <see cref="CanReplicasCount"/>.</summary>
-    public RangeOperation.Scan CountOf(KeySpan place, HlcTimestamp at) => new(place, at, false, 1, 1)
+    public RangeOperation.Scan CountOf(KeySpan place, HlcTimestamp at) => new(place, at, false, GeoLimits.PageRowsMax, BytesWanted)
     {
-        IsCount = true,
-        Selector = _scan.Where.IsEmpty && _layout.Expiry is null
-            ? null
-            : RowSelector.Of(_layout, _index, _scan.Where, place.Start) with { Expiry = _layout.Expiry },
+        Fragment = (ScanFragment.Of(_layout, _index, _scan.Where, place.Start) with { Expiry = _layout.Expiry }).With(Fragment.Count),
     };
 
     /// <summary>Counts rows as examined that a replica has left out.</summary>
@@ -162,7 +160,7 @@ internal sealed class ScanPageBuilder
         }
 
         if (PageToken.TryOpen(TokenKeys.Of(host, text), text) is not { } token || token.TableId != table.Id
-            || !token.QueryHash.AsSpan().SequenceEqual(page._queryHash.AsSpan()) || token.SchemaVersion > table.SchemaVersion)
+            || !token.QueryHash.AsSpan().SequenceEqual(PageToken.HashOf(name, scan).AsSpan()) || token.SchemaVersion > table.SchemaVersion)
         {
             return BadPage;
         }
@@ -332,7 +330,7 @@ internal sealed class ScanPageBuilder
     public ScanPage End() => new([], null);
 
     public ScanPage End(KeySpan? rest, HlcTimestamp at) => new([.. _rows], rest is not { IsEmpty: false } left ? null
-        : new PageToken(_table.Id, _table.SchemaVersion, _queryHash, at, left)
+        : new PageToken(_table.Id, _table.SchemaVersion, PageToken.HashOf(_name, _scan), at, left)
         {
             ColumnIds = _host.System.Version >= ClusterVersion.TaggedFields ? NamedColumnIds() : [],
         }.Seal(TokenKeys.Current(_host)));
@@ -372,7 +370,8 @@ internal sealed class ScanPageBuilder
             ? RowLayout.Of(table).IndexOf(index)!.TryPrefix(values, field, out prefix)
             : RowMapper.TryPrefix(table, values, field, out prefix);
 
-    private static GeoError? TrySpan(TableInfo table, ScanRequest scan, out KeySpan span)
+    /// <summary>Finds the keys of a scan, without a partition. Returns null, or the error in its bounds.</summary>
+    public static GeoError? TrySpan(TableInfo table, ScanRequest scan, out KeySpan span)
     {
         span = default;
         if (TryPrefix(table, scan, scan.Prefix, "prefix", out var prefix) is { } badPrefix)

@@ -132,7 +132,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
                 ? rows.Rows : rows.Rows.IntersectBy(page.ToLookUp(found).Keys, static row => row.Key).ToDictionary();
             rest = await TakeAsync(
                 page, page.WithoutExpired(strong, found, pin.At), resume, todo, page.WithoutExpired(strong, indexed, pin.At));
-            page.NoteSkipped(scanned.Skipped);
+            page.NoteSkipped(scanned.Result?.Skipped ?? 0);
             if (page.IsFull || RowRemoval.IsBatchFull(scope))
             {
                 break;
@@ -171,7 +171,8 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
 
         var answers = ends.Select(end => (RangeOutcome.Scanned)end.Outcome!).ToArray();
         var (rows, resume) = page.Merge(answers.Select((answer, i) => (page.Partitions[i], answer.Rows, answer.Resume)), span);
-        return new(answers[0] with { Rows = rows, Resume = resume, Skipped = answers.Sum(static answer => answer.Skipped) }, null);
+        var result = answers[0].Result is { } first ? first with { Skipped = answers.Sum(static one => one.Result?.Skipped ?? 0) } : null;
+        return new(answers[0] with { Rows = rows, Resume = resume, Result = result }, null);
     }
 
     private Task<CallEnd> AskPlaceAsync(RequestState scope, ScanPageBuilder page, KeySpan span, FixedReadTimestamp pin) =>

@@ -370,8 +370,8 @@ internal sealed class RangeRequestSender
             rtt += rtt + farthest;
         }
 
-        // A replica counts for half of this time, and each further call may cross the wide-area network.
-        var workMicros = _operation is RangeOperation.Scan { IsCount: true } ? 2_000_000 : 500_000;
+        // A replica aggregates for half of this time, and each further call may cross the wide-area network.
+        var workMicros = _operation is RangeOperation.Scan { Fragment.Reduces: true } ? 2_000_000 : 500_000;
         var attempt = TimeSpan.FromMicroseconds(workMicros + (3 * rtt)) * (1 << Math.Min(_timeouts, 4));
         var remaining = _scope.Remaining;
         _hadTime |= TimeSpan.FromMicroseconds(50_000 + (3 * rtt)) <= remaining;

@@ -40,6 +40,8 @@ internal sealed class Int64Type() : ColumnType(DatumType.Int64)
 
     internal override Datum ReadValue(ref CodecReader input) => Datum.FromInt64(input.ReadInt64());
 
+    internal override void SkipValue(ref CodecReader input) => input.ReadUInt64();
+
     internal override void EncodeKey(CodecWriter output, Datum value)
     {
         var number = value.AsInt64();

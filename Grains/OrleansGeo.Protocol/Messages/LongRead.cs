@@ -20,7 +20,10 @@ internal abstract class LongRead(RangeId range)
     public virtual RowScan? Scan => null;
 
     /// <summary>True if the read must not push other data out of a cache.</summary>
-    public virtual bool IsBulk => Scan is { IsCount: true };
+    public virtual bool IsBulk => false;
+
+    /// <summary>True if <see cref="Answer"/> is too much work for the node's thread.</summary>
+    public virtual bool HasLargeAnswer => false;
 
     /// <summary>Does the next piece, on any thread.</summary>
     public abstract void Continue(MvccReader reader, IOrderedCursor cursor, int workMax);

@@ -83,13 +83,9 @@ internal abstract partial record RangeOperation
         /// </summary>
         internal bool IsBulk { get; init; }
 
-        /// <summary>Chooses the rows; null for all.</summary>
+        /// <summary>Chooses or aggregates the rows; null for all rows.</summary>
         [Since(2)]
-        internal RowSelector? Selector { get; init; }
-
-        /// <summary>Asks for <see cref="RangeOutcome.Counted"/> instead of rows. The limits do not apply.</summary>
-        [Since(2)]
-        internal bool IsCount { get; init; }
+        internal ScanFragment? Fragment { get; init; }
     }
 
     /// <summary>
@@ -239,14 +235,10 @@ internal abstract partial record RangeOutcome
         /// <summary>The answer to <see cref="RangeOperation.Scan.IsBulk"/>. The caller must dispose it.</summary>
         internal IStoredRows? Stored { get; init; }
 
-        /// <summary>The number of rows that <see cref="RangeOperation.Scan.Selector"/> did not take.</summary>
+        /// <summary>The rest of the answer to a scan with a <see cref="RangeOperation.Scan.Fragment"/>.</summary>
         [Since(2)]
-        internal int Skipped { get; init; }
+        internal FragmentResult? Result { get; init; }
     }
-
-    /// <summary>The answer to <see cref="RangeOperation.Scan.IsCount"/>; <paramref name="Resume"/> is the part not counted.</summary>
-    [Encoded(78)]
-    public sealed record Counted(long Rows, KeySpan? Resume) : RangeOutcome;
 
     /// <summary>The write is durable at a quorum and applied at the leaseholder.</summary>
     /// <param name="Version">The commit timestamp of all its keys.</param>

@@ -48,29 +48,8 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
         : this;
 
     /// <summary>True when the row satisfies the check. Throws <see cref="CodecException"/> unless the bytes are a row.</summary>
-    /// <param name="storedRow">The row.</param>
-    /// <param name="keyColumnIds">The columns that are taken from the key instead.</param>
-    /// <param name="key">Their values.</param>
-    public bool Holds(ReadOnlySpan<byte> storedRow, ReadOnlySpan<int> keyColumnIds = default, ReadOnlySpan<Datum> key = default)
-    {
-        if (Operator is not (ScanOperator.Or or ScanOperator.And))
-        {
-            var inKey = keyColumnIds.IndexOf(ColumnId);
-            var value = inKey >= 0 ? key[inKey] : RowCodec.DecodeColumns(storedRow, [ColumnId], [Default])[0];
-            return RowFilter.Holds(value, Path, Operator, Literal);
-        }
-
-        var decisive = Operator == ScanOperator.Or;
-        foreach (var operand in Operands)
-        {
-            if (operand.Holds(storedRow, keyColumnIds, key) == decisive)
-            {
-                return decisive;
-            }
-        }
-
-        return !decisive;
-    }
+    public bool Holds(byte[] storedRow) =>
+        new ConditionTest([this], check => RowCodec.DecodeColumns(storedRow, [check.ColumnId], [check.Default])[0]).Holds();
 
     /// <summary>Writes the check.</summary>
     public void Write(CodecWriter writer)

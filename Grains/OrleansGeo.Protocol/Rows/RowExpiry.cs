@@ -14,18 +14,27 @@ internal sealed record RowExpiry(int ColumnId, int KeyPosition, long AfterMs, Da
     /// <summary>The field in the stored record of a table. It has the id of the column, so the column can be renamed.</summary>
     internal static TableTag Tag { get; } = new(21, static table => table.Spec.Expiry is not null, WriteField, ReadField);
 
+    /// <summary>The timestamp column; it is always null if the age counts from the version.</summary>
+    internal ColumnSource Source => new(ColumnId, KeyPosition, Missing);
+
     /// <summary>Returns the first timestamp at which a row is expired; the highest timestamp if it never is.</summary>
     /// <param name="key">The stored key of the row.</param>
     /// <param name="value">The stored row.</param>
     /// <param name="version">Its version.</param>
-    public HlcTimestamp ExpiresAt(Key key, ReadOnlySpan<byte> value, HlcTimestamp version)
+    public HlcTimestamp ExpiresAt(Key key, ReadOnlySpan<byte> value, HlcTimestamp version) => ExpiresAt(
+        ColumnId == 0 ? Datum.Null
+        : KeyPosition >= 0 ? RowMapper.KeyOf(key)[KeyPosition]
+        : RowCodec.DecodeColumns(value, [ColumnId], [Missing])[0],
+        version);
+
+    /// <summary>Does the same for a row with a value in the timestamp column.</summary>
+    public HlcTimestamp ExpiresAt(Datum time, HlcTimestamp version)
     {
         if (ColumnId == 0)
         {
             return version.AddMillis(AfterMs);
         }
 
-        var time = KeyPosition >= 0 ? RowMapper.KeyOf(key)[KeyPosition] : RowCodec.DecodeColumns(value, [ColumnId], [Missing])[0];
         if (time.IsNull)
         {
             return HlcTimestamp.Max;

@@ -1,11 +1,14 @@
 namespace OrleansGeo.Protocol;
 
-/// <summary>Applies the conditions of a scan to rows of a table. All must hold.</summary>
+/// <summary>Validates the conditions of a scan, and tests decoded rows of a table with them. One thread at a time may use it.</summary>
 internal sealed class RowFilter
 {
-    private readonly Test[] _tests;
+    private readonly RowLayout _layout;
+    private readonly ImmutableArray<ScanCondition> _where;
+    private ConditionTest? _test;
+    private Datum[] _row = [];
 
-    private RowFilter(Test[] tests) => _tests = tests;
+    private RowFilter(RowLayout layout, ImmutableArray<ScanCondition> where) => (_layout, _where) = (layout, where);
 
     /// <summary>Checks the conditions against the table. Returns null when they are valid.</summary>
     public static GeoError? TryCreate(TableInfo table, ImmutableArray<ScanCondition> where, out RowFilter filter)
@@ -15,12 +18,12 @@ internal sealed class RowFilter
         {
             if (Check(layout, condition) is { } error)
             {
-                filter = new([]);
+                filter = new(layout, []);
                 return error;
             }
         }
 
-        filter = new(TestsOf(layout, where));
+        filter = new(layout, where);
         return null;
     }
 
@@ -32,59 +35,18 @@ internal sealed class RowFilter
     }
 
     /// <summary>True when the position of every condition's column satisfies a predicate.</summary>
-    public bool AreAllOn(Func<int, bool> predicate) => AreAllOn(_tests, predicate);
+    public bool AreAllOn(Func<int, bool> predicate) =>
+        _where.SelectMany(static one => one.Comparisons()).All(one => predicate(_layout.PositionOf(one.Column)));
 
     /// <summary>True when a row, by position, satisfies all conditions.</summary>
-    public bool Matches(ReadOnlySpan<Datum> row) => Matches(ScanOperator.And, _tests, row);
-
-    /// <summary>True when the value of a column, or the value at a path inside it, satisfies a comparison.</summary>
-    internal static bool Holds(Datum column, ImmutableArray<string> path, ScanOperator comparison, Datum literal)
+    public bool Matches(Datum[] row)
     {
-        var value = path.IsEmpty ? column : column.Type == DatumType.Json ? JsonPath.Find(column.AsJson(), path) : Datum.Null;
-        if (value.IsNull || comparison is ScanOperator.IsNull or ScanOperator.IsNotNull)
-        {
-            return comparison == (value.IsNull ? ScanOperator.IsNull : ScanOperator.IsNotNull);
-        }
-
-        // In the order of JSON values, every string is greater than every number. A comparison with a number must not find strings.
-        return path.IsEmpty || JsonPath.HaveSameType(value.AsJson(), literal.AsJson())
-            ? Holds(DatumWidening.Compare(value, literal), comparison)
-            : comparison == ScanOperator.NotEqual;
+        _row = row;
+        return _where.IsEmpty || (_test ??= Compile()).Holds();
     }
 
-    private static bool Holds(int order, ScanOperator comparison) => comparison switch
-    {
-        ScanOperator.Equal => order == 0,
-        ScanOperator.NotEqual => order != 0,
-        ScanOperator.Less => order < 0,
-        ScanOperator.LessOrEqual => order <= 0,
-        ScanOperator.Greater => order > 0,
-        _ => order >= 0,
-    };
-
-    private static bool Matches(ScanOperator junction, Test[] tests, ReadOnlySpan<Datum> row)
-    {
-        var decisive = junction == ScanOperator.Or;
-        foreach (var (condition, position, operands) in tests)
-        {
-            var holds = condition.IsGroup
-                ? Matches(condition.Operator, operands, row)
-                : Holds(row[position], condition.Path, condition.Operator, condition.Literal);
-            if (holds == decisive)
-            {
-                return decisive;
-            }
-        }
-
-        return !decisive;
-    }
-
-    private static bool AreAllOn(Test[] tests, Func<int, bool> predicate) =>
-        Array.TrueForAll(tests, test => test.Condition.IsGroup ? AreAllOn(test.Operands, predicate) : predicate(test.Position));
-
-    private static Test[] TestsOf(RowLayout layout, ImmutableArray<ScanCondition> conditions) => conditions.IsEmpty
-        ? []
-        : [.. conditions.Select(one => new Test(one, layout.PositionOf(one.Column), TestsOf(layout, one.Operands)))];
+    private ConditionTest Compile() => new(
+        [.. _where.Select(one => RowCheck.Of(_layout, one, static position => (position, Datum.Null)))], check => _row[check.ColumnId]);
 
     private static GeoError? Check(RowLayout layout, ScanCondition condition, int depth, ref int comparisons)
     {
@@ -145,6 +107,4 @@ internal sealed class RowFilter
             : canonical != literal ? $"the value for {name} must be canonical JSON: {DatumText.Quote(canonical.AsJson())}"
             : null;
     }
-
-    private readonly record struct Test(ScanCondition Condition, int Position, Test[] Operands);
 }

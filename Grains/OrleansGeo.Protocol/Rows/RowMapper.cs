@@ -334,7 +334,7 @@ internal static class RowMapper
             }
 
             var column = layout.Column(position);
-            if (!DatumSum.IsNumber(column.Type))
+            if (!RowPatch.IsNumber(column.Type))
             {
                 return new(
                     GeoErrorKind.Unprocessable, "not-a-number", $"the column {column.Name} holds no numbers to add to", column.Name);
@@ -352,7 +352,7 @@ internal static class RowMapper
             }
 
             patches.Add(new(
-                layout.ValueIds[at], PatchAction.Add, values[position], DatumSum.OrZero(layout.Missing(position), column.Type)));
+                layout.ValueIds[at], PatchAction.Add, values[position], RowPatch.OrZero(layout.Missing(position), column.Type)));
         }
 
         bytes = RowPatch.Encode(CollectionsMarshal.AsSpan(patches));

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Protocol;
 
@@ -71,7 +72,7 @@ internal static class RowPatch
 
             if (action == PatchAction.Add)
             {
-                Invariant.Holds(DatumSum.IsNumber(value.Type) && missing.Type == value.Type);
+                Invariant.Holds(IsNumber(value.Type) && missing.Type == value.Type);
                 RowCodec.WriteValue(output, missing);
             }
             else if (action == PatchAction.MergeJson && version == WithAddedDefaults)
@@ -107,7 +108,7 @@ internal static class RowPatch
                 throw new CodecException("a row patch merges a value that is not JSON");
             }
 
-            if (action == PatchAction.Add && (!DatumSum.IsNumber(value.Type) || missing.Type != value.Type))
+            if (action == PatchAction.Add && (!IsNumber(value.Type) || missing.Type != value.Type))
             {
                 throw new CodecException("a row patch adds a value that is not a number");
             }
@@ -154,6 +155,29 @@ internal static class RowPatch
         return true;
     }
 
+    /// <summary>True for types whose values can be added.</summary>
+    public static bool IsNumber(DatumType type) => ColumnType.Find(type) is { IsNumber: true };
+
+    /// <summary>Returns the number, or zero of its type if it is null.</summary>
+    public static Datum OrZero(Datum number, DatumType type) => !number.IsNull ? number : type switch
+    {
+        DatumType.Int64 => Datum.FromInt64(0),
+        DatumType.Float64 => Datum.FromFloat64(0),
+        _ => Datum.FromDecimal(0),
+    };
+
+    /// <summary>Adds two numbers of one type; false when the sum does not fit that type. A decimal loses only trailing zeros.</summary>
+    public static bool TryAdd(Datum a, Datum b, out Datum sum)
+    {
+        sum = a.Type switch
+        {
+            DatumType.Int64 => (Int128)a.AsInt64() + b.AsInt64() is var all && all == (long)all ? Datum.FromInt64((long)all) : default,
+            DatumType.Float64 => a.AsFloat64() + b.AsFloat64() is var real && double.IsFinite(real) ? Datum.FromFloat64(real) : default,
+            _ => StoredScalars.DecimalOf(NumericArithmetic.Add(Numeric.Of(a.AsDecimal()), Numeric.Of(b.AsDecimal())).ToValue()) ?? default,
+        };
+        return !sum.IsNull;
+    }
+
     private static bool TryChange(ColumnPatch change, Datum before, out Datum after)
     {
         switch (change.Action)
@@ -168,10 +192,10 @@ internal static class RowPatch
                 after = Datum.FromJson(MergeJson(before.Type == DatumType.Json ? before.AsJson() : "null", change.Value.AsJson()));
                 return true;
             default:
-                var number = DatumWidening.To(change.Value.Type, DatumSum.OrZero(before, change.Value.Type));
+                var number = DatumWidening.To(change.Value.Type, OrZero(before, change.Value.Type));
                 var summand = DatumWidening.To(number.Type, change.Value);
                 return number.Type == summand.Type
-                    ? DatumSum.TryAdd(number, summand, out after)
+                    ? TryAdd(number, summand, out after)
                     : throw new CodecException("a row patch adds to a column of another type");
         }
     }

@@ -109,7 +109,7 @@ internal static class NodeTraces
     {
         null => ("no_answer", true),
         RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.Written or RangeOutcome.Fresh or RangeOutcome.Described
-            or RangeOutcome.RowsEstimated or RangeOutcome.Counted or RangeOutcome.Executed
+            or RangeOutcome.RowsEstimated or RangeOutcome.Executed
             or RangeOutcome.Rtts or RangeOutcome.TransactionalRows or RangeOutcome.GatewayAnswered or RangeOutcome.IntentsWritten
             or RangeOutcome.CurrentRecord or RangeOutcome.Frozen
             or RangeOutcome.ConditionChecked or RangeOutcome.Finished or RangeOutcome.Survivors => ("ok", false),

@@ -16,6 +16,11 @@ internal sealed class LongScan(RangeId range, RowScan scan, KeySpan asked, bool 
 
     public override RowScan Scan => scan;
 
+    // A scan that has begun on the node's thread has shown that it is not short.
+    public override bool IsBulk { get; } = scan.Selector is FragmentSelector { Reduces: true } && scan.Rest != scan.Whole;
+
+    public override bool HasLargeAnswer => scan.Selector is FragmentSelector { HasLargeResult: true };
+
     public override void Continue(MvccReader reader, IOrderedCursor cursor, int workMax) => reader.Continue(cursor, scan, workMax);
 
     public override RangeOutcome Answer() => ScanAnswers.Of(scan, asked, isStrong, leaseholder);

@@ -236,9 +236,10 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         // Gateways of cluster version 1 read each page of the system data at another timestamp, so it must not end early.
         var isWhole = view.Version < ClusterVersion.TaggedFields && view.Descriptor.Id == SystemKeys.RangeId;
-        var rows = data.Rows.Begin(Plan(scan, at), isWhole ? int.MaxValue : data.Rows.Limits.FirstWork);
+        var rows = Plan(scan, at);
+        var isCostly = scan.Fragment is { IsCostly: true };
+        view.NoteScanned(isCostly ? span : data.Rows.Begin(rows, isWhole ? int.MaxValue : data.Rows.Limits.FirstWork).Read);
         Record(record, rows.IsDone ? rows.Read : span, at);
-        view.NoteScanned(rows.Read);
         return rows.IsDone
             ? ScanAnswers.Of(rows, scan.Span, strong, lease.Leader)
             : new LongScan(view.Descriptor.Id, rows, scan.Span, strong, lease.Leader).Later();
@@ -248,8 +249,11 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         new(scan.Span.Intersect(view.Descriptor.Span), at, scan.Descending, new(scan.RowsMax, scan.BytesMax))
         {
             Deleted = data.Rows.Deleted.Spans,
-            Selector = scan.Selector,
-            IsCount = scan.IsCount,
+            Selector = scan.Fragment is { } fragment ? new FragmentSelector(fragment, at, scan.BytesMax) : null,
+            Within = scan.Fragment?.Within ?? [],
+
+            // Deletions up to the threshold may have been collected.
+            UnchangedSince = data.Threshold,
         };
 
     // If a row that the scan answers, or would answer, has a later version, the whole scan moves up to the highest allowed timestamp.

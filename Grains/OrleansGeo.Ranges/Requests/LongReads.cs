@@ -39,7 +39,8 @@ internal sealed class LongReads(Node node, NodeScheduler scheduler)
                 await Task.Yield();
             }
 
-            node.Reply(caller, isScan || read.IsDone ? read.Answer()
+            node.Reply(caller, read.HasLargeAnswer ? await scheduler.ScanBesideAsync(read.Answer)
+                : isScan || read.IsDone ? read.Answer()
                 : hasRoom ? new RangeOutcome.Expired(false)
                 : new RangeOutcome.Overloaded("long reads of the node"));
         }

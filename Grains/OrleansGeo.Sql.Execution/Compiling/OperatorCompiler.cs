@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Optimizing;
 using OrleansGeo.Sql.Planning.Plans;
 
 namespace OrleansGeo.Sql.Execution;
@@ -16,6 +17,9 @@ internal sealed class OperatorCompiler
         (_invariance, _rowCounts) = (new(root), rowCounts);
         _calculations = new(run, _invariance, this);
     }
+
+    /// <summary>The work that the replicas of each scan may do.</summary>
+    public IReadOnlyDictionary<PlanNode, PushedWork>? Pushed { get; init; }
 
     /// <summary>Returns the operator of a node, with those of its inputs.</summary>
     /// <param name="outer">The ids of the outer values of the frames in which the operator runs.</param>
@@ -84,7 +88,9 @@ internal sealed class OperatorCompiler
     {
         var access = scan.Access;
         var movedNulls = access.MovesNulls ? scan.Positions.IndexOf(scan.Table.KeyOf(access.Index)[access.Prefix.Length].Column) : -1;
-        return new(CompileReads(scan, [], outer), movedNulls);
+        var work = Pushed?.GetValueOrDefault(scan);
+        var fragment = work is null ? null : new FragmentBuilder(scan, work, values => Calculate(values, [], outer));
+        return new(CompileReads(scan, [], outer), movedNulls, fragment);
     }
 
     private ReadBuilder CompileReads(ScanNode scan, ImmutableArray<PlanColumn> row, ImmutableArray<int> outer)

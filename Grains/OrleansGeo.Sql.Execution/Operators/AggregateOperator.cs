@@ -26,7 +26,7 @@ internal sealed class AggregateOperator(Operator input, int[] keys, KeyComparer 
         using var memory = frame.Run.Memory.Reserve();
         var groups = new OrderedDictionary<SqlValue[], Accumulator[]>(comparer);
         var (only, key) = (keys.Length == 0 ? AddGroup([]) : null, new SqlValue[keys.Length]);
-        await foreach (var batch in input.RunAsync(frame, AllRows))
+        await foreach (var batch in input.RunAsync(frame with { MergeGroup = Merge }, AllRows))
         {
             foreach (var row in batch)
             {
@@ -64,6 +64,15 @@ internal sealed class AggregateOperator(Operator input, int[] keys, KeyComparer 
         if (output.Count > 0)
         {
             yield return output;
+        }
+
+        void Merge(PartialGroup partial)
+        {
+            var group = only ?? groups.GetValueOrDefault(partial.Key) ?? AddGroup(partial.Key);
+            for (var i = 0; i < group.Length; i++)
+            {
+                group[i].Merge(partial.States[i], memory);
+            }
         }
 
         Accumulator[] AddGroup(SqlValue[] values)
@@ -110,6 +119,13 @@ internal sealed class AggregateOperator(Operator input, int[] keys, KeyComparer 
                 memory.Add(row);
                 _unsorted.Add(row);
             }
+        }
+
+        public void Merge(PartialState partial, MemoryBudget.Reservation memory)
+        {
+            var before = _state.Bytes;
+            _state.Merge(partial);
+            memory.Add(_state.Bytes - before);
         }
 
         public async ValueTask<SqlValue> FinishAsync(AggregateSlots slots, StatementRun run, MemoryBudget.Reservation memory)

@@ -4,7 +4,8 @@ namespace OrleansGeo.Sql.Execution;
 
 /// <summary>Reads the spans of a table.</summary>
 /// <param name="movedNulls">The slot of the column whose nulls must come at the other end than in the index, or -1.</param>
-internal sealed class ScanOperator(ReadBuilder reads, int movedNulls) : Operator
+/// <param name="fragment">Builds the work that the source may do first, or null.</param>
+internal sealed class ScanOperator(ReadBuilder reads, int movedNulls, FragmentBuilder? fragment) : Operator
 {
     public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
     {
@@ -14,11 +15,19 @@ internal sealed class ScanOperator(ReadBuilder reads, int movedNulls) : Operator
             yield break;
         }
 
-        foreach (var (read, wantsNulls) in Divide(whole))
+        // The reads of several outer rows become one, which cannot have the fragments of all.
+        var pushed = ReferenceEquals(frame.Source, frame.Run.Source) ? fragment?.Build(frame) : null;
+        foreach (var (read, wantsNulls) in Divide(pushed is null ? whole : whole with { Fragment = pushed }))
         {
             await using var cursor = frame.Source.Open(read);
             while (await cursor.NextAsync() is { } rows)
             {
+                foreach (var group in cursor.TakeGroups())
+                {
+                    frame.MergeGroup!(group);
+                    await frame.Run.SpendAsync((group.States.Length + 1L) * StatementRun.RowWorkBytes);
+                }
+
                 await frame.Run.SpendAsync((rows.Count + 1L) * StatementRun.RowWorkBytes);
                 foreach (var batch in Split([.. wantsNulls is null ? rows : rows.Where(row => row[movedNulls].IsNull == wantsNulls)]))
                 {

@@ -1,50 +1,5 @@
 namespace OrleansGeo.Sql.Execution;
 
-/// <summary>Compares keys as GROUP BY does: by the equality of their types, with null equal to null.</summary>
-internal sealed class KeyComparer(IEnumerable<SqlType> types) : IEqualityComparer<SqlValue[]>
-{
-    /// <summary>The memory of an entry of a hash table, without its key.</summary>
-    public const int EntryBytes = 48;
-
-    private readonly TypeBehavior[] _behaviors = [.. types.Select(type => type.Behavior)];
-
-    public static SqlValue[] Pick(SqlValue[] row, int[] slots) => Pick(row, slots, new SqlValue[slots.Length]);
-
-    public static SqlValue[] Pick(SqlValue[] row, int[] slots, SqlValue[] key)
-    {
-        for (var i = 0; i < slots.Length; i++)
-        {
-            key[i] = row[slots[i]];
-        }
-
-        return key;
-    }
-
-    public bool Equals(SqlValue[]? x, SqlValue[]? y)
-    {
-        for (var i = 0; i < _behaviors.Length; i++)
-        {
-            if (x![i].IsNull || y![i].IsNull ? x[i].IsNull != y![i].IsNull : _behaviors[i].Compare(x[i], y[i]) != 0)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    public int GetHashCode(SqlValue[] obj)
-    {
-        var hash = 0;
-        for (var i = 0; i < _behaviors.Length; i++)
-        {
-            hash = HashCode.Combine(hash, obj[i].IsNull ? 0 : _behaviors[i].Hash(obj[i]));
-        }
-
-        return hash;
-    }
-}
-
 /// <summary>Compares rows by their representations, so 1.0 differs from 1.00. A subquery can tell these apart.</summary>
 internal sealed class IdenticalRows : IEqualityComparer<SqlValue[]>
 {
@@ -55,8 +10,6 @@ internal sealed class IdenticalRows : IEqualityComparer<SqlValue[]>
     public int GetHashCode(SqlValue[] obj) => obj.Aggregate(0, HashCode.Combine);
 }
 
-internal readonly record struct SortSlot(int Slot, TypeBehavior Behavior, bool Descending, bool NullsFirst);
-
 /// <summary>Compares rows as ORDER BY does.</summary>
 internal sealed class RowOrder(SortSlot[] keys) : IComparer<SqlValue[]>
 {
@@ -64,21 +17,7 @@ internal sealed class RowOrder(SortSlot[] keys) : IComparer<SqlValue[]>
 
     public RowOrder Take(int count) => new(keys[..count]);
 
-    public int Compare(SqlValue[]? x, SqlValue[]? y)
-    {
-        foreach (var key in keys)
-        {
-            var (a, b) = (x![key.Slot], y![key.Slot]);
-            var order = a.IsNull || b.IsNull ? (a.IsNull == b.IsNull ? 0 : a.IsNull == key.NullsFirst ? -1 : 1)
-                : key.Descending ? key.Behavior.Compare(b, a) : key.Behavior.Compare(a, b);
-            if (order != 0)
-            {
-                return order;
-            }
-        }
-
-        return 0;
-    }
+    public int Compare(SqlValue[]? x, SqlValue[]? y) => SortSlot.Compare(keys, x!, y!);
 
     /// <summary>Returns the rows in order. It is a merge sort, because that is stable and can yield at any point.</summary>
     public async ValueTask<Batch> SortAsync(Batch rows, StatementRun run)

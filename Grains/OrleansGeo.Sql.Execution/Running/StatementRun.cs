@@ -66,6 +66,9 @@ internal sealed record Frame(
     ImmutableDictionary<int, Spool> Tables,
     ImmutableDictionary<int, Batch> WorkTables)
 {
+    /// <summary>Takes the partial groups of a scan, for the aggregate above it.</summary>
+    public Action<PartialGroup>? MergeGroup { get; init; }
+
     public static Frame Root(StatementRun run) => new(run, run.Source, [], [], []);
 
     /// <summary>Returns the frame for a result that all outer rows share. Its reads must not wait for those of other outer rows.</summary>

@@ -16,8 +16,6 @@ internal sealed record Projection(PlanColumn Column, Expression Value)
     public static Projection Keep(PlanColumn column) => new(column, column.Reference);
 }
 
-internal sealed record SortKey(Expression Value, bool Descending, bool NullsFirst);
-
 /// <summary>
 /// A relational operator. Its expressions refer by id to the columns of its inputs. Any other id is an outer column: it belongs to the row
 /// for which an enclosing <see cref="Subquery"/> or <see cref="ApplyNode"/> runs.

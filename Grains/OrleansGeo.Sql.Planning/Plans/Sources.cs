@@ -17,6 +17,18 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>
         this with { Access = Access.Map(expression) };
+
+    /// <summary>Returns the index in <see cref="Output"/> of the column with an id, or -1.</summary>
+    public int SlotOf(int column)
+    {
+        var slot = Output.Length - 1;
+        while (slot >= 0 && Output[slot].Id != column)
+        {
+            slot--;
+        }
+
+        return slot;
+    }
 }
 
 /// <summary>Rows of expressions, which have the types of the columns. A query without FROM has one row without columns.</summary>

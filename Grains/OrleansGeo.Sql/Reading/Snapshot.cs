@@ -8,7 +8,7 @@ namespace OrleansGeo.Sql;
 /// </para>
 /// </summary>
 internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestState scope, ReadBound bound, IReadOnlyList<TableInfo> tables)
-    : IStoreReads
+    : IStoreReads, IFragmentReads
 {
     /// <summary>Test builds only: each call chooses a timestamp of its own.</summary>
     public const string BugReadsAtManyTimestamps = "sql.reads-at-many-timestamps";
@@ -43,17 +43,77 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
         return Array.ConvertAll(pages, page => ValueOf(page, table));
     }
 
+    public async Task<bool> TryBeginAsync(FragmentScan scan, ScanRequest first, bool isOnlyCall)
+    {
+        var (table, when) = (scan.Table, await BoundAsync(isOnlyCall));
+        if (core.View.Version < ClusterVersion.TaggedFields
+            || ScanPageBuilder.TryPlan(table, NameOf(table), first, core.Host, out var page, out var span, out _) is not null
+            || NeedsPages(page, when))
+        {
+            return false;
+        }
+
+        await CallAsync(table, part =>
+        {
+            part.ReliesOnSchema |= first.Index is not null;
+            return rows.Fragments.BeginAsync(part, scan, page, span, when);
+        });
+        scope.AddTimestamp(scan.Pin.At);
+        Taken ??= (scan.Pin.Consistency, scan.Pin.At, when is ReadBound.StrongRead ? 0 : rows.FixedReads.StalenessMs(scan.Pin));
+        return true;
+    }
+
+    public Task ContinueAsync(FragmentScan scan) => CallAsync(scan.Table, part => rows.Fragments.ContinueAsync(part, scan));
+
+    public async Task<Dictionary<Key, FoundValue>> LookUpAsync(FragmentScan scan, Key[] keys)
+    {
+        Dictionary<Key, FoundValue>? found = null;
+        await CallAsync(scan.Table, async part =>
+        {
+            part.ReliesOnSchema = true;
+            (found, var failed) = await rows.Reads.ReadPinnedAsync(part, keys, scan.Pin);
+            return found is null ? failed.Error ?? CatalogReader.Unexpected(failed.Outcome) : null;
+        });
+        return found!;
+    }
+
     private static TableRef NameOf(TableInfo table) => new(table.Database, table.Spec.Name);
 
+    // A strong page asks its own region first for a unique value, and removes the expired rows of a global table. A page of the past
+    // finds the partitions that the table had then.
+    private bool NeedsPages(ScanPageBuilder page, ReadBound when) => when switch
+    {
+        ReadBound.StrongRead => page is { IsOfOneRow: true, Partitions.Length: > 1 }
+            or { Table.Spec: { Expiry: not null, Locality: TableLocality.Global } },
+        ReadBound.At at => at.Timestamp < PastTables.KnownFrom(RecordOf(page.Table))
+            || !ReferenceEquals(PastTables.At(page.Table, at.Timestamp), page.Table),
+        _ => !PastReads.IsUnchanged(RecordOf(page.Table)),
+    };
+
+    private async Task CallAsync(TableInfo table, Func<RequestState, Task<GeoError?>> call)
+    {
+        var part = scope.Fork();
+        part.AddTable(table);
+        part.ReliesOnSchema |= table.Spec.Locality is TableLocality.RegionalByRow;
+        var error = await part.FinishAsync(call(part));
+        scope.Join([part]);
+        RecordOf(table);
+        if (error is not null)
+        {
+            throw new StoreFailedException(error);
+        }
+    }
+
     // Reads name tables, columns and indexes. After a change, these names may mean something else than when the statement was bound.
+    private TableRecord RecordOf(TableInfo table) =>
+        core.View.FindTable(NameOf(table)) is { } now && (now.Info.Id, now.Info.SchemaVersion) == (table.Id, table.SchemaVersion)
+            ? now
+            : throw new StoreFailedException(GatewayServices.Outdated);
+
     private T ValueOf<T>(GeoResult<T> result, TableInfo table)
         where T : class
     {
-        if (core.View.FindTable(NameOf(table))?.Info is not { } now || (now.Id, now.SchemaVersion) != (table.Id, table.SchemaVersion))
-        {
-            throw new StoreFailedException(GatewayServices.Outdated);
-        }
-
+        RecordOf(table);
         Taken ??= (result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs);
         return result.IsOk ? result.Value : throw new StoreFailedException(result.Error);
     }

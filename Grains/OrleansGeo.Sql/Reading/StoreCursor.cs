@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Execution;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Reads the spans of one read of a plan, beside the node's thread. It begins with few spans at once, and takes more if their rows are
-/// small.
+/// Reads the spans of one read of a plan, beside the node's thread: through a <see cref="FragmentCursor"/> if it can, else by keys or in
+/// pages. Then it begins with few spans at once, and takes more if their rows are small.
 /// </summary>
 internal sealed class StoreCursor : IRowCursor
 {
@@ -24,6 +24,8 @@ internal sealed class StoreCursor : IRowCursor
     private readonly List<(int? Span, ScanRequest Scan)> _scans;
     private readonly bool _areKeys;
     private readonly bool _isOnlyCall;
+    private TableRead? _unopened;
+    private FragmentCursor? _fragments;
     private int _atOnce;
 
     /// <summary>Plans the calls of a read, without making one.</summary>
@@ -46,10 +48,23 @@ internal sealed class StoreCursor : IRowCursor
             && scans.TrueForAll(one => one.Scan.Index is null && one.Scan.Prefix.Length == _table.Spec.PrimaryKey.Length);
         _atOnce = _areKeys ? FirstKeys : FirstScans;
         _isOnlyCall = isOnly && scans.Count <= (_areKeys ? FirstKeys : 1);
+        _unopened = _areKeys ? null : read;
     }
 
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
     {
+        if (_unopened is { } read && _reads is IFragmentReads reads)
+        {
+            _unopened = null;
+            _fragments = await FragmentCursor.TryOpenAsync(
+                read, _scans.ConvertAll(static one => one.Scan), _isOnlyCall, _thread, reads, _context);
+        }
+
+        if (_fragments is not null)
+        {
+            return await _fragments.NextAsync();
+        }
+
         if (_pages.Count == 0 && _scans.Count > 0)
         {
             var asked = _scans[..Math.Min(_scans.Count, _atOnce)];
@@ -62,6 +77,8 @@ internal sealed class StoreCursor : IRowCursor
 
         return _pages.TryDequeue(out var page) ? page.Select(ValuesOf).ToArray() : null;
     }
+
+    public IReadOnlyList<PartialGroup> TakeGroups() => _fragments?.Groups ?? [];
 
     public void Abandon(int span) => _scans.RemoveAll(one => one.Span == span);
 

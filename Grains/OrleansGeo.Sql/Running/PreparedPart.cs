@@ -44,7 +44,12 @@ internal sealed class PreparedPart
         }
 
         var catalog = new StoreCatalog(node.View, request.Database, OldestOf(Bound, node.Now), CallerRegion);
-        var options = new QueryOptions { DescribeScan = HomeOf };
+        var options = new QueryOptions
+        {
+            DescribeScan = HomeOf,
+            PushesDown = node.View.Version >= ClusterVersion.TaggedFields,
+            TakesFragments = StoreFragments.AreTakenBy,
+        };
         Queries = [.. statements.Select(statement => new PreparedQuery(statement, catalog, types, Context, options))];
         if (Bound is not ReadBound.StrongRead && Queries.Any(static query => query.LocksRows || query.UsesSequences))
         {

@@ -34,7 +34,11 @@ internal sealed class DeletedSpans
     public int Count => _spans.Count;
 
     /// <summary>Returns the parts of a span that may have rows at a timestamp, or versions above it, in the order of a scan.</summary>
-    public IEnumerable<KeySpan> Outside(KeySpan span, HlcTimestamp at, bool reverse)
+    /// <param name="span">The span.</param>
+    /// <param name="at">The timestamp.</param>
+    /// <param name="reverse">Whether the scan is descending.</param>
+    /// <param name="skipped">Gets the time of the last deletion in each part that is left out.</param>
+    public IEnumerable<KeySpan> Outside(KeySpan span, HlcTimestamp at, bool reverse, Action<HlcTimestamp>? skipped = null)
     {
         var first = Math.Min(FirstEndingAfter(reverse ? span.End : span.Start), Count - 1);
         for (var i = first; i >= 0 && i < Count && !span.IsEmpty; i += reverse ? -1 : 1)
@@ -47,6 +51,7 @@ internal sealed class DeletedSpans
 
             if (deleted.Overlaps(span) && (since <= at || PlantedBug.Is(BugSkipsLaterDeletions)))
             {
+                skipped?.Invoke(since);
                 var (below, above) = (span with { End = deleted.Start }, span with { Start = deleted.End });
                 (var part, span) = reverse ? (above, below) : (below, above);
                 if (!part.IsEmpty)

@@ -17,14 +17,16 @@ internal sealed class MvccScan
     public void Continue(IOrderedCursor cursor, RowScan scan, int workMax)
     {
         scan.BeginPiece(workMax);
-        foreach (var part in scan.Deleted.Outside(scan.Rest, scan.At, scan.IsReverse))
+        var isFirst = true;
+        foreach (var part in scan.Parts())
         {
-            if (!scan.BeginPart(part) || !(scan.IsReverse ? Backward(cursor, part, scan) : Forward(cursor, part, scan)))
+            if (!scan.BeginPart(part) || !(scan.IsReverse ? Backward(cursor, part, scan) : Forward(cursor, part, scan, isFirst)))
             {
                 return;
             }
 
             scan.EndPart(part);
+            isFirst = false;
         }
 
         scan.End();
@@ -94,20 +96,36 @@ internal sealed class MvccScan
     }
 
     // Returns false if the scan has stopped inside the part.
-    private bool Forward(IOrderedCursor cursor, KeySpan part, RowScan scan)
+    private bool Forward(IOrderedCursor cursor, KeySpan part, RowScan scan, bool isFirst)
     {
         MvccKey.EncodePrefix(_target, part.Start);
         MvccKey.EncodePrefix(_bound, part.End);
-        for (cursor.SeekAtOrAfter(_target.Written); cursor.IsValid && cursor.Key.SequenceCompareTo(_bound.Written) < 0; StepPastKey(cursor))
+
+        // After a part, the cursor is on the next key. The spans of a join are often so near that this is their first.
+        if (isFirst || (cursor.IsValid && cursor.Key.SequenceCompareTo(_target.Written) < 0))
         {
-            EnterKey(cursor);
-            var isNewest = MvccKey.TimestampOf(cursor.Key) <= scan.At;
-            if (!(isNewest || StepToVisible(cursor, scan.At)
-                ? Visit(scan, MvccKey.TimestampOf(cursor.Key), cursor.Value, isNewest)
+            cursor.SeekAtOrAfter(_target.Written);
+        }
+
+        while (cursor.IsValid && cursor.Key is var key && key.SequenceCompareTo(_bound.Written) < 0)
+        {
+            _key.Clear();
+            _key.WriteRaw(MvccKey.PrefixOf(key));
+            var version = MvccKey.TimestampOf(key);
+            var isNewest = version <= scan.At;
+            if (!(isNewest ? Visit(scan, version, cursor.Value, isNewest)
+                : StepToVisible(cursor, scan.At) ? Visit(scan, MvccKey.TimestampOf(cursor.Key), cursor.Value, isNewest)
                 : scan.VisitLater(_key.Written)))
             {
                 return false;
             }
+
+            if (isNewest)
+            {
+                cursor.MoveNext();
+            }
+
+            StepPastKey(cursor, steps: isNewest ? 1 : 0);
         }
 
         return true;
@@ -132,10 +150,13 @@ internal sealed class MvccScan
         return true;
     }
 
-    private bool Visit(RowScan scan, HlcTimestamp version, ReadOnlySpan<byte> stored, bool isNewest) =>
-        !MvccValue.IsStoredTombstone(stored) ? scan.VisitRow(_key.Written, version, MvccValue.StoredBytes(stored))
-        : isNewest ? scan.VisitDeleted(_key.Written, version)
-        : scan.VisitLater(_key.Written);
+    private bool Visit(RowScan scan, HlcTimestamp version, ReadOnlySpan<byte> stored, bool isNewest)
+    {
+        scan.NoteVersion(version);
+        return !MvccValue.IsStoredTombstone(stored) ? scan.VisitRow(_key.Written, version, MvccValue.StoredBytes(stored))
+            : isNewest ? scan.VisitDeleted(_key.Written, version)
+            : scan.VisitLater(_key.Written);
+    }
 
     private void EnterKey(IOrderedCursor cursor)
     {
@@ -160,9 +181,9 @@ internal sealed class MvccScan
         return false;
     }
 
-    private void StepPastKey(IOrderedCursor cursor)
+    private void StepPastKey(IOrderedCursor cursor, int steps = 0)
     {
-        for (var steps = 0; InKey(cursor); steps++)
+        for (; InKey(cursor); steps++)
         {
             if (steps < StepsBeforeSeek)
             {

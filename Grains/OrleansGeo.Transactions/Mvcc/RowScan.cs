@@ -6,16 +6,18 @@ internal readonly record struct MvccRow(Key Key, HlcTimestamp Timestamp, byte[] 
 /// <summary>The limits of one scan: rows, and bytes of keys and values.</summary>
 internal readonly record struct MvccScanLimits(int RowsMax, long BytesMax);
 
-/// <summary>Decides which rows a scan takes. It may be called on any thread.</summary>
+/// <summary>Decides which rows one scan returns, and may keep or aggregate the others. It may be called on any thread.</summary>
 internal interface IRowSelector
 {
-    /// <summary>How many times as much work a row is as without the selector.</summary>
-    int Weight { get; }
+    /// <summary>True if the scan must end before its next row.</summary>
+    bool IsFull { get; }
 
-    /// <summary>The scan ends when so many rows were not taken.</summary>
-    int SkippedMax { get; }
-
-    bool Takes(Key key, ReadOnlySpan<byte> value, HlcTimestamp version, HlcTimestamp at);
+    /// <summary>Returns true if the scan is to return a row. The scan may still end before that row.</summary>
+    /// <param name="prefix">The storage key of the row, without its timestamp.</param>
+    /// <param name="version">The version of the row.</param>
+    /// <param name="value">The stored row. It may be replaced by bytes that are valid until the next call.</param>
+    /// <param name="work">The work for the row. The selector adds its own.</param>
+    bool Takes(ReadOnlySpan<byte> prefix, HlcTimestamp version, ref ReadOnlySpan<byte> value, ref long work);
 }
 
 /// <summary>Consecutive deleted rows that a scan has stepped over.</summary>
@@ -48,16 +50,13 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     /// <summary>Null to take all rows.</summary>
     public IRowSelector? Selector { get; init; }
 
-    /// <summary>The rows are only counted, without limits.</summary>
-    public bool IsCount { get; init; }
+    /// <summary>The disjoint parts of the span that are read, in ascending order; empty for all of it.</summary>
+    public ImmutableArray<KeySpan> Within { get; init; } = [];
 
     public List<MvccRow> Rows { get; } = [];
 
-    /// <summary>The number of rows that were counted.</summary>
-    public long Counted { get; private set; }
-
-    /// <summary>The number of rows that the selector did not take.</summary>
-    public int Skipped { get; private set; }
+    /// <summary>The rows that were read so far are the same at every timestamp from this one up to that of the scan.</summary>
+    public HlcTimestamp UnchangedSince { get; set; }
 
     /// <summary>The deleted rows of the last piece.</summary>
     public List<DeletedRun> Runs { get; } = [];
@@ -71,7 +70,16 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     /// <summary>True when the span was read to its end, or a limit was reached.</summary>
     public bool IsDone => _isFull || Rest.IsEmpty;
 
-    private KeySpan Whole { get; } = span;
+    /// <summary>The span of the scan.</summary>
+    public KeySpan Whole { get; } = span;
+
+    internal void NoteVersion(HlcTimestamp version) => UnchangedSince = HlcTimestamp.Later(UnchangedSince, version);
+
+    // The parts of the rest that may have rows, in the order of the scan.
+    internal IEnumerable<KeySpan> Parts() => Within.IsEmpty
+        ? Deleted.Outside(Rest, at, isReverse, NoteVersion)
+        : (isReverse ? Within.Reverse() : Within).Select(Rest.Intersect)
+            .SelectMany(part => Deleted.Outside(part, at, isReverse, NoteVersion));
 
     internal void BeginPiece(int workMax)
     {
@@ -109,27 +117,23 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
 
     internal bool VisitRow(ReadOnlySpan<byte> prefix, HlcTimestamp version, ReadOnlySpan<byte> value)
     {
-        var key = MvccKey.DecodeKey(prefix);
-        EndRun(_runKeys > 0 ? Before(key) : default);
-        _isFull = Rows.Count == limits.RowsMax || Skipped >= Selector?.SkippedMax;
+        // Most rows of a selective scan need no key, which would be an allocation.
+        EndRun(_runKeys > 0 ? Before(MvccKey.DecodeKey(prefix)) : default);
+        _isFull = Rows.Count == limits.RowsMax || Selector?.IsFull == true;
         if (_isFull || _workLeft <= 0)
         {
-            return StopAt(Before(key));
+            return StopAt(Before(MvccKey.DecodeKey(prefix)));
         }
 
-        _workLeft -= (1L + (value.Length / MvccReader.BytesPerWork)) * (Selector?.Weight ?? 1);
-        if (Selector?.Takes(key, value, version, at) == false)
+        var work = 1L + (value.Length / MvccReader.BytesPerWork);
+        var isTaken = Selector?.Takes(prefix, version, ref value, ref work) != false;
+        _workLeft -= work;
+        if (!isTaken)
         {
-            Skipped += IsCount ? 0 : 1;
             return true;
         }
 
-        if (IsCount)
-        {
-            Counted++;
-            return true;
-        }
-
+        var key = MvccKey.DecodeKey(prefix);
         _bytes += key.Length + value.Length;
         _isFull = Rows.Count > 0 && _bytes > limits.BytesMax;
         if (!_isFull)
@@ -143,7 +147,7 @@ internal sealed class RowScan(KeySpan span, HlcTimestamp at, bool isReverse, Mvc
     internal void EndPart(KeySpan part)
     {
         EndRun(isReverse ? part.Start : part.End);
-        _workLeft -= SkipWork;
+        _workLeft -= Within.IsEmpty ? SkipWork : MvccReader.SeekWork;
     }
 
     internal void End() => StopAt(isReverse ? Whole.Start : Whole.End);

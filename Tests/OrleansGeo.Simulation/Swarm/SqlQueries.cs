@@ -10,12 +10,14 @@ internal sealed class SqlQueries : BulkFeature
 {
     private const string Checked = "queries of SQL";
 
-    // By index and then by key; by scans; and with only one call.
+    // By index and then by key; by scans; with only one call; and by fragments that group, and that keep the top rows.
     private static readonly string[] s_queries =
     [
         "SELECT count(*), count(o.k) FROM bulk b LEFT JOIN other o ON o.k = b.k WHERE b.v = $1",
         "SELECT (SELECT count(*) FROM bulk WHERE v || '' = $1), (SELECT count(*) FROM other WHERE v = $1)",
         "SELECT count(*), NULL FROM bulk WHERE v = $1",
+        "SELECT NULL, coalesce(sum(n), 0)::bigint FROM (SELECT count(*) AS n FROM other WHERE v = $1 GROUP BY right(k, 1)) g",
+        "SELECT NULL, count(*) FROM (SELECT k FROM other WHERE v = $1 ORDER BY reverse(k) LIMIT 4000) top",
     ];
 
     private readonly List<(bool IsFirst, int Group, HlcTimestamp At)> _written = [];
@@ -48,7 +50,8 @@ internal sealed class SqlQueries : BulkFeature
 
             // Without a session, the second row of a key may have the earlier timestamp.
             var joined = _written.Chunk(2).Count(pair => pair.Length == 2 && pair.All(row => row.Group == group && row.At <= at));
-            if (counts[0].AsInt64() != first || (!counts[1].IsNull && counts[1].AsInt64() != (query == s_queries[0] ? joined : second)))
+            if ((!counts[0].IsNull && counts[0].AsInt64() != first)
+                || (!counts[1].IsNull && counts[1].AsInt64() != (query == s_queries[0] ? joined : second)))
             {
                 Fail($"the tables had {first} and {second} rows at {at}, but {query} found {string.Join(" and ", counts)}");
             }
@@ -81,7 +84,8 @@ internal sealed class SqlQueries : BulkFeature
     {
         var (query, group) = (Pick(s_queries), Prng.Below(2));
         var bound = Prng.Chance(0.7) ? ReadBound.Strong : ReadBound.BoundedStaleness(TimeSpan.FromSeconds(2));
-        var acknowledged = _written.Where(row => row.Group == group && row.At != HlcTimestamp.Max && (row.IsFirst || query != s_queries[2]))
+        var acknowledged = _written
+            .Where(row => row.Group == group && row.At != HlcTimestamp.Max && query.Contains(row.IsFirst ? Table.Table : Other.Table))
             .Select(static row => row.At).DefaultIfEmpty().Max();
         var sql = new SqlText(query, [ValueOf(group)]);
         var answer = await AskAsync((store, options) => store.ExecuteSqlAsync(Table.Database, sql, bound, options, default));

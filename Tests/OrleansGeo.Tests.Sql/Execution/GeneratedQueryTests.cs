@@ -44,6 +44,7 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
             {
                 var sql = queries.Next();
                 Vary(engine.Tables, random);
+                engine.Tables.AppliesFragments = i % 4 > 0;
                 var (expected, actual) = (await reference(sql), await RunAsync(engine, sql));
                 withRows += expected.Count > 1 ? 1 : 0;
 

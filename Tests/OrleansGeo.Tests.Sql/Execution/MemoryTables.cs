@@ -29,6 +29,9 @@ internal sealed class MemoryTables : ISqlCatalog, IRowSource
     /// <summary>Whether each call of a cursor completes later, as a call over the network does.</summary>
     public bool IsAsynchronous { get; set; }
 
+    /// <summary>Whether reads evaluate their fragments.</summary>
+    public bool AppliesFragments { get; set; }
+
     public int BatchRowsMax { get; set; } = 1024;
 
     /// <summary>Adds or replaces a table. Each row gets its handle as one more value.</summary>
@@ -50,7 +53,8 @@ internal sealed class MemoryTables : ISqlCatalog, IRowSource
     {
         Reads.Add(read);
         OpenCursors++;
-        return new Cursor(this, read, Select(read));
+        var cursor = new Cursor(this, read, Select(read));
+        return AppliesFragments && read.Fragment is { } fragment ? new Fragments.ReplicaCursor(cursor, fragment) : cursor;
     }
 
     private static int Compare(SqlType type, SqlValue x, SqlValue y) =>

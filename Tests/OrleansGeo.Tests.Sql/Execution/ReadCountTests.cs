@@ -109,6 +109,7 @@ public sealed class ReadCountTests
                              Spans: day > 990
                              Order: descending
                              Regions of posts
+                             At replicas: filter
                              Filter: p.day > 990 AND p.topic <> 1
                         -> Scan users u by primary key
                              Spans: id = p.author

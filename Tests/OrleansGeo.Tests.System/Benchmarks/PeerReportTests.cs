@@ -48,6 +48,7 @@ public sealed class PeerReportTests
     [InlineData("--only etcd", "grpc json")]
     [InlineData("--only orleansgeo,rest,put", "rest")]
     [InlineData("--only get,mix", "orleans tls rest grpc json npgsql")]
+    [InlineData("--only sql", "rest npgsql")]
     [InlineData("--only mysql", null)]
     [InlineData("--only etcd,rest", null)]
     [InlineData("--rounds 0", null)]

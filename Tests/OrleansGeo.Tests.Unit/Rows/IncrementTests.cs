@@ -130,7 +130,7 @@ public sealed class IncrementTests
         {
             var (a, b) = (source.Next(DatumType.Int64), source.Next(DatumType.Int64));
             var exact = (BigInteger)a.AsInt64() + b.AsInt64();
-            if (DatumSum.TryAdd(a, b, out var sum))
+            if (RowPatch.TryAdd(a, b, out var sum))
             {
                 fitting++;
                 Assert.Equal(exact, sum.AsInt64());
@@ -157,7 +157,7 @@ public sealed class IncrementTests
         {
             var (a, b) = (source.Next(DatumType.Decimal), source.Next(DatumType.Decimal));
             var exact = Units(a.AsDecimal()) + Units(b.AsDecimal());
-            if (DatumSum.TryAdd(a, b, out var sum))
+            if (RowPatch.TryAdd(a, b, out var sum))
             {
                 fitting++;
                 Assert.Equal(exact, Units(sum.AsDecimal()));

@@ -31,8 +31,11 @@ public sealed class RowScanTests
             }
 
             AssertRows(model, span, at, reverse, rows);
-            var count = Finish(model, new(span, at, reverse, new(1, 1)) { IsCount = true }, chance.Below(5) + 1);
-            Assert.Equal((rows.Count, 0), (count.Counted, count.Rows.Count));
+            var some = rows.Where(_ => chance.Chance(0.5)).Select(static row => row.Key).Order().Select(KeySpan.Of).ToImmutableArray();
+            var within = Finish(model, new(span, at, reverse, s_unlimited) { Within = some }, chance.Below(40) + 1);
+            Assert.Equal(
+                rows.Select(static row => row.Key).Where(key => some.IsEmpty || some.Contains(KeySpan.Of(key))),
+                within.Rows.Select(static row => row.Key));
         }
     }
 

@@ -144,12 +144,12 @@ public sealed partial class ModelGeoStore
                 : value;
             if (write.Kind == WriteKind.Increment)
             {
-                if (!DatumSum.IsNumber(value.Type))
+                if (!RowPatch.IsNumber(value.Type))
                 {
                     return SchemaRules.Wrong(name, "not-a-number", $"{name} holds no numbers, or is given none.");
                 }
 
-                if (!DatumSum.TryAdd(DatumSum.OrZero(before![name], value.Type), value, out var sum))
+                if (!RowPatch.TryAdd(RowPatch.OrZero(before![name], value.Type), value, out var sum))
                 {
                     return TransactionRefusals.OutOfRange();
                 }

@@ -1,0 +1,209 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>A value that its owner computes when an expression needs it, such as a column of a row that is not decoded yet.</summary>
+internal sealed record InputValue(Evaluator Read, SqlType Type) : Expression(Type)
+{
+    public override Evaluator CreateEvaluator(ExpressionCompiler compiler) => Read;
+}
+
+/// <summary>The decision of a fragment about a row.</summary>
+internal enum RowDecision
+{
+    /// <summary>The query does not need the row, or a group has taken it.</summary>
+    Drop,
+
+    /// <summary>The query must get the row.</summary>
+    Return,
+
+    /// <summary>The row is among the top rows so far. The caller passes it to <see cref="FragmentRun{TRow}.Keep"/>.</summary>
+    Keep,
+}
+
+/// <summary>
+/// Applies a fragment to rows, one at a time. It never fails: a row for which an expression fails is returned. The query then evaluates
+/// that row itself, and so reports the error only if it needs the row.
+/// </summary>
+/// <typeparam name="TRow">The caller's form of a row.</typeparam>
+internal sealed class FragmentRun<TRow>
+{
+    // An exception costs as much as hundreds of rows. After this many, all rows are returned.
+    private const int FailuresMax = 8;
+
+    // A row with a larger key or argument is returned. That bounds the memory of a group, and no partial sum can overflow.
+    private const int ValueBytesMax = 4 << 10;
+    private const int NodeWorkBytes = 24;
+
+    private readonly EvaluationContext _context = new();
+    private readonly FragmentGrouping? _grouping;
+    private readonly Evaluator? _filter;
+    private readonly Evaluator[] _keys;
+    private readonly SqlValue[] _key;
+    private readonly (Evaluator? Filter, Evaluator? Argument)[] _aggregates;
+    private readonly SqlValue[] _arguments;
+    private readonly OrderedDictionary<SqlValue[], AggregateState[]> _groups;
+    private readonly PriorityQueue<(TRow Row, long Bytes), (SqlValue[] Key, long Number)>? _top;
+    private readonly SortSlot[] _order;
+    private readonly int _topRows;
+    private readonly long _rowWorkBytes;
+    private AggregateState[]? _onlyGroup;
+    private long _rowNumber;
+    private int _failures;
+    private bool _hasEndedGroups;
+
+    /// <summary>Compiles a fragment.</summary>
+    /// <param name="fragment">The fragment.</param>
+    /// <param name="readerOf">Returns the function that reads a column of the current row.</param>
+    public FragmentRun(Fragment fragment, Func<int, Evaluator> readerOf)
+    {
+        var (uses, nodes) = (new int[fragment.Inputs.Length], 0);
+        fragment.Expressions().ForEach(Count);
+        var inputs = new Evaluator?[uses.Length];
+        (_grouping, _topRows, _rowWorkBytes) = (fragment.Grouping, fragment.TopRows, (long)nodes * NodeWorkBytes);
+        var keys = _grouping?.Keys ?? [.. fragment.Order.Select(static key => key.Value)];
+        (_filter, _keys, _key) = (Compile(fragment.Filter), [.. keys.Select(key => Compile(key)!)], new SqlValue[keys.Length]);
+        _aggregates = [.. (_grouping?.Aggregates ?? []).Select(one => (Compile(one.Filter), Compile(one.Call.Arguments.FirstOrDefault())))];
+        (_arguments, _groups) = (new SqlValue[_aggregates.Length], new(new KeyComparer(keys.Select(static key => key.Type))));
+        _order = [.. fragment.Order.Select(static (key, i) => new SortSlot(i, key.Value.Type.Behavior, key.Descending, key.NullsFirst))];
+
+        // The first of the queue is the last of the top rows. Of equal rows the earlier one stays, as in a stable sort.
+        _top = _order.Length == 0 ? null : new(Comparer<(SqlValue[] Key, long Number)>.Create((x, y) =>
+            SortSlot.Compare(_order, y.Key, x.Key) is not 0 and var order ? order : y.Number.CompareTo(x.Number)));
+
+        void Count(Expression node)
+        {
+            nodes += node is Constant ? 0 : 1;
+            if (node is ColumnRef column)
+            {
+                uses[column.Column]++;
+            }
+
+            foreach (var child in node.Children)
+            {
+                Count(child);
+            }
+        }
+
+        Evaluator? Compile(Expression? expression) => expression is null ? null : ExpressionCompiler.Compile(
+            expression.Rewrite(node => node is ColumnRef { Column: var id }
+                ? new InputValue(inputs[id] ??= uses[id] > 1 ? Remembered(readerOf(id)) : readerOf(id), node.Type)
+                : null),
+            static _ => -1);
+    }
+
+    /// <summary>The work for all rows so far, as <see cref="EvaluationContext.WorkBytes"/> counts it.</summary>
+    public long WorkBytes => _context.WorkBytes;
+
+    /// <summary>An estimate of the memory of the groups and top rows.</summary>
+    public long Bytes { get; private set; }
+
+    public int GroupCount => _groups.Count;
+
+    /// <summary>The top rows, in the order in which they came.</summary>
+    public IEnumerable<TRow> TopRows =>
+        _top?.UnorderedItems.OrderBy(static item => item.Priority.Number).Select(static item => item.Element.Row) ?? [];
+
+    /// <summary>Decides about the row that the readers now show.</summary>
+    /// <exception cref="CodecException">A reader has found damaged data.</exception>
+    public RowDecision Evaluate()
+    {
+        _rowNumber++;
+        _context.WorkBytes += _rowWorkBytes;
+        RowDecision decision;
+        try
+        {
+            decision = _failures >= FailuresMax ? RowDecision.Return
+                : _filter?.Invoke([], _context).IsTrue == false ? RowDecision.Drop
+                : _hasEndedGroups || !TryReadKey() ? RowDecision.Return
+                : _grouping is not null ? Aggregate()
+                : _top is null ? RowDecision.Return
+                : _top.Count < _topRows || (_top.TryPeek(out _, out var last) && SortSlot.Compare(_order, _key, last.Key) < 0)
+                    ? RowDecision.Keep : RowDecision.Drop;
+        }
+        catch (Exception failure) when (failure is not CodecException)
+        {
+            // This includes the bugs of functions, which must not stop a replica.
+            (decision, _failures) = (RowDecision.Return, _failures + 1);
+        }
+
+        // The query takes the groups before the returned rows. So it sees all rows in their order, which decides between 1.0 and 1.00.
+        _hasEndedGroups |= decision == RowDecision.Return && _grouping is not null;
+        return decision;
+    }
+
+    /// <summary>Takes the row for which <see cref="Evaluate"/> has just returned <see cref="RowDecision.Keep"/>.</summary>
+    public void Keep(TRow row, long bytes)
+    {
+        bytes += BytesOf(_key);
+        Bytes += bytes - (_top!.Count == _topRows ? _top.Dequeue().Bytes : 0);
+        _top.Enqueue((row, bytes), ([.. _key], _rowNumber));
+    }
+
+    /// <summary>Returns the groups in the order of their first rows, for <see cref="FragmentGrouping.Decode"/>; null for none.</summary>
+    public byte[]? EncodeGroups() => _groups.Count == 0 ? null : _grouping!.Encode(
+        [.. _groups.Select(static group => new PartialGroup(group.Key, Array.ConvertAll(group.Value, static state => state.Save())))]);
+
+    private static long BytesOf(SqlValue[] key) => KeyComparer.EntryBytes + key.Sum(static value => value.Bytes);
+
+    private Evaluator Remembered(Evaluator read)
+    {
+        var (value, readFor) = (SqlValue.Null, 0L);
+        return (row, context) =>
+        {
+            if (readFor != _rowNumber)
+            {
+                (value, readFor) = (read(row, context), _rowNumber);
+            }
+
+            return value;
+        };
+    }
+
+    private bool TryReadKey()
+    {
+        for (var i = 0; i < _keys.Length; i++)
+        {
+            if ((_key[i] = _keys[i]([], _context)).Bytes > ValueBytesMax)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    // No state changes before all arguments are known, because a row that is returned must be in no group.
+    private RowDecision Aggregate()
+    {
+        for (var i = 0; i < _aggregates.Length; i++)
+        {
+            // Each aggregate with a partial state ignores a null, and count(*) counts any other value.
+            var (filter, argument) = _aggregates[i];
+            _arguments[i] = filter?.Invoke([], _context).IsTrue == false ? SqlValue.Null : argument?.Invoke([], _context) ?? SqlValue.True;
+            if (_arguments[i].Bytes > ValueBytesMax)
+            {
+                return RowDecision.Return;
+            }
+        }
+
+        var states = _onlyGroup ?? (_groups.TryGetValue(_key, out var known) ? known : AddGroup());
+        for (var i = 0; i < states.Length; i++)
+        {
+            var before = states[i].Bytes;
+            states[i].Add(new(in _arguments[i]));
+            var after = states[i].Bytes;
+            Bytes += after - before;
+            _context.WorkBytes += after / 8;
+        }
+
+        return RowDecision.Drop;
+    }
+
+    private AggregateState[] AddGroup()
+    {
+        AggregateState[] states = [.. _grouping!.Aggregates.Select(static one => one.Call.CreateState())];
+        _groups.Add([.. _key], states);
+        Bytes += BytesOf(_key) + states.Sum(static state => state.Bytes);
+        _onlyGroup = _key.Length == 0 ? states : null;
+        return states;
+    }
+}

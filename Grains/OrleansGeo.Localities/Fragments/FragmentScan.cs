@@ -1,0 +1,86 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// The state of a scan of many spans with a fragment, at one timestamp. <see cref="FragmentReads"/> fills it on the node's thread, and its
+/// reader empties it on any thread; they take turns. The rows come in the order of their keys, whatever the ranges and partitions and
+/// however the answers were cut. So a sum of floats does not depend on them. Pure.
+/// </summary>
+/// <param name="table">The table.</param>
+/// <param name="partitions">The spans in each partition that may have rows.</param>
+/// <param name="descending">Whether the rows come in reverse order.</param>
+/// <param name="rowsWanted">The number of rows that will probably be enough; null if all are needed.</param>
+internal sealed class FragmentScan(TableInfo table, IReadOnlyList<PartitionScan> partitions, bool descending, int? rowsWanted)
+{
+    /// <summary>The number of ranges that are asked at once.</summary>
+    public const int PartsAtOnce = 16;
+
+    private const int RowsPerCallMax = 4_096;
+
+    private int _rowsPerCall = Math.Clamp(rowsWanted ?? RowsPerCallMax, 1, RowsPerCallMax);
+
+    public TableInfo Table => table;
+
+    public IReadOnlyList<PartitionScan> Partitions => partitions;
+
+    public bool ReadsAll => rowsWanted is null;
+
+    /// <summary>The timestamp, once it is chosen.</summary>
+    public FixedReadTimestamp Pin { get; set; }
+
+    /// <summary>True when all rows and groups were taken.</summary>
+    public bool IsDone => partitions.All(static partition => partition.Current is null);
+
+    /// <summary>Returns the calls to make next. Each round asks for more rows than the one before.</summary>
+    public (ScanPart Part, RangeOperation.Scan Operation)[] NextCalls(HlcTimestamp at)
+    {
+        var (rows, ahead) = (_rowsPerCall, ReadsAll ? Math.Max(1, PartsAtOnce / partitions.Count) : 1);
+        _rowsPerCall = Math.Min(4 * rows, RowsPerCallMax);
+        return
+        [
+            .. partitions.Where(static partition => partition.Current is not null).SelectMany(partition => partition.Parts.Take(ahead))
+                .Where(static part => part.WantsMore).Select(part => (part, part.OperationOf(at, rows))),
+        ];
+    }
+
+    /// <summary>Returns a strong call for each part.</summary>
+    public (ScanPart Part, RangeOperation.Scan Operation)[] StrongCalls() =>
+        [.. partitions.SelectMany(static partition => partition.Parts).Select(part => (part, part.OperationOf(null, _rowsPerCall)))];
+
+    /// <summary>Returns the partial groups of the next answer that has some, or null.</summary>
+    public byte[]? TakeGroups() =>
+        partitions.Select(static partition => partition.Current).FirstOrDefault(static part => part?.Groups.Count > 0)?.Groups.Dequeue();
+
+    /// <summary>Returns the next rows that are known, each with the position of its partition.</summary>
+    public List<(int Partition, FoundValue Row)> TakeRows(int rowsMax)
+    {
+        var rows = new List<(int, FoundValue)>();
+        while (rows.Count < rowsMax && FindNext() is >= 0 and var next)
+        {
+            rows.Add((next, partitions[next].Current!.Rows.Dequeue()));
+        }
+
+        return rows;
+    }
+
+    // A partition whose next row is not known may have the first one.
+    private int FindNext()
+    {
+        var best = -1;
+        for (var i = 0; i < partitions.Count; i++)
+        {
+            if (partitions[i].Current is not { } part)
+            {
+                continue;
+            }
+
+            if (part.Rows.Count == 0)
+            {
+                return -1;
+            }
+
+            best = best < 0 || partitions[i].NextName.SequenceCompareTo(partitions[best].NextName) > 0 == descending ? i : best;
+        }
+
+        return best;
+    }
+}

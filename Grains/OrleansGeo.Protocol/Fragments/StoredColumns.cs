@@ -1,0 +1,133 @@
+using System.Text;
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>
+/// Reads some columns of one stored row or index entry at a time. It decodes only those that are asked for, and reuses its buffers. Its
+/// methods throw <see cref="CodecException"/> for bytes that are not a row. Pure.
+/// </summary>
+internal sealed class StoredColumns
+{
+    // Short texts, such as a status, repeat. A row whose text is in the cache needs no new string.
+    private const int CachedTexts = 64;
+    private const int CachedTextBytesMax = 32;
+
+    private readonly ImmutableArray<ColumnSource> _sources;
+    private readonly int[] _ids;
+    private readonly int[] _fieldOf;
+    private readonly Range[] _fields;
+    private readonly Datum[] _keyValues;
+    private readonly CodecWriter _key = new(0);
+    private readonly CodecWriter _value = new(0);
+    private bool _isKeyDecoded;
+    private bool _areFieldsFound;
+
+    public StoredColumns(ImmutableArray<ColumnSource> sources)
+    {
+        _sources = sources;
+        _ids = [.. sources.Select(static source => source.Id).Where(static id => id > 0).Distinct().Order()];
+        _fieldOf = [.. sources.Select(source => Array.IndexOf(_ids, source.Id))];
+        _fields = new Range[_ids.Length];
+        _keyValues = new Datum[sources.IsEmpty ? 0 : 1 + sources.Max(static source => source.KeyPosition)];
+    }
+
+    /// <summary>Continues with another row.</summary>
+    /// <param name="key">Its key.</param>
+    /// <param name="value">Its stored value.</param>
+    /// <param name="isEscaped">Whether the key has the form of <see cref="EscapedBytes"/>.</param>
+    public void Load(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isEscaped = false)
+    {
+        (_isKeyDecoded, _areFieldsFound) = (false, false);
+        if (_ids.Length > 0)
+        {
+            _value.Clear();
+            _value.WriteRaw(value);
+        }
+
+        if (_keyValues.Length > 0 && isEscaped)
+        {
+            EscapedBytes.Unescape(key, _key);
+        }
+        else if (_keyValues.Length > 0)
+        {
+            _key.Clear();
+            _key.WriteRaw(key);
+        }
+    }
+
+    /// <summary>Returns the value of the source at a position.</summary>
+    public Datum Read(int slot) => FieldOf(slot) is { IsEmpty: false } field ? RowCodec.ReadField(field)
+        : _sources[slot].KeyPosition is >= 0 and var position ? KeyValue(position)
+        : _sources[slot].Missing;
+
+    /// <summary>Returns the function that gives the value of a source as SQL sees it.</summary>
+    public Evaluator ReaderOf(int slot, StoredType type)
+    {
+        if (type.Sql.Kind is not (TypeKind.Text or TypeKind.VarChar))
+        {
+            return (_, context) => type.ToSql(Read(slot), context);
+        }
+
+        string?[]? cache = null;
+        return (_, context) =>
+        {
+            var utf8 = RowCodec.TextOfField(FieldOf(slot));
+            if (utf8.Length is 0 or > CachedTextBytesMax)
+            {
+                return type.ToSql(Read(slot), context);
+            }
+
+            ref var cached = ref (cache ??= new string?[CachedTexts])[((7 * utf8.Length) + (3 * utf8[0]) + utf8[^1]) % CachedTexts];
+            return SqlValue.Text(Ascii.Equals(utf8, cached) ? cached : cached = Read(slot).AsString());
+        };
+    }
+
+    /// <summary>Returns the row with only the columns of the sources. The bytes are in <paramref name="buffer"/>.</summary>
+    public ReadOnlySpan<byte> Project(CodecWriter buffer)
+    {
+        buffer.Clear();
+        if (_ids.Length == 0)
+        {
+            RowCodec.Encode(buffer, []);
+        }
+        else
+        {
+            RowCodec.EncodeFields(buffer, _value.Written, _ids, Fields());
+        }
+
+        return buffer.Written;
+    }
+
+    private Range[] Fields()
+    {
+        if (!_areFieldsFound)
+        {
+            RowCodec.FindFields(_value.Written, _ids, _fields);
+            _areFieldsFound = true;
+        }
+
+        return _fields;
+    }
+
+    private ReadOnlySpan<byte> FieldOf(int slot) => _fieldOf[slot] is >= 0 and var field ? _value.Written[Fields()[field]] : [];
+
+    private Datum KeyValue(int position)
+    {
+        if (!_isKeyDecoded)
+        {
+            // The values follow the byte of the key space, the partition and the index.
+            var rest = _key.Written[1..];
+            KeyEncoding.DecodeUnsigned(ref rest, out _);
+            KeyEncoding.DecodeUnsigned(ref rest, out _);
+            for (var i = 0; i < _keyValues.Length; i++)
+            {
+                KeyEncoding.Decode(ref rest, out _keyValues[i]);
+            }
+
+            _isKeyDecoded = true;
+        }
+
+        return _keyValues[position];
+    }
+}

@@ -1,0 +1,153 @@
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql.Planning.Optimizing;
+
+/// <summary>The work of the nodes above a scan that its replicas can do first.</summary>
+/// <param name="Fragment">It has the column ids of the plan. Parts without a column of the scan are not evaluated yet.</param>
+/// <param name="HasWholeFilter">Whether the fragment has all conditions.</param>
+/// <param name="Limit">The limit that ends the scan, or that gives the number of top rows.</param>
+internal sealed record PushedWork(Fragment Fragment, bool HasWholeFilter, LimitNode? Limit = null)
+{
+    /// <summary>Returns the line of EXPLAIN.</summary>
+    public string Describe()
+    {
+        string?[] parts =
+        [
+            Fragment.Filter is null ? null : HasWholeFilter ? "filter" : "a part of the filter",
+            Limit is null ? null : Fragment.Order.IsEmpty ? "limit" : "top rows",
+            Fragment.Grouping is null ? null : "partial aggregates",
+        ];
+        return $"At replicas: {string.Join(", ", parts.OfType<string>())}";
+    }
+}
+
+/// <summary>
+/// Finds the filters, limits and aggregates of a physical plan that stand directly above a scan. The plan stays as it is, so a row source
+/// may ignore the result.
+/// </summary>
+internal sealed class Pushdown
+{
+    private const int NodesMax = 10_000;
+
+    private readonly ScanNode _scan;
+    private readonly ImmutableArray<Projection> _items;
+    private readonly PushedWork _filtered;
+    private int _nodesLeft = NodesMax;
+
+    private Pushdown(ScanNode scan, Expression? condition, ImmutableArray<Projection> items)
+    {
+        (_scan, _items) = (scan, items);
+
+        // A replica lets a row pass if a condition fails for it, as a prefilter does.
+        var conjuncts = Conjuncts.Of(condition).ConvertAll(Prefilter.Unwrap);
+        var sent = conjuncts.FindAll(CanSend);
+        var fragment = new Fragment([.. scan.Output.Select(static column => column.Type)]) { Filter = Conjuncts.Combine(sent) };
+        _filtered = new(fragment, HasWholeFilter: sent.Count == conjuncts.Count);
+    }
+
+    private enum Dependence
+    {
+        /// <summary>The value is the same for all rows, so it is sent as a constant.</summary>
+        None,
+        Row,
+
+        /// <summary>A replica cannot compute the value.</summary>
+        Query,
+    }
+
+    /// <summary>Returns the work for each scan that has some.</summary>
+    /// <param name="plan">An optimised plan.</param>
+    /// <param name="accepts">Tells if the replicas of a scan have all its columns.</param>
+    public static Dictionary<PlanNode, PushedWork> Find(PlanNode plan, Func<ScanNode, bool> accepts)
+    {
+        // Parents come first, so a scan gets the work of the highest node that fits.
+        var found = new Dictionary<PlanNode, PushedWork>(ReferenceEqualityComparer.Instance);
+        foreach (var node in plan.Descendants())
+        {
+            var (table, work) = node switch
+            {
+                AggregateNode aggregate when Below(aggregate.Input) is { } rows => (rows, rows.Aggregate(aggregate)),
+                LimitNode { Count: not null } limit when Unprojected(limit.Input) is SortNode sort && Below(sort.Input) is { } rows =>
+                    (rows, rows.Top(limit, sort)),
+                LimitNode { Count: not null } limit when Below(limit.Input) is { _filtered.HasWholeFilter: true } rows =>
+                    (rows, rows._filtered with { Limit = limit }),
+                FilterNode when Below(node) is { _filtered.Fragment.Filter: not null } rows => (rows, rows._filtered),
+                _ => default((Pushdown?, PushedWork?)),
+            };
+            if (work is not null)
+            {
+                found.TryAdd(table!._scan, work);
+            }
+        }
+
+        return found;
+
+        Pushdown? Below(PlanNode node)
+        {
+            var project = node as ProjectNode;
+            var filter = (project?.Input ?? node) as FilterNode;
+            return (filter?.Input ?? project?.Input ?? node) is ScanNode scan && !found.ContainsKey(scan) && !IsByKey(scan) && accepts(scan)
+                ? new(scan, filter?.Condition, project?.Items ?? [])
+                : null;
+        }
+    }
+
+    private static PlanNode Unprojected(PlanNode node) => node is ProjectNode project ? project.Input : node;
+
+    private static bool IsByKey(ScanNode scan) =>
+        scan.Access is { Index: null, Prefix.IsEmpty: false } && scan.Access.Prefix.Length == scan.Table.PrimaryKey.Length;
+
+    private PushedWork? Aggregate(AggregateNode node) =>
+        node.Aggregates.All(static one => one is { Distinct: false, Order.IsEmpty: true, Call.CanMerge: true })
+            ? Extend(_filtered.Fragment with
+            {
+                Grouping = new(
+                    [.. node.Keys.Select(static key => key.Value)],
+                    [.. node.Aggregates.Select(static one => new FragmentAggregate(one.Call, one.Filter))]),
+            })
+            : null;
+
+    // The query computes its other values for all rows before it sorts them. If one could fail, a dropped row would hide the error.
+    private PushedWork? Top(LimitNode limit, SortNode sort) =>
+        sort.Presorted == 0 && limit.Expressions().TrueForAll(Conjuncts.IsRepeatable)
+        && _items.All(item => item.Value.IsMovable() || sort.Keys.Any(key => (key.Value as ColumnRef)?.Column == item.Column.Id))
+        && Extend(_filtered.Fragment with { Order = sort.Keys }) is { } work
+            ? work with { Limit = limit }
+            : null;
+
+    // The fragment has the filter, and expressions on the columns of the projection.
+    private PushedWork? Extend(Fragment fragment)
+    {
+        var values = _items.ToDictionary(static item => item.Column.Id, static item => item.Value);
+        var inlined = (fragment with { Filter = null })
+            .Map(value => value.Rewrite(node => node is ColumnRef column ? values.GetValueOrDefault(column.Column) : null));
+        return _filtered.HasWholeFilter && inlined.Expressions().TrueForAll(CanSend)
+            ? _filtered with { Fragment = inlined with { Filter = fragment.Filter } }
+            : null;
+    }
+
+    // The conjuncts become the operands of an AND, which is one more level.
+    private bool CanSend(Expression expression) => Classify(expression, depth: 1) != Dependence.Query;
+
+    private Dependence Classify(Expression node, int depth)
+    {
+        if (--_nodesLeft < 0 || depth > ExpressionCodec.DepthMax || node is Subquery || node.OwnVolatility == Volatility.Volatile)
+        {
+            return Dependence.Query;
+        }
+
+        if (node is ColumnRef column)
+        {
+            var slot = _scan.SlotOf(column.Column);
+            return slot < 0 ? Dependence.None : _scan.Positions[slot] == _scan.Table.RowHandle ? Dependence.Query : Dependence.Row;
+        }
+
+        var most = Dependence.None;
+        foreach (var child in node.Children)
+        {
+            most = most == Dependence.Query ? most : (Dependence)Math.Max((int)most, (int)Classify(child, depth + 1));
+        }
+
+        return most == Dependence.Row && !ExpressionCodec.CanWrite(node) ? Dependence.Query : most;
+    }
+}

@@ -1,0 +1,20 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// The optional part of an <see cref="IStoreReads"/> that sends fragments and returns rows in their stored form. Runs on the node's thread.
+/// Each method throws <see cref="StoreFailedException"/> if the rows could not be read.
+/// </summary>
+internal interface IFragmentReads
+{
+    /// <summary>Makes the first calls of a scan. Returns false if its spans must be read by <see cref="IStoreReads.ScanAsync"/>.</summary>
+    /// <param name="scan">The scan.</param>
+    /// <param name="first">One of its spans.</param>
+    /// <param name="isOnlyCall">The request reads nothing but this span.</param>
+    Task<bool> TryBeginAsync(FragmentScan scan, ScanRequest first, bool isOnlyCall);
+
+    /// <summary>Makes the next calls of a scan.</summary>
+    Task ContinueAsync(FragmentScan scan);
+
+    /// <summary>Reads stored keys at the timestamp of a scan.</summary>
+    Task<Dictionary<Key, FoundValue>> LookUpAsync(FragmentScan scan, Key[] keys);
+}
