@@ -16,7 +16,7 @@ internal sealed class JobTurns(GatewayServices core, CatalogCommit commit, IOper
     private readonly OperationObstacles _obstacles = new(core, commit);
     private string _last = string.Empty;
 
-    public Task StartStep() => core.View.Operations.Count > 0 && Next() is { } operation ? RunAsync(operation.Id) : Task.CompletedTask;
+    public Task StartStep() => core.View.Operations.Count > 0 && Next() is not null ? RunAsync() : Task.CompletedTask;
 
     private static bool IsOpen(OperationRecord operation) => operation is { HasEnded: false, State: not OperationState.Paused };
 
@@ -26,6 +26,18 @@ internal sealed class JobTurns(GatewayServices core, CatalogCommit commit, IOper
     {
         var open = core.View.Operations.Values.Where(operation => IsOpen(operation) && KindOf(operation) == job.Kind);
         return open.FirstOrDefault(operation => string.CompareOrdinal(operation.Id, _last) > 0) ?? open.FirstOrDefault();
+    }
+
+    // An operation that began while the previous one was ending has missed the run that its record caused.
+    private async Task RunAsync()
+    {
+        var continues = true;
+        while (continues && Next() is { } operation)
+        {
+            await RunAsync(operation.Id);
+            continues = core.View.Operations.GetValueOrDefault(operation.Id) is { HasEnded: true }
+                && core.Host.LocalReplica(SystemKeys.RangeId) is { HasLease: true };
+        }
     }
 
     private async Task RunAsync(string id)

@@ -118,7 +118,8 @@ internal sealed class LocalSystemRange(Node node, NodeScheduler scheduler)
         }
 
         if (!ReferenceEquals(before.Operations, view.Operations) || !ReferenceEquals(before.Dropped, view.Dropped)
-            || (view.Operations.Count > 0 && !ReferenceEquals(before.RangesByStart, view.RangesByStart)))
+            || (view.Operations.Count > 0
+                && !(ReferenceEquals(before.RangesByStart, view.RangesByStart) && ReferenceEquals(before.Tables, view.Tables))))
         {
             CheckOperationsSoon();
         }

@@ -27,7 +27,7 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
         var (table, found, error) = await catalog.ReadTableAsync(scope, name, SystemKeys.NextId);
 
         // The view of the operations shows below whether a job works on the index already. So it must be as new as this read.
-        var late = found.IsEmpty ? null : await core.RefreshSystemAsync(scope);
+        var late = found.IsEmpty || work is IndexWork.Add ? null : await core.RefreshSystemAsync(scope);
         if (late is not null || table is null)
         {
             return (null, late ?? error);

@@ -69,7 +69,10 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
                     return new(job, false);
                 }
 
-                await throttle.RestAsync();
+                if (!scanned.Rows.IsEmpty)
+                {
+                    await throttle.RestAsync();
+                }
             }
         }
 

@@ -21,7 +21,7 @@ internal sealed class PartitionJob(
     private readonly OperationObstacles _obstacles = new(core, commit);
     private string _last = string.Empty;
 
-    public Task StartStep() => Next() is { } table ? StepAsync(table) : Task.CompletedTask;
+    public Task StartStep() => Next() is not null ? RunAsync() : Task.CompletedTask;
 
     /// <summary>Opens the new partitions of a database's tables right after a change that every live node has applied.</summary>
     public async Task OpenAsync(RequestState scope, string database)
@@ -76,6 +76,18 @@ internal sealed class PartitionJob(
     private IEnumerable<OperationRecord> OperationsOn(TableInfo table) => core.View.Operations.Values.Where(
         operation => operation is { HasEnded: false, MovesData: true }
             && operation.Database == table.Database && (operation.Table ?? table.Spec.Name) == table.Spec.Name);
+
+    // A step that has written the record of its table has moved no rows, so the next one needs no pause.
+    private async Task RunAsync()
+    {
+        var continues = true;
+        while (continues && Next() is { } table)
+        {
+            await StepAsync(table);
+            continues = core.View.TableOf(table.Info.Id)?.Version > table.Version
+                && core.Host.LocalReplica(SystemKeys.RangeId) is { HasLease: true };
+        }
+    }
 
     private async Task StepAsync(TableRecord table)
     {
