@@ -127,9 +127,15 @@ public sealed record TableSpec(
     [Since(2)]
     public ImmutableArray<CheckSpec> Checks { get; init => field = value.IsDefault ? [] : value; } = [];
 
-    /// <summary>The name of the primary key as a constraint of SQL; null for the name of the table and <c>_pkey</c>.</summary>
+    /// <summary>
+    /// The name of the primary key as a constraint of SQL; null for the name of the table and <c>_pkey</c>. It is empty after SQL has
+    /// dropped the constraint; the key still identifies the rows.
+    /// </summary>
     [Since(2)]
     public string? PrimaryKeyName { get; init; }
+
+    /// <summary>Returns the name by which errors refer to the primary key.</summary>
+    internal string KeyName() => string.IsNullOrEmpty(PrimaryKeyName) ? $"{Name}_pkey" : PrimaryKeyName;
 }
 
 /// <summary>The definition of a secondary index, which finds rows by its columns, in their order.</summary>

@@ -65,6 +65,22 @@ public abstract record TableAlteration
     /// </summary>
     [Encoded(12)]
     public sealed record SetSequence(string Column, ColumnSequence? Sequence) : TableAlteration;
+
+    /// <summary>Renames an index. Requests cannot use its former name.</summary>
+    [Encoded(13)]
+    internal sealed record RenameIndex(string Index, string Name) : TableAlteration;
+
+    /// <summary>Renames a check.</summary>
+    [Encoded(14)]
+    internal sealed record RenameCheck(string Check, string Name) : TableAlteration;
+
+    /// <summary>Sets <see cref="TableSpec.PrimaryKeyName"/>.</summary>
+    [Encoded(15)]
+    internal sealed record NamePrimaryKey(string Name) : TableAlteration;
+
+    /// <summary>Sets <see cref="ColumnSpec.Hidden"/>.</summary>
+    [Encoded(16)]
+    internal sealed record SetHidden(string Column, bool IsHidden) : TableAlteration;
 }
 
 /// <summary>The effects of earlier and running changes of a column.</summary>

@@ -46,13 +46,23 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
             return limited.CallAsync(store, options with { Source = Source }, cancellation);
         }
 
-        if (request.Audited is { } name)
+        return Task.FromResult(new GeoResult<T>(null, RefusalOf(needed, request.Audited), ResponseMeta.Local()));
+    }
+
+    /// <summary>Returns null if the caller has a right. Otherwise the refusal of a change is audited.</summary>
+    public GeoError? RefusalOf(StoreRight needed, AuditName? change)
+    {
+        if (Has(needed))
+        {
+            return null;
+        }
+
+        if (change is { } name)
         {
             Log?.Changed(new(name.Operation, name.Target, StoreRight.RefusalCode, Source));
         }
 
-        var refusal = new GeoError(GeoErrorKind.Invalid, StoreRight.RefusalCode, Refuse(needed));
-        return Task.FromResult(new GeoResult<T>(null, refusal, ResponseMeta.Local()));
+        return new(GeoErrorKind.Invalid, StoreRight.RefusalCode, Refuse(needed));
     }
 
     /// <summary>Returns whether the caller has a right.</summary>

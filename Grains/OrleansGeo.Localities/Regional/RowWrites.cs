@@ -192,7 +192,7 @@ internal sealed class RowWrites(
         {
             RefusalReason.Exists =>
                 new GeoError(GeoErrorKind.AlreadyExists, "row-exists", $"{table.Spec.Name} has a row with this key", "key", Facts: facts)
-                    .WithState(SqlStates.UniqueViolation, table, constraint: table.Spec.PrimaryKeyName ?? $"{table.Spec.Name}_pkey"),
+                    .WithState(SqlStates.UniqueViolation, table, constraint: table.Spec.KeyName()),
             RefusalReason.Violation when RowViolation.Of(refused).ToError(table) is var error =>
                 error with { Facts = facts?.AddRange(error.Facts!) ?? error.Facts },
             RefusalReason.Missing => new(GeoErrorKind.NotFound, "row-not-found", $"{table.Spec.Name} has no row with this key", "key"),

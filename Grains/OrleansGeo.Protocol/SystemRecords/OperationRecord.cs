@@ -1,3 +1,4 @@
+using OrleansGeo.Expressions;
 using OrleansGeo.Wire;
 
 namespace OrleansGeo.Protocol;
@@ -44,6 +45,12 @@ internal sealed record OperationRecord(
 
     /// <summary>The error that ended its last step; null if there was none. Needs <see cref="ClusterVersion.TaggedFields"/>.</summary>
     public string? Obstacle { get; init; }
+
+    /// <summary>The SQLSTATE of the failure if rows violate a new constraint or index; otherwise null.</summary>
+    public string? FailureSqlState =>
+        Index is { Failure: not null, Work: IndexWork.Add } ? Index.Faults > 0 ? SqlStates.UniqueViolation : SqlStates.LimitExceeded
+        : Job is { Failure: not null } && ValidationKinds.Contains(Job) ? ValidationState.Decode(Job.Data).SqlState
+        : null;
 
     /// <summary>True when the operation changes the placement of data, which the leaders of the ranges then move.</summary>
     public bool MovesData => Index is null && Job is null;

@@ -176,42 +176,10 @@ internal sealed class CatalogCommit(GatewayServices core)
     }
 
     /// <summary>Waits until every live node has applied an index of the system range. Returns null then, or the error.</summary>
-    public async Task<GeoError?> AwaitEverywhereAsync(RequestState scope, LogIndex index)
-    {
-        NodeId[] nodes = [.. core.View.Nodes.Keys];
-        RequestState[] parts = [.. nodes.Select(_ => scope.Fork())];
-        var haveApplied = await Task.WhenAll(nodes.Select((node, i) => AwaitNodeAsync(parts[i], node, index)));
-        scope.Join(parts);
-        return !haveApplied.Contains(false)
+    public async Task<GeoError?> AwaitEverywhereAsync(RequestState scope, LogIndex index) =>
+        await CatalogAnnouncement.AwaitNodesAsync(core, scope, index)
             ? await core.AwaitViewAsync(scope, index) is null ? null : NotEverywhere("this node has not applied it")
             : NotEverywhere("not every live node has applied it");
-    }
-
-    private async Task<bool> AwaitNodeAsync(RequestState part, NodeId node, LogIndex index)
-    {
-        for (var round = 0; core.Host.IsLive(node); round++)
-        {
-            if (part.IsOver)
-            {
-                return false;
-            }
-
-            var timeout = TimeSpan.FromMilliseconds(Math.Min(2000, part.Remaining.TotalMilliseconds));
-            var result = await core.Host.CallAsync(
-                node, SystemKeys.RangeId, new RangeOperation.AwaitApplied(index), timeout, part.Cancellation);
-            if (result.Outcome is RangeOutcome.Described or RangeOutcome.NoReplica)
-            {
-                // A node without a replica is joining. It asks for what it does not know.
-                part.AddHops(result.Path);
-                break;
-            }
-
-            await core.BackOffAsync(part, round);
-        }
-
-        part.Finish();
-        return true;
-    }
 
     /// <summary>The error for a change that was made, but may not be in effect everywhere yet.</summary>
     public static GeoError Unconfirmed(string detail) => new(GeoErrorKind.OutcomeUnknown, "outcome-unknown", detail, RetryAfterMs: 1000);

@@ -1,5 +1,3 @@
-using OrleansGeo.Expressions;
-
 namespace OrleansGeo.Schema.Operations;
 
 /// <summary>
@@ -25,8 +23,7 @@ internal sealed class OperationProgress(GatewayServices core)
             {
                 Examined = state.Examined,
                 Failure = state.Failure,
-                FailureSqlState = state.Failure is not null && ValidationKinds.Contains(state)
-                    ? ValidationState.Decode(state.Data).SqlState : null,
+                FailureSqlState = operation.FailureSqlState,
                 AsOf = state.AsOf,
             };
         }
@@ -85,8 +82,7 @@ internal sealed class OperationProgress(GatewayServices core)
             Index = job.Work.Name,
             Examined = job.Examined,
             Failure = job.Failure,
-            FailureSqlState = job is not { Failure: not null, Work: IndexWork.Add } ? null
-                : job.Faults > 0 ? SqlStates.UniqueViolation : SqlStates.LimitExceeded,
+            FailureSqlState = operation.FailureSqlState,
             Faults = job.Faults,
             Findings = job.Findings,
         };

@@ -16,7 +16,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
     public static TableInfo InfoOf(SqlTable table) => (TableInfo)table.Tag!;
 
     /// <summary>Returns the name of the primary key as a constraint.</summary>
-    public static string KeyNameOf(TableInfo table) => table.Spec.PrimaryKeyName ?? $"{table.Spec.Name}_pkey";
+    public static string KeyNameOf(TableInfo table) => table.Spec.KeyName();
 
     /// <summary>Returns the name of the secondary index, or null for the primary key.</summary>
     public static string? NameOf(SqlIndex? index) => (string?)index?.Tag;

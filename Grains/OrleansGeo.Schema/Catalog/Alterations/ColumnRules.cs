@@ -13,6 +13,7 @@ internal static class ColumnRules
         TableAlteration.DropFormerColumnName drop => drop.Name,
         TableAlteration.SetDefault set => set.Column,
         TableAlteration.SetSequence set => set.Column,
+        TableAlteration.SetHidden set => set.Column,
         TableAlteration.AllowNull allow => allow.Column,
         TableAlteration.DropFormerType drop => drop.Column,
         _ => ((TableAlteration.WidenColumn)alteration).Column,
@@ -44,6 +45,7 @@ internal static class ColumnRules
                 InUse(name, "be renamed", RegionUse(table, name)) ?? CheckName(table, name, rename.Name),
             TableAlteration.SetDefault set => InUse(name, "get another default", KeyUse(table, name) ?? RegionUse(table, name))
                 ?? ColumnDefinitions.Check(ColumnChanges.WithDefault(column, set), out _),
+            TableAlteration.SetHidden => null,
             TableAlteration.SetSequence set => ColumnDefinitions.Check(ColumnChanges.WithSequence(column, set), out _),
             TableAlteration.WidenColumn widen => widen.Type == column.Type ? null : CheckWider(column, widen.Type)
                 ?? CheckStorageChange(table, name) ?? InUse(name, "be widened in this way", ConstraintUse(table, name)),

@@ -57,12 +57,14 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
             return PlanDropCheck(table, check);
         }
 
-        if (ColumnRules.Check(table.Info, alteration) is { } refused)
+        var (altered, isRename) = (table.Info, ConstraintNames.IsRename(alteration));
+        if ((isRename ? ConstraintNames.TryApply(table.Info, alteration, out altered) : ColumnRules.Check(table.Info, alteration))
+            is { } refused)
         {
             return (null, refused);
         }
 
-        var altered = ColumnChanges.Apply(table.Info, alteration);
+        altered = isRename ? altered : ColumnChanges.Apply(table.Info, alteration);
         return (ConstraintRules.Check(altered) ?? DefinitionErrors.CheckVersion(core, altered.Spec)) is { } unfit
             ? (null, unfit)
             : (new([IndexRequests.Write(table, altered)]), null);

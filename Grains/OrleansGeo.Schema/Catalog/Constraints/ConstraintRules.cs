@@ -89,7 +89,7 @@ internal static class ConstraintRules
 
     private static GeoError? CheckNames(TableSpec table)
     {
-        if (table.PrimaryKeyName is { } key && CatalogRules.CheckName(key, "primaryKeyName", isWide: true) is { } badKey)
+        if (table.PrimaryKeyName is { Length: > 0 } key && CatalogRules.CheckName(key, "primaryKeyName", isWide: true) is { } badKey)
         {
             return badKey;
         }

@@ -64,7 +64,7 @@ internal static class ColumnParser
     public static WrittenExpression ParseWritten(TokenCursor tokens, Func<TokenCursor, ExpressionSyntax> parse)
     {
         var (start, ahead) = (tokens.Offset, 0);
-        for (var depth = tokens.At("(") ? 1 : 0; depth > 0 && tokens.Peek(++ahead).Kind != TokenKind.End;)
+        for (var depth = tokens.At("(") && !tokens.AtQueryInParentheses ? 1 : 0; depth > 0 && tokens.Peek(++ahead).Kind != TokenKind.End;)
             depth += tokens.Peek(ahead).Is("(") ? 1 : tokens.Peek(ahead).Is(")") ? -1 : 0;
         var (first, last, closing) = (tokens.Peek(1), tokens.Peek(Math.Max(ahead - 1, 0)), tokens.Peek(ahead));
         var syntax = parse(tokens);

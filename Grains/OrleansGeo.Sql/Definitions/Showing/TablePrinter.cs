@@ -1,8 +1,127 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
 namespace OrleansGeo.Sql;
 
-/// <summary>Prints parts of the definition of a table as SQL.</summary>
+/// <summary>Writes the statement that creates an equal table. Pure.</summary>
 internal static class TablePrinter
 {
-    public static string RuleOf(RegionRule rule, TableSpec table) =>
-        throw SqlException.Unsupported($"the {rule.Cases.Length} computed regions of {table.Name}");
+    public static string Print(TableInfo table)
+    {
+        var spec = table.Spec;
+        string[] parts =
+        [
+            .. spec.Columns.Select(column => ColumnOf(column, spec)),
+            .. PrimaryKeys.HasRowId(spec) ? [] : new[] { $"{NameOf(PrimaryKeys.NameOfStored(spec))}PRIMARY KEY {ListOf(spec.PrimaryKey)}" },
+            .. spec.Indexes.Where((_, i) => table.IndexStates[i].Phase == IndexPhase.Ready).Select(IndexOf),
+            .. spec.Checks.Select(static check => $"{NameOf(check.Name)}CHECK ({Trimmed(check.Expression)})"),
+        ];
+        var parameters = string.Join(", ", ParametersOf(spec).Where(static one => one.Value is not (null or ""))
+            .Select(static one => $"{one.Name} = {Quoted(one.Value!)}"));
+        return $"CREATE TABLE {Name(spec.Name)} (\n    {string.Join(",\n    ", parts)}\n)"
+            + (parameters.Length == 0 ? "" : $" WITH ({parameters})")
+            + $" LOCALITY {LocalityOf(spec.Locality)}"
+            + (spec.Survive is { } goal ? $" SURVIVE {(goal == SurvivalGoal.Region ? "REGION" : "ZONE")} FAILURE" : "");
+    }
+
+    public static string LocalityOf(TableLocality locality) => locality switch
+    {
+        TableLocality.Regional { Region: var region } => $"REGIONAL BY TABLE IN {(region is null ? "PRIMARY REGION" : Name(region))}",
+        TableLocality.RegionalByRow byRow => $"REGIONAL BY ROW AS {Name(byRow.Column)}",
+        _ => "GLOBAL",
+    };
+
+    /// <summary>Returns the condition of a case that has tests.</summary>
+    public static string ConditionOf(RegionCase one, TableSpec table) => string.Join(" AND ", one.When.Select(test =>
+    {
+        var column = table.Columns.First(column => column.Name == test.Column);
+        return $"{Name(column.Name)} IN ({string.Join(", ", test.Among.Select(value => LiteralOf(value, column)))})";
+    }));
+
+    private static string ColumnOf(ColumnSpec column, TableSpec table)
+    {
+        var type = RowLayout.TypeOf(column).Sql;
+        var isSerial = column.Sequence == new ColumnSequence(SequenceKind.Serial);
+        var name = !isSerial ? $"{type}"
+            : type.Kind switch { TypeKind.SmallInt => "smallserial", TypeKind.Integer => "serial", _ => "bigserial" };
+        var source = column switch
+        {
+            { Sequence: { } sequence } => isSerial ? "" : IdentityOf(sequence),
+            { DefaultFunction: { } function } => $" DEFAULT {DefaultOf(Trimmed(function))}",
+            { Default: { IsNull: false } value } => $" DEFAULT {LiteralOf(value, column)}",
+            _ when table.Locality is TableLocality.RegionalByRow { As: { } rule } byRow && byRow.Column == column.Name =>
+                $" GENERATED ALWAYS AS ({RuleOf(rule, table)}) STORED",
+            _ => "",
+        };
+        return $"{Name(column.Name)} {name}{(column.Hidden ? " NOT VISIBLE" : "")}{(column.Nullable ? "" : " NOT NULL")}{source}";
+    }
+
+    private static string IdentityOf(ColumnSequence sequence)
+    {
+        var (start, increment) = (sequence.Start, sequence.Increment);
+        var options = (start == 1 ? "" : $" START WITH {start}") + (increment == 1 ? "" : $" INCREMENT BY {increment}")
+            + (increment > 0 && start < 1 ? $" MINVALUE {start}" : increment < 0 && start > -1 ? $" MAXVALUE {start}" : "")
+            + (sequence.Cache is { } cache ? $" CACHE {cache}" : "");
+        return $" GENERATED {(sequence.Kind == SequenceKind.Always ? "ALWAYS" : "BY DEFAULT")} AS IDENTITY"
+            + (options.Length == 0 ? "" : $" ({options[1..]})");
+    }
+
+    // A keyword ends a default, so an expression with one needs parentheses.
+    private static string DefaultOf(string text) =>
+        Lexer.Split(text).Exists(static token => token.Word is "not" or "and" or "or" or "is" or "isnull" or "notnull" or "between" or "in"
+            or "like" or "ilike" or "at" or "collate") ? $"({text})" : text;
+
+    // A comment at the end would hide the rest of its line.
+    private static string Trimmed(string expression) => expression[..Lexer.Split(expression)[^2].End];
+
+    /// <summary>Returns the expression that computes the region.</summary>
+    public static string RuleOf(RegionRule rule, TableSpec table) => rule.Cases is [var only] ? Quoted(only.Region)
+        : $"CASE {string.Concat(rule.Cases[..^1].Select(one => $"WHEN {ConditionOf(one, table)} THEN {Quoted(one.Region)} "))}"
+            + $"ELSE {Quoted(rule.Cases[^1].Region)} END";
+
+    private static string IndexOf(IndexSpec index)
+    {
+        var head = index.Role switch
+        {
+            IndexRole.PrimaryKey => $"{NameOf(index.Name)}PRIMARY KEY",
+            IndexRole.Unique => $"{NameOf(index.Name)}UNIQUE",
+            _ => $"{(index.Unique ? "UNIQUE " : "")}INDEX {Name(index.Name)}",
+        };
+        return $"{head} {ListOf(index.Columns)}{(index.Storing.IsEmpty ? "" : $" INCLUDE {ListOf(index.Storing)}")}";
+    }
+
+    private static (string Name, string? Value)[] ParametersOf(TableSpec table) =>
+    [
+        (StorageParameter.ExpireColumn, table.Expiry?.Column),
+        (StorageParameter.ExpireAfter, $"{(long?)table.Expiry?.After.TotalSeconds}"),
+        (StorageParameter.KeepVersions, $"{(long?)table.KeepVersions?.TotalSeconds}"),
+        (StorageParameter.Failover, string.Join(',', table.Failover)),
+        (StorageParameter.Except, string.Join(',', (table.Locality as TableLocality.Global)?.Except ?? [])),
+        (StorageParameter.Rehome, (table.Locality as TableLocality.RegionalByRow)?.Rehome switch
+        {
+            RehomePolicy.OnWrite => "on-write",
+            RehomePolicy.OnAccess => "on-access",
+            _ => null,
+        }),
+    ];
+
+    private static string LiteralOf(Datum value, ColumnSpec column)
+    {
+        var type = RowLayout.TypeOf(column);
+        var text = type.Sql.Format(type.ToSql(value, new()));
+        return type.Sql.Kind == TypeKind.Boolean ? value.AsBool() ? "true" : "false"
+            : type.Sql.IsInteger || type.Sql.Kind == TypeKind.Numeric ? text : Quoted(text);
+    }
+
+    private static string NameOf(string? constraint) => constraint is null ? "" : $"CONSTRAINT {Name(constraint)} ";
+
+    private static string ListOf(ImmutableArray<string> columns) => $"({string.Join(", ", columns.Select(ElementOf))})";
+
+    private static string ElementOf(string element) =>
+        IndexSpec.IsLower(element) ? $"lower({Name(IndexSpec.ColumnOf(element))})" : Name(element);
+
+    private static string Name(string name) =>
+        !char.IsAsciiDigit(name[0]) && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
+        && Keywords.IsName(new(TokenKind.Word, name, 0, 0)) ? name : $"\"{name.Replace("\"", "\"\"")}\"";
+
+    private static string Quoted(string text) => $"'{text.Replace("'", "''")}'";
 }

@@ -1,4 +1,4 @@
-namespace OrleansGeo.Schema;
+namespace OrleansGeo.Protocol;
 
 /// <summary>
 /// The state of an operation that tests the rows of a table for a new constraint, in <see cref="JobState.Data"/>. All rows below

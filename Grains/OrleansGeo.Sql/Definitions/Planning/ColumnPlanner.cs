@@ -1,0 +1,174 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans the changes of the columns of an existing table. No change rewrites rows.</summary>
+internal sealed class ColumnPlanner(TableSteps steps)
+{
+    private readonly TableDraft _table = steps.Table;
+
+    /// <summary>Adds a column without its constraints. Returns false if IF NOT EXISTS skips it.</summary>
+    public bool Add(TableAction.AddColumn add)
+    {
+        var name = add.Column.Name;
+        if (_table.FindColumn(name.Text) is not null)
+        {
+            steps.Plan.Skip(add.IfNotExists, _table.Exists(name));
+            return false;
+        }
+
+        var column = ColumnSpecs.Of(add.Column, _table.Context);
+        var isGenerated = column.Sequence is not null || (column.DefaultFunction is not null
+            && SchemaExpressions.BindDefault(add.Column.Default!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context).IsVolatile);
+        if (isGenerated)
+        {
+            AddGenerated(column);
+        }
+        else if (column is { Nullable: false, Default: null, DefaultFunction: null })
+        {
+            steps.AddColumn(column with { Nullable = true });
+            steps.ForbidNull(column.Name);
+        }
+        else
+        {
+            var isExcused = add.IfNotExists && add.Constraints.IsEmpty;
+            steps.AddColumn(column, DefinitionPlan.Excuse(isExcused, "duplicate-column", _table.Exists(name)));
+        }
+
+        return true;
+    }
+
+    public void Change(TableAction action)
+    {
+        switch (action)
+        {
+            case TableAction.DropColumn drop when _table.FindColumn(drop.Column.Text) is null:
+                steps.Plan.Skip(drop.IfExists, _table.Missing(drop.Column));
+                break;
+            case TableAction.DropColumn drop:
+                Drop(Ordinary(drop.Column, "dropping"), drop.Column.Offset);
+                break;
+            case TableAction.RenameColumn rename:
+                Rename(_table.ColumnOf(rename.Column), rename.Name);
+                break;
+            case TableAction.SetDefault set:
+                SetDefault(WithoutIdentity(set.Column), set);
+                break;
+            case TableAction.SetNullable { IsNullable: true } set:
+                AllowNull(WithoutIdentity(set.Column), set.Column);
+                break;
+            case TableAction.SetNullable set:
+                steps.ForbidNull(_table.ColumnOf(set.Column).Name);
+                break;
+            case TableAction.SetHidden set:
+                steps.Alter(PrimaryKeys.IsRowId(_table.ColumnOf(set.Column) with { Hidden = true })
+                    ? throw SqlException.Unsupported("hiding or showing a generated rowid", set.Offset)
+                    : new TableAlteration.SetHidden(set.Column.Text, set.IsHidden));
+                break;
+            case TableAction.SetType set:
+                TypePlanner.Add(steps, set);
+                break;
+            default:
+                ChangeIdentity(action);
+                break;
+        }
+    }
+
+    private static bool IsIdentity(ColumnSpec column) => column.Sequence is { Kind: not SequenceKind.Serial };
+
+    // Each existing row would need a value of its own. The search for nulls shows that there is no such row.
+    private void AddGenerated(ColumnSpec column)
+    {
+        steps.AddColumn(column with { Nullable = true, Sequence = null, DefaultFunction = null });
+        steps.ForbidNull(column.Name, SqlException.Unsupported("adding a column with a sequence or volatile default to a table with rows"));
+        if (column.Sequence is not null)
+        {
+            steps.SetSequence(column.Name, column.Sequence);
+        }
+        else
+        {
+            steps.SetDefault(column with { Nullable = false });
+        }
+
+        if (column.Nullable)
+        {
+            steps.AllowNull(column.Name);
+        }
+    }
+
+    private void Drop(ColumnSpec column, int offset)
+    {
+        var dependent = _table.Spec.Expiry?.Column == column.Name ? "the expiry of rows"
+            : _table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
+                && rule.Cases.Any(one => one.When.Any(test => test.Column == column.Name)) ? "the region of rows"
+            : null;
+        steps.DropColumn(dependent is null ? column : throw new SqlException(
+            SqlStates.DependentObjects, $"cannot drop column \"{column.Name}\" because {dependent} depends on it", offset));
+    }
+
+    private void Rename(ColumnSpec column, Identifier name)
+    {
+        steps.Alter(new TableAlteration.RenameColumn(
+            column.Name, _table.FindColumn(name.Text) is null ? DefinitionNames.CheckedColumn(name) : throw _table.Exists(name)));
+        steps.Alter(new TableAlteration.DropFormerColumnName(column.Name));
+    }
+
+    // The sequence of a serial column is its default.
+    private void SetDefault(ColumnSpec column, TableAction.SetDefault set)
+    {
+        var changed = ColumnSpecs.WithDefault(column, set.Value, _table.Context) with { Sequence = null };
+        if (column.Sequence is not null)
+        {
+            steps.SetSequence(column.Name, null);
+        }
+
+        if (changed.Default != column.Default || changed.DefaultFunction != column.DefaultFunction)
+        {
+            Ordinary(set.Column, "changing the default of");
+            steps.SetDefault(changed);
+        }
+    }
+
+    private void AllowNull(ColumnSpec column, Identifier name) => steps.AllowNull(PrimaryKeys.ColumnsOf(_table.Spec).Contains(column.Name)
+        ? throw new SqlException(SqlStates.InvalidTableDefinition, $"column \"{column.Name}\" is in a primary key", name.Offset)
+        : Ordinary(name, "allowing null in").Name);
+
+    private void ChangeIdentity(TableAction action)
+    {
+        SqlException Wrong(Identifier column, string what) =>
+            new(SqlStates.WrongObjectState, $"column \"{column.Text}\" of relation \"{_table.Spec.Name}\" {what}", column.Offset);
+        switch (action)
+        {
+            case TableAction.AddIdentity add:
+                var column = _table.ColumnOf(add.Column);
+                var sequence = ColumnSpecs.SequenceOf(add.Identity, RowLayout.TypeOf(column).Sql);
+                steps.SetSequence(column.Name, column.Nullable ? throw Wrong(add.Column, "must be NOT NULL before identity can be added")
+                    : column is { Sequence: null, Default: null, DefaultFunction: null } ? sequence
+                    : throw Wrong(add.Column, "already has a default or an identity"));
+                break;
+            case TableAction.SetGenerated set:
+                steps.SetSequence(set.Column.Text, _table.ColumnOf(set.Column) is var identity && IsIdentity(identity)
+                    ? identity.Sequence! with { Kind = set.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault }
+                    : throw Wrong(set.Column, "is not an identity column"));
+                break;
+            case TableAction.DropIdentity drop when IsIdentity(_table.ColumnOf(drop.Column)):
+                steps.SetSequence(drop.Column.Text, null);
+                break;
+            case TableAction.DropIdentity drop:
+                steps.Plan.Skip(drop.IfExists, Wrong(drop.Column, "is not an identity column"));
+                break;
+        }
+    }
+
+    private ColumnSpec WithoutIdentity(Identifier name) => _table.ColumnOf(name) is var column && !IsIdentity(column) ? column
+        : throw new SqlException(
+            SqlStates.SyntaxError, $"column \"{name.Text}\" of relation \"{_table.Spec.Name}\" is an identity column", name.Offset);
+
+    // Returns a column that does not decide where its row is stored.
+    private ColumnSpec Ordinary(Identifier name, string change) =>
+        _table.Spec.PrimaryKey.Contains(name.Text) ? throw SqlException.Unsupported($"{change} a column of the stored key", name.Offset)
+        : (_table.Spec.Locality as TableLocality.RegionalByRow)?.Column == name.Text
+            ? throw SqlException.Unsupported($"{change} the region column", name.Offset)
+        : _table.ColumnOf(name);
+}

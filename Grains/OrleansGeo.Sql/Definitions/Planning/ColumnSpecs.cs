@@ -1,0 +1,138 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Converts the definition of a column: its type, its default and its sequence.</summary>
+internal static class ColumnSpecs
+{
+    // Every node keeps all defaults in memory.
+    private const int DefaultBytesMax = 64 * 1024;
+
+    public static ColumnSpec Of(ColumnDefinition definition, EvaluationContext context)
+    {
+        var (name, offset) = (DefinitionNames.CheckedColumn(definition.Name), definition.Name.Offset);
+        if (definition.Computed is { } computed)
+        {
+            throw SqlException.Unsupported("a generated column, other than the region column of a new table,", computed.Offset);
+        }
+
+        var serial = SerialType(definition.Type);
+        var type = TypeOf(serial is null ? definition.Type : definition.Type with { Name = serial }, definition.Collation);
+        var column = new ColumnSpec(name, type.Storage, definition.IsNullable ?? true)
+        {
+            SqlType = type.Sql.ToString(),
+            Hidden = definition.IsHidden,
+        };
+        if (serial is null && definition.Identity is null)
+        {
+            return WithDefault(column, definition.Default, context);
+        }
+
+        if (definition.IsNullable == true || (serial is not null && definition is not { Default: null, Identity: null }))
+        {
+            throw new SqlException(SqlStates.SyntaxError, $"column \"{name}\" has a sequence, so it cannot have NULL or a default", offset);
+        }
+
+        return column with
+        {
+            Nullable = false,
+            Sequence = definition.Identity is { } identity ? SequenceOf(identity, type.Sql) : new(SequenceKind.Serial),
+        };
+    }
+
+    public static StoredType TypeOf(TypeSyntax syntax, Identifier? collation)
+    {
+        var type = At(syntax.Offset, () => RegionColumns.IsRegionType(syntax)
+            ? throw SqlException.Unsupported("crdb_internal_region, other than for the region column of a new table,")
+            : StoredType.Declared(SchemaExpressions.TypeOf(syntax)));
+        var element = type.Sql.Element ?? type.Sql;
+        return element is { Kind: TypeKind.Char, Length: null } ? throw SqlException.Unsupported("bpchar without a length", syntax.Offset)
+            : collation is not { } name ? type
+            : !element.IsString
+                ? throw new SqlException(SqlStates.DatatypeMismatch, $"collations are not supported by type {element.Name}", name.Offset)
+            : name.Text is "default" or "C.utf8" ? type
+            : throw SqlException.Unsupported($"the collation \"{name.Text}\" of a column", name.Offset);
+    }
+
+    /// <summary>Returns a column with another default, or with none. A constant is stored as its value, and all else as text.</summary>
+    public static ColumnSpec WithDefault(ColumnSpec column, WrittenExpression? written, EvaluationContext context)
+    {
+        column = column with { Default = null, DefaultFunction = null };
+        if (written is null)
+        {
+            return column;
+        }
+
+        var type = RowLayout.TypeOf(column);
+        var bound = SchemaExpressions.BindDefault(written.Syntax, type.Sql, context);
+        return bound is Call { Function.Name: "gen_random_uuid" } ? column with { DefaultFunction = ColumnSpec.RandomUuid }
+            : !IsImmutable(bound) ? column with { DefaultFunction = written.Text }
+            : ValueOf(bound, type, written.Syntax.Offset, context) is { IsNull: false } value ? column with { Default = value }
+            : column;
+    }
+
+    public static bool IsImmutable(Expression expression) =>
+        !expression.Contains(static node => node.OwnVolatility != Volatility.Immutable);
+
+    /// <summary>Evaluates an expression without columns, which has the type.</summary>
+    public static Datum ValueOf(Expression expression, StoredType type, int offset, EvaluationContext context) => At(offset, () =>
+        context.EvaluateBounded(ExpressionCompiler.Compile(expression, static _ => -1), []) is { Bytes: <= DefaultBytesMax } value
+            ? type.Store(value)
+            : throw new SqlException(SqlStates.LimitExceeded, $"a value in a definition may take {DefaultBytesMax} bytes of memory"));
+
+    public static ColumnSequence SequenceOf(IdentitySyntax identity, SqlType type)
+    {
+        RequireIdentityType(type, identity.Offset);
+        var increment = identity.Increment ?? 1;
+        var highest = type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
+        var (min, max) = increment < 0 ? (-highest - 1, -1L) : (1L, highest);
+
+        // A sequence never goes back behind its start, so only the limit ahead of it matters.
+        if (increment < 0 ? identity.Min > min : identity.Max < max)
+        {
+            throw SqlException.Unsupported("a sequence that ends before the limit of its type", identity.Offset);
+        }
+
+        (min, max) = (identity.Min ?? min, identity.Max ?? max);
+        var start = identity.Start ?? (increment < 0 ? max : min);
+        var mistake = increment == 0 ? "INCREMENT must not be zero"
+            : min < -highest - 1 || max > highest || min >= max ? $"MINVALUE and MAXVALUE must be a range within the type {type.Name}"
+            : start < min || start > max ? $"START value ({start}) must be between {min} and {max}"
+            : identity.Cache is < 1 or > int.MaxValue ? $"CACHE ({identity.Cache}) must be between 1 and {int.MaxValue}"
+            : null;
+        return mistake is null
+            ? new(identity.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault, start, increment, (int?)identity.Cache)
+            : throw new SqlException(SqlStates.InvalidParameterValue, mistake, identity.Offset);
+    }
+
+    public static void RequireIdentityType(SqlType type, int offset)
+    {
+        if (!type.IsInteger)
+        {
+            throw new SqlException(SqlStates.InvalidParameterValue, "identity column type must be smallint, integer, or bigint", offset);
+        }
+    }
+
+    private static string? SerialType(TypeSyntax type) => type.Name switch
+    {
+        "smallserial" or "serial2" or "serial" or "serial4" or "bigserial" or "serial8" when type.IsArray =>
+            throw SqlException.Unsupported("an array of serial", type.Offset),
+        "smallserial" or "serial2" => "int2",
+        "serial" or "serial4" => "int4",
+        "bigserial" or "serial8" => "int8",
+        _ => null,
+    };
+
+    private static T At<T>(int offset, Func<T> work)
+    {
+        try
+        {
+            return work();
+        }
+        catch (SqlException error)
+        {
+            throw error.At(offset);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans the changes of the constraints of an existing table.</summary>
+internal sealed class ConstraintPlanner(TableSteps steps)
+{
+    private readonly TableDraft _table = steps.Table;
+
+    public void Add(ConstraintSyntax constraint)
+    {
+        switch (constraint)
+        {
+            case CheckSyntax check:
+                steps.AddCheck(_table.AddCheck(check));
+                break;
+            case IndexSyntax { Form: IndexForm.PrimaryKey } key:
+                AddPrimaryKey(key);
+                break;
+            default:
+                steps.AddIndex(_table.IndexOf((IndexSyntax)constraint));
+                break;
+        }
+    }
+
+    public void Drop(Identifier name, bool ifExists)
+    {
+        if (!_table.HasConstraint(name.Text))
+        {
+            steps.Plan.Skip(ifExists, Missing(name));
+        }
+        else if (IsCheck(name.Text))
+        {
+            steps.DropCheck(name.Text);
+        }
+        else if (name.Text == PrimaryKeys.NameOfStored(_table.Spec))
+        {
+            steps.NamePrimaryKey("");
+            steps.Plan.Notices.Add(
+                $"rows of \"{_table.Spec.Name}\" are still stored by ({string.Join(", ", _table.Spec.PrimaryKey)}), which stays unique");
+        }
+        else
+        {
+            steps.DropIndex(name.Text);
+        }
+    }
+
+    public void Rename(Identifier constraint, Identifier name)
+    {
+        if (!_table.HasConstraint(constraint.Text))
+        {
+            throw Missing(constraint);
+        }
+
+        if (IsCheck(constraint.Text))
+        {
+            steps.Alter(new TableAlteration.RenameCheck(constraint.Text, _table.FreeConstraintName(name)));
+        }
+        else
+        {
+            RenameIndex(constraint.Text, name);
+        }
+    }
+
+    public void RenameIndex(string index, Identifier name)
+    {
+        if (_table.Spec.Indexes.FirstOrDefault(one => one.Name == index) is { } found)
+        {
+            steps.Alter(new TableAlteration.RenameIndex(index, _table.FreeIndexName(name, found.Role)));
+        }
+        else
+        {
+            steps.NamePrimaryKey(_table.FreeIndexName(name, IndexRole.PrimaryKey));
+        }
+    }
+
+    private bool IsCheck(string name) => _table.Spec.Checks.Any(check => check.Name == name);
+
+    private SqlException Missing(Identifier name) =>
+        new(SqlStates.UndefinedObject, $"constraint \"{name.Text}\" of relation \"{_table.Spec.Name}\" does not exist", name.Offset);
+
+    private void AddPrimaryKey(IndexSyntax syntax)
+    {
+        var key = PrimaryKeys.ColumnsOf(_table.Spec).IsEmpty ? _table.IndexOf(syntax) : throw _table.SecondPrimaryKey(syntax.Offset);
+        if (PrimaryKeys.HasRowId(_table.Spec))
+        {
+            foreach (var column in key.Columns)
+            {
+                steps.ForbidNull(column);
+            }
+
+            steps.AddIndex(key);
+        }
+        else if (key.Columns.Order().SequenceEqual(_table.Spec.PrimaryKey.Order()))
+        {
+            steps.NamePrimaryKey(key.Name);
+        }
+        else
+        {
+            throw SqlException.Unsupported(
+                $"a primary key other than ({string.Join(", ", _table.Spec.PrimaryKey)}), by which the rows are stored,", syntax.Offset);
+        }
+    }
+}

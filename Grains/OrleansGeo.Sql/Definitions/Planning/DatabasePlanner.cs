@@ -1,0 +1,137 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans CREATE, ALTER and DROP DATABASE. The store checks whether regions and goals fit together.</summary>
+internal sealed class DatabasePlanner(DatabaseSpec? database, IReadOnlyList<TableInfo> tables, DefinitionPlan plan)
+{
+    private const int RegionsMax = 1_000;
+
+    public void Add(DatabaseStatement statement, string calledRegion)
+    {
+        var (name, offset) = (statement.Name.Text, statement.Name.Offset);
+        var missing = new SqlException(SqlStates.InvalidCatalogName, $"database \"{name}\" does not exist", offset);
+        var exists = new SqlException(SqlStates.DuplicateDatabase, $"database \"{name}\" already exists", offset);
+        switch (statement)
+        {
+            case CreateDatabaseStatement create when database is not null:
+                plan.Skip(create.IfNotExists, exists);
+                break;
+            case CreateDatabaseStatement create:
+                plan.Add(new DefinitionStep.OnDatabase(new CreateDatabase(SpecOf(create, calledRegion)))
+                {
+                    Excuse = DefinitionPlan.Excuse(create.IfNotExists, "database-exists", exists),
+                });
+                break;
+            case DropDatabaseStatement drop when database is null:
+                plan.Skip(drop.IfExists, missing);
+                break;
+            case DropDatabaseStatement drop:
+                foreach (var table in tables.Select(static table => table.Spec.Name))
+                {
+                    plan.Add(new DefinitionStep.OnTable(new DropTable(new(name, table)))
+                    {
+                        Excuse = ("table-not-found", $"table \"{table}\" was dropped by another request"),
+                    });
+                }
+
+                plan.Add(new DefinitionStep.OnDatabase(new DropDatabase(name))
+                {
+                    Excuse = DefinitionPlan.Excuse(drop.IfExists, "database-not-found", missing),
+                });
+                break;
+            default:
+                Alter(database ?? throw missing, ((AlterDatabaseStatement)statement).Action);
+                break;
+        }
+    }
+
+    private static DatabaseSpec SpecOf(CreateDatabaseStatement create, string calledRegion)
+    {
+        var settings = create.Settings;
+        if (settings.PrimaryRegion is null && (!settings.Regions.IsEmpty || settings.SecondaryRegion is not null))
+        {
+            throw new SqlException(SqlStates.InvalidObjectDefinition, "a database with regions needs a PRIMARY REGION", create.Name.Offset);
+        }
+
+        var (primary, secondary) = (settings.PrimaryRegion?.Text ?? calledRegion, settings.SecondaryRegion?.Text);
+        return new(
+            create.Name.Text, primary, [.. new[] { primary }.Union(NamesOf(settings.Regions)).Union([secondary ?? primary])],
+            NewTables.GoalOf(settings.SurvivesRegion) ?? SurvivalGoal.Zone, PlacementOf(settings) ?? PlacementPolicy.Default, secondary);
+    }
+
+    private static ImmutableArray<string> NamesOf(ImmutableArray<Identifier> regions) => regions.Length <= RegionsMax
+        ? [.. regions.Select(static region => region.Text)]
+        : throw new SqlException(SqlStates.LimitExceeded, $"a list can have at most {RegionsMax} regions", regions[RegionsMax].Offset);
+
+    private static PlacementPolicy? PlacementOf(DatabaseSettings settings) =>
+        settings.IsRestricted is not { } isRestricted ? null : isRestricted ? PlacementPolicy.Restricted : PlacementPolicy.Default;
+
+    private void Alter(DatabaseSpec spec, DatabaseAction action)
+    {
+        SqlException Missing(string kind, Identifier name) =>
+            new(SqlStates.UndefinedObject, $"database \"{spec.Name}\" has no {kind} \"{name.Text}\"", name.Offset);
+        SqlException Exists(string kind, Identifier name) =>
+            new(SqlStates.DuplicateObject, $"database \"{spec.Name}\" already has the {kind} \"{name.Text}\"", name.Offset);
+        bool HasGroup(Identifier name) => spec.SuperRegions.Any(group => group.Name == name.Text);
+        switch (action)
+        {
+            case DatabaseAction.AddRegion add when spec.Regions.Contains(add.Region.Text):
+                plan.Skip(add.IfNotExists, Exists("region", add.Region));
+                break;
+            case DatabaseAction.AddRegion add:
+                Change(new DatabaseChange.AddRegion(add.Region.Text));
+                break;
+            case DatabaseAction.DropRegion drop when !spec.Regions.Contains(drop.Region.Text):
+                plan.Skip(drop.IfExists, Missing("region", drop.Region));
+                break;
+            case DatabaseAction.DropRegion drop:
+                Change(new DatabaseChange.DropRegion(drop.Region.Text));
+                break;
+            case DatabaseAction.DropSecondaryRegion drop when spec.SecondaryRegion is null:
+                plan.Skip(drop.IfExists, new(SqlStates.UndefinedObject, $"database \"{spec.Name}\" has no secondary region", plan.Offset));
+                break;
+            case DatabaseAction.DropSecondaryRegion:
+                Change(new DatabaseChange.Set(SecondaryRegion: new(null)));
+                break;
+            case DatabaseAction.SetSuperRegion set when set.IsNew == HasGroup(set.Name):
+                throw set.IsNew ? Exists("super region", set.Name) : Missing("super region", set.Name);
+            case DatabaseAction.SetSuperRegion set:
+                Change(new DatabaseChange.SetSuperRegion(new(set.Name.Text, NamesOf(set.Regions))));
+                break;
+            case DatabaseAction.DropSuperRegion drop when !HasGroup(drop.Name):
+                plan.Skip(drop.IfExists, Missing("super region", drop.Name));
+                break;
+            case DatabaseAction.DropSuperRegion drop:
+                Change(new DatabaseChange.DropSuperRegion(drop.Name.Text));
+                break;
+            default:
+                Set(spec, ((DatabaseAction.Set)action).Settings);
+                break;
+        }
+    }
+
+    private void Set(DatabaseSpec spec, DatabaseSettings settings)
+    {
+        var set = new DatabaseChange.Set(
+            settings.PrimaryRegion?.Text, NewTables.GoalOf(settings.SurvivesRegion), PlacementOf(settings),
+            settings.SecondaryRegion is { } secondary ? new(secondary.Text) : null);
+
+        // In CockroachDB, a database without regions gets its first one so. Here such a database has the region where it was created.
+        if (set.PrimaryRegion is { } primary && spec is { Regions: [var only], SuperRegions.IsEmpty: true } && only != primary
+            && tables.All(static table => table.Spec is
+                { Failover.IsEmpty: true, Locality: TableLocality.Regional { Region: null } or TableLocality.Global }))
+        {
+            Change(new DatabaseChange.AddRegion(primary));
+            Change(set);
+            Change(new DatabaseChange.DropRegion(only));
+        }
+        else
+        {
+            Change(set);
+        }
+    }
+
+    private void Change(DatabaseChange change) => plan.Add(new DefinitionStep.Operation(new ChangeDatabase(database!.Name, change)));
+}

@@ -1,0 +1,64 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The calls of the store that execute a statement, and the remarks for its caller.</summary>
+internal sealed class DefinitionPlan
+{
+    public List<DefinitionStep> Steps { get; } = [];
+
+    public List<string> Notices { get; } = [];
+
+    /// <summary>The place in the text that the next steps come from.</summary>
+    public int Offset { get; set; }
+
+    public void Add(DefinitionStep step) => Steps.Add(step with { Offset = Offset });
+
+    /// <summary>Fails, unless the statement has IF [NOT] EXISTS. Then the error is only a notice.</summary>
+    public void Skip(bool isExcused, SqlException error) => Notices.Add(isExcused ? NoticeOf(error) : throw error);
+
+    /// <summary>Returns the same for an error that a concurrent change may still cause in the store.</summary>
+    public static (string Code, string Notice)? Excuse(bool isExcused, string code, SqlException error) =>
+        isExcused ? (code, NoticeOf(error)) : null;
+
+    private static string NoticeOf(SqlException error) => $"{error.Message}, skipping";
+}
+
+/// <summary>One change of the catalog. Closed.</summary>
+internal abstract record DefinitionStep
+{
+    private DefinitionStep()
+    {
+    }
+
+    public int Offset { get; init; }
+
+    /// <summary>The step that reverts this one; null if there is none.</summary>
+    public DefinitionStep? Undo { get; init; }
+
+    /// <summary>The code of an error of the store that is only a notice.</summary>
+    public (string Code, string Notice)? Excuse { get; init; }
+
+    public sealed record OnTable(StoreRequest<TableInfo> Call) : DefinitionStep;
+
+    public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep;
+
+    /// <summary>A call that begins an operation. The step ends with that.</summary>
+    public sealed record Operation(StoreRequest<OperationInfo> Call) : DefinitionStep
+    {
+        /// <summary>A step that must follow the call at once, however long the operation takes.</summary>
+        public DefinitionStep? Meanwhile { get; init; }
+
+        /// <summary>The error if rows violate the change, instead of that of the operation.</summary>
+        public SqlException? Violation { get; init; }
+
+        /// <summary>Returns null for an operation that is done.</summary>
+        public SqlException? ErrorOf(OperationRecord ended) => ended.State switch
+        {
+            OperationState.Done => null,
+            OperationState.Cancelled => new(SqlStates.QueryCanceled, $"the operation {ended.Id} was cancelled", Offset),
+            _ => Violation?.At(Offset)
+                ?? new(ended.FailureSqlState ?? SqlStates.WrongObjectState, ended.Index?.Failure ?? ended.Job!.Failure!, Offset),
+        };
+    }
+}

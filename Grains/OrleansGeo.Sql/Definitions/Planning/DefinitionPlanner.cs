@@ -1,0 +1,147 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Checks a statement against the catalog, and lists the calls that execute it. Pure, as are all the planners.</summary>
+internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationContext context, DefinitionPlan plan)
+{
+    private const int ActionsMax = 1_000;
+
+    /// <summary>Plans a statement that changes the catalog. The database may be null only for a statement about databases.</summary>
+    /// <exception cref="SqlException">The statement is wrong.</exception>
+    public static DefinitionPlan Plan(
+        DefinitionStatement statement, DatabaseSpec? database, IReadOnlyList<TableInfo> tables, EvaluationContext context)
+    {
+        var plan = new DefinitionPlan { Offset = statement.Offset };
+        if (statement is DatabaseStatement ofDatabase)
+        {
+            new DatabasePlanner(database, tables, plan).Add(ofDatabase, context.GatewayRegion);
+        }
+        else
+        {
+            new DefinitionPlanner(new(database!, tables), context, plan).Add(statement);
+        }
+
+        return plan;
+    }
+
+    private void Add(DefinitionStatement statement)
+    {
+        switch (statement)
+        {
+            case CreateTableStatement create:
+                CreateTable(create);
+                break;
+            case AlterTableStatement { Actions.Length: > ActionsMax }:
+                throw new SqlException(SqlStates.LimitExceeded, $"ALTER TABLE can have at most {ActionsMax} actions", statement.Offset);
+            case AlterTableStatement alter when catalog.FindTable(alter.Table) is { } table:
+                new AlterTablePlanner(StepsOf(table)).Add(alter.Actions);
+                break;
+            case AlterTableStatement alter:
+                plan.Skip(alter.IfExists, DefinitionCatalog.Missing(alter.Table));
+                break;
+            case DropTableStatement drop:
+                DropTables(drop);
+                break;
+            case CreateIndexStatement create:
+                CreateIndex(create);
+                break;
+            case RenameIndexStatement rename when catalog.FindOwner(rename.Index) is { } owner:
+                new ConstraintPlanner(StepsOf(owner)).RenameIndex(rename.Index.Name.Text, rename.Name);
+                break;
+            case RenameIndexStatement rename:
+                var (schema, _, name) = rename.Index;
+                plan.Skip(rename.IfExists, DefinitionCatalog.Missing(new(schema, name, name.Offset)));
+                break;
+            default:
+                DropIndexes((DropIndexStatement)statement);
+                break;
+        }
+    }
+
+    private TableSteps StepsOf(TableSpec table) => new(new(catalog, table, context), plan);
+
+    private void CreateTable(CreateTableStatement create)
+    {
+        if (DefinitionCatalog.CheckSchema(create.Table.Schema) is { } wrongSchema)
+        {
+            throw wrongSchema;
+        }
+
+        var exists = DefinitionCatalog.Exists(create.Table.Name);
+        if (catalog.HasRelation(create.Table.Name.Text))
+        {
+            plan.Skip(create.IfNotExists, exists);
+            return;
+        }
+
+        var table = NewTables.SpecOf(create, catalog, context, plan.Notices);
+        plan.Add(new DefinitionStep.OnTable(new CreateTable(catalog.Database.Name, table))
+        {
+            Excuse = DefinitionPlan.Excuse(create.IfNotExists, "table-exists", exists),
+        });
+    }
+
+    private void DropTables(DropTableStatement drop)
+    {
+        foreach (var name in drop.Tables.DistinctBy(static table => (table.Schema?.Text ?? "public", table.Name.Text)))
+        {
+            var missing = DefinitionCatalog.CheckSchema(name.Schema)
+                ?? new(SqlStates.UndefinedTable, $"table \"{name.Name.Text}\" does not exist", name.Offset);
+            if (catalog.FindTable(name) is not { } table)
+            {
+                plan.Skip(drop.IfExists, missing);
+                continue;
+            }
+
+            plan.Offset = name.Offset;
+            plan.Add(new DefinitionStep.OnTable(new DropTable(new(catalog.Database.Name, table.Name)))
+            {
+                Excuse = DefinitionPlan.Excuse(drop.IfExists, "table-not-found", missing),
+            });
+        }
+    }
+
+    private void CreateIndex(CreateIndexStatement create)
+    {
+        var steps = StepsOf(catalog.FindTable(create.Table) ?? throw DefinitionCatalog.Missing(create.Table));
+        if (create is not { IfNotExists: true, Index.Name: { } name })
+        {
+            steps.AddIndex(steps.Table.IndexOf(create.Index));
+        }
+        else if (catalog.HasRelation(name.Text))
+        {
+            plan.Skip(isExcused: true, DefinitionCatalog.Exists(name));
+        }
+        else
+        {
+            steps.AddIndex(steps.Table.IndexOf(create.Index), DefinitionPlan.Excuse(true, "index-exists", DefinitionCatalog.Exists(name)));
+        }
+    }
+
+    private void DropIndexes(DropIndexStatement drop)
+    {
+        var dropped = new HashSet<(string Table, string Index)>();
+        foreach (var index in drop.Indexes)
+        {
+            var (name, offset) = (index.Name.Text, index.Name.Offset);
+            var missing = DefinitionCatalog.CheckSchema(index.Schema)
+                ?? new(SqlStates.UndefinedObject, $"index \"{name}\" does not exist", offset);
+            if (catalog.FindOwner(index) is not { } owner)
+            {
+                plan.Skip(drop.IfExists, missing);
+            }
+            else if (!owner.Indexes.Any(one => one.Name == name && one.Role == IndexRole.Index))
+            {
+                throw new SqlException(
+                    SqlStates.DependentObjects, $"index \"{name}\" belongs to a constraint; use ALTER TABLE … DROP CONSTRAINT", offset);
+            }
+            else if (dropped.Add((owner.Name, name)))
+            {
+                plan.Offset = offset;
+                StepsOf(owner).DropIndex(name, DefinitionPlan.Excuse(drop.IfExists, "index-not-found", missing));
+            }
+        }
+    }
+}

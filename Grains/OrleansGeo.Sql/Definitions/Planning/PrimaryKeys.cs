@@ -1,0 +1,37 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Tells the key under which rows are stored from the primary key that SQL sees. They differ if a table was created without a primary key,
+/// or if that was dropped.
+/// </summary>
+internal static class PrimaryKeys
+{
+    private const string RowIdName = "rowid";
+
+    /// <summary>Returns the column that is the stored key of a table without a primary key.</summary>
+    public static ColumnSpec NewRowId(Func<string, bool> isTaken) => new(
+        DefinitionNames.Numbered(static number => RowIdName + number, isTaken), DatumType.Uuid, Nullable: false,
+        DefaultFunction: ColumnSpec.RandomUuid)
+    {
+        SqlType = SqlType.Uuid.ToString(),
+        Hidden = true,
+    };
+
+    public static bool IsRowId(ColumnSpec column) => column is { Hidden: true, HasRandomUuid: true }
+        && column.Name.StartsWith(RowIdName, StringComparison.Ordinal);
+
+    public static bool HasRowId(TableSpec table) =>
+        table.PrimaryKey is [var key] && table.Columns.Any(one => one.Name == key && IsRowId(one));
+
+    /// <summary>Returns the name of the stored key as a constraint; null if it is not one.</summary>
+    public static string? NameOfStored(TableSpec table) =>
+        table.PrimaryKeyName is "" || table.PrimaryKey.IsEmpty || HasRowId(table) ? null : table.KeyName();
+
+    /// <summary>Returns the columns of the primary key that SQL sees; none if there is none.</summary>
+    public static ImmutableArray<string> ColumnsOf(TableSpec table) => NameOfStored(table) is not null ? table.PrimaryKey
+        : table.Indexes.FirstOrDefault(static index => index.Role == IndexRole.PrimaryKey)?.Columns ?? [];
+
+    /// <summary>Returns the names of the indexes and of the primary key.</summary>
+    public static IEnumerable<string> IndexNamesOf(TableSpec table) =>
+        table.Indexes.Select(static index => index.Name).Union(NameOfStored(table) is { } key ? [key] : [], StringComparer.Ordinal);
+}

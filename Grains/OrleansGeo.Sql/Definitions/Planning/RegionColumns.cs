@@ -1,0 +1,75 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Chooses and converts the column that has the region of each row.</summary>
+internal static class RegionColumns
+{
+    /// <summary>The name that REST and the SDK use too.</summary>
+    public const string Usual = "region";
+
+    /// <summary>CockroachDB's name, for tables in which the usual one means something else.</summary>
+    public const string Other = "crdb_region";
+
+    private const string TypeName = "crdb_internal_region";
+
+    public static bool IsRegionType(TypeSyntax type) =>
+        type is { Name: TypeName or $"public.{TypeName}", IsArray: false, Modifiers.IsEmpty: true };
+
+    /// <summary>Returns the region column of a new table. It is a hidden one if the statement does not declare it.</summary>
+    public static ColumnDefinition Choose(CreateTableStatement create, LocalitySyntax locality, List<string> notices)
+    {
+        ColumnDefinition? Find(string name) => create.Columns.FirstOrDefault(column => column.Name.Text == name);
+        var name = locality.Name ?? new(Usual, IsQuoted: true, locality.Offset);
+        if (locality.Name is null && Find(Other) is { } other)
+        {
+            return other;
+        }
+
+        if (locality.Name is null && Find(Usual) is { Computed: null, IsHidden: false } usual && !IsRegionType(usual.Type))
+        {
+            name = name with { Text = Other };
+            notices.Add($"the column \"{Usual}\" does not place the rows, but the hidden column \"{Other}\" does; "
+                + $"REGIONAL BY ROW AS {Usual} would use it");
+        }
+
+        return Find(name.Text) ?? new(name, new(TypeName, [], IsArray: false, name.Offset)) { IsHidden = true };
+    }
+
+    public static ColumnSpec SpecOf(ColumnDefinition definition, TableDraft table)
+    {
+        var plain = definition with
+        {
+            Type = IsRegionType(definition.Type) ? definition.Type with { Name = "text" } : definition.Type,
+            IsNullable = false,
+            Default = null,
+            Computed = null,
+        };
+        var column = ColumnSpecs.Of(plain, table.Context);
+        if (RowLayout.TypeOf(column).Sql.Kind is not (TypeKind.Text or TypeKind.VarChar))
+        {
+            throw new SqlException(
+                SqlStates.InvalidTableDefinition, $"the region column \"{column.Name}\" must have the type text", plain.Type.Offset);
+        }
+
+        // Without a default, a row gets the region of the called node.
+        return definition.Default is not { Syntax: var value } || IsGatewayRegion(value)
+            ? column : column with { Default = Datum.FromString(RegionOf(value, table.Catalog)) };
+    }
+
+    /// <summary>Returns the region that a constant names.</summary>
+    public static string RegionOf(ExpressionSyntax value, DefinitionCatalog catalog) =>
+        WithoutCasts(value) is LiteralSyntax { Kind: LiteralKind.String } literal
+            ? catalog.RegionOf(new(literal.Text, IsQuoted: true, literal.Offset))
+            : throw SqlException.Unsupported("a region that is not a quoted name", value.Offset);
+
+    public static ExpressionSyntax WithoutCasts(ExpressionSyntax value) =>
+        value is CastSyntax cast && (IsRegionType(cast.Type) || cast.Type is { Name: "text", IsArray: false })
+            ? WithoutCasts(cast.Operand) : value;
+
+    private static bool IsGatewayRegion(ExpressionSyntax value) => WithoutCasts(value) switch
+    {
+        CallSyntax { Name: "default_to_database_primary_region", Arguments: [var region] } => IsGatewayRegion(region),
+        var other => other is CallSyntax { Name: "gateway_region", Arguments.IsEmpty: true },
+    };
+}

@@ -1,0 +1,78 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Converts the CASE of a computed region column to a rule.</summary>
+internal sealed class RegionRuleReader(TableDraft table)
+{
+    private const int ValuesMax = 10_000;
+
+    private int _values;
+
+    /// <summary>Returns the rule. A CASE without ELSE also adds a check to the table, because a rule gives every row a region.</summary>
+    public RegionRule Read(ExpressionSyntax computed)
+    {
+        if (RegionColumns.WithoutCasts(computed) is not CaseSyntax choice)
+        {
+            return computed is LiteralSyntax or CastSyntax ? new([new(RegionOf(computed), [])]) : throw Unsupported(computed);
+        }
+
+        List<RegionCase> cases =
+        [
+            .. from branch in choice.Branches
+               let condition = choice.Operand is { } left
+                   ? new OperatorSyntax("=", left, branch.Condition, branch.Offset) : branch.Condition
+               from alternative in Operands(condition, isAnd: false)
+               select new RegionCase(RegionOf(branch.Result), [.. Operands(alternative, isAnd: true).Select(TestOf)]),
+        ];
+        if (choice.Else is null)
+        {
+            var text = $"({string.Join(" OR ", cases.Select(one => TablePrinter.ConditionOf(one, table.Spec)))}) IS TRUE";
+            table.AddCheck(new(null, new(SchemaExpressions.Parse(text), text), computed.Offset));
+        }
+
+        return new([.. cases, new(choice.Else is { } otherwise ? RegionOf(otherwise) : cases[^1].Region, [])]);
+    }
+
+    private static IEnumerable<ExpressionSyntax> Operands(ExpressionSyntax condition, bool isAnd) =>
+        condition is LogicalSyntax logical && logical.IsAnd == isAnd
+            ? logical.Operands.SelectMany(one => Operands(one, isAnd)) : [condition];
+
+    private static SqlException Unsupported(ExpressionSyntax part) =>
+        SqlException.Unsupported("a computed region other than a CASE that compares columns with constants by = and IN", part.Offset);
+
+    private string RegionOf(ExpressionSyntax result) => RegionColumns.RegionOf(result, table.Catalog);
+
+    private RegionTest TestOf(ExpressionSyntax test) => test switch
+    {
+        OperatorSyntax { Symbol: "=", Left: ColumnSyntax column } equal => TestOf(column, [equal.Right]),
+        OperatorSyntax { Symbol: "=", Left: { } value, Right: ColumnSyntax column } => TestOf(column, [value]),
+        InListSyntax { IsNegated: false, Operand: ColumnSyntax column } list => TestOf(column, list.Items),
+        _ => throw Unsupported(test),
+    };
+
+    private RegionTest TestOf(ColumnSyntax name, ImmutableArray<ExpressionSyntax> constants)
+    {
+        if ((_values += constants.Length) > ValuesMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"a computed region can have at most {ValuesMax} values", name.Offset);
+        }
+
+        var column = name.Qualifier.IsEmpty ? table.ColumnOf(name.Name) : throw Unsupported(name);
+        var type = RowLayout.TypeOf(column);
+        return type.KeepsOrder ? new(column.Name, [.. constants.Select(ValueOf)]) : throw Unsupported(name);
+
+        // The cast to the column's type may round the constant. Then the rule would match a value that the condition does not.
+        Datum ValueOf(ExpressionSyntax constant)
+        {
+            var context = table.Context;
+            var equal = SchemaExpressions.BindCheck(
+                new OperatorSyntax("=", name, constant, constant.Offset), table.Spec.Name, [new(column.Name, type.Sql, true)], context);
+            var bound = SchemaExpressions.BindDefault(constant, type.Sql, context);
+            var value = ColumnSpecs.IsImmutable(bound) ? ColumnSpecs.ValueOf(bound, type, constant.Offset, context) : Datum.Null;
+            return context.EvaluateBounded(ExpressionCompiler.Compile(equal, static _ => 0), [type.ToSql(value, context)]).IsTrue
+                ? value : throw SqlException.Unsupported("a value that the column cannot have, in a computed region,", constant.Offset);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>A table as the parts of a statement leave it. Each part is checked against it, before anything is executed.</summary>
+internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, EvaluationContext context)
+{
+    public TableSpec Spec { get; set; } = spec;
+
+    public DefinitionCatalog Catalog => catalog;
+
+    public EvaluationContext Context => context;
+
+    public TableRef Name => new(catalog.Database.Name, Spec.Name);
+
+    public ColumnSpec? FindColumn(string name) => Spec.Columns.FirstOrDefault(column => column.Name == name);
+
+    public ColumnSpec ColumnOf(Identifier name) => FindColumn(name.Text) ?? throw Missing(name);
+
+    public SqlException Missing(Identifier column) =>
+        new(SqlStates.UndefinedColumn, $"column \"{column.Text}\" of relation \"{Spec.Name}\" does not exist", column.Offset);
+
+    public SqlException Exists(Identifier column) =>
+        new(SqlStates.DuplicateColumn, $"column \"{column.Text}\" of relation \"{Spec.Name}\" already exists", column.Offset);
+
+    public void AddColumn(ColumnSpec column, int offset) => Spec =
+        FindColumn(column.Name) is not null ? throw Exists(new(column.Name, IsQuoted: true, offset))
+        : Spec.Columns.Length < GeoLimits.ColumnsMax ? Spec with { Columns = Spec.Columns.Add(column) }
+        : throw new SqlException(SqlStates.TooManyColumns, $"tables can have at most {GeoLimits.ColumnsMax} columns", offset);
+
+    public void SetColumn(ColumnSpec column) =>
+        Spec = Spec with { Columns = [.. Spec.Columns.Select(one => one.Name == column.Name ? column : one)] };
+
+    /// <summary>Binds a condition. The id of each column is its position.</summary>
+    public Expression Bind(ExpressionSyntax condition) => SchemaExpressions.BindCheck(
+        condition, Spec.Name, [.. Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))],
+        context);
+
+    /// <summary>Returns the names of the columns that a bound condition uses.</summary>
+    public List<string> ColumnsIn(Expression condition)
+    {
+        var positions = new SortedSet<int>();
+        Collect(condition);
+        return [.. positions.Select(position => Spec.Columns[position].Name)];
+
+        void Collect(Expression node)
+        {
+            if (node is ColumnRef column)
+            {
+                positions.Add(column.Column);
+            }
+
+            foreach (var child in node.Children)
+            {
+                Collect(child);
+            }
+        }
+    }
+
+    public CheckSpec AddCheck(CheckSyntax syntax)
+    {
+        if (Spec.Checks.Length == GeoLimits.ChecksMax)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.ChecksMax} checks", syntax.Offset);
+        }
+
+        var condition = Bind(syntax.Condition.Syntax);
+        if (!ColumnSpecs.IsImmutable(condition))
+        {
+            throw SqlException.Unsupported("a check whose result can change while the row stays the same", syntax.Offset);
+        }
+
+        var name = syntax.Name is { } given ? FreeConstraintName(given)
+            : DefinitionNames.Generated(Spec.Name, ColumnsIn(condition) is [var only] ? [only] : [], "check", HasConstraint);
+        var check = new CheckSpec(name, syntax.Condition.Text);
+        Spec = Spec with { Checks = Spec.Checks.Add(check) };
+        return check;
+    }
+
+    /// <summary>Returns an index or key with its name, without adding it.</summary>
+    public IndexSpec IndexOf(IndexSyntax syntax)
+    {
+        if (syntax.Columns.Length > GeoLimits.KeyColumnsMax || syntax.Included.Length > GeoLimits.ColumnsMax)
+        {
+            throw new SqlException(SqlStates.TooManyColumns, $"an index can have at most {GeoLimits.KeyColumnsMax} columns", syntax.Offset);
+        }
+
+        var (role, label) = syntax.Form switch
+        {
+            IndexForm.PrimaryKey => (IndexRole.PrimaryKey, "pkey"),
+            IndexForm.UniqueConstraint => (IndexRole.Unique, "key"),
+            _ => (IndexRole.Index, "idx"),
+        };
+        ImmutableArray<string> columns = [.. syntax.Columns.Select(ElementOf).Distinct()];
+        if (role != IndexRole.Index && columns.Length < syntax.Columns.Length)
+        {
+            throw new SqlException(SqlStates.DuplicateColumn, "a column appears twice in the constraint", syntax.Offset);
+        }
+
+        string[] included = [.. syntax.Included.Select(column => ColumnOf(column).Name)];
+        var parts = syntax.Columns.Select(static column => column.IsLower ? "lower" : column.Name.Text).Concat(included);
+        var name = syntax.Name is { } given ? FreeIndexName(given, role) : DefinitionNames.Generated(
+            Spec.Name, role == IndexRole.PrimaryKey ? [] : parts, label, one => HasRelation(one) || HasConstraint(one));
+
+        // Every index contains the stored key.
+        return new(name, columns, Unique: syntax.Form != IndexForm.Index)
+        {
+            Role = role,
+            Storing = [.. included.Except(columns).Except(Spec.PrimaryKey)],
+        };
+    }
+
+    public void AddIndex(IndexSpec index, int offset) => Spec = Spec.Indexes.Length < GeoLimits.IndexesMax
+        ? Spec with { Indexes = Spec.Indexes.Add(index) }
+        : throw new SqlException(SqlStates.LimitExceeded, $"tables can have at most {GeoLimits.IndexesMax} indexes", offset);
+
+    public SqlException SecondPrimaryKey(int offset) =>
+        new(SqlStates.InvalidTableDefinition, $"multiple primary keys for table \"{Spec.Name}\" are not allowed", offset);
+
+    public bool HasRelation(string name) => name == Spec.Name || catalog.HasTable(name) || PrimaryKeys.IndexNamesOf(Spec).Contains(name)
+        || catalog.OwnersOf(name).Any(owner => owner.Name != Spec.Name);
+
+    public bool HasConstraint(string name) => name == PrimaryKeys.NameOfStored(Spec) || Spec.Checks.Any(check => check.Name == name)
+        || Spec.Indexes.Any(index => index.Name == name && index.Role != IndexRole.Index);
+
+    public string FreeConstraintName(Identifier name) => !HasConstraint(name.Text) ? DefinitionNames.Checked(name) : throw new SqlException(
+        SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for relation \"{Spec.Name}\" already exists", name.Offset);
+
+    public string FreeIndexName(Identifier name, IndexRole role) => HasRelation(name.Text) ? throw DefinitionCatalog.Exists(name)
+        : role == IndexRole.Index ? DefinitionNames.Checked(name) : FreeConstraintName(name);
+
+    private string ElementOf(IndexColumnSyntax element)
+    {
+        var column = ColumnOf(element.Name);
+        var (type, offset) = (RowLayout.TypeOf(column).Sql, element.Name.Offset);
+        return element.IsLower && !type.IsString
+                ? throw new SqlException(SqlStates.UndefinedFunction, $"function lower({type.Name}) does not exist", offset)
+            : type.Kind is TypeKind.Interval or TypeKind.Array
+                ? throw SqlException.Unsupported($"a key or index on the type {type.Name}", offset)
+            : element.IsLower ? IndexSpec.Lower(column.Name) : column.Name;
+    }
+}

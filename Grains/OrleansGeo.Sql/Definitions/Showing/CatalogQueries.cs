@@ -1,0 +1,120 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Executes the statements that only read the catalog. The columns of SHOW have the names that CockroachDB gives them.</summary>
+internal sealed class CatalogQueries(GatewayServices core, StoreCalls calls, string database)
+{
+    public Task<SqlResult> RunAsync(DefinitionStatement statement) =>
+        statement is ShowStatement show ? ShowAsync(show, show.Database?.Text ?? database) : CheckAsync((MaintenanceStatement)statement);
+
+    private static SqlResultColumn Text(string name) => new(name, SqlType.Text.Name);
+
+    private static SqlResultColumn Texts(string name) => new(name, SqlType.Text.ToArray().Name);
+
+    private static SqlResultColumn Flag(string name) => new(name, SqlType.Boolean.Name);
+
+    private static Datum Of(string? text) => text is null ? Datum.Null : Datum.FromString(text);
+
+    private static Datum Of(IEnumerable<string> texts) =>
+        StoredType.Declared(SqlType.Text.ToArray()).Store(SqlValue.Array([.. texts.Order(StringComparer.Ordinal).Select(SqlValue.Text)]));
+
+    private static Datum Of(SurvivalGoal goal) => Of(goal == SurvivalGoal.Region ? "region" : "zone");
+
+    private static Datum ZonesOf(string region, IEnumerable<NodeRecord> nodes) =>
+        Of(nodes.Where(node => node.Region == region).Select(static node => node.Zone).Distinct());
+
+    private static SqlResult Result<T>(ImmutableArray<SqlResultColumn> columns, IEnumerable<T> items, Func<T, ImmutableArray<Datum>> rowOf)
+    {
+        ImmutableArray<ImmutableArray<Datum>> rows = [.. items.Select(rowOf)];
+        return new(columns, rows) { RowCount = rows.Length };
+    }
+
+    private async Task<SqlResult> ShowAsync(ShowStatement show, string name)
+    {
+        if (show.Subject is ShowSubject.Regions or ShowSubject.ClusterRegions or ShowSubject.Databases)
+        {
+            return await ShowClusterAsync(show.Subject);
+        }
+
+        var spec = (await calls.ReadAsync(new GetDatabase(name))).Spec;
+        return show.Subject switch
+        {
+            ShowSubject.SurvivalGoal => Result(
+                [Text("database"), Text("survival_goal")], [spec], static one => [Of(one.Name), Of(one.Survive)]),
+            ShowSubject.DatabaseRegions => Result(
+                [Text("database"), Text("region"), Flag("primary"), Flag("secondary"), Texts("zones")],
+                spec.Regions.OrderBy(region => region != spec.PrimaryRegion).ThenBy(static region => region, StringComparer.Ordinal),
+                region =>
+                [
+                    Of(name), Of(region), Datum.FromBool(region == spec.PrimaryRegion), Datum.FromBool(region == spec.SecondaryRegion),
+                    ZonesOf(region, core.View.Nodes.Values),
+                ]),
+            ShowSubject.SuperRegions => Result(
+                [Text("database_name"), Text("super_region_name"), Texts("regions")], spec.SuperRegions,
+                group => [Of(name), Of(group.Name), Of(group.Regions)]),
+            _ => await ShowTablesAsync(spec, show.Table),
+        };
+    }
+
+    private async Task<SqlResult> ShowClusterAsync(ShowSubject subject)
+    {
+        DatabaseSpec[] databases = subject == ShowSubject.ClusterRegions ? []
+            : [.. (await calls.ReadAsync(new ListDatabases())).Items.Select(static one => one.Spec)];
+        if (subject == ShowSubject.Databases)
+        {
+            return Result(
+                [Text("database_name"), Text("primary_region"), Text("secondary_region"), Texts("regions"), Text("survival_goal")],
+                databases, static one => [Of(one.Name), Of(one.PrimaryRegion), Of(one.SecondaryRegion), Of(one.Regions), Of(one.Survive)]);
+        }
+
+        var regions = (await calls.ReadAsync(new GetCluster())).Regions.Order(StringComparer.Ordinal);
+        var nodes = core.View.Nodes.Values;
+        Datum Named(Func<DatabaseSpec, bool> matches) => Of(databases.Where(matches).Select(static one => one.Name));
+        return subject == ShowSubject.ClusterRegions
+            ? Result([Text("region"), Texts("zones")], regions, region => [Of(region), ZonesOf(region, nodes)])
+            : Result(
+                [Text("region"), Texts("zones"), Texts("database_names"), Texts("primary_region_of"), Texts("secondary_region_of")],
+                regions,
+                region =>
+                [
+                    Of(region), ZonesOf(region, nodes), Named(one => one.Regions.Contains(region)),
+                    Named(one => one.PrimaryRegion == region), Named(one => one.SecondaryRegion == region),
+                ]);
+    }
+
+    private async Task<SqlResult> ShowTablesAsync(DatabaseSpec spec, TableSyntax? name)
+    {
+        var tables = (await calls.ReadAsync(new ListTables(spec.Name))).Items
+            .RemoveAll(static one => UnfinishedTables.IsName(one.Spec.Name));
+        return await core.Host.ScanBesideAsync(() => name is null
+            ? Result(
+                [Text("schema_name"), Text("table_name"), Text("type"), Text("locality")], tables,
+                static one => [Of("public"), Of(one.Spec.Name), Of("table"), Of(TablePrinter.LocalityOf(one.Spec.Locality))])
+            : Result(
+                [Text("table_name"), Text("create_statement")],
+                [new DefinitionCatalog(spec, tables).FindTable(name) ?? throw DefinitionCatalog.Missing(name)],
+                found => [Of(found.Name), Of(TablePrinter.Print(tables.First(one => one.Spec.Name == found.Name)))]));
+    }
+
+    private async Task<SqlResult> CheckAsync(MaintenanceStatement statement)
+    {
+        var spec = (await calls.ReadAsync(new GetDatabase(database))).Spec;
+        var tables = (await calls.ReadAsync(new ListTables(database))).Items;
+        return await core.Host.ScanBesideAsync(() =>
+        {
+            var catalog = new DefinitionCatalog(spec, tables);
+            foreach (var (name, columns) in statement.Tables)
+            {
+                var table = new TableDraft(catalog, catalog.FindTable(name) ?? throw DefinitionCatalog.Missing(name), new());
+                foreach (var column in columns)
+                {
+                    table.ColumnOf(column);
+                }
+            }
+
+            return new SqlResult([], []);
+        });
+    }
+}

@@ -1,0 +1,103 @@
+using System.Text;
+using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>All that the plan of a statement depends on, besides its text.</summary>
+/// <param name="At">When the statement began.</param>
+/// <param name="Region">The region of the called node.</param>
+/// <param name="Database">The database that the statement is about; null if it does not exist.</param>
+/// <param name="Tables">Its tables.</param>
+internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseSpec? Database, IReadOnlyList<TableInfo> Tables);
+
+/// <summary>
+/// Finds the catalog on which a statement is planned. With an idempotency key, it is the catalog at the first attempt. So every attempt
+/// makes the same calls, and the store recognises those that it has executed. On the present catalog, a repeated
+/// <c>DROP TABLE IF EXISTS</c> would drop the table that the next statement has created.
+/// </summary>
+internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest request)
+{
+    /// <summary>Test builds only: a repeated statement is planned on the present catalog.</summary>
+    public const string BugPlansAgain = "sql.plans-definition-again";
+
+    private readonly RequestState _scope = request.Scope;
+
+    public async Task<StatementOrigin> FindAsync(DefinitionStatement statement, string database)
+    {
+        StatementOrigin origin;
+        if (request.IdempotencyKey is { } key && !PlantedBug.Is(BugPlansAgain))
+        {
+            origin = await RecallAsync(database, key, statement.Text);
+        }
+        else
+        {
+            Require(await core.RefreshSystemAsync(_scope));
+            origin = Present(database, core.Host.WallTime, core.Host.Self.Region);
+        }
+
+        return origin.Database is not null || statement is DatabaseStatement
+            ? origin : throw new StoreFailedException(CatalogReader.NoDatabase(database));
+    }
+
+    private static void Require(GeoError? error)
+    {
+        if (error is not null)
+        {
+            throw new StoreFailedException(error);
+        }
+    }
+
+    // The range stores the outcome of a write under its request id. So a repeat gets the timestamp and the value of the first attempt.
+    private async Task<StatementOrigin> RecallAsync(string database, string key, string text)
+    {
+        var body = await core.Host.ScanBesideAsync(() => RequestIds.Hash(text));
+        var mark = new KeyWrite(WriteKind.Put, SystemKeys.Definition, Encoding.UTF8.GetBytes(core.Host.Self.Region), Precondition.None);
+        var write = new RangeOperation.Write(
+            [mark], RequestIds.FromKey(request.Database, key, 0), body, (long)IdempotencyTable.Kept.TotalMilliseconds, true);
+
+        // An unanswered mark changes nothing that the caller can see, so it must not make the outcome of the request unknown.
+        var part = _scope.Fork();
+        var end = await core.AskAsync(part, mark.Key, write);
+        _scope.Join([part]);
+        if (end.Outcome is not RangeOutcome.Written written)
+        {
+            throw new StoreFailedException(end.Outcome is RangeOutcome.RequestMismatch
+                ? IdempotencyTable.Mismatch : end.Error ?? CatalogReader.Unexpected(end.Outcome));
+        }
+
+        Require(await core.AwaitViewAsync(_scope, written.Index));
+        var (at, region) = (written.Version, Encoding.UTF8.GetString(written.Keys[0].Value!));
+        return !written.Replayed && IsUnchangedSince(database, at) ? Present(database, at, region) : await ReadAsync(database, at, region);
+    }
+
+    // Dropping or renaming a table also writes the record of its database.
+    private bool IsUnchangedSince(string database, HlcTimestamp at) =>
+        core.View.Databases.GetValueOrDefault(database)?.Version <= at && TablesOf(database).All(table => table.Version <= at);
+
+    private IEnumerable<TableRecord> TablesOf(string database) => core.View.Tables.Values.Where(table => table.Info.Database == database);
+
+    private StatementOrigin Present(string database, HlcTimestamp at, string region) =>
+        new(at, region, core.View.Databases.GetValueOrDefault(database)?.Spec, [.. TablesOf(database).Select(static table => table.Info)]);
+
+    private async Task<StatementOrigin> ReadAsync(string database, HlcTimestamp at, string region)
+    {
+        var key = SystemKeys.Database(database);
+        var end = await core.AskAsync(_scope, key, new RangeOperation.Get([key], at));
+        if (end.Outcome is not RangeOutcome.Found { Values: [var found] })
+        {
+            throw new StoreFailedException(end.Error ?? CatalogReader.Unexpected(end.Outcome));
+        }
+
+        if (found.Value is null)
+        {
+            return new(at, region, null, []);
+        }
+
+        var (rows, error) = await new CatalogReader(core).ScanAsync(_scope, SystemKeys.TablesOf(database), at);
+        Require(error);
+        var tables = await core.Host.ScanBesideAsync(
+            () => rows.ConvertAll(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info));
+        return new(at, region, SystemRecords.DecodeDatabase(found.Value, found.Version).Spec, tables);
+    }
+}

@@ -1,0 +1,57 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Calls the store for a statement, in the time that its request has left, and adds the cost to that request.</summary>
+internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request)
+{
+    private readonly RequestState _scope = request.Scope;
+
+    /// <summary>Makes a call that changes nothing.</summary>
+    /// <exception cref="StoreFailedException">The call has failed.</exception>
+    public async Task<T> ReadAsync<T>(StoreRequest<T> call)
+        where T : class => await AskAsync(call, name: null) is var result && result.IsOk
+        ? result.Value : throw new StoreFailedException(result.Error);
+
+    /// <summary>Makes a call. Its idempotency key follows from its name, which no other call of the statement may have.</summary>
+    public async Task<GeoResult<T>> AskAsync<T>(StoreRequest<T> call, string? name)
+        where T : class
+    {
+        var remaining = _scope.Remaining;
+        if (remaining <= TimeSpan.Zero || _scope.IsOver)
+        {
+            return new(null, GatewayServices.Deadline("the time of the request was over"), ResponseMeta.Local());
+        }
+
+        var options = _scope.Options with
+        {
+            Timeout = remaining,
+            IdempotencyKey = name is not null && request.IdempotencyKey is { } key
+                ? Convert.ToHexStringLower(RequestIds.Hash($"{request.Database} {name} {key}").AsSpan()) : null,
+            WantsRoute = false,
+            Trace = _scope.Span?.Context,
+        };
+        var result = await call.CallAsync(request.Store, options, _scope.Cancellation);
+        AddCost(result.Meta);
+        return result;
+    }
+
+    // An answer names the regions of its round trips. Any node of a region stands for it in a path.
+    private void AddCost(ResponseMeta meta)
+    {
+        if (meta.Session is { } token && TokenKeys.TryOpenSession(core.Host, token, out var seen))
+        {
+            _scope.AddTimestamp(seen);
+        }
+
+        foreach (var leg in meta.WanPath)
+        {
+            if (leg.Split('>').Select(NodeIn).ToArray() is [{ } from, { } to])
+            {
+                _scope.AddHops(WanPath.Add(WanPath.Add(null, from.Id, to.Id), to.Id, from.Id));
+            }
+        }
+    }
+
+    private NodeRecord? NodeIn(string region) => core.View.Nodes.Values.FirstOrDefault(node => node.Region == region);
+}
