@@ -12,6 +12,7 @@ public sealed class RegionDefinitionTests
     private readonly ScenarioHost _host = new(880_011, syncMicros: 200);
 
     [Fact]
+    [Long]
     public void A_database_gets_and_loses_regions_and_goals()
     {
         Ok(_host.Define("CREATE DATABASE d", node: 7));
@@ -59,6 +60,7 @@ public sealed class RegionDefinitionTests
     }
 
     [Fact]
+    [Long]
     public void A_table_changes_its_locality_and_keeps_its_region_column_hidden()
     {
         _host.Expect("""

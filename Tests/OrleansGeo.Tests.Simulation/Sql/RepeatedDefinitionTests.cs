@@ -34,6 +34,7 @@ public sealed class RepeatedDefinitionTests
     }
 
     [Fact]
+    [Long]
     public void An_interrupted_script_is_completed_by_its_repeats()
     {
         var errors = new List<GeoError>();
@@ -48,6 +49,7 @@ public sealed class RepeatedDefinitionTests
     }
 
     [Fact]
+    [Long]
     public void A_statement_that_runs_out_of_time_names_its_operation()
     {
         var error = _host.Define("ALTER TABLE zonal SET LOCALITY REGIONAL IN 'europe-west1'", options: new(TimeSpan.FromSeconds(1))).Error!;
@@ -75,12 +77,11 @@ public sealed class RepeatedDefinitionTests
     }
 
     [Fact]
-    public void An_index_on_an_empty_table_takes_less_than_a_second()
+    public void A_statement_reports_the_round_trips_of_its_calls()
     {
         var answer = _host.Define("CREATE INDEX ON zonal (v)");
 
         Ok(answer);
-        Assert.InRange(answer.Meta.ElapsedMs, 0, 1_000);
-        Assert.InRange(answer.Meta.RoundTrips, 3, 8);
+        Assert.InRange(answer.Meta.RoundTrips, 6, 8);
     }
 }

@@ -176,6 +176,7 @@ public sealed class TableDefinitionTests
     }
 
     [Fact]
+    [Long]
     public void A_primary_key_can_be_added_dropped_and_named_again()
     {
         _host.Expect("""

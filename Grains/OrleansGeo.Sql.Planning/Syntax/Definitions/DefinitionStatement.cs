@@ -21,6 +21,7 @@ internal sealed record AlterDatabaseStatement(Identifier Name, DatabaseAction Ac
 
 internal sealed record DropDatabaseStatement(Identifier Name, bool IfExists) : DatabaseStatement("DROP DATABASE", Name);
 
+/// <summary>CREATE TABLE.</summary>
 /// <param name="Constraints">Those of the columns and of the table, and the inline indexes, in the order of the text.</param>
 internal sealed record CreateTableStatement(
     TableSyntax Table, bool IfNotExists, ImmutableArray<ColumnDefinition> Columns, ImmutableArray<ConstraintSyntax> Constraints)

@@ -63,6 +63,7 @@ internal enum LocalityForm
     Global,
 }
 
+/// <summary>The clause LOCALITY.</summary>
 /// <param name="Name">The region of a regional table, or the column of one that is regional by row; null for the default.</param>
 internal sealed record LocalitySyntax(LocalityForm Form, Identifier? Name, int Offset);
 
@@ -114,7 +115,7 @@ internal abstract record TableAction
 
     public sealed record SetLocality(LocalitySyntax Locality) : TableAction;
 
-    /// <param name="SurvivesRegion">Null for the goal of the database.</param>
+    /// <summary>Sets the goal of the table; null for that of the database.</summary>
     public sealed record SetSurvival(bool? SurvivesRegion) : TableAction;
 
     /// <summary>A change of PostgreSQL's storage parameters.</summary>
