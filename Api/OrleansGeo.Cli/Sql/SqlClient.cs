@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using OrleansGeo.Cli.Commands;
-using OrleansGeo.Cli.Printing;
 using OrleansGeo.Cli.Requests;
 using OrleansGeo.Sql;
 
@@ -87,9 +86,9 @@ internal sealed class SqlClient(CliSession session, string database, SqlSettings
         }
         catch (CommandFailedException failed)
         {
-            var facts = reply.Problem is not null && reply.Json.Has("facts") ? reply.Json.GetProperty("facts") : default;
-            var state = facts.Has(SqlFacts.State) ? $" (SQLSTATE {facts.Text(SqlFacts.State)})" : "";
-            var place = int.TryParse(facts.Text(SqlFacts.Position), CultureInfo.InvariantCulture, out var position)
+            var facts = reply.Problem?.Facts;
+            var state = facts?.GetValueOrDefault(SqlFacts.State) is { } code ? $" (SQLSTATE {PrintableText.Of(code)})" : "";
+            var place = int.TryParse(facts?.GetValueOrDefault(SqlFacts.Position), CultureInfo.InvariantCulture, out var position)
                 ? PlaceOf(item, position)
                 : LineOf(item);
 

@@ -61,9 +61,9 @@ async function sendSql(form, database, sql) {
     });
     const content = exact(await response.text());
 
-    // A refusal of a repetition does not tell whether the first request was executed.
+    // A refusal of a repetition tells nothing about the first request, unless it is the recorded outcome.
     const isUnknown = [500, 502, 504].includes(response.status) || content.code === 'idempotency-in-flight';
-    if (response.ok || !(isUnknown || earlier)) unsettledSql = null;
+    if (response.ok || (!isUnknown && (!earlier || content.facts?.recorded))) unsettledSql = null;
     if (!response.ok) return [sqlProblem(form.elements.sql, sql, content), ...sqlCost(response)];
     if (content.results.some(({ command }) => command.endsWith('DATABASE'))) load();
     return [...sqlCost(response), ...content.results.map(sqlResult)];

@@ -10,13 +10,22 @@ namespace OrleansGeo.Rest;
 /// <param name="RetryAfterMs">After how many milliseconds a retry makes sense, or null.</param>
 internal sealed record RestProblem(string? Code, string? Detail, string? Field, bool IsRetryable, long? RetryAfterMs)
 {
+    /// <summary>The facts of the error, such as that it is the outcome of all attempts; null if it has none.</summary>
+    public ImmutableSortedDictionary<string, string>? Facts { get; init; }
+
     /// <summary>Reads a problem from a JSON object. A member of another type counts as missing.</summary>
     public static RestProblem Of(JsonElement problem)
     {
         return new(
             Member("code", JsonValueKind.String)?.GetString(), Member("detail", JsonValueKind.String)?.GetString(),
             Member("field", JsonValueKind.String)?.GetString(), Member("retryable", JsonValueKind.True) is not null,
-            Member("retryAfterMs", JsonValueKind.Number) is { } wait && wait.TryGetInt32(out var ms) ? ms : null);
+            Member("retryAfterMs", JsonValueKind.Number) is { } wait && wait.TryGetInt32(out var ms) ? ms : null)
+        {
+            Facts = Member("facts", JsonValueKind.Object)?.EnumerateObject()
+                .Where(static fact => fact.Value.ValueKind == JsonValueKind.String)
+                .DistinctBy(static fact => fact.Name, StringComparer.Ordinal)
+                .ToImmutableSortedDictionary(static fact => fact.Name, static fact => fact.Value.GetString()!, StringComparer.Ordinal),
+        };
 
         JsonElement? Member(string name, JsonValueKind kind) =>
             problem.TryGetProperty(name, out var value) && value.ValueKind == kind ? value : null;
@@ -60,5 +69,6 @@ internal sealed record RestProblem(string? Code, string? Detail, string? Field, 
         problem?.Code ?? "unexpected-answer",
         problem?.Detail ?? $"the answer has status {status} and is not from OrleansGeo",
         problem?.Field,
-        problem?.RetryAfterMs);
+        problem?.RetryAfterMs,
+        problem?.Facts);
 }

@@ -69,8 +69,8 @@ internal sealed class PreparedSqlNode : IAsyncDisposable
 
         var position = request.Sql.IndexOf("wrong", StringComparison.Ordinal) + 1;
         return position > 0 ? Problem(422, "sql-error", $""" "sqlstate":"42703","position":"{position}" """)
-            : Has("twice") ? Problem(422, "sql-error", """ "sqlstate":"23505" """)
             : Has("lost") && Received.Count == 1 ? Problem(504, "commit-outcome-unknown", "")
+            : Has("twice") ? Problem(422, "sql-error", """ "sqlstate":"23505","recorded":"true" """)
             : Has("RETURNING") ? Result($""" "command":"DELETE","rowCount":2,{Rows} """)
             : Has("INSERT") ? Result(""" "command":"INSERT","rowCount":3 """)
             : Has("DROP") ? Result(""" "command":"DROP TABLE","notices":["no \u001b such table"] """)

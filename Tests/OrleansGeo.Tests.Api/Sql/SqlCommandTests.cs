@@ -78,6 +78,10 @@ public sealed class SqlCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Recorded_error_ends_an_unknown_outcome() => Assert.EndsWith(
+        "(SQLSTATE 23505)\n", await _geo.FailAsync(ExitCodes.Failed, "sql", "shop", "INSERT lost twice"), StringComparison.Ordinal);
+
+    [Fact]
     public async Task Commands_with_a_backslash_show_and_change_the_database()
     {
         var outcome = await RunAsync("\\d t;\n\\l\n\\c other\n\\dt\n\\?\n\\q\nSELECT 1;");
