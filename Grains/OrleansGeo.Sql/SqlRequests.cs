@@ -126,7 +126,10 @@ internal sealed class SqlRequests(GatewayServices core, RowServices rows, IGeoSt
             scope.RestartAge();
         }
 
-        return (done ?? scope.Ok(new SqlResults([]))) with { Value = new(results.DrainToImmutable()) };
+        // Clients order their session tokens by the timestamp of the answer, and a change of the schema has none.
+        done ??= scope.Ok(new SqlResults([]));
+        var at = done.Meta.ReadTimestamp ?? (scope.Seen == HlcTimestamp.Zero ? null : scope.Seen);
+        return done with { Value = new(results.DrainToImmutable()), Meta = done.Meta with { ReadTimestamp = at } };
     }
 
     // SHOW reads only the catalog, which the transaction does not change. So it runs first, and nothing can fail after the commit.
