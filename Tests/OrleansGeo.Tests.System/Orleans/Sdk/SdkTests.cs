@@ -32,6 +32,8 @@ public sealed class SdkTests
             Assert.Equal(["0", "1", "2", "3"], names);
             var changes = client.Database("geo").Table<City>("city").Changes(new ChangeStart.Since(new(1))).Take(4);
             Assert.Equal(names, (await changes.Select(change => change.Value!.Name).ToListAsync(Cancellation)).Order());
+            var done = await client.Database("geo").ExecuteAsync($"UPDATE city SET pop = {7}", cancellation: Cancellation);
+            Assert.Equal(4, done.RowsChanged);
         }
     }
 
