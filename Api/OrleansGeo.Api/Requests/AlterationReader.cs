@@ -27,7 +27,8 @@ internal static class AlterationReader
         var position = table.IndexOf(column);
         var (value, function) = SpecReader.Default(position < 0 ? DatumType.None : table.Spec.Columns[position].Type, members);
         error = members.Finish();
-        if (s_changes.Count(members.IsGiven) != 1 || !(members.IsGiven("default") || members.IsGiven("sequence") || s_changes.Any(members.Has)))
+        if (s_changes.Count(members.IsGiven) != 1
+            || !(members.IsGiven("default") || members.IsGiven("sequence") || s_changes.Any(members.Has)))
         {
             error ??= Refusal.Wrong("body", "one-change", $"The body must have exactly one of {string.Join(", ", s_changes)}.");
         }

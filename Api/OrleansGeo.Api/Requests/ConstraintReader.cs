@@ -16,8 +16,8 @@ internal static class ConstraintReader
 
     /// <summary>Reads a sequence.</summary>
     public static ColumnSequence Sequence(JsonMembers members) => new(
-        members.Choice("kind", SequenceBody.Kinds) ?? SequenceKind.ByDefault, Number(members, "start") ?? 1, Number(members, "increment") ?? 1,
-        Number(members, "cache") is { } cache ? int.CreateSaturating(cache) : null);
+        members.Choice("kind", SequenceBody.Kinds) ?? SequenceKind.ByDefault, Number(members, "start") ?? 1,
+        Number(members, "increment") ?? 1, Number(members, "cache") is { } cache ? int.CreateSaturating(cache) : null);
 
     private static long? Number(JsonMembers members, string name)
     {

@@ -165,7 +165,8 @@ internal static partial class SpecReader
         return default;
     }
 
-    [GeneratedRegex("""^"(?:now\(\)|current_timestamp|current_date|localtimestamp)"$""", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        """^"(?:now\(\)|current_timestamp|current_date|localtimestamp)"$""", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex CurrentTime();
 
     [GeneratedRegex(

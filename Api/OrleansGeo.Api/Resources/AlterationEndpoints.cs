@@ -33,7 +33,8 @@ internal static class AlterationEndpoints
         group.MapPost("/checks", AddCheck)
             .Describe("addCheck", "Adds a check. It holds for new writes at once, and an operation checks the rows", RequestShape.Write)
             .Needs(EndpointRight.Admin).Accepts<CheckBody>("application/json").Produces<OperationView>(StatusCodes.Status202Accepted);
-        group.MapDelete("/checks/{name}", DropCheck).Describe("dropCheck", "Drops a check, even while it is being added", RequestShape.Write)
+        group.MapDelete("/checks/{name}", DropCheck)
+            .Describe("dropCheck", "Drops a check, even while it is being added", RequestShape.Write)
             .Needs(EndpointRight.Admin).Produces<TableView>();
         group.MapPost("/rename", Rename)
             .Describe("renameTable", "Renames a table. Its rows can still be read and written under the former name", RequestShape.Write)

@@ -50,8 +50,8 @@ internal sealed partial record CreateTable(string Database, TableSpec Spec) : Da
         static (ref reader) =>
         {
             reader.ReadFieldVersion("a table");
-            return new CreateTable(
-                reader.ReadString(), StoreCodec.ReadTableSpec(ref reader) with { Expiry = reader.ReadOptional(StoreCodec.ReadTableExpiry) });
+            var (database, spec) = (reader.ReadString(), StoreCodec.ReadTableSpec(ref reader));
+            return new CreateTable(database, spec with { Expiry = reader.ReadOptional(StoreCodec.ReadTableExpiry) });
         })
     {
         HasVersionedResult = true,

@@ -9,7 +9,8 @@ internal static class StoredAssignments
     /// <summary>Whether <see cref="Assign"/> can change or refuse a value.</summary>
     public static bool HasLimits(this StoredType type) => type.IsDeclared && type.Sql.Kind switch
     {
-        TypeKind.BigInt or TypeKind.Double or TypeKind.Boolean or TypeKind.Uuid or TypeKind.Date or TypeKind.Bytea or TypeKind.Jsonb => false,
+        TypeKind.BigInt or TypeKind.Double or TypeKind.Boolean or TypeKind.Uuid or TypeKind.Date or TypeKind.Bytea
+            or TypeKind.Jsonb => false,
         TypeKind.Numeric => type.Sql.HasModifiers,
         _ => true,
     };

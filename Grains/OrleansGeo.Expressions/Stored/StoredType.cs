@@ -41,7 +41,7 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
         _ => Sql.Behavior.Parse(value.AsString(), context),
     };
 
-    /// <summary>Returns the least stored value that SQL sees as equal to this one; null if there is none. It applies no modifiers.</summary>
+    /// <summary>Returns the least stored value that SQL sees as equal to this one, or null. It applies no modifiers.</summary>
     public Datum? TryStore(SqlValue value) => value.IsNull ? Datum.Null : Sql.Kind switch
     {
         TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => Datum.FromInt64(value.AsInt64),

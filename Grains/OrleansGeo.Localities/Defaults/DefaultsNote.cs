@@ -58,8 +58,10 @@ internal sealed record DefaultsNote(HlcTimestamp Now, string Region, ImmutableSo
 
         var reader = new CodecReader(recorded.Content.AsSpan());
         reader.ReadVersion("a note of defaults", Format);
-        return new(recorded.Current, reader.ReadString(), reader.ReadList(static (ref reader) =>
-            KeyValuePair.Create(reader.ReadInt32(), reader.ReadArray(static (ref reader) => reader.ReadInt64()))).ToImmutableSortedDictionary());
+        var region = reader.ReadString();
+        var numbers = reader.ReadList(static (ref reader) =>
+            KeyValuePair.Create(reader.ReadInt32(), reader.ReadArray(static (ref reader) => reader.ReadInt64())));
+        return new(recorded.Current, region, numbers.ToImmutableSortedDictionary());
     }
 
     private ImmutableArray<byte> Encode()

@@ -37,7 +37,8 @@ internal sealed class GeneratedDefaults(GatewayServices core)
     /// <summary>Completes the writes of a batch or import.</summary>
     public Task<(ImmutableArray<RowWrite> Writes, GeoError? Error)> CompleteBatchAsync(
         RequestState scope, TableInfo table, ImmutableArray<RowWrite> writes) =>
-        CompleteAsync(scope, table, writes, scope.IdempotencyKey is { } key ? RequestIds.FromKey(table.Database, key, BatchPosition) : null);
+        CompleteAsync(
+            scope, table, writes, scope.IdempotencyKey is { } key ? RequestIds.FromKey(table.Database, key, BatchPosition) : null);
 
     /// <summary>Completes the writes of a step of an open transaction. The step itself reports a table that does not exist.</summary>
     public async ValueTask<(ImmutableArray<TransactionWrite> Writes, GeoError? Error)> CompleteStepAsync(
@@ -179,8 +180,8 @@ internal sealed class GeneratedDefaults(GatewayServices core)
                 }
                 catch (SqlException failure)
                 {
-                    var violation = new RowViolation(failure.State, column.Name, null) { Message = $"its default fails: {failure.Message}" };
-                    return (given, violation.ToError(table));
+                    var message = $"its default fails: {failure.Message}";
+                    return (given, new RowViolation(failure.State, column.Name, null) { Message = message }.ToError(table));
                 }
             }
         }

@@ -7,7 +7,8 @@ namespace OrleansGeo.Localities;
 internal sealed class Sequences(GatewayServices core)
 {
     // The deadline of a request says nothing about the rows here: no row was written yet.
-    private static readonly GeoError s_late = GatewayServices.Deadline("the values of a sequence did not arrive in time; nothing was written");
+    private static readonly GeoError s_late =
+        GatewayServices.Deadline("the values of a sequence did not arrive in time; nothing was written");
 
     private readonly Dictionary<Key, Supply> _supplies = [];
 

@@ -348,7 +348,8 @@ internal static class RowMapper
 
             if (values[position].IsNull)
             {
-                return ConstraintFacts.NullIn(layout.Table, column.Name, NullNotAllowed, $"null cannot be added to the column {column.Name}");
+                return ConstraintFacts.NullIn(
+                    layout.Table, column.Name, NullNotAllowed, $"null cannot be added to the column {column.Name}");
             }
 
             patches.Add(new(

@@ -21,19 +21,11 @@ internal sealed class SavedSequences(GatewayServices core)
     /// <param name="scope">The state of the request.</param>
     /// <param name="tables">The tables with their ids, and with their columns at that moment.</param>
     /// <param name="at">The moment.</param>
-    public async Task<(SavedSequence[] Values, GeoError? Error)> ReadAsync(RequestState scope, IEnumerable<TableInfo> tables, HlcTimestamp at)
+    public async Task<(SavedSequence[] Values, GeoError? Error)> ReadAsync(RequestState scope, TableInfo[] tables, HlcTimestamp at)
     {
-        var read = await scope.InParallelAsync([.. tables.SelectMany(ColumnsOf)], async (RequestState part, (TableInfo Table, int Position) one) =>
-        {
-            part.Tables = null;
-            part.AddTable(core.View.TableOf(one.Table.Id)?.Info ?? one.Table);
-            var counter = new SequenceCounter(core, one.Table, one.Position);
-            var (then, now) = (await counter.ReadAsync(part, at), await counter.ReadAsync(part, null));
-            then = then.Error?.Kind == GeoErrorKind.TooOld ? now : then;
-            var next = counter.Sequence.Increment > 0 ? Math.Max(then.Next, now.Next) : Math.Min(then.Next, now.Next);
-            return (Value: new SavedSequence(one.Table.Id, one.Table.ColumnIds[one.Position], next), Error: then.Error ?? now.Error);
-        });
-        return ([.. read.Select(static one => one.Value)], read.Select(static one => one.Error).FirstOrDefault(static one => one is not null));
+        var read = await scope.InParallelAsync(
+            tables.SelectMany(ColumnsOf).ToList(), (part, one) => ReadAsync(part, one.Table, one.Position, at));
+        return ([.. read.Select(static one => one.Value)], Array.Find(read, static one => one.Error is not null).Error);
     }
 
     /// <summary>Writes counters into tables that are being restored. A step that runs late changes none that is in use.</summary>
@@ -53,6 +45,17 @@ internal sealed class SavedSequences(GatewayServices core)
     public static bool Fit(TableInfo table, SavedSequence?[] values) =>
         values.Select(static value => value is { } one && one.Next == decimal.Truncate(one.Next) ? one.Column : 0)
             .SequenceEqual(ColumnsOf(table).Select(one => table.ColumnIds[one.Position]));
+
+    private async Task<(SavedSequence Value, GeoError? Error)> ReadAsync(RequestState scope, TableInfo table, int position, HlcTimestamp at)
+    {
+        scope.Tables = null;
+        scope.AddTable(core.View.TableOf(table.Id)?.Info ?? table);
+        var counter = new SequenceCounter(core, table, position);
+        var (then, now) = (await counter.ReadAsync(scope, at), await counter.ReadAsync(scope, null));
+        then = then.Error?.Kind == GeoErrorKind.TooOld ? now : then;
+        var next = counter.Sequence.Increment > 0 ? Math.Max(then.Next, now.Next) : Math.Min(then.Next, now.Next);
+        return (new(table.Id, table.ColumnIds[position], next), then.Error ?? now.Error);
+    }
 
     private static IEnumerable<(TableInfo Table, int Position)> ColumnsOf(TableInfo table) =>
         table.Spec.Columns.Index().Where(static column => column.Item.Sequence is not null).Select(column => (table, column.Index));

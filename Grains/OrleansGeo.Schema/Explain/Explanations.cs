@@ -78,7 +78,8 @@ internal sealed class Explanations(
         var planned = await rest;
         return planned.Work is not { } work ? planned : planned with
         {
-            Work = core.Defaults.WrittenKeys(rows, isNamed).Reverse().Aggregate(work, (later, keys) => RequestWork.Then(ranges.Write(keys), later)),
+            Work = core.Defaults.WrittenKeys(rows, isNamed).Reverse()
+                .Aggregate(work, (later, keys) => RequestWork.Then(ranges.Write(keys), later)),
         };
     }
 

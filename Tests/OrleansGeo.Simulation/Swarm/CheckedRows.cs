@@ -23,11 +23,12 @@ internal sealed class CheckedRows : SwarmFeature
             [new TableLocality.Regional(Pick(Run.Regions)), new TableLocality.Global(), new TableLocality.RegionalByRow("home")]);
         ImmutableArray<ColumnSpec> columns =
         [
-            new("id", DatumType.Int64) { Sequence = new() }, new("token", DatumType.Int64), new("n", DatumType.Int64) { SqlType = "integer" },
-            new("at", DatumType.Timestamp, DefaultFunction: "now()"),
+            new("id", DatumType.Int64) { Sequence = new() }, new("token", DatumType.Int64),
+            new("n", DatumType.Int64) { SqlType = "integer" }, new("at", DatumType.Timestamp, DefaultFunction: "now()"),
         ];
         var spec = new TableSpec(s_table.Table, columns, ["id"], locality);
-        await MustAsync((store, options) => store.CreateDatabaseAsync(new(s_table.Database, Run.Regions[0], Run.Regions), options, default));
+        await MustAsync((store, options) =>
+            store.CreateDatabaseAsync(new(s_table.Database, Run.Regions[0], Run.Regions), options, default));
         await MustAsync((store, options) => store.CreateTableAsync(s_table.Database, spec, options, default));
         await MustAsync((store, options) => store.WriteRowAsync(s_table, Write(WriteKind.Put, s_counter, "n", 0), options, default));
     }
@@ -92,6 +93,7 @@ internal sealed class CheckedRows : SwarmFeature
             }
         }
 
-        await TryAsync("drop the check", (store, options) => store.AlterTableAsync(s_table, new TableAlteration.DropCheck("c"), options, default));
+        await TryAsync(
+            "drop the check", (store, options) => store.AlterTableAsync(s_table, new TableAlteration.DropCheck("c"), options, default));
     }
 }

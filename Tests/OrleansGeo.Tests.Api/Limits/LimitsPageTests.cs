@@ -25,6 +25,8 @@ public sealed class LimitsPageTests
         [nameof(GeoLimits.FormerNamesMax)] = "former names of a table, and of a column",
         [nameof(GeoLimits.KeyColumnsMax)] = "columns of a key, and of an index",
         [nameof(GeoLimits.IndexesMax)] = "indexes of a table",
+        [nameof(GeoLimits.ChecksMax)] = "checks of a table",
+        [nameof(GeoLimits.ExpressionBytesMax)] = "expressions of the checks and defaults of a table, together",
         [nameof(GeoLimits.IndexFindingsMax)] = "rows that the verification of an index names",
         [nameof(GeoLimits.TransactionStepsMax)] = "reads, conditions and writes of a transaction, or of a step, each",
         [nameof(GeoLimits.TransactionBytesMax)] = "bytes of keys and values that a transaction writes",

@@ -49,7 +49,8 @@ internal sealed class ConstraintStory(ulong seed)
     public GeoResult<TableInfo> Alter(TableRef table, TableAlteration alteration) =>
         Cluster.Try((store, options) => store.AlterTableAsync(table, alteration, options, default));
 
-    public TableSpec SpecOf(TableRef table) => Cluster.Do((store, options) => store.GetTableAsync(table, ReadBound.Strong, options, default)).Spec;
+    public TableSpec SpecOf(TableRef table) =>
+        Cluster.Do((store, options) => store.GetTableAsync(table, ReadBound.Strong, options, default)).Spec;
 
     /// <summary>Begins an operation and waits for its end. Returns "ok", or the SQLSTATE of its refusal or failure.</summary>
     public string Run(Func<IGeoStore, RequestOptions, Task<GeoResult<OperationInfo>>> begin)

@@ -28,8 +28,10 @@ public sealed class DefinitionTests
             (Checked("region <> ''") with { Locality = new TableLocality.RegionalByRow("region") }, "0A000"),
             (With(Column("c", DatumType.Int64, "text")), "42804"), (With(Column("c", DatumType.Int64, "integr")), "42704"),
             (With(Column("c", DatumType.Int64, "int2") with { Default = Value(40_000) }), "22003"),
-            (With(new("c", DatumType.Int64, DefaultFunction: "now()")), "42804"), (With(new("c", DatumType.Int64, DefaultFunction: "f()")), "42883"),
-            (With(new("c", DatumType.String) { Sequence = new() }), "22023"), (With(new("c", DatumType.Int64) { Sequence = new(Increment: 0) }), "22023"),
+            (With(new("c", DatumType.Int64, DefaultFunction: "now()")), "42804"),
+            (With(new("c", DatumType.Int64, DefaultFunction: "f()")), "42883"),
+            (With(new("c", DatumType.String) { Sequence = new() }), "22023"),
+            (With(new("c", DatumType.Int64) { Sequence = new(Increment: 0) }), "22023"),
             (With(Column("c", DatumType.Json, "text[]")) with { Indexes = [new("i", ["c"])] }, "0A000"),
             (s_spec with { Name = "_restoring-1" }, "42602"),
         ];
@@ -47,7 +49,8 @@ public sealed class DefinitionTests
         Ok(_story.Alter(table, new TableAlteration.RenameColumn("n", "order")));
         Ok(_story.Alter(table, new TableAlteration.Rename("_moved")));
         table = table with { Table = "_moved" };
-        Assert.Equal(["\"order\" > 0 AND k <> 'n'", "\"Note~\" <> k"], _story.SpecOf(table).Checks.Select(static check => check.Expression));
+        Assert.Equal(
+            ["\"order\" > 0 AND k <> 'n'", "\"Note~\" <> k"], _story.SpecOf(table).Checks.Select(static check => check.Expression));
         Assert.Equal("23514 a", Describe(_story.Send(table, Write(WriteKind.Put, "k", ("n", 0))).Error));
 
         Ok(_story.Alter(table, new TableAlteration.DropColumn("Note~")));
@@ -64,7 +67,8 @@ public sealed class DefinitionTests
     {
         var table = _story.Create(s_spec);
         Assert.Equal(
-            OperationState.Done, _story.Cluster.Do((store, options) => store.AddCheckAsync(table, new("e", "n <> 7"), options, default)).State);
+            OperationState.Done,
+            _story.Cluster.Do((store, options) => store.AddCheckAsync(table, new("e", "n <> 7"), options, default)).State);
         var first = Write(WriteKind.Put, "a", ("n", 40_000), ("Note~", "ab  "));
         var version = Ok(_story.Send(table, first, 1, "first")).Version;
         Ok(_story.Send(table, Write(WriteKind.Put, "b", ("Note~", "ab  "))));
@@ -92,7 +96,8 @@ public sealed class DefinitionTests
         Assert.Equal("ok", _story.SetType(table, "n", "numeric(3,1)"));
         Assert.Equal(5.3m, Ok(_story.Send(table, Write(WriteKind.Increment, "a", ("n", 0.25m)))).Row!["n"].AsDecimal());
         Assert.Equal(
-            OperationState.Done, _story.Cluster.Do((store, options) => store.SetSqlTypeAsync(table, "Note~", "text", options, default)).State);
+            OperationState.Done,
+            _story.Cluster.Do((store, options) => store.SetSqlTypeAsync(table, "Note~", "text", options, default)).State);
     }
 
     [Fact]
@@ -175,7 +180,8 @@ public sealed class DefinitionTests
         {
             var bytes = StoreWire.EncodeRequest(request, Patient with { FieldVersion = fields });
             return Ok(StoreWire.ReadAnswer(
-                _story.Host.Ask(1, store => StoreWire.AnswerAsync(store, StoreArea.Catalog, bytes, default)), request.Operation.ReadResult));
+                _story.Host.Ask(1, store => StoreWire.AnswerAsync(store, StoreArea.Catalog, bytes, default)),
+                request.Operation.ReadResult));
         }
     }
 

@@ -44,7 +44,8 @@ public sealed class SequenceTests
             Assert.All(
                 Ok(_story.Host.Ask(node, store => store.WriteRowsAsync(table, [s_insert, s_insert], Named("batch"), default))).Items,
                 static written => Ok(written));
-            Assert.Equal(2, Ok(_story.Host.Ask(node, store => store.ImportRowsAsync(table, [s_insert, s_insert], Named("import"), default))).Created);
+            var import = Ok(_story.Host.Ask(node, store => store.ImportRowsAsync(table, [s_insert, s_insert], Named("import"), default)));
+            Assert.Equal(2, import.Created);
             Assert.True(_story.Cluster.Rows(table).Count == 7, "a repeated request has made another row");
         }
 
@@ -107,7 +108,8 @@ public sealed class SequenceTests
         _story.Host.Restart([leader]);
         _story.Host.AwaitReady();
         Ok(_story.Alter(table, new TableAlteration.RenameColumn("id", "number")));
-        foreach (var locality in (TableLocality[])[new TableLocality.RegionalByRow("region"), new TableLocality.Regional(BackupStory.Europe)])
+        TableLocality[] localities = [new TableLocality.RegionalByRow("region"), new TableLocality.Regional(BackupStory.Europe)];
+        foreach (var locality in localities)
         {
             Assert.Equal("ok", _story.Run((store, options) => store.MoveTableAsync(table, new(locality), options, default)));
             ids.AddRange(Insert(table, 4), Insert(table, 7), Insert(table, 4));
@@ -115,7 +117,8 @@ public sealed class SequenceTests
 
         var scan = new ScanRequest([], null, null, [], false, 100, null);
         Assert.Equal(ids.Count, ids.Distinct().Count());
-        Assert.Equal(ids.Count, _story.Cluster.Do((store, options) => store.CountRowsAsync(table, scan, ReadBound.Strong, options, default)).Rows);
+        Assert.Equal(
+            ids.Count, _story.Cluster.Do((store, options) => store.CountRowsAsync(table, scan, ReadBound.Strong, options, default)).Rows);
         var verify = _story.Cluster.Do((store, options) => store.WorkOnIndexAsync(table, new IndexWork.Verify("by-v"), options, default));
         Assert.Equal(0, _story.Cluster.End(verify).Faults);
     }

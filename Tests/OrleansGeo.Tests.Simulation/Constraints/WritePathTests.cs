@@ -76,8 +76,8 @@ public sealed class WritePathTests
     {
         var table = Create("regional");
         var put = Write(
-            WriteKind.Put, "a", ("qty", -30_000), ("price", 5.495m), ("code", "a    "), ("at", Datum.FromTimestamp(1_000_000_000, 1_499_600)),
-            ("ratio", 0.123456789), ("lasts", "36 hours"));
+            WriteKind.Put, "a", ("qty", -30_000), ("price", 5.495m), ("code", "a    "),
+            ("at", Datum.FromTimestamp(1_000_000_000, 1_499_600)), ("ratio", 0.123456789), ("lasts", "36 hours"));
         foreach (var (_, send) in Paths(table))
         {
             Assert.Null(send(put));
@@ -106,14 +106,16 @@ public sealed class WritePathTests
     {
         var (table, results) = (Create("by row"), new List<GeoError?>());
         Ok(_story.Send(table, Write(WriteKind.Put, "a", s_row)));
+        var increment = Write(WriteKind.Increment, "a", ("low", 1));
         foreach (var node in _story.Host.Nodes)
         {
-            _story.Host.Begin(async () => results.Add(
-                (await _story.Host.StoreOf(node)!.WriteRowAsync(table, Write(WriteKind.Increment, "a", ("low", 1)), Patient, default)).Error));
+            _story.Host.Begin(async () =>
+                results.Add((await _story.Host.StoreOf(node)!.WriteRowAsync(table, increment, Patient, default)).Error));
         }
 
         _story.Host.RunUntil(() => results.Count == 9, 60_000, "the increments did not end");
-        Assert.Equal([.. Enumerable.Repeat("23514 ordered", 5), .. Enumerable.Repeat("ok", 4)], results.Select(Describe).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            [.. Enumerable.Repeat("23514 ordered", 5), .. Enumerable.Repeat("ok", 4)], results.Select(Describe).Order(StringComparer.Ordinal));
     }
 
     private TableRef Create(string kind) => _story.Create(kind switch

@@ -31,7 +31,8 @@ internal sealed class RowDefaults
     public bool IsEmpty => _positions.Length == 0;
 
     /// <summary>True if a gateway has to generate the default of a column.</summary>
-    public static bool IsGenerated(ColumnSpec column) => column is { Sequence: not null } or { DefaultFunction: not null, HasRandomUuid: false };
+    public static bool IsGenerated(ColumnSpec column) =>
+        column is { Sequence: not null } or { DefaultFunction: not null, HasRandomUuid: false };
 
     /// <exception cref="SqlException">The default function of the column is not valid.</exception>
     public static Expression Bind(ColumnSpec column) =>

@@ -96,7 +96,8 @@ internal sealed class RestoreJob(string kind, GatewayServices core, TaskSender t
         var (values, error) = state.SequencesOf is { } original
             ? await sequences.ReadAsync(scope, [tables[0] with { Id = original }], state.At)
             : (state.Sequences!, null);
-        error ??= await sequences.WriteAsync(scope, tables, state.SequencesOf is null ? values : [.. values.Select(static one => one with { Table = 0 })]);
+        error ??= await sequences.WriteAsync(
+            scope, tables, state.SequencesOf is null ? values : [.. values.Select(static one => one with { Table = 0 })]);
         return error is null ? BackupSteps.After(job, state with { Sequences = null, SequencesOf = null }) : BackupSteps.After(job, error);
     }
 

@@ -105,7 +105,8 @@ internal static class ConstraintRules
 
             if (!taken.Add(check.Name))
             {
-                return new GeoError(GeoErrorKind.AlreadyExists, "check-exists", $"{table.Name} already has a constraint {check.Name}", Field)
+                return new GeoError(
+                    GeoErrorKind.AlreadyExists, "check-exists", $"{table.Name} already has a constraint {check.Name}", Field)
                     .WithState(SqlStates.DuplicateObject);
             }
         }
@@ -116,15 +117,17 @@ internal static class ConstraintRules
     // Their stored form has neither the order nor the equality of SQL.
     private static GeoError? CheckKeys(TableSpec table)
     {
-        var keyed = table.Indexes.SelectMany(static index => index.ColumnNames()).Concat(table.PrimaryKey).ToHashSet(StringComparer.Ordinal);
-        return table.Columns.FirstOrDefault(one => keyed.Contains(one.Name) && RowLayout.TypeOf(one).Sql.Kind is TypeKind.Array or TypeKind.Interval)
-            is not { } column ? null : DefinitionErrors.Unsupported(
-                "wrong-type", $"the column {column.Name} has the type {column.SqlType}, which is not supported in a key or index", column.Name);
+        string[] keyed = [.. table.PrimaryKey, .. table.Indexes.SelectMany(static index => index.ColumnNames())];
+        var column = table.Columns.FirstOrDefault(one =>
+            keyed.Contains(one.Name) && RowLayout.TypeOf(one).Sql.Kind is TypeKind.Array or TypeKind.Interval);
+        return column is null ? null : DefinitionErrors.Unsupported(
+            "wrong-type", $"the column {column.Name} has the type {column.SqlType}, which is not supported in a key or index", column.Name);
     }
 
     private static GeoError? CheckRegionColumn(TableSpec table) =>
         table.Locality is TableLocality.RegionalByRow { Column: var name } && table.Columns.First(one => one.Name == name) is var column
         && (column.DefaultFunction is not null || RowLayout.TypeOf(column).Sql.Kind is not (TypeKind.Text or TypeKind.VarChar))
-            ? DefinitionErrors.Unsupported("wrong-type", $"the region column {name} must be text, and its default can only be a region", name)
+            ? DefinitionErrors.Unsupported(
+                "wrong-type", $"the region column {name} must be text, and its default can only be a region", name)
             : null;
 }

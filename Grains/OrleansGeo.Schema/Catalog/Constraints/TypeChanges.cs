@@ -2,7 +2,7 @@ using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Schema;
 
-/// <summary>Changes the declared type of a column. No row is rewritten, so each stored value must be the same in both types. Pure.</summary>
+/// <summary>Changes the declared type of a column. No row is rewritten, so each value must be the same in both types. Pure.</summary>
 internal static class TypeChanges
 {
     private const string Field = "sqlType";

@@ -52,7 +52,8 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
         }
 
         var next = IndexSteps.Newer(table) with { PendingChecks = table.PendingChecks.Add(new(operation, normal.Checks[^1])) };
-        return (new(ValidationKinds.AddCheck, $"add the check {check.Name}", 0, TableHistory.KeepColumns(table, next), IsDone: false), null);
+        return (new(
+            ValidationKinds.AddCheck, $"add the check {check.Name}", 0, TableHistory.KeepColumns(table, next), IsDone: false), null);
     }
 
     // A check must hold under both types, so a table has either a new type or new checks.
@@ -70,7 +71,8 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
         var isNeeded = TypeChanges.NeedsValidation(table, changed, position);
         var next = isNeeded ? IndexSteps.Newer(table) with { PendingType = new(operation, id, type) } : changed;
         return (new(
-            ValidationKinds.SetType, $"give the column {column} the type {type}", id, TableHistory.KeepColumns(table, next), !isNeeded), null);
+            ValidationKinds.SetType, $"give the column {column} the type {type}", id, TableHistory.KeepColumns(table, next),
+            IsDone: !isNeeded), null);
     }
 
     private static GeoError? Busy(string? operation) => operation is null ? null : DefinitionErrors.Of(
@@ -119,7 +121,8 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
 
         var part = scope.Fork(scope.Remaining / 2 < s_emptyTableTime ? scope.Remaining / 2 : s_emptyTableTime);
         part.AddTable(table);
-        var reads = await part.InParallelAsync([.. IndexSpans.Rows(table, null)], (RequestState one, KeySpan rows) => _rows.ReadFirstAsync(one, rows, 1));
+        var reads = await part.InParallelAsync(
+            [.. IndexSpans.Rows(table, null)], (RequestState one, KeySpan rows) => _rows.ReadFirstAsync(one, rows, 1));
         var waits = Array.TrueForAll(reads, static read => read.Rows.IsEmpty);
         while (waits && core.View.Operations.GetValueOrDefault(operation.Id) is { HasEnded: false })
         {

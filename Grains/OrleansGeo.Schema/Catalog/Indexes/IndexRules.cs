@@ -59,7 +59,8 @@ internal static class IndexRules
     }
 
     /// <summary>Returns the role of an index as text for the hash of a request; empty for that of all earlier requests.</summary>
-    public static string DescribeRole(IndexSpec? index) => index is not null && NewerDefinitions.HasFields(index) ? $" as {index.Role}" : "";
+    public static string DescribeRole(IndexSpec? index) =>
+        index is not null && NewerDefinitions.HasFields(index) ? $" as {index.Role}" : "";
 
     private static GeoError? Check(TableSpec table, IndexSpec index, string field)
     {

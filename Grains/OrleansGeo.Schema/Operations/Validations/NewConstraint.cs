@@ -21,7 +21,7 @@ internal abstract class NewConstraint
     /// <summary>Returns null if a row, given by position, meets the constraint.</summary>
     public abstract RowFault? Test(Datum[] row);
 
-    /// <summary>Computes the next record of the table, in which the constraint holds for all rows. Returns null if that is possible.</summary>
+    /// <summary>Computes the next record of the table, with the constraint in force. Returns null if that is possible.</summary>
     public abstract GeoError? TryAccept(out TableInfo next);
 
     /// <summary>Returns the next record of the table, without the constraint.</summary>
