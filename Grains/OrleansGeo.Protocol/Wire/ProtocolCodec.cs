@@ -190,9 +190,11 @@ internal static partial class ProtocolCodec
         WriteContent(writer, refused);
     }
 
-    private static RangeOutcome.Refused ReadRangeOutcomeRefused(ref CodecReader reader, byte number) => number == RefusalByIndex
-        ? ReadRangeOutcomeRefused(ref reader) with { IsRecorded = reader.ReadBool(), Index = reader.ReadInt64() }
-        : ReadContent(ref reader, ReadRangeOutcomeRefused(ref reader) with { IsRecorded = number == RecordedRefusal });
+    private static RangeOutcome.Refused ReadRangeOutcomeRefused(ref CodecReader reader, byte number) => ReadContent(
+        ref reader,
+        number == RefusalByIndex
+            ? ReadRangeOutcomeRefused(ref reader) with { IsRecorded = reader.ReadBool(), Index = reader.ReadInt64() }
+            : ReadRangeOutcomeRefused(ref reader) with { IsRecorded = number == RecordedRefusal });
 
     private static void WriteContent(CodecWriter writer, RangeOutcome.Refused refused)
     {
@@ -232,7 +234,6 @@ internal static partial class ProtocolCodec
         WriteContent(writer, recorded.Refusal);
     }
 
-    private static RecordedOutcome.Refused ReadRecordedOutcomeRefused(ref CodecReader reader, byte number) => number == PlainRecordedRefusal
-        ? new(ReadContent(ref reader, ReadRecordedOutcomeRefused(ref reader).Refusal))
-        : new(ReadRangeOutcomeRefused(ref reader) with { Index = reader.ReadInt64() });
+    private static RecordedOutcome.Refused ReadRecordedOutcomeRefused(ref CodecReader reader, byte number) => new(ReadContent(
+        ref reader, ReadRangeOutcomeRefused(ref reader) with { Index = number == PlainRecordedRefusal ? 0 : reader.ReadInt64() }));
 }

@@ -115,7 +115,8 @@ public sealed class WritePathTests
 
         _story.Host.RunUntil(() => results.Count == 9, 60_000, "the increments did not end");
         Assert.Equal(
-            [.. Enumerable.Repeat("23514 ordered", 5), .. Enumerable.Repeat("ok", 4)], results.Select(Describe).Order(StringComparer.Ordinal));
+            [.. Enumerable.Repeat("23514 ordered", 5), .. Enumerable.Repeat("ok", 4)],
+            results.Select(Describe).Order(StringComparer.Ordinal));
     }
 
     private TableRef Create(string kind) => _story.Create(kind switch
