@@ -16,6 +16,7 @@ internal sealed class CompiledCheck
     // An evaluator keeps state, so a thread takes it out while it uses it. Another thread compiles its own meanwhile.
     private Instance? _idle;
 
+    /// <summary>Binds and compiles a check.</summary>
     /// <exception cref="SqlException">The check is not valid for these columns.</exception>
     public CompiledCheck(CheckSpec check, TableSpec table)
     {
@@ -31,6 +32,7 @@ internal sealed class CompiledCheck
     /// <summary>The positions of the columns that it uses.</summary>
     public int[] Positions { get; }
 
+    /// <summary>Binds a check to the columns of a table.</summary>
     /// <exception cref="SqlException">The check is not valid for these columns.</exception>
     public static StoredExpression Bind(CheckSpec check, TableSpec table) => StoredExpression.OfCheck(
         check.Expression, table.Name,

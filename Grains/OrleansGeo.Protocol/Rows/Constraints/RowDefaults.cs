@@ -34,6 +34,7 @@ internal sealed class RowDefaults
     public static bool IsGenerated(ColumnSpec column) =>
         column is { Sequence: not null } or { DefaultFunction: not null, HasRandomUuid: false };
 
+    /// <summary>Binds the default function of a column.</summary>
     /// <exception cref="SqlException">The default function of the column is not valid.</exception>
     public static Expression Bind(ColumnSpec column) =>
         StoredExpression.OfDefault(column.DefaultFunction!, RowLayout.TypeOf(column).Sql).Bound;
