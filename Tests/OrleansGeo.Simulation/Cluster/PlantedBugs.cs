@@ -89,7 +89,7 @@ internal static class PlantedBugs
         new("scans.skips-new-rows", Scenario.Swarm),
         new("scans.misses-concurrent-rows", Scenario.Swarm),
         new(DigestRead.BugIgnoresLag, Scenario.Swarm),
-        new(RowConstraints.BugSkipsResults, Scenario.Swarm),
+        new(Protocol.RowConstraints.BugSkipsResults, Scenario.Swarm),
         new(Sql.Snapshot.BugReadsAtManyTimestamps, Scenario.Swarm),
     ];
 }

@@ -96,6 +96,7 @@ public sealed class SequenceTests
     }
 
     [Fact]
+    [Long]
     public void A_counter_survives_crashes_splits_renames_and_changes_of_locality()
     {
         var table = _story.Create(s_spec with { Indexes = [new("by-v", ["v"])] });

@@ -50,7 +50,6 @@ public sealed class WritePathTests
 
     [Theory]
     [InlineData("regional")]
-    [InlineData("by row")]
     [ShowsPlantedBug(RowConstraints.BugSkipsResults, "single: ok", "regional")]
     public void Each_violation_is_refused_on_each_path(string kind)
     {
@@ -67,6 +66,7 @@ public sealed class WritePathTests
 
     [Theory]
     [Long]
+    [InlineData("by row")]
     [InlineData("indexed")]
     [InlineData("global")]
     public void Other_kinds_of_tables_refuse_them_too(string kind) => Each_violation_is_refused_on_each_path(kind);
