@@ -25,7 +25,7 @@ public sealed class ConstraintTests(EngineApi engine) : IClassFixture<EngineApi>
         var added = (await SendAsync("POST", $"{Orders}/checks", """{"name": "small", "expression": "total < 100"}""")).Is(202);
         Assert.Equal("done", added.Json.GetProperty("state").GetString());
         (await SendAsync("POST", $"{Orders}/rows", """{"total": 1.005}""")).Is(201);
-        (await SendAsync("POST", $"{Orders}/rows:import?format=csv", "total\n2.5\n")).Is(200);
+        (await SendAsync("POST", $"{Orders}/rows:import?format=csv&mode=insert", "total\n2.5\n")).Is(200);
         var rows = (await SendAsync("GET", $"{Orders}/rows?where=_Due~>2000-01-01")).Is(200).Text;
         Assert.All((string[])["\"id\":7", "1.01", "\"id\":8", "2.50"], part => Assert.Contains(part, rows, StringComparison.Ordinal));
 

@@ -101,7 +101,7 @@ public sealed class DefinitionTests
     }
 
     [Fact]
-    [ShowsPlantedBug(RowConstraints.BugIgnoresPendingChecks, "a row violates a check that was added")]
+    [ShowsPlantedBug(RowConstraints.BugIgnoresPendingChecks, "a write violated a check that was being added")]
     public void A_check_is_never_added_over_a_concurrent_violation()
     {
         // The node of the job is far from the table, so the writers in its home have time between the steps.
@@ -110,7 +110,7 @@ public sealed class DefinitionTests
         var isRead = false;
         _story.Host.Cluster.Net.Loses = (_, message) =>
         {
-            isRead |= message is RangeRequest { Operation: RangeOperation.Versioned { Operation: RangeOperation.Scan { At: not null } } };
+            isRead |= message is RangeReply { Outcome: RangeOutcome.Scanned { Strong: false } };
             return false;
         };
         foreach (var node in ScenarioHost.NodesOf(home))
@@ -121,10 +121,10 @@ public sealed class DefinitionTests
         var outcome = _story.AddCheck(table, "positive", "n > 0");
         isOver = true;
         _story.Host.RunFor(1_000);
-        Assert.False(outcome == "ok" && _story.Cluster.Rows(table).Count > 0, "a row violates a check that was added");
+        Assert.True(_story.Cluster.Rows(table).Count == 0, "a write violated a check that was being added");
         Assert.Equal(("ok", true), (outcome, refused > 0));
 
-        // The writers begin when the job has chosen the timestamp at which it reads the rows.
+        // The writers begin when the range has answered the scan of the job.
         async Task ViolateAsync(NodeId node)
         {
             while (!isOver)
