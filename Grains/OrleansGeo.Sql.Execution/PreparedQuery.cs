@@ -24,14 +24,14 @@ internal sealed record QueryOptions
     public Func<ScanNode, string?>? DescribeScan { get; init; }
 }
 
-/// <summary>A query, write or EXPLAIN that is bound and planned. The plan holds only for the parameters and time of its context.</summary>
+/// <summary>A query, write or EXPLAIN that is bound and planned. See <see cref="ParameterCasts"/> for the values for which it holds.</summary>
 internal sealed class PreparedQuery
 {
-    private readonly EvaluationContext _context;
     private readonly QueryOptions _options;
     private readonly ExplainStatement? _explain;
     private readonly QuerySyntax _syntax;
     private readonly Dictionary<PlanNode, PushedWork>? _pushed;
+    private EvaluationContext _context;
 
     /// <summary>Binds and plans a statement. It reads no rows.</summary>
     /// <exception cref="SqlException">The statement is wrong, unsupported or too complex.</exception>
@@ -92,6 +92,14 @@ internal sealed class PreparedQuery
         };
 
     private bool Executes => _explain is not { Analyze: false };
+
+    /// <summary>Returns the same plan for another execution, which may run at the same time as this one.</summary>
+    public PreparedQuery With(EvaluationContext context)
+    {
+        var copy = (PreparedQuery)MemberwiseClone();
+        copy._context = context;
+        return copy;
+    }
 
     /// <summary>
     /// Returns the result in batches. The sink gets the changes after the last batch of rows, so the caller must read to the end. It can

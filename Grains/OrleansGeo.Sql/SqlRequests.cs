@@ -6,21 +6,30 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Sql;
 
 /// <summary>Executes requests of SQL: parses the text, and runs its parts one after the other until one fails. See docs/adr/0038.</summary>
-/// <param name="core">The services of the gateway.</param>
-/// <param name="rows">Its parts for rows.</param>
-/// <param name="gateway">Executes changes of the schema.</param>
-/// <param name="log">Returns the audit log, or null.</param>
-internal sealed class SqlRequests(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
+internal sealed class SqlRequests
 {
     /// <summary>The maximum number of requests that a node executes at once.</summary>
     public const int RunningMax = 256;
 
-    // Parsing takes time in proportion to the length. For a short text, that is less than a change of threads costs.
-    private const int CharsOnThreadMax = 512;
-
-    private readonly TransactionRunner _transactions = new(core, rows);
-    private readonly DefinitionRunner _definitions = new(core);
+    private readonly GatewayServices _core;
+    private readonly IdempotencyTable _idempotency;
+    private readonly IGeoStore _gateway;
+    private readonly Func<IRequestLog?> _log;
+    private readonly Preparer _preparer;
+    private readonly TransactionRunner _transactions;
+    private readonly DefinitionRunner _definitions;
     private int _running;
+
+    /// <param name="core">The services of the gateway.</param>
+    /// <param name="rows">Its parts for rows.</param>
+    /// <param name="gateway">Executes changes of the schema.</param>
+    /// <param name="log">Returns the audit log, or null.</param>
+    public SqlRequests(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
+    {
+        (_core, _idempotency, _gateway, _log) = (core, rows.Idempotency, gateway, log);
+        (_preparer, _definitions) = (new(core, rows.Catalog), new(core));
+        _transactions = new(core, rows, _preparer);
+    }
 
     public async Task<GeoResult<SqlResults>> ExecuteAsync(RequestState scope, ExecuteSql request)
     {
@@ -42,9 +51,7 @@ internal sealed class SqlRequests(GatewayServices core, RowServices rows, IGeoSt
         _running++;
         try
         {
-            var text = request.Sql.Text;
-            Func<string, ImmutableArray<ScriptPart>> parse = scope.ForwardedAs is null ? Script.Parse : Script.ParsePart;
-            var parts = text.Length <= CharsOnThreadMax ? parse(text) : await core.Host.ScanBesideAsync(() => parse(text));
+            var parts = await _preparer.ParseAsync(request.Sql.Text, isPart: scope.ForwardedAs is not null);
             return scope.ForwardedAs is { } name ? await _transactions.RunAsync(new(scope, request, parts[0], name))
                 : RefusalOf(request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
                 : scope.IdempotencyKey is { } key && parts.Any(static part => part.Changes) ? await RunOnceAsync(scope, request, parts, key)
@@ -67,19 +74,17 @@ internal sealed class SqlRequests(GatewayServices core, RowServices rows, IGeoSt
         return (writes ? CallerStore.RefusalOfWrites(request) : null)
             ?? (first is null ? null
                 : request.Bound is not ReadBound.StrongRead ? SqlErrors.Of(SqlErrors.StaleWrite(first.Offset), request.Sql.Text)
-                : core.View.Version < ClusterVersion.TaggedFields
-                    ? ClusterVersions.Refusal("a statement of SQL writes", core.Host.OlderNodes(), "sql")
+                : _core.View.Version < ClusterVersion.TaggedFields
+                    ? ClusterVersions.Refusal("a statement of SQL writes", _core.Host.OlderNodes(), "sql")
                 : null);
     }
 
     private async Task<GeoResult<SqlResults>> RunOnceAsync(
         RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, string idempotencyKey)
     {
-        var hash = request.Sql is { Text.Length: <= CharsOnThreadMax } && request.Sql.Parameters.All(static value => value.Type is not (
-            DatumType.String or DatumType.Json or DatumType.Bytes)) ? HashOf(request.Sql)
-            : await core.Host.RunBesideAsync(() => HashOf(request.Sql));
+        var hash = Preparer.IsSmall(request.Sql) ? HashOf(request.Sql) : await _core.Host.RunBesideAsync(() => HashOf(request.Sql));
         var key = new Key([.. RequestIds.FromKey(request.Database, idempotencyKey, 0)]);
-        if (rows.Idempotency.Begin(key, hash) is { } refused)
+        if (_idempotency.Begin(key, hash) is { } refused)
         {
             return scope.Fail<SqlResults>(refused);
         }
@@ -94,7 +99,7 @@ internal sealed class SqlRequests(GatewayServices core, RowServices rows, IGeoSt
         }
         finally
         {
-            rows.Idempotency.End(key, hash, mayHaveBeenExecuted);
+            _idempotency.End(key, hash, mayHaveBeenExecuted);
         }
     }
 
@@ -170,7 +175,7 @@ internal sealed class SqlRequests(GatewayServices core, RowServices rows, IGeoSt
 
     private Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
     {
-        var store = new CallerStore(gateway, request.Whole, request.Scope.Options.Source, log());
+        var store = new CallerStore(_gateway, request.Whole, request.Scope.Options.Source, _log());
         var key = request.Name.IsSome ? Convert.ToHexStringLower(request.Name.Id.AsSpan()) : null;
         return _definitions.RunAsync(new(store, request.Scope, request.Whole.Database, key), statement);
     }

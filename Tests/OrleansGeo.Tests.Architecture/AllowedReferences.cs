@@ -67,7 +67,7 @@ public static class AllowedReferences
         ["Sql"] =
         [
             "Primitives", "Abstractions", "Consensus", "Transactions", "Placement", "Protocol", "Localities", "Expressions", "Sql.Planning",
-            "Sql.Execution",
+            "Sql.Execution", "Schema",
         ],
         ["BackupLocations"] = ["Primitives", "Abstractions", "Protocol", "Storage"],
         ["Hosting"] =

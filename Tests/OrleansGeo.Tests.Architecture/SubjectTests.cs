@@ -18,7 +18,7 @@ public sealed partial class SubjectTests
         [Catalog] = [],
         ["Jobs"] = [],
         ["Cluster"] = [],
-        ["Explain"] = ["Cluster"],
+        ["Explain"] = [],
         ["Expiry"] = ["Jobs"],
         ["Operations"] = ["Jobs"],
         ["Backups"] = ["Jobs", "Operations"],

@@ -46,6 +46,11 @@ internal sealed class Resolver(EvaluationContext context)
                 : Cast(new Constant(context.EvaluateBounded((_, _) => plain.Parse(literal.AsText, context), []), plain), type, castContext);
         }
 
+        if (operand is Parameter { Type.Kind: TypeKind.Unknown } unknown)
+        {
+            return Cast(context.ParameterCasts!.Add(unknown, type.WithoutModifiers), type, castContext);
+        }
+
         // An implicit cast of an integer cannot fail, and the planner needs constants to find spans.
         var cast = new Cast(operand, type, castContext == CastContext.Explicit && (type.Element ?? type).Length is not null);
         return operand is Constant { Type.IsInteger: true } && !type.HasModifiers

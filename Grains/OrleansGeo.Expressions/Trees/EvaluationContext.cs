@@ -16,7 +16,21 @@ internal sealed class EvaluationContext
     public IReadOnlyList<SqlValue> Parameters { get; set; } = [];
 
     /// <summary>The result of now(), in microseconds since 1970.</summary>
-    public long NowUnixMicroseconds { get; init; }
+    public long NowUnixMicroseconds
+    {
+        get
+        {
+            HasReadTime = true;
+            return field;
+        }
+        init;
+    }
+
+    /// <summary>After binding, this tells whether a literal such as 'today' has tied the plan to its time.</summary>
+    public bool HasReadTime { get; private set; }
+
+    /// <summary>If it is set, binding reads no value of a parameter.</summary>
+    public ParameterCasts? ParameterCasts { get; init; }
 
     public Prng Random { get; init; } = new(0);
 

@@ -19,6 +19,9 @@ internal sealed class LargePlan
     // More parts would only wait at their range, until they are sent again.
     private const int FullPartsAtOnce = 8;
 
+    // A node refuses large writes when about 130,000 keys wait, also those of other transactions.
+    private const int PartsAtOnceMax = 64;
+
     private readonly WritePlan _plan;
     private readonly long _partBytes;
 
@@ -51,5 +54,6 @@ internal sealed class LargePlan
     }
 
     /// <summary>Returns how many of the parts are sent at a time: more if they are small.</summary>
-    public int CallsAtOnce(int parts) => (int)Math.Max(FullPartsAtOnce, FullPartsAtOnce * _partBytes * parts / Math.Max(1, _plan.Bytes));
+    public int CallsAtOnce(int parts) =>
+        (int)Math.Clamp(FullPartsAtOnce * _partBytes * parts / Math.Max(1, _plan.Bytes), FullPartsAtOnce, PartsAtOnceMax);
 }

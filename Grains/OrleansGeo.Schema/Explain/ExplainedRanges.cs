@@ -1,10 +1,9 @@
 using OrleansGeo.Placement;
-using OrleansGeo.Schema.Cluster;
 
 namespace OrleansGeo.Schema.Explain;
 
 /// <summary>The ranges that a request would access, as this node knows them, and the work of accessing them from here.</summary>
-internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries cluster, RegionRtts rtts)
+internal sealed class ExplainedRanges(GatewayServices core, RegionRtts rtts)
 {
     private SortedDictionary<RangeId, (RangeDescriptor Range, CostedRange Costed)> Ranges { get; init; } = [];
 
@@ -28,7 +27,7 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
             return await plan(this);
         }
 
-        var planned = await plan(new(core, cluster, rtts) { Ranges = Ranges, Caller = there.Region });
+        var planned = await plan(new(core, rtts) { Ranges = Ranges, Caller = there.Region });
         var trip = new RequestWork.Trip(
             there.Range.Value, $"send the whole request to {core.View.NameOf(there.Node)}",
             $"the leaseholders of its rows are in {there.Region}, so a node there executes it", Caller, there.Region);
@@ -89,7 +88,7 @@ internal sealed class ExplainedRanges(GatewayServices core, ClusterQueries clust
 
     private CostedRange Cost(RangeDescriptor range)
     {
-        var leader = cluster.LeaderOf(range) is { IsSome: true } known ? known
+        var leader = core.LeaseholderHint(range.Id) is { IsSome: true } known ? known
             : LeaseOrder.FirstChoice(core.View.Nodes.ToDictionary(static node => node.Key, static node => node.Value.Region), range);
         var home = RegionOf(leader);
         var others = core.View.Nodes.Values.Select(static node => node.Region).Distinct(StringComparer.Ordinal)

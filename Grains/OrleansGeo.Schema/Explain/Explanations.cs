@@ -1,5 +1,4 @@
 using OrleansGeo.Placement;
-using OrleansGeo.Schema.Cluster;
 
 namespace OrleansGeo.Schema.Explain;
 
@@ -8,7 +7,7 @@ namespace OrleansGeo.Schema.Explain;
 /// counted while it runs and never taken from a plan.
 /// </summary>
 internal sealed class Explanations(
-    GatewayServices core, CatalogReader catalog, ClusterQueries cluster, ExplainedReads reads, ExplainedWrites writes)
+    GatewayServices core, CatalogReader catalog, ExplainedReads reads, ExplainedWrites writes)
 {
     /// <summary>Plans a request.</summary>
     /// <param name="scope">The request for the plan.</param>
@@ -22,7 +21,7 @@ internal sealed class Explanations(
             return scope.Fail<Explanation>(error!);
         }
 
-        var ranges = new ExplainedRanges(core, cluster, await core.Distances.AllAsync(scope));
+        var ranges = new ExplainedRanges(core, await core.Distances.AllAsync(scope));
         var planned = await (request switch
         {
             ExplainRequest.Read read => ReadAsync(scope, ranges, tables[read.Table.Table], read),

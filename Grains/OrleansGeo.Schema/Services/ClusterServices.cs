@@ -14,7 +14,7 @@ internal sealed class ClusterServices
         var (nodes, survival) = (new NodeLifecycleChanges(core, catalog.Reader, cluster), new SurvivalQuery(core));
         var known = new LastKnownRows(core, rows.FixedReads);
         var explanations = new Explanations(
-            core, catalog.Reader, cluster, new(core, rows.FixedReads, known, rows.Scans), new(core, rows.TransactionReads, known));
+            core, catalog.Reader, new(core, rows.FixedReads, known, rows.Scans), new(core, rows.TransactionReads, known));
         handlers.AddLocal("cluster", (GetCluster _) => cluster.Cluster());
         handlers.AddLocal("nodes", (ListNodes _) => cluster.Nodes());
         handlers.AddLocal("latencies", (ListLatencies _) => cluster.Latencies());

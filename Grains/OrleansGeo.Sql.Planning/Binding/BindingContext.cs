@@ -42,6 +42,8 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     /// <summary>Computes an expression that reads no row, and pays for the work.</summary>
     public SqlValue Evaluate(Expression expression, int offset)
     {
+        if (context.ParameterCasts is not null && expression.Contains(node => node is Parameter))
+            throw SqlException.Unsupported("a plan for all values of this parameter", offset);
         var before = context.WorkBytes;
         var value = ExpressionCompiler.Evaluate(expression, context);
         Budget.SpendOnWork(context.WorkBytes - before, offset);
@@ -53,7 +55,7 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
         var index = parameter.Number - 1;
         if (index >= parameterTypes.Count)
             throw new SqlException(SqlStates.UndefinedParameter, $"there is no parameter ${parameter.Number}", parameter.Offset);
-        if (parameterTypes[index].Kind != TypeKind.Unknown)
+        if (parameterTypes[index].Kind != TypeKind.Unknown || context.ParameterCasts is not null)
             return new Parameter(index, parameterTypes[index]);
         var literal = new Constant(context.Parameters[index], SqlType.Unknown);
         Budget.Measure(literal, parameter.Offset);

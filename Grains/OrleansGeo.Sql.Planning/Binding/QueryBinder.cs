@@ -10,9 +10,9 @@ internal sealed record BoundRows(PlanNode Plan, ImmutableArray<PlanColumn> Colum
     /// Empty, or for each column the literal without a type that it consists of, or null. Such a column is text, unless a set operation
     /// gives the literal another type.
     /// </summary>
-    public ImmutableArray<Constant?> Literals { get; init; } = [];
+    public ImmutableArray<Expression?> Literals { get; init; } = [];
 
-    public Expression ValueAt(int index) => (Literals.IsEmpty ? null : Literals[index]) ?? (Expression)Columns[index].Reference;
+    public Expression ValueAt(int index) => (Literals.IsEmpty ? null : Literals[index]) ?? Columns[index].Reference;
 }
 
 /// <summary>Binds a query of any kind.</summary>

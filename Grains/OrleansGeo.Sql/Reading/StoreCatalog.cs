@@ -11,6 +11,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 {
     private readonly SortedDictionary<long, SqlTable> _used = [];
 
+    public string CallerRegion => caller;
+
     public IEnumerable<string> TableNames => view.Tables.Keys.Where(name => name.Database == database).Select(static name => name.Table);
 
     public static TableInfo InfoOf(SqlTable table) => (TableInfo)table.Tag!;

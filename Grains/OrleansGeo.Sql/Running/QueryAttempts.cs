@@ -10,11 +10,16 @@ internal sealed class QueryAttempts(PartRun run)
     private const int FewRanges = 8;
     private const long TransactionRowsMax = 20_000;
 
+    /// <summary>True if it would cost much to ask all ranges of some tables.</summary>
+    public static bool AreWide(GatewayServices core, IEnumerable<TableInfo> tables) => tables.Any(table =>
+        table.Spec.Locality is TableLocality.RegionalByRow
+        || (core.Router.TryCover(core.View, TableKeys.Span(table.Id), out var ranges) && ranges.Count > FewRanges));
+
     /// <exception cref="SqlException">A statement failed.</exception>
     /// <exception cref="StoreFailedException">Rows could not be read in time.</exception>
     public async Task<GeoResult<SqlResults>> RunAsync() =>
-        (run.Prepared.ReadsAtMostOnce ? await TryOneCallAsync() : null)
-        ?? (run.Prepared.Bound is ReadBound.StrongRead && AreTablesWide() ? await TryTransactionAsync() : null)
+        (run.Prepared.Plan.ReadsAtMostOnce ? await TryOneCallAsync() : null)
+        ?? (run.Prepared.Bound is ReadBound.StrongRead && AreWide(run.Core, run.Prepared.Plan.Tables) ? await TryTransactionAsync() : null)
         ?? await ReadAsync(isOneCall: false);
 
     private async Task<GeoResult<SqlResults>?> TryOneCallAsync()
@@ -44,15 +49,12 @@ internal sealed class QueryAttempts(PartRun run)
 
     private async Task<GeoResult<SqlResults>> ReadAsync(bool isOneCall)
     {
-        var snapshot = new Snapshot(run.Core, run.Rows, run.Scope, run.Prepared.Bound, run.Prepared.Tables)
+        var snapshot = new Snapshot(run.Core, run.Rows, run.Scope, run.Prepared.Bound, run.Prepared.Plan.Tables)
         {
-            MayAskAllRanges = !isOneCall || run.Prepared.Bound is not ReadBound.StrongRead || !AreTablesWide(),
+            MayAskAllRanges = !isOneCall,
         };
         var results = await new RequestRun(run, snapshot) { IsOnlyRead = isOneCall }.RunAsync();
         return snapshot.Taken is var (consistency, at, stalenessMs) ? run.Scope.Ok(results, consistency, at, stalenessMs)
             : run.Scope.Ok(results);
     }
-
-    private bool AreTablesWide() => run.Prepared.Tables.Any(table => table.Spec.Locality is TableLocality.RegionalByRow
-        || (run.Core.Router.TryCover(run.Core.View, TableKeys.Span(table.Id), out var ranges) && ranges.Count > FewRanges));
 }

@@ -5,7 +5,9 @@ namespace OrleansGeo.Sql;
 /// ends when the query asks the node for something, and the next begins with the answer. So the two share nothing at any moment, and the
 /// simulator runs the same code on its one thread.
 /// </summary>
-internal sealed class QueryThread(IGatewayHost host) : SynchronizationContext
+/// <param name="host">The node.</param>
+/// <param name="staysOnNode">The query is so little work that the node's thread runs its pieces.</param>
+internal sealed class QueryThread(IGatewayHost host, bool staysOnNode) : SynchronizationContext
 {
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _continuations = new();
     private Func<Task>? _call;
@@ -15,7 +17,7 @@ internal sealed class QueryThread(IGatewayHost host) : SynchronizationContext
     {
         Task<T> running = null!;
         Post(_ => running = query(), null);
-        while (await host.ScanBesideAsync(RunPiece) is { } call)
+        while ((staysOnNode ? RunPiece() : await host.ScanBesideAsync(RunPiece)) is { } call)
         {
             await call();
         }

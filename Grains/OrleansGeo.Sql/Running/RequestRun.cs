@@ -8,7 +8,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>The maximum size of all results of a request.</summary>
     public const long ResultBytesMax = 16L << 20;
 
-    private readonly QueryThread _thread = new(run.Core.Host);
+    private readonly QueryThread _thread = new(run.Core.Host, staysOnNode: run.Prepared.IsLight);
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
 
@@ -63,6 +63,12 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
                     ? [.. row.Select((value, i) => value.IsNull ? Datum.Null : converters[i](value))]
                     : throw ResultTooLarge());
             }
+        }
+
+        if (query.Command == "EXPLAIN")
+        {
+            var cost = new StatementCost(run, new(query, _context));
+            rows.AddRange((await _thread.OnNodeAsync(cost.DescribeAsync)).Select(static line => ImmutableArray.Create(Datum.FromString(line))));
         }
 
         return new([.. query.Columns.Select(static column => new SqlResultColumn(column.Name, column.Type.Name))], rows.ToImmutable())

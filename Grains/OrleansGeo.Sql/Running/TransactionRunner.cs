@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// in one other region, it sends the text there, so that the whole transaction crosses the wide-area network once. Tables that are regional
 /// by row have no home. A transaction on them is sent on if the first rows that it needs are in one other region.
 /// </summary>
-internal sealed class TransactionRunner(GatewayServices core, RowServices rows)
+internal sealed class TransactionRunner(GatewayServices core, RowServices rows, Preparer preparer)
 {
     private readonly SharedMemory _memory = new();
     private readonly RequestRecords _records = new(core, rows);
@@ -42,7 +42,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows)
         PreparedPart part;
         try
         {
-            part = await PrepareAsync(request);
+            part = await preparer.PrepareAsync(request);
         }
         catch (SqlException failure)
         {
@@ -54,13 +54,13 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows)
             return request.Scope.Fail<SqlResults>(failure.Error);
         }
 
-        if (part.UsesSequences && RefusalOfSequences(request) is { } refusal)
+        if (part.Plan.UsesSequences && RefusalOfSequences(request) is { } refusal)
         {
             return request.Scope.Fail<SqlResults>(refusal);
         }
 
-        var mayLeave = request.Scope.ForwardedAs is null && part is { Bound: ReadBound.StrongRead, ReadsRows: true };
-        if (mayLeave && core.Homes.OfTables(part.Tables) is { } home)
+        var mayLeave = request.Scope.ForwardedAs is null && part is { Bound: ReadBound.StrongRead, Plan.ReadsRows: true };
+        if (mayLeave && core.Homes.OfTables(part.Plan.Tables) is { } home)
         {
             return await ForwardAsync(request, part, home);
         }
@@ -68,53 +68,12 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows)
         try
         {
             return await RunHereAsync(
-                request, part, mayLeave && !part.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional));
+                request, part, mayLeave && !part.Plan.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional));
         }
         catch (RowsElsewhereException elsewhere)
         {
             return await ForwardAsync(request, part, elsewhere.Home);
         }
-    }
-
-    // Other nodes may know a table, a column or a unique index already.
-    private async Task<PreparedPart> PrepareAsync(PartRequest request)
-    {
-        if (await rows.Catalog.DatabaseAsync(request.Scope, request.Whole.Database) is (_, { } missing))
-        {
-            throw new StoreFailedException(missing);
-        }
-
-        var known = core.View;
-        try
-        {
-            return await BindAsync(request);
-        }
-        catch (SqlException unknown) when (!FixedTimestampReads.IsLocalOnly(request.Whole.Bound)
-            && unknown.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference)
-        {
-            if (await core.RefreshSystemAsync(request.Scope) is { } late)
-            {
-                throw new StoreFailedException(late);
-            }
-
-            if (ReferenceEquals(known.Tables, core.View.Tables))
-            {
-                throw;
-            }
-
-            return await BindAsync(request);
-        }
-    }
-
-    private Task<PreparedPart> BindAsync(PartRequest request)
-    {
-        var called = (request.Scope.ForwardedAs is null ? null : request.Whole.Sql.GatewayRegion) ?? core.Host.Self.Region;
-        var node = new NodeFacts(core.View, core.Host.WallTime, core.Host.Prng.Fork(0), called)
-        {
-            CallerRegion = request.Scope.Region ?? called,
-            UuidSecret = [.. core.RandomId(), .. core.Host.TokenSecret.Span],
-        };
-        return core.Host.ScanBesideAsync(() => new PreparedPart(request.Whole, request.Part, node));
     }
 
     // Both nodes may execute a write, so it needs a name even without an idempotency key. Its record is then kept where its rows are.
@@ -130,7 +89,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows)
         };
         return core.Forwarder.RunAsync(
             request.Scope, home, request.Whole with { Sql = sql }, named.Name,
-            [.. part.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
+            [.. part.Plan.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
             isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false));
     }
 

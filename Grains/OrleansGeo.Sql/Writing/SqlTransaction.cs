@@ -24,7 +24,7 @@ internal sealed class SqlTransaction : IStoreReads
     /// <param name="mayAssume">See <see cref="OpenTransaction.MayAssume"/>.</param>
     public SqlTransaction(PartRun run, bool mayAssume)
     {
-        (_core, _rows, _scope, _caller, _mayLeave) = (run.Core, run.Rows, run.Scope, run.Prepared.CallerRegion, run.MayLeave);
+        (_core, _rows, _scope, _caller, _mayLeave) = (run.Core, run.Rows, run.Scope, run.Prepared.Plan.CallerRegion, run.MayLeave);
         _reads = new(_core, _rows.TransactionReads);
         _state = new(new(_core.Host.Self.Id, 0, []), run.Request.Whole.Database, new())
         {
@@ -34,7 +34,7 @@ internal sealed class SqlTransaction : IStoreReads
 
         // The ranges refuse the versions to which the statements were bound, if newer ones mean something else.
         (_scope.Tables, _scope.ReliesOnSchema) = (_state.Tables, true);
-        foreach (var table in run.Prepared.Tables)
+        foreach (var table in run.Prepared.Plan.Tables)
         {
             _scope.AddTable(table);
         }

@@ -17,7 +17,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
     {
         foreach (var table in changes.GroupBy(static change => StoreCatalog.InfoOf(change.Table).Id))
         {
-            var writes = new TableWrites(table.First().Table, run.Prepared.CallerRegion, isDivided: table.Skip(StepRows / 2).Any());
+            var writes = new TableWrites(table.First().Table, run.Prepared.Plan.CallerRegion, isDivided: table.Skip(StepRows / 2).Any());
             foreach (var some in table.Chunk(StepRows))
             {
                 var keys = some.OfType<RowChange.Update>().Select(static update => RowHandles.KeyOf(update.Row)).ToArray();
@@ -33,7 +33,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         }
     }
 
-    public void Check(SqlTable table, SqlValue[] row) => new TableWrites(table, run.Prepared.CallerRegion, isDivided: false).Check(row);
+    public void Check(SqlTable table, SqlValue[] row) => new TableWrites(table, run.Prepared.Plan.CallerRegion, isDivided: false).Check(row);
 
     public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count)
     {

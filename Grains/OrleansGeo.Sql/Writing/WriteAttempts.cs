@@ -26,7 +26,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
     public async Task<GeoResult<SqlResults>> RunAsync()
     {
-        if (run.Request.Name.IsSome && await records.FindEarlierAsync(run.Request, run.Prepared.FirstWritten!) is { } known)
+        if (run.Request.Name.IsSome && await records.FindEarlierAsync(run.Request, run.Prepared.Plan.FirstWritten!) is { } known)
         {
             return known;
         }
@@ -86,16 +86,16 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         : await CommitAsync(new(run, mayAssume: false), new(null, SqlErrors.AsRecorded(error)), resultBytes: 0);
 
     // A constraint whose validation fails is removed again, and the caller may have learned that from another node.
-    private async Task<bool> HasValidationEndedAsync() => run.Prepared.Tables.Any(static table => table.IsBeingValidated)
+    private async Task<bool> HasValidationEndedAsync() => run.Prepared.Plan.Tables.Any(static table => table.IsBeingValidated)
         && await run.Core.RefreshSystemAsync(run.Scope) is null
-        && run.Prepared.Tables.Any(table => run.Core.View.TableOf(table.Id)?.Info.SchemaVersion != table.SchemaVersion);
+        && run.Prepared.Plan.Tables.Any(table => run.Core.View.TableOf(table.Id)?.Info.SchemaVersion != table.SchemaVersion);
 
     private async Task<GeoResult<SqlResults>?> CommitAsync(SqlTransaction transaction, SqlOutcome outcome, long resultBytes)
     {
         var (request, name) = (run.Request, run.Request.Name);
         var (at, answer, error) = name.IsSome
             ? await transaction.CommitAsync(
-                name with { Answer = RequestRecords.Encode(outcome, resultBytes) }, RequestRecords.AnchorOf(request, run.Prepared.FirstWritten!))
+                name with { Answer = RequestRecords.Encode(outcome, resultBytes) }, RequestRecords.AnchorOf(request, run.Prepared.Plan.FirstWritten!))
             : await transaction.CommitAsync(RequestName.None, anchor: null);
         return error is not null ? SqlTransaction.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(SqlErrors.OfRefusal(error))
             : RequestRecords.ResultOf(run.Scope, answer.IsEmpty ? outcome : RequestRecords.Decode(answer), at);

@@ -1,0 +1,32 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>
+/// The types that the places of a statement give to its parameters of the type unknown. Each such use becomes a further parameter, which
+/// is read from the text at each execution. So the plan holds for all values.
+/// </summary>
+/// <param name="given">The number of parameters of the statement.</param>
+internal sealed class ParameterCasts(int given)
+{
+    private readonly List<(int Index, SqlType Type)> _casts = [];
+
+    /// <summary>Returns the parameter that has the value of another in a type without modifiers.</summary>
+    public Parameter Add(Parameter unknown, SqlType type)
+    {
+        if (!_casts.Contains((unknown.Index, type)))
+        {
+            _casts.Add((unknown.Index, type));
+        }
+
+        return new(given + _casts.IndexOf((unknown.Index, type)), type);
+    }
+
+    /// <summary>Returns the given values, and then the further ones.</summary>
+    /// <exception cref="SqlException">A text is not a value of its type.</exception>
+    public SqlValue[] Apply(IReadOnlyList<SqlValue> values, EvaluationContext context) =>
+    [
+        .. values,
+        .. _casts.Select(cast => values[cast.Index] is { IsNull: false } text
+            ? context.EvaluateBounded((_, _) => cast.Type.Parse(text.AsText, context), [])
+            : SqlValue.Null),
+    ];
+}

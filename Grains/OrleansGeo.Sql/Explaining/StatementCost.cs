@@ -1,0 +1,67 @@
+using System.Globalization;
+using OrleansGeo.Placement;
+using OrleansGeo.Schema.Explain;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Predicts where a statement would run alone, and its round trips between regions, with the prices of <c>/v1/explain</c>.
+/// <see cref="TransactionRunner"/>, <see cref="QueryAttempts"/> and <see cref="TransactionCoordinator"/> explain the steps. It reads no
+/// rows, so a row whose key does not tell its region counts as far away. Runs on the node's thread.
+/// </summary>
+internal sealed class StatementCost(PartRun run, StatementAccess access)
+{
+    private readonly GatewayServices _core = run.Core;
+
+    /// <summary>Returns the last lines of EXPLAIN.</summary>
+    public async Task<string[]> DescribeAsync()
+    {
+        var self = _core.Host.Self;
+        if (run.Prepared.Bound is not ReadBound.StrongRead)
+        {
+            return [$"Executed in: {self.Region}", "Round trips between regions: 0, where the replicas nearby are fresh enough"];
+        }
+
+        // EXPLAIN ANALYZE runs where the statement does, so it may have made the first round trip.
+        var (home, isForwarded) = (run.Scope.ForwardedAs is null ? HomeOf() : null, run.Scope.ForwardedAs is not null);
+        var ranges = new ExplainedRanges(_core, await _core.Distances.AllAsync(run.Scope));
+        var work = (await ranges.PlanAsync(home, from => Task.FromResult(new Planned(WorkFrom(from))))).Work!;
+        work = !isForwarded ? work : RequestWork.Then(
+            new RequestWork.Trip(0, "send the statement", "its rows are there", run.Prepared.Context.GatewayRegion, self.Region), work);
+        var cost = work.Explain("", (self.Name, self.Region), ranges.Rtts, [], null);
+        var region = home?.Region ?? self.Region;
+        return
+        [
+            $"Executed in: {region}",
+            string.Create(CultureInfo.InvariantCulture, $"Round trips between regions: {cost.RoundTrips}")
+                + (cost is { RoundTrips: > 0, Ms: { } ms } ? string.Create(CultureInfo.InvariantCulture, $" (about {ms:0} ms)") : "")
+                + (access.Reads.Any(read => read.IsRepeated && IsFar(read, region)) ? ", and more for each further batch of rows" : "")
+                + (access.Reads.Any(static read => read is { IsByKey: true, Places.Length: > 1 }) ? ", or fewer for rows in that region" : ""),
+        ];
+    }
+
+    private static bool IsFar(PlannedRead read, string region) => read.Table.Spec.Locality is not TableLocality.Global
+        && read.Places.Any(place => read.Table.HomeOf(TableKeys.TableOf(place.Span)) != region);
+
+    private RequestHome? HomeOf() => _core.Homes.OfTables(access.Tables)
+        ?? (access.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional) || access is { Written: [], ReadsAtMostOnce: true }
+            ? null
+            : _core.Homes.OfKeys(
+                access.Reads.FirstOrDefault(static read => read.Table.Spec.Locality is not TableLocality.Global)?.Places ?? access.Written));
+
+    private RequestWork WorkFrom(ExplainedRanges from)
+    {
+        var reads = RequestWork.Then([.. access.Reads.Select(read =>
+            read.LooksUpRows ? RequestWork.Then(from.Read(read.Places), from.Read(read.Places)) : from.Read(read.Places))]);
+        if (access.Written.Length == 0)
+        {
+            return access.ReadsAtMostOnce || QueryAttempts.AreWide(_core, access.Tables) ? reads
+                : RequestWork.Then(from.Read(access.Tables.SelectMany(static table => StatementAccess.PlacesOf(table.Partitions))), reads);
+        }
+
+        // The write of a row checks it. All else that was read is checked before.
+        var others = access.Reads.Where(read => !read.IsByKey || read.Places.Length > 1 || !access.Written.Contains(read.Places[0]));
+        return RequestWork.Then(
+            reads, from.Read(access.Searched), from.Read(others.SelectMany(static read => read.Places)), from.Write(access.Written));
+    }
+}

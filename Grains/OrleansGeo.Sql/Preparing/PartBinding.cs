@@ -1,0 +1,106 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The state of the node that a request uses. It is captured on the node's thread, and read on another thread.</summary>
+/// <param name="View">The catalog.</param>
+/// <param name="Now">The result of now().</param>
+/// <param name="Random">The source of random().</param>
+/// <param name="UuidSecret">See <see cref="EvaluationContext.UuidSecret"/>.</param>
+/// <param name="GatewayRegion">The region of the called node.</param>
+/// <param name="CallerRegion">The region of new rows that name none.</param>
+internal sealed record NodeFacts(
+    SystemView View, HlcTimestamp Now, Prng Random, ImmutableArray<byte> UuidSecret, string GatewayRegion, string CallerRegion);
+
+/// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
+internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node)
+{
+    public SqlType[] ParameterTypes { get; } = [.. request.Sql.Parameters.Select(TypeOf)];
+
+    /// <summary>Makes plans for this request alone.</summary>
+    /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
+    public PreparedPart Bind()
+    {
+        var context = CreateContext();
+        var bound = SystemTimeClause.BoundOf(part.Queries, request.Bound, ParameterTypes, context);
+        return Prepared(new(part, CatalogAt(bound), ParameterTypes, context, node.View.Version), context, bound);
+    }
+
+    /// <summary>
+    /// Makes plans that hold for all values of the parameters and at any time. Returns null if there are none, or if the values of texts
+    /// could give better ones: a pattern, or a condition that holds only if a parameter is null, decides whether an index serves.
+    /// </summary>
+    public PartPlan? TryBindForAll()
+    {
+        var context = new EvaluationContext { TimeZones = SystemTimeZones.Instance, ParameterCasts = new(ParameterTypes.Length) };
+        PartPlan plan;
+        try
+        {
+            plan = new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version);
+        }
+        catch (SqlException)
+        {
+            return null;
+        }
+
+        var scans = plan.Queries.SelectMany(static query => query.Plan.Descendants()).OfType<ScanNode>();
+        return context.HasReadTime || !PlanWeight.IsSmall(plan.Queries) || (ParameterTypes.Contains(SqlType.Unknown)
+            && scans.Any(static scan => scan.Access.IsFullScan || scan.Access.Bounds.Any(static bound => bound.Form == KeyForm.Pattern)))
+            ? null
+            : plan;
+    }
+
+    /// <summary>Uses a result of <see cref="TryBindForAll"/>. Returns null after a mistake, which <see cref="Bind"/> reports.</summary>
+    public PreparedPart? TryUse(PartPlan plan)
+    {
+        try
+        {
+            var context = CreateContext();
+            context.Parameters = plan.Casts!.Apply(context.Parameters, context);
+            return Prepared(plan, context, request.Bound);
+        }
+        catch (SqlException)
+        {
+            return null;
+        }
+    }
+
+    // As for a literal, a small number is an integer. Few functions take a bigint.
+    private static SqlType TypeOf(Datum value) => value.Type switch
+    {
+        DatumType.None or DatumType.String => SqlType.Unknown,
+        DatumType.Int64 when value.AsInt64() is >= int.MinValue and <= int.MaxValue => SqlType.Integer,
+        var type => StoredType.Of(type).Sql,
+    };
+
+    private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound) =>
+        plan.NeedsPresent && bound is not ReadBound.StrongRead ? throw SqlErrors.StaleWrite(part.FirstWritten?.Offset ?? part.Offset)
+            : new(plan, context, bound);
+
+    private EvaluationContext CreateContext()
+    {
+        var context = new EvaluationContext
+        {
+            NowUnixMicroseconds = node.Now.WallMillis * 1_000,
+            Random = node.Random,
+            UuidSecret = node.UuidSecret,
+            TimeZones = SystemTimeZones.Instance,
+            GatewayRegion = node.GatewayRegion,
+        };
+        context.Parameters = [.. request.Sql.Parameters.Select(value => StoredType.Of(value.Type).ToSql(value, context))];
+        return context;
+    }
+
+    // The other bounds move up to the first timestamp of the indexes.
+    private StoreCatalog CatalogAt(ReadBound bound) => new(
+        node.View, request.Database,
+        bound switch
+        {
+            ReadBound.At at => at.Timestamp,
+            ReadBound.Exact exact => HlcTimestamp.FromMillis(node.Now.WallMillis - exact.StalenessMs),
+            _ => HlcTimestamp.Max,
+        },
+        node.CallerRegion);
+}

@@ -1,0 +1,58 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The statements of a transaction, bound and planned. It is created beside the node's thread, and never changes.</summary>
+internal sealed class PartPlan
+{
+    /// <exception cref="SqlException">A statement is wrong.</exception>
+    public PartPlan(ScriptPart part, StoreCatalog catalog, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version)
+    {
+        var options = new QueryOptions
+        {
+            DescribeScan = scan => ScanRegions.Describe(scan, context),
+            PushesDown = version >= ClusterVersion.TaggedFields,
+            TakesFragments = StoreFragments.AreTakenBy,
+        };
+        Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
+        (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);
+        Tables = TablesOf(Queries);
+        FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.Find(first, catalog)) : null;
+        ReadsRows = !Tables.IsEmpty && !part.Queries.All(static one => one is ExplainStatement { Analyze: false });
+        ReadsAtMostOnce = Queries.Where(static query => !query.Tables.IsEmpty).ToArray() is [] or [{ ReadsAtMostOnce: true }];
+        UsesSequences = Queries.Any(static query => query.UsesSequences);
+        NeedsPresent = FirstWritten is not null || UsesSequences || Queries.Any(static query => query.LocksRows);
+        IsLight = PlanWeight.IsLight(Queries);
+    }
+
+    public ImmutableArray<PreparedQuery> Queries { get; }
+
+    /// <summary>Null if the plans hold only for the parameters with which they were bound.</summary>
+    public ParameterCasts? Casts { get; }
+
+    /// <summary>The region of new rows that name none.</summary>
+    public string CallerRegion { get; }
+
+    public ImmutableArray<TableInfo> Tables { get; }
+
+    /// <summary>See <see cref="ScriptPart.FirstWritten"/>.</summary>
+    public TableInfo? FirstWritten { get; }
+
+    public bool ReadsRows { get; }
+
+    /// <summary>True if all statements together open at most one cursor.</summary>
+    public bool ReadsAtMostOnce { get; }
+
+    public bool UsesSequences { get; }
+
+    /// <summary>True if the statements cannot run on stale rows.</summary>
+    public bool NeedsPresent { get; }
+
+    /// <summary>See <see cref="PlanWeight.IsLight"/>.</summary>
+    public bool IsLight { get; }
+
+    public static ImmutableArray<TableInfo> TablesOf(IEnumerable<PreparedQuery> queries) =>
+        [.. queries.SelectMany(static query => query.Tables).Select(StoreCatalog.InfoOf).DistinctBy(static table => table.Id)];
+}

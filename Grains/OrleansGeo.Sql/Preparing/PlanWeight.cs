@@ -1,0 +1,49 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Plans;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Tells from plans how much memory they hold, and how much work they can be. Pure.</summary>
+internal static class PlanWeight
+{
+    private const int KeptPartsMax = 2_000;
+    private const int LightPartsMax = 200;
+    private const int BytesPerPart = 64;
+
+    /// <summary>True if the plans are small enough to be kept.</summary>
+    public static bool IsSmall(IEnumerable<PreparedQuery> queries) => PartsOf(NodesOf(queries)) <= KeptPartsMax;
+
+    /// <summary>
+    /// True if the statements read and write a few single rows, and only compare and calculate. That is no more work than a request for
+    /// rows, and less than the changes of threads would cost. So they run on the node's thread.
+    /// </summary>
+    public static bool IsLight(IEnumerable<PreparedQuery> queries) => NodesOf(queries) is var nodes
+        && nodes.All(static node => IsLight(node) && node.Expressions().SelectMany(PlanTraversal.Descendants).All(IsLight))
+        && PartsOf(nodes) <= LightPartsMax;
+
+    private static IEnumerable<PlanNode> NodesOf(IEnumerable<PreparedQuery> queries) =>
+        queries.SelectMany(static query => query.Plan.Descendants());
+
+    private static long PartsOf(IEnumerable<PlanNode> nodes) => nodes.Sum(static node => 1 + node.Columns.Length
+        + (node is ValuesNode values ? values.Rows.SelectMany(static row => row) : node.Expressions())
+            .SelectMany(PlanTraversal.Descendants).Sum(static part => 1 + ((part as Constant)?.Value.WorkBytes / BytesPerPart ?? 0)));
+
+    private static bool IsLight(PlanNode node) => node switch
+    {
+        ScanNode { Access: { Index: null, Prefix: var key }, Table.PrimaryKey.Length: > 0 and var length } scan =>
+            key.Length == length && key.All(static one => one.IsSingleValue) && scan.Output.All(static column => IsPlain(column.Type)),
+        _ => node is ValuesNode or FilterNode or ProjectNode or LimitNode or WriteNode,
+    };
+
+    private static bool IsLight(Expression part) => IsPlain(part.Type) && part switch
+    {
+        Call { Arguments: var arguments } => arguments.All(static one => one.Type.IsInteger || one.Type.IsFloat) is var isSimple
+            && ((isSimple && !part.Type.IsString && part.Type.Kind != TypeKind.Numeric) || ((Call)part).Function.Name is "+" or "-"),
+        Cast { Operand.Type.IsString: true } => part.Type is { IsString: true, Kind: not TypeKind.Char },
+        Cast => part.Type.Kind != TypeKind.Char,
+        _ => part is Constant or ColumnRef or Parameter or Comparison or Junction or Not or IsNull or Coalesce or SequenceCall,
+    };
+
+    // These are parsed when they are read.
+    private static bool IsPlain(SqlType type) => type.Kind is not (TypeKind.Jsonb or TypeKind.Array);
+}

@@ -1,0 +1,24 @@
+using OrleansGeo.Sql.Execution;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The plans of a transaction, with the parameters and the time of one request.</summary>
+/// <param name="plan">The plans.</param>
+/// <param name="context">The context that belongs to this request alone.</param>
+/// <param name="bound">The consistency of the request, or of its AS OF SYSTEM TIME.</param>
+internal sealed class PreparedPart(PartPlan plan, EvaluationContext context, ReadBound bound)
+{
+    // The work of a cheap operator grows faster than its operands.
+    private const long LightParameterBytesMax = 4 << 10;
+
+    public PartPlan Plan => plan;
+
+    public EvaluationContext Context => context;
+
+    public ReadBound Bound => bound;
+
+    public ImmutableArray<PreparedQuery> Queries { get; } = ImmutableArray.CreateRange(plan.Queries, query => query.With(context));
+
+    /// <summary>See <see cref="PlanWeight.IsLight"/>.</summary>
+    public bool IsLight { get; } = plan.IsLight && context.Parameters.Sum(static value => value.WorkBytes) <= LightParameterBytesMax;
+}
