@@ -47,6 +47,7 @@ internal sealed class PreparedQuery
         Tables = [.. read.Concat(written).Concat(bound.SequenceTables).DistinctBy(table => table.Name)];
         (_syntax, WrittenTables) = (query.Query, Executes ? [.. written] : []);
         (UsesSequences, LocksRows) = (Executes && !bound.SequenceTables.IsEmpty, Executes && bound.LocksRows);
+        SetsSequences = Executes && bound.SetsSequences;
         Columns = _explain is null ? bound.Columns : [new(0, SqlType.Text, "QUERY PLAN")];
         Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
         _pushed = options is { Optimizes: true, PushesDown: true } ? Pushdown.Find(Plan, options.TakesFragments) : null;
@@ -63,6 +64,9 @@ internal sealed class PreparedQuery
 
     /// <summary>Whether a run may take values from a sequence, or set one.</summary>
     public bool UsesSequences { get; }
+
+    /// <summary>Whether the statement calls setval.</summary>
+    public bool SetsSequences { get; }
 
     /// <summary>Whether the statement has FOR UPDATE or FOR SHARE. The plan takes no locks, so it must read the newest rows.</summary>
     public bool LocksRows { get; }

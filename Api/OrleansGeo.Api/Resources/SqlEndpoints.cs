@@ -35,8 +35,12 @@ internal static class SqlEndpoints
         var rights = Credential.Of(http) is { } caller
             ? SqlRights.All.LimitedTo(db, needed => caller.Allows(EndpointRight.Of(needed), needed.Database))
             : SqlRights.All;
-        var done = await store.ExecuteSqlAsync(
-            db, sql with { Rights = rights }, GeoRequest.Of(http).Bound, http.Options(), http.RequestAborted);
+
+        // A change of the schema waits for its operations.
+        var options = !http.Request.Headers.ContainsKey("Geo-Timeout-Ms") && sql.MayChangeSchema
+            ? http.Options() with { Timeout = TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax) }
+            : http.Options();
+        var done = await store.ExecuteSqlAsync(db, sql with { Rights = rights }, GeoRequest.Of(http).Bound, options, http.RequestAborted);
         return done.IsOk ? new SqlAnswer(done.Value, done.Meta)
             : done.Error.Code == RefusedChanges.Code ? new GeoProblem(ProblemKinds.OfStatus(StatusCodes.Status403Forbidden), done.Error)
             : new GeoProblem(done.Error, done.Meta);

@@ -23,9 +23,12 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
     public ImmutableArray<string> Notices { get; init; } = [];
 }
 
-/// <summary>The outcome of a transaction of SQL, as it is recorded for a repetition. Both are null if the results were too large.</summary>
+/// <summary>The outcome of a transaction of SQL, as it is recorded for a repetition.</summary>
+/// <param name="Results">Null after an error, and if they could not be recorded.</param>
+/// <param name="Error">Null if the transaction has committed.</param>
+/// <param name="Attempt">A random id, by which an attempt knows its own record.</param>
 [Encoded]
-internal sealed record SqlOutcome(SqlResults? Results, GeoError? Error);
+internal sealed record SqlOutcome(SqlResults? Results, GeoError? Error, ImmutableArray<byte> Attempt);
 
 /// <summary>The results of the statements of one request, in their order.</summary>
 [Encoded]

@@ -9,7 +9,7 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int position)
 {
-    /// <summary>The index of counters, and of <see cref="DefaultsNote"/>. Indexes of users have ids above that of the rows.</summary>
+    /// <summary>The index of counters, and of keys that only have a record beside them. Indexes of users have higher ids.</summary>
     public const long Index = 0;
 
     private const int ValueId = 1;
@@ -29,7 +29,7 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     public int Block => Math.Min(Sequence.Cache ?? (table.Spec.Locality is TableLocality.RegionalByRow ? RegionalBlock : 1), BlockMax);
 
     /// <summary>The greatest value of the column's type.</summary>
-    public long Max => MaxOf(RowLayout.Of(table).Types[position].Sql);
+    public long Max { get; } = MaxOf(RowLayout.Of(table).Types[position].Sql);
 
     private string Column => table.Spec.Columns[position].Name;
 
@@ -46,6 +46,14 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
             FormattableString.Invariant($"{value} is out of the bounds of the sequence of {Column}, which are {min} and {max}"), Column)
             .WithState(SqlStates.NumericOutOfRange, table, Column);
     }
+
+    /// <summary>Returns up to so many values from a first one. They end with the type of the column.</summary>
+    public IEnumerable<long> ValuesFrom(decimal first, int count) => Enumerable.Range(0, count)
+        .Select(step => first + ((decimal)step * Sequence.Increment)).TakeWhile(value => value >= ~Max && value <= Max)
+        .Select(static value => (long)value);
+
+    /// <summary>Returns the next value after a setval.</summary>
+    public decimal NextAfter(long value, bool isCalled) => value + (isCalled ? (decimal)Sequence.Increment : 0);
 
     public GeoError Exhausted() => new GeoError(
         GeoErrorKind.Unprocessable, "sequence-exhausted",
@@ -94,9 +102,9 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
             ? (found.Values[0].Value is { } row ? Decode(row) : Sequence.Start, null)
             : (0, ErrorOf(end));
 
-    private static byte[] Encode(decimal next) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))]);
+    public static byte[] Encode(decimal next) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))]);
 
-    private static decimal Decode(byte[] row) => RowCodec.Decode(row)[0].Value.AsDecimal();
+    public static decimal Decode(byte[] row) => RowCodec.Decode(row)[0].Value.AsDecimal();
 
     private static GeoError ErrorOf(CallEnd end) => end.Error ?? CatalogReader.Unexpected(end.Outcome);
 

@@ -48,19 +48,18 @@ internal sealed class Sequences(GatewayServices core)
     /// <param name="scope">The state of the request.</param>
     /// <param name="table">The table.</param>
     /// <param name="position">The position of the column.</param>
-    /// <param name="value">The value; null to begin again.</param>
+    /// <param name="value">The value.</param>
     /// <param name="isCalled">Whether the value counts as taken, so that the sequence continues after it.</param>
-    public async Task<GeoError?> SetAsync(RequestState scope, TableInfo table, int position, long? value, bool isCalled)
+    public async Task<GeoError?> SetAsync(RequestState scope, TableInfo table, int position, long value, bool isCalled)
     {
         var counter = new SequenceCounter(core, table, position);
-        if (value is { } given && counter.CheckBounds(given) is { } invalid)
+        if (counter.CheckBounds(value) is { } invalid)
         {
             return invalid;
         }
 
         scope.AddTable(table);
-        var error = await counter.SetAsync(
-            scope, value is null ? counter.Sequence.Start : value.Value + (isCalled ? (decimal)counter.Sequence.Increment : 0));
+        var error = await counter.SetAsync(scope, counter.NextAfter(value, isCalled));
         _supplies.Remove(counter.Key);
         return error;
     }
@@ -106,11 +105,9 @@ internal sealed class Sequences(GatewayServices core)
     private static async Task<GeoError?> RefillAsync(RequestState scope, Supply supply, SequenceCounter counter, int count)
     {
         var (next, error) = await counter.TakeAsync(scope, count);
-        var (min, max) = ((decimal)~counter.Max, (decimal)counter.Max);
-        for (var i = 0; error is null && i < count && next >= min && next <= max; i++)
+        foreach (var value in counter.ValuesFrom(next, error is null ? count : 0))
         {
-            supply.Values.Enqueue((long)next);
-            next += counter.Sequence.Increment;
+            supply.Values.Enqueue(value);
         }
 
         return error?.Kind == GeoErrorKind.OutcomeUnknown ? s_late : error;

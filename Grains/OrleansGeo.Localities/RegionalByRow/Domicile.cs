@@ -26,6 +26,18 @@ internal static class Domicile
         return true;
     }
 
+    /// <summary>Returns false if all data of a database may be stored everywhere.</summary>
+    public static bool Restricts(GatewayServices core, string database) => !PlantedBug.Is(BugTellsElsewhere)
+        && core.View.Databases.GetValueOrDefault(database)?.Spec is not { Placement: not PlacementPolicy.Restricted, SuperRegions.IsEmpty: true };
+
+    /// <summary>Returns true when the values of some keys may be stored beside another key.</summary>
+    public static bool MayBeStoredBeside(GatewayServices core, IEnumerable<Key> keys, Key other)
+    {
+        var there = Of(core, other);
+        return keys.DistinctBy(static key => TableKeys.TableOf(key.Span))
+            .All(key => Of(core, key) is { } place && (place.Length == 0 || place == there));
+    }
+
     /// <summary>Returns the super region of a region; null when it has none.</summary>
     public static SuperRegion? GroupOf(DatabaseSpec spec, string region) =>
         spec.SuperRegions.FirstOrDefault(group => group.Regions.Contains(region));

@@ -110,8 +110,7 @@ internal sealed class TransactionReads(GatewayServices core)
         RequestState scope, ReadSet reads, HlcTimestamp from, HlcTimestamp to, bool isNewest)
     {
         RequestState[] parts = [scope.Fork(), scope.Fork()];
-        var ofKeys = parts[0].FinishAsync(RefreshKeysAsync(
-            parts[0], reads.Keys, [.. reads.Keys.Select(_ => from)], to, isNewest, reads.By));
+        var ofKeys = parts[0].FinishAsync(RefreshInStepsAsync(parts[0], reads, from, to, isNewest));
         var ofSpans = parts[1].FinishAsync(RefreshSpansAsync(parts[1], reads, from, to, isNewest));
         var (first, second) = (await ofKeys, await ofSpans);
         scope.Join(parts);
@@ -133,6 +132,27 @@ internal sealed class TransactionReads(GatewayServices core)
             part => new RangeOperation.Refresh(part.Of(keys), [], part.Of(from).Min(), to, isNewest, by),
             (_, end) => ends.Add(end));
         return Summed(ends, error);
+    }
+
+    // A range checks the keys of one call without a pause.
+    private async Task<Refreshed> RefreshInStepsAsync(RequestState scope, ReadSet reads, HlcTimestamp from, HlcTimestamp to, bool isNewest)
+    {
+        var last = new Refreshed(Holds: true, MayHoldLater: true, Error: null);
+        foreach (var (step, keys) in reads.Keys.Chunk(GeoLimits.TransactionReadsMax).Index())
+        {
+            if (step > 0)
+            {
+                await Task.Yield();
+            }
+
+            last = await RefreshKeysAsync(scope, keys, Array.ConvertAll(keys, _ => from), to, isNewest, reads.By);
+            if (last is not { Holds: true, Error: null })
+            {
+                break;
+            }
+        }
+
+        return last;
     }
 
     private async Task<Refreshed> RefreshSpansAsync(

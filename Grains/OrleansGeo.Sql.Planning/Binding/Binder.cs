@@ -26,6 +26,7 @@ internal static class Binder
         return new(query.Plan, query.Columns, binding.Columns.Count)
         {
             SequenceTables = [.. binding.SequenceTables.Values],
+            SetsSequences = binding.SetsSequences,
             LocksRows = binding.LocksRows,
         };
     }

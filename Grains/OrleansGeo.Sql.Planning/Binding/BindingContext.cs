@@ -28,6 +28,8 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
     /// <summary>The tables whose sequences the statement changes, by name.</summary>
     public OrderedDictionary<string, SqlTable> SequenceTables { get; } = [];
 
+    public bool SetsSequences { get; set; }
+
     public bool LocksRows { get; set; }
 
     public int NextCommonTableId() => _commonTables++;

@@ -28,6 +28,7 @@ internal static class SequenceBinder
     {
         statement.RequirePresent("changes a sequence", offset: null);
         statement.SequenceTables.TryAdd(table.Name, table);
+        statement.SetsSequences |= !arguments.IsEmpty;
         return new(table, column, arguments);
     }
 

@@ -55,6 +55,9 @@ internal sealed record BoundQuery(PlanNode Root, ImmutableArray<PlanColumn> Colu
     /// <summary>The tables whose sequences the statement changes.</summary>
     public ImmutableArray<SqlTable> SequenceTables { get; init; } = [];
 
+    /// <summary>Whether the statement calls setval.</summary>
+    public bool SetsSequences { get; init; }
+
     /// <summary>Whether the statement has FOR UPDATE or FOR SHARE.</summary>
     public bool LocksRows { get; init; }
 }

@@ -23,6 +23,7 @@ internal sealed class PartPlan
         ReadsRows = !Tables.IsEmpty && !part.Queries.All(static one => one is ExplainStatement { Analyze: false });
         ReadsAtMostOnce = Queries.Where(static query => !query.Tables.IsEmpty).ToArray() is [] or [{ ReadsAtMostOnce: true }];
         UsesSequences = Queries.Any(static query => query.UsesSequences);
+        SetsSequences = Queries.Any(static query => query.SetsSequences);
         NeedsPresent = FirstWritten is not null || UsesSequences || Queries.Any(static query => query.LocksRows);
         IsLight = PlanWeight.IsLight(Queries);
     }
@@ -46,6 +47,9 @@ internal sealed class PartPlan
     public bool ReadsAtMostOnce { get; }
 
     public bool UsesSequences { get; }
+
+    /// <summary>True if a statement calls setval.</summary>
+    public bool SetsSequences { get; }
 
     /// <summary>True if the statements cannot run on stale rows.</summary>
     public bool NeedsPresent { get; }

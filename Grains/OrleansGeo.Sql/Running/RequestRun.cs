@@ -11,6 +11,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private readonly QueryThread _thread = new(run.Core.Host, staysOnNode: run.Prepared.IsLight);
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
+    private long _heldBytes;
 
     /// <summary>True to let the only read of the statements choose the timestamp.</summary>
     public bool IsOnlyRead { get; init; }
@@ -39,21 +40,22 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     async ValueTask IQueryHost.YieldAsync(long heldBytes)
     {
-        if (await _thread.OnNodeAsync(() => Task.FromResult(Obstacle(heldBytes))) is { } error)
+        _heldBytes = heldBytes;
+        if (await _thread.OnNodeAsync(() => Task.FromResult(Obstacle())) is { } error)
         {
             throw new StoreFailedException(error);
         }
     }
 
-    private GeoError? Obstacle(long heldBytes) => run.Scope.IsOver ? SqlErrors.OutOfTime
-        : run.Memory.TrySet(heldBytes + ResultBytes + (_transaction?.Bytes ?? 0)) ? null
+    private GeoError? Obstacle() => run.Scope.IsOver ? SqlErrors.OutOfTime
+        : run.Memory.TrySet(_heldBytes + ResultBytes + (_transaction?.Bytes ?? 0)) ? null
         : new(GeoErrorKind.Overloaded, "overloaded", "the statements on this node use all their memory", RetryAfterMs: 1_000);
 
     private async Task<SqlResult> CollectAsync(PreparedQuery query)
     {
         var converters = query.Columns.Select(column => ResultValues.ConverterOf(column.Type, _context)).ToArray();
         var rows = ImmutableArray.CreateBuilder<ImmutableArray<Datum>>();
-        await foreach (var batch in query.RunAsync(this, new StoreSink(run, _thread, _transaction), this))
+        await foreach (var batch in query.RunAsync(this, new StoreSink(run, _thread, _transaction, Obstacle), this))
         {
             foreach (var row in batch)
             {

@@ -15,12 +15,10 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     /// <summary>Test builds only: a record is not searched where it was kept before the partitions of its table changed.</summary>
     public const string BugForgetsEarlierPlaces = "sql.forgets-earlier-places";
 
-    // No index has this id, so no scan meets an anchor.
-    private const long NoIndex = 0;
-
     // Values take more memory than bytes of their encoding. Larger results are not encoded to find out that they do not fit.
     private const long ResultBytesMax = 16L * RequestName.AnswerBytesMax;
     private const int DetailCharsMax = 1_000;
+    private const string WithheldDetail = "the request has failed before; its message is not kept, because rows must stay in their regions";
 
     private static readonly RecordFormat<SqlOutcome> s_format = new("the outcome of SQL", StoreCodec.Write, StoreCodec.ReadSqlOutcome);
 
@@ -28,19 +26,23 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     {
         var partition = table.Spec.Locality is TableLocality.RegionalByRow && request.RecordRegion is { } region
             ? table.PartitionIn(region) : null;
-        return TableKeys.Row(partition?.Id ?? table.Id, NoIndex, Datum.FromUuid(new(request.Name.Id.AsSpan())));
+        return TableKeys.Row(partition?.Id ?? table.Id, SequenceCounter.Index, Datum.FromUuid(new(request.Name.Id.AsSpan())));
     }
 
     /// <summary>Returns the form of an outcome in a record. Results that do not fit are left out.</summary>
-    public static ImmutableArray<byte> Encode(SqlOutcome outcome, long resultBytes)
+    /// <param name="outcome">The outcome.</param>
+    /// <param name="resultBytes">The memory of its rows.</param>
+    /// <param name="mayShowRows">False if it may show values that must not be stored in the region of the record.</param>
+    public static ImmutableArray<byte> Encode(SqlOutcome outcome, long resultBytes, bool mayShowRows)
     {
-        if (outcome.Error is { Detail.Length: > DetailCharsMax } error)
+        if (outcome.Error is { } error && (!mayShowRows || error.Detail.Length > DetailCharsMax))
         {
-            outcome = outcome with { Error = error with { Detail = DatumText.Quote(error.Detail) } };
+            outcome = outcome with { Error = error with { Detail = mayShowRows ? DatumText.Quote(error.Detail) : WithheldDetail } };
         }
 
-        return resultBytes <= ResultBytesMax && s_format.Encode(outcome) is { Length: <= RequestName.AnswerBytesMax } bytes ? [.. bytes]
-            : [.. s_format.Encode(new(null, null))];
+        return resultBytes <= (mayShowRows ? ResultBytesMax : 0) && s_format.Encode(outcome) is { Length: <= RequestName.AnswerBytesMax } bytes
+            ? [.. bytes]
+            : [.. s_format.Encode(outcome with { Results = null, Error = null })];
     }
 
     public static SqlOutcome Decode(ImmutableArray<byte> answer) => s_format.Decode(answer.AsSpan());
@@ -57,6 +59,7 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     public async Task<GeoResult<SqlResults>?> FindEarlierAsync(PartRequest request, TableInfo table)
     {
         var now = AnchorOf(request, table);
+        request.Scope.AddTable(table);
         foreach (var place in table.Earlier.GroupBy(earlier => AnchorOf(request, earlier.Table)).Where(place => place.Key != now))
         {
             var fenceVersion = place.Any(static earlier => earlier.LeftAt == HlcTimestamp.Zero) ? table.MinSchemaVersion : 0;
@@ -83,8 +86,12 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
             return null;
         }
 
-        return await FindAsync(request, AnchorOf(request, table), fenceVersion: 0) ?? await FindEarlierAsync(request, table);
+        return await FindAsync(request, table);
     }
+
+    /// <summary>Returns the answer to a request that was executed before; null if it was not.</summary>
+    public async Task<GeoResult<SqlResults>?> FindAsync(PartRequest request, TableInfo table) =>
+        await FindEarlierAsync(request, table) ?? await FindAsync(request, AnchorOf(request, table), fenceVersion: 0);
 
     private async Task<GeoResult<SqlResults>?> FindAsync(PartRequest request, Key anchor, int fenceVersion)
     {

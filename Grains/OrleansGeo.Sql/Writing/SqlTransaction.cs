@@ -48,10 +48,18 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>The estimated memory of its reads and writes.</summary>
     public long Bytes => _state.Bytes;
 
+    /// <summary>A key of each partition, at least, from which its results may show a row.</summary>
+    public IEnumerable<Key> KeysSeen => _state.Writes.Select(static write => write.Key)
+        .Concat(_state.Rows.Where(static row => row.Value.Version != HlcTimestamp.Zero).Select(static row => row.Key))
+        .Concat(_state.Spans.All.Select(static span => span.Start));
+
     private bool HasReadTooMuch => _state.ScannedRows + _state.Rows.Count > RowsReadMax;
 
     /// <summary>True if an error has ended only this attempt.</summary>
     public static bool IsConflict(GeoError error) => error.Code == OpenTransactionErrors.ConflictCode;
+
+    /// <summary>The error for a row that a scan has shown, but whose key was taken as free.</summary>
+    public static StoreFailedException WrongAssumption() => new(OpenTransactionErrors.Conflict("a key that seemed free has a row"));
 
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
         [.. (await FindAsync(table, keys)).OfType<VersionedRow>()];
@@ -104,9 +112,18 @@ internal sealed class SqlTransaction : IStoreReads
             write.Write.Kind == WriteKind.Insert ? [write.NewPlace(_caller)] : write.Row.Places));
         var error = await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller)
             ?? _state.Limits.Check(_state.Writes);
-        return error is null ? true : throw new StoreFailedException(
-            SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
+        return error is null ? true
+            : error.Kind == GeoErrorKind.NotFound && HasAssumed ? throw WrongAssumption()
+            : throw new StoreFailedException(SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
     }
+
+    /// <summary>Returns the next value of a sequence that this transaction has restarted; null for other sequences.</summary>
+    public decimal? NextOf(SequenceCounter counter) =>
+        _state.Writes.Find(counter.Key) is { Value: { } row } ? SequenceCounter.Decode(row) : null;
+
+    /// <summary>Lets the commit set the next value of a sequence.</summary>
+    public void SetNext(SequenceCounter counter, decimal next) => _state.Writes = _state.Writes.With(
+        counter.Key, new(counter.Table, [], SequenceCounter.Encode(next), _state.Writes.NextOrder) { IsEntry = true });
 
     /// <summary>Returns the answer to a transaction that is not committed.</summary>
     public GeoResult<SqlResults> Ok(SqlResults results)
@@ -128,10 +145,7 @@ internal sealed class SqlTransaction : IStoreReads
 
         var made = await new TransactionCoordinator(
             _core, _rows.Resolver, _rows.TransactionReads, _scope, body, name.IsSome ? name : RowWrites.Unnamed(_core), name.IsSome).RunAsync();
-
-        // This attempt may find its own record, which can lack the results.
-        var isOwn = body.EarlierAnswer == name.Answer;
-        return (made.Value?.CommitTimestamp ?? default, isOwn ? [] : body.EarlierAnswer, made.Error);
+        return (made.Value?.CommitTimestamp ?? default, body.EarlierAnswer, made.Error);
 
         RequestBody MakeBody() => new(new(_core, _reads, _state, anchor));
     }

@@ -9,9 +9,12 @@ namespace OrleansGeo.Sql;
 /// <param name="run">The request.</param>
 /// <param name="thread">The thread of the statement.</param>
 /// <param name="transaction">Null for statements that change only sequences.</param>
-internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction? transaction) : IRowSink
+/// <param name="obstacle">Returns the reason why the statement must end, such as its deadline; or null.</param>
+internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction? transaction, Func<GeoError?> obstacle) : IRowSink
 {
     private const int StepRows = 128;
+
+    private readonly StatementSequences _sequences = new(run, transaction);
 
     public async ValueTask WriteAsync(IReadOnlyList<RowChange> changes)
     {
@@ -35,20 +38,12 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     public void Check(SqlTable table, SqlValue[] row) => new TableWrites(table, run.Prepared.Plan.CallerRegion, isDivided: false).Check(row);
 
-    public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count)
-    {
-        var (values, error) = await OnNodeAsync(() => run.Core.Sequences.NextAsync(run.Scope, StoreCatalog.InfoOf(table), column, count));
-        return values ?? throw new StoreFailedException(SqlErrors.OfRefusal(error!));
-    }
+    public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count) =>
+        await OnNodeAsync(() => _sequences.NextAsync(StoreCatalog.InfoOf(table), column, count));
 
-    public async ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled)
-    {
-        if (await OnNodeAsync(() => run.Core.Sequences.SetAsync(run.Scope, StoreCatalog.InfoOf(table), column, value, isCalled)) is { } error)
-        {
-            throw new StoreFailedException(SqlErrors.OfRefusal(error));
-        }
-    }
+    public async ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled) =>
+        await OnNodeAsync(() => _sequences.SetAsync(StoreCatalog.InfoOf(table), column, value, isCalled));
 
     private Task<T> OnNodeAsync<T>(Func<Task<T>> work) =>
-        thread.OnNodeAsync(() => run.Scope.IsOver ? throw new StoreFailedException(SqlErrors.OutOfTime) : work());
+        thread.OnNodeAsync(() => obstacle() is { } error ? throw new StoreFailedException(error) : work());
 }

@@ -35,7 +35,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
                     _rows.Add(Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with { RandomColumns = insert.RandomColumns });
                     break;
                 case RowChange.Update update:
-                    Add(update, rows.Dequeue()!);
+                    Add(update, rows.Dequeue() ?? throw SqlTransaction.WrongAssumption());
                     break;
                 default:
                     Remove(RowHandles.KeyOf(((RowChange.Delete)change).Row));

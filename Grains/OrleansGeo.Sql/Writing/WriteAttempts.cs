@@ -26,7 +26,11 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
     public async Task<GeoResult<SqlResults>> RunAsync()
     {
-        if (run.Request.Name.IsSome && await records.FindEarlierAsync(run.Request, run.Prepared.Plan.FirstWritten!) is { } known)
+        // A setval takes effect before the commit finds a record.
+        var plan = run.Prepared.Plan;
+        if (run.Request.Name.IsSome && await (plan.SetsSequences
+                ? records.FindAsync(run.Request, plan.FirstWritten!)
+                : records.FindEarlierAsync(run.Request, plan.FirstWritten!)) is { } known)
         {
             return known;
         }
@@ -75,7 +79,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
 
         return run.Request.Part.IsRolledBack ? transaction.Ok(results)
-            : await CommitAsync(transaction, new(results, null), statements.ResultBytes);
+            : await CommitAsync(transaction, new(results, null, []), statements.ResultBytes);
     }
 
     // After a wrong assumption, the true error is an earlier one.
@@ -83,7 +87,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         failed.HasAssumed && error.Kind != GeoErrorKind.TooLarge ? null
         : await HasValidationEndedAsync() ? run.Scope.Fail<SqlResults>(GatewayServices.Outdated)
         : !run.Request.Name.IsSome || PlantedBug.Is(BugFailsUnrecorded) ? run.Scope.Fail<SqlResults>(error)
-        : await CommitAsync(new(run, mayAssume: false), new(null, SqlErrors.AsRecorded(error)), resultBytes: 0);
+        : await CommitAsync(new(run, mayAssume: false), new(null, SqlErrors.AsRecorded(error), []), resultBytes: 0);
 
     // A constraint whose validation fails is removed again, and the caller may have learned that from another node.
     private async Task<bool> HasValidationEndedAsync() => run.Prepared.Plan.Tables.Any(static table => table.IsBeingValidated)
@@ -92,12 +96,24 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
     private async Task<GeoResult<SqlResults>?> CommitAsync(SqlTransaction transaction, SqlOutcome outcome, long resultBytes)
     {
-        var (request, name) = (run.Request, run.Request.Name);
-        var (at, answer, error) = name.IsSome
-            ? await transaction.CommitAsync(
-                name with { Answer = RequestRecords.Encode(outcome, resultBytes) }, RequestRecords.AnchorOf(request, run.Prepared.Plan.FirstWritten!))
-            : await transaction.CommitAsync(RequestName.None, anchor: null);
-        return error is not null ? SqlTransaction.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(SqlErrors.OfRefusal(error))
-            : RequestRecords.ResultOf(run.Scope, answer.IsEmpty ? outcome : RequestRecords.Decode(answer), at);
+        var (name, anchor) = (run.Request.Name, default(Key?));
+        if (name.IsSome)
+        {
+            anchor = RequestRecords.AnchorOf(run.Request, run.Prepared.Plan.FirstWritten!);
+            outcome = outcome with { Attempt = run.Core.RandomId() };
+            var mayShowRows = !Domicile.Restricts(run.Core, run.Request.Whole.Database)
+                || (outcome.Error is null && Domicile.MayBeStoredBeside(run.Core, transaction.KeysSeen, anchor.Value));
+            name = name with { Answer = RequestRecords.Encode(outcome, resultBytes, mayShowRows) };
+        }
+
+        var (at, answer, error) = await transaction.CommitAsync(name, anchor);
+        if (error is not null)
+        {
+            return SqlTransaction.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(SqlErrors.OfRefusal(error));
+        }
+
+        // This attempt may find its own record, which can lack the results.
+        var recorded = answer.IsEmpty ? outcome : RequestRecords.Decode(answer);
+        return RequestRecords.ResultOf(run.Scope, recorded.Attempt.SequenceEqual(outcome.Attempt) ? outcome : recorded, at);
     }
 }

@@ -93,6 +93,7 @@ public sealed class SqlWriteTests
         Ok(_host.Query(1, "INSERT INTO items (id) VALUES (1)"));
         var done = _host.Query(1, "INSERT INTO items (id) VALUES (1); DELETE FROM items WHERE id = 1");
         Assert.True(done.State() == "23505", "a duplicate key was accepted");
+        Assert.Equal("23505", _host.Query(1, "INSERT INTO items (id) VALUES (1); UPDATE items SET n = 1; DELETE FROM items").State());
     }
 
     [Theory]
@@ -181,6 +182,19 @@ public sealed class SqlWriteTests
         Assert.Equal("42501", StateWith(RightLevel.Admin, "CREATE DATABASE other"));
         Assert.Null(StateWith(RightLevel.Admin, "DROP TABLE items; CREATE TABLE counted (id serial)"));
         Assert.Equal("42501", StateWith(RightLevel.Read, "SELECT nextval('counted_id_seq')"));
+    }
+
+    [Fact]
+    [Long]
+    public void A_scan_sees_many_pages_of_the_transactions_own_writes_in_both_directions()
+    {
+        _host.CreateItems("by row");
+        Ok(_host.Query(1, "INSERT INTO items (id) SELECT 2 * n FROM generate_series(1, 1500) n"));
+        var done = _host.Query(1, """
+            INSERT INTO items (id) SELECT 2 * n - 1 FROM generate_series(1, 4000) n; DELETE FROM items WHERE id BETWEEN 1 AND 2500;
+            SELECT count(*), sum(id) FROM items; SELECT id FROM items ORDER BY id DESC OFFSET 2999; SELECT id FROM items ORDER BY id LIMIT 1
+            """);
+        Assert.Equal("3000 15125250; 2501; 2501", done.Text());
     }
 
     [Fact]

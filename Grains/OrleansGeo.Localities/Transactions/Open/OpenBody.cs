@@ -43,7 +43,9 @@ internal sealed class OpenBody : ITransactionBody
         // Writes at the timestamp of old reads would be refused by a range that has collected its versions up to there.
         var isFirst = !_wasCalled && at.WallMillis - readAt.WallMillis < GeoLimits.KeepVersionsMin.TotalMilliseconds / 2;
         _wasCalled = true;
-        if ((IsStrict && isFirst) || isNow)
+
+        // After a conflict the writes go first too. Only a refused write gives the next attempt a position in the queue of its row.
+        if ((isFirst && (IsStrict || (scope.Conflicts > 0 && Plan.Keys.Length > 0))) || isNow)
         {
             return new(readAt, found, null, null);
         }

@@ -100,7 +100,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         }
 
         if (transaction.ReadAt is { } from && to > from && !PlantedBug.Is(BugMovesUnseen)
-            && await RefreshAsync(scope, transaction, transaction.AllReads(), from, to, false) is { } error)
+            && await RefreshAsync(scope, transaction, await AllReadsAsync(transaction), from, to, false) is { } error)
         {
             return error;
         }
@@ -108,6 +108,11 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         transaction.ReadAt = to;
         return null;
     }
+
+    // Only SQL reads more rows than a client may, and nothing else uses its transaction meanwhile.
+    private Task<ReadSet> AllReadsAsync(OpenTransaction transaction) => transaction.Rows.Count > GeoLimits.TransactionReadsMax
+        ? core.Host.ScanBesideAsync(transaction.AllReads)
+        : Task.FromResult(transaction.AllReads());
 
     // Returns a table that was read at a timestamp whose versions it need not keep any more.
     private TableInfo? Outlived(ReadSet reads, HlcTimestamp at) => reads.Keys.Concat(reads.Spans.Select(static span => span.Start))

@@ -6,6 +6,8 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class OpenScans(GatewayServices core, OpenReads reads)
 {
+    private const int OwnWritesMax = 1_024;
+
     /// <summary>
     /// Fills pages with the rows of their spans as the transaction sees them, and adds what it has read to the transaction's reads.
     /// Returns the part of each span that is left.
@@ -150,6 +152,11 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
             return false;
         }
 
+        if (transaction.Writes.BoundAfter(place.Covered, OwnWritesMax, place.Page.Descending) is { } bound)
+        {
+            place.EndAt(bound);
+        }
+
         transaction.AddSpan(place.Covered, place.Rows.Length);
         place.Rows = transaction.Overlay(place.Page.WithoutExpired(scope, place.Rows, read.ReadAt), place.Covered, place.Page.Descending);
         return true;
@@ -176,5 +183,13 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         public bool HasMoved { get; set; }
 
         public KeySpan Covered => Resume is not { } left ? span : page.Descending ? new(left.End, span.End) : new(span.Start, left.Start);
+
+        // Each page is merged with the transaction's own writes, so it must not cover all of these.
+        public void EndAt(Key bound)
+        {
+            Resume = page.Descending ? new(span.Start, bound) : new(bound, span.End);
+            var covered = Covered;
+            Rows = Rows.RemoveAll(row => !covered.Contains(row.Key));
+        }
     }
 }

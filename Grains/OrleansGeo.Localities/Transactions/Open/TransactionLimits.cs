@@ -13,7 +13,7 @@ internal sealed record TransactionLimits(int RowsMax, int KeysMax, int ReadsMax,
         new(GeoLimits.TransactionStepsMax, int.MaxValue, GeoLimits.TransactionReadsMax, int.MaxValue, KeptBytesMax: 0);
 
     /// <summary>For the statements of one request of SQL.</summary>
-    public static TransactionLimits OfStatements { get; } = new(100_000, 100_000, 500_000, 128, GeoLimits.TransactionBytesMax);
+    public static TransactionLimits OfStatements { get; } = new(100_000, 100_000, 300_000, 128, GeoLimits.TransactionBytesMax);
 
     /// <summary>Returns null unless the writes exceed a limit.</summary>
     public GeoError? Check(WriteBuffer writes) =>

@@ -68,11 +68,17 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
     /// <summary>Returns the writes in a span, in ascending order.</summary>
     public IEnumerable<KeyValuePair<Key, WrittenRow>> In(KeySpan span)
     {
-        var first = PositionOf(span.Start);
-        for (var i = first < 0 ? ~first : first; i < _writes.Count && _writes[i] is var write && write.Key < span.End; i++)
+        for (var i = FirstFrom(span.Start); i < _writes.Count && _writes[i] is var write && write.Key < span.End; i++)
         {
             yield return write;
         }
+    }
+
+    /// <summary>Returns the key at which a scan of a span has passed so many writes; null if the span has no more than these.</summary>
+    public Key? BoundAfter(KeySpan span, int count, bool descending)
+    {
+        var (first, end) = (FirstFrom(span.Start), FirstFrom(span.End));
+        return end - first > count ? _writes[descending ? end - count : first + count].Key : null;
     }
 
     public IEnumerator<KeyValuePair<Key, WrittenRow>> GetEnumerator() => _writes.GetEnumerator();
@@ -83,6 +89,8 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
         row.IsEntry || row.IsExpired ? 0 : 1,
         key.Length + (row.Value?.Length ?? 0),
         HeapSize.EntryBytes + HeapSize.Of(key) + HeapSize.Of(row.Key) + HeapSize.Of(row.Value));
+
+    private int FirstFrom(Key key) => PositionOf(key) is var position && position < 0 ? ~position : position;
 
     private int PositionOf(Key key) => _writes.BinarySearch(new(key, null!), s_byKey);
 }

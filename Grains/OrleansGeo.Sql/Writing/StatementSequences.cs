@@ -1,0 +1,47 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// The sequences as statements use them, on the node's thread. nextval and setval take effect at once, as in PostgreSQL. A restart is a
+/// write of the transaction, which then counts on its own until it commits. Errors are thrown.
+/// </summary>
+/// <param name="run">The request.</param>
+/// <param name="transaction">Null for statements that write no table.</param>
+internal sealed class StatementSequences(PartRun run, SqlTransaction? transaction)
+{
+    public async Task<long[]> NextAsync(TableInfo table, int column, int count)
+    {
+        var counter = new SequenceCounter(run.Core, table, column);
+        if (transaction?.NextOf(counter) is not { } next)
+        {
+            var (taken, error) = await run.Core.Sequences.NextAsync(run.Scope, table, column, count);
+            return taken ?? throw Refused(error!);
+        }
+
+        transaction.SetNext(counter, next + ((decimal)count * counter.Sequence.Increment));
+        long[] values = [.. counter.ValuesFrom(next, count)];
+        return values.Length == count ? values : throw Refused(counter.Exhausted());
+    }
+
+    /// <summary>Sets a sequence as setval does, or restarts it if the value is null.</summary>
+    public async Task<bool> SetAsync(TableInfo table, int column, long? value, bool isCalled)
+    {
+        var counter = new SequenceCounter(run.Core, table, column);
+        if (value is not { } given)
+        {
+            // Other nodes would continue with their cached values, which the sequence reaches again.
+            transaction!.SetNext(counter, counter.Block == 1 ? counter.Sequence.Start : throw SqlException.Unsupported(
+                "RESTART IDENTITY for a table that is regional by row or a sequence with CACHE", run.Request.Part.Offset));
+            return true;
+        }
+
+        if (transaction?.NextOf(counter) is null)
+        {
+            return await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled) is { } error ? throw Refused(error) : true;
+        }
+
+        transaction.SetNext(counter, counter.CheckBounds(given) is { } invalid ? throw Refused(invalid) : counter.NextAfter(given, isCalled));
+        return true;
+    }
+
+    private static StoreFailedException Refused(GeoError error) => new(SqlErrors.OfRefusal(error));
+}
