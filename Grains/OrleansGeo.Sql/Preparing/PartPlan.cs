@@ -25,7 +25,7 @@ internal sealed class PartPlan
         UsesSequences = Queries.Any(static query => query.UsesSequences);
         SetsSequences = Queries.Any(static query => query.SetsSequences);
         NeedsPresent = FirstWritten is not null || UsesSequences || Queries.Any(static query => query.LocksRows);
-        IsLight = PlanWeight.IsLight(Queries);
+        IsLight = PlanWeight.AreLight(Queries);
     }
 
     public ImmutableArray<PreparedQuery> Queries { get; }
@@ -54,7 +54,7 @@ internal sealed class PartPlan
     /// <summary>True if the statements cannot run on stale rows.</summary>
     public bool NeedsPresent { get; }
 
-    /// <summary>See <see cref="PlanWeight.IsLight"/>.</summary>
+    /// <summary>See <see cref="PlanWeight.AreLight"/>.</summary>
     public bool IsLight { get; }
 
     public static ImmutableArray<TableInfo> TablesOf(IEnumerable<PreparedQuery> queries) =>

@@ -17,7 +17,7 @@ internal static class PlanWeight
     /// True if the statements read and write a few single rows, and only compare and calculate. That is no more work than a request for
     /// rows, and less than the changes of threads would cost. So they run on the node's thread.
     /// </summary>
-    public static bool IsLight(IEnumerable<PreparedQuery> queries) => NodesOf(queries) is var nodes
+    public static bool AreLight(IEnumerable<PreparedQuery> queries) => NodesOf(queries) is var nodes
         && nodes.All(static node => IsLight(node) && node.Expressions().SelectMany(PlanTraversal.Descendants).All(IsLight))
         && PartsOf(nodes) <= LightPartsMax;
 

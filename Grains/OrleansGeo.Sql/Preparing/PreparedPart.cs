@@ -19,6 +19,6 @@ internal sealed class PreparedPart(PartPlan plan, EvaluationContext context, Rea
 
     public ImmutableArray<PreparedQuery> Queries { get; } = ImmutableArray.CreateRange(plan.Queries, query => query.With(context));
 
-    /// <summary>See <see cref="PlanWeight.IsLight"/>.</summary>
+    /// <summary>See <see cref="PlanWeight.AreLight"/>.</summary>
     public bool IsLight { get; } = plan.IsLight && context.Parameters.Sum(static value => value.WorkBytes) <= LightParameterBytesMax;
 }
