@@ -8,6 +8,8 @@ namespace OrleansGeo.Expressions;
 /// <param name="IsDeclared">Whether all stored values fit <paramref name="Sql"/> exactly.</param>
 internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclared)
 {
+    private const int PaddedCharsMax = 1_024;
+
     /// <summary>Whether stored times can differ in nanoseconds, which SQL does not see.</summary>
     public bool HasNanoseconds => !IsDeclared && Storage is DatumType.Timestamp or DatumType.DateTime;
 
@@ -105,6 +107,10 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
         TypeKind.Timestamp => DatumType.DateTime,
         TypeKind.Date => DatumType.Date,
         TypeKind.Bytea => DatumType.Bytes,
+
+        // Each read pads the value, and no budget counts that.
+        TypeKind.Char when type.Length > PaddedCharsMax =>
+            throw SqlException.Unsupported($"a column of the type char with more than {PaddedCharsMax} characters"),
         TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Time or TypeKind.Interval => DatumType.String,
         TypeKind.Jsonb => DatumType.Json,
         TypeKind.Array when StorageOf(type.Element!) != DatumType.Json => DatumType.Json,

@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace OrleansGeo.Expressions;
 
 /// <summary>
@@ -7,6 +9,8 @@ namespace OrleansGeo.Expressions;
 /// <param name="given">The number of parameters of the statement.</param>
 internal sealed class ParameterCasts(int given)
 {
+    private static readonly SearchValues<char> s_plainChars = SearchValues.Create("0123456789+-.: TZ");
+
     private readonly List<(int Index, SqlType Type)> _casts = [];
 
     /// <summary>Returns the parameter that has the value of another in a type without modifiers.</summary>
@@ -19,6 +23,11 @@ internal sealed class ParameterCasts(int given)
 
         return new(given + _casts.IndexOf((unknown.Index, type)), type);
     }
+
+    /// <summary>False if a text may be a number with an exponent, name a time zone, or be nested. These are much work even if short.</summary>
+    public bool AreCheap(ImmutableArray<Datum> values) => _casts.TrueForAll(cast => values[cast.Index].IsNull
+        || cast.Type is { IsString: true } or { IsInteger: true } or { IsFloat: true } or { Kind: TypeKind.Uuid or TypeKind.Boolean }
+        || !values[cast.Index].AsString().AsSpan().ContainsAnyExcept(s_plainChars));
 
     /// <summary>Returns the given values, and then the further ones.</summary>
     /// <exception cref="SqlException">A text is not a value of its type.</exception>

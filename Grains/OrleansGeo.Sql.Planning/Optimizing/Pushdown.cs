@@ -97,8 +97,9 @@ internal sealed class Pushdown
     private static bool IsByKey(ScanNode scan) =>
         scan.Access is { Index: null, Prefix.IsEmpty: false } && scan.Access.Prefix.Length == scan.Table.PrimaryKey.Length;
 
+    // A scan that moves nulls reads them twice, and can drop only rows, not groups.
     private PushedWork? Aggregate(AggregateNode node) =>
-        node.Aggregates.All(static one => one is { Distinct: false, Order.IsEmpty: true, Call.CanMerge: true })
+        !_scan.Access.MovesNulls && node.Aggregates.All(static one => one is { Distinct: false, Order.IsEmpty: true, Call.CanMerge: true })
             ? Extend(_filtered.Fragment with
             {
                 Grouping = new(

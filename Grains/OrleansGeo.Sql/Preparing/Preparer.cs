@@ -102,7 +102,8 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
         var plans = PlansFor(node.View);
         if (plans.TryGet(key, out var plan))
         {
-            return (plan is not null && IsSmall(whole.Sql) ? binding.TryUse(plan) : null) ?? await core.Host.ScanBesideAsync(Use);
+            return (IsSmall(whole.Sql) && plan?.Casts!.AreCheap(whole.Sql.Parameters) == true ? binding.TryUse(plan) : null)
+                ?? await core.Host.ScanBesideAsync(Use);
         }
 
         var prepared = await core.Host.ScanBesideAsync(() =>

@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 internal sealed class FragmentCursor
 {
     private const int BatchRows = 1_024;
-    private const int FirstLookups = 256;
+    private const int FirstLookups = 64;
     private const long BatchBytes = 8 << 20;
 
     private readonly TableRead _read;
@@ -78,7 +78,7 @@ internal sealed class FragmentCursor
         Key[] sorted = [.. keys.Distinct().Order()];
         var found = await _thread.OnNodeAsync(() => _reads.LookUpAsync(_scan, sorted));
         var bytes = found.Values.Sum(static row => (long)(row.Value?.Length ?? 0));
-        _lookups = (int)Math.Clamp(keys.Count * BatchBytes / (bytes + 1), 1, BatchRows);
+        _lookups = (int)Math.Clamp(keys.Count * BatchBytes / (bytes + 1), 1, Math.Min(4 * _lookups, BatchRows));
         return
         [
             .. entries.Select((entry, i) => (entry.Partition, Row: found[keys[i]]))

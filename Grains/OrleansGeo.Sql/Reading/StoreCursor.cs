@@ -14,6 +14,7 @@ internal sealed class StoreCursor : IRowCursor
     private const int ScansMax = 64;
     private const int BatchRows = 1_024;
     private const long CallBytes = 8 << 20;
+    private const long LightBytesMax = 16 << 10;
 
     private readonly (string Name, StoredType Type)?[] _columns;
     private readonly TableInfo _table;
@@ -73,6 +74,10 @@ internal sealed class StoreCursor : IRowCursor
             var bytes = _pages.Sum(static page => page.Sum(BytesOf));
             _context.WorkBytes += bytes;
             _atOnce = (int)Math.Clamp(asked.Count * CallBytes / (bytes + 1), 1, _areKeys ? KeysMax : ScansMax);
+            if (bytes > LightBytesMax)
+            {
+                await _thread.LeaveNodeAsync();
+            }
         }
 
         return _pages.TryDequeue(out var page) ? page.Select(ValuesOf).ToArray() : null;

@@ -6,18 +6,19 @@ namespace OrleansGeo.Sql;
 /// simulator runs the same code on its one thread.
 /// </summary>
 /// <param name="host">The node.</param>
-/// <param name="staysOnNode">The query is so little work that the node's thread runs its pieces.</param>
-internal sealed class QueryThread(IGatewayHost host, bool staysOnNode) : SynchronizationContext
+/// <param name="isLight">The query is so little work that the node's thread runs its pieces, until <see cref="LeaveNodeAsync"/>.</param>
+internal sealed class QueryThread(IGatewayHost host, bool isLight) : SynchronizationContext
 {
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _continuations = new();
     private Func<Task>? _call;
+    private bool _staysOnNode = isLight;
 
     /// <summary>Runs a query to its end. Call it on the node's thread.</summary>
     public async Task<T> RunAsync<T>(Func<Task<T>> query)
     {
         Task<T> running = null!;
         Post(_ => running = query(), null);
-        while ((staysOnNode ? RunPiece() : await host.ScanBesideAsync(RunPiece)) is { } call)
+        while ((_staysOnNode ? RunPiece() : await host.ScanBesideAsync(RunPiece)) is { } call)
         {
             await call();
         }
@@ -45,6 +46,9 @@ internal sealed class QueryThread(IGatewayHost host, bool staysOnNode) : Synchro
         };
         return answer.Task;
     }
+
+    /// <summary>Continues beside the node's thread, because the query is more work than its plan has shown.</summary>
+    public Task LeaveNodeAsync() => _staysOnNode ? OnNodeAsync(() => Task.FromResult(_staysOnNode = false)) : Task.CompletedTask;
 
     public override void Post(SendOrPostCallback d, object? state) => _continuations.Enqueue((d, state));
 

@@ -8,7 +8,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>The maximum size of all results of a request.</summary>
     public const long ResultBytesMax = 16L << 20;
 
-    private readonly QueryThread _thread = new(run.Core.Host, staysOnNode: run.Prepared.IsLight);
+    private readonly QueryThread _thread = new(run.Core.Host, run.Prepared.IsLight);
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
     private long _heldBytes;
@@ -41,6 +41,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     async ValueTask IQueryHost.YieldAsync(long heldBytes)
     {
         _heldBytes = heldBytes;
+        await _thread.LeaveNodeAsync();
         if (await _thread.OnNodeAsync(() => Task.FromResult(Obstacle())) is { } error)
         {
             throw new StoreFailedException(error);

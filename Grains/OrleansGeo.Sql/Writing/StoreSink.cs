@@ -14,14 +14,19 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 {
     private const int StepRows = 128;
 
+    // Each step may have to ask the other regions for its keys and unique values.
+    private const int RegionalStepRows = 1_000;
+
     private readonly StatementSequences _sequences = new(run, transaction);
 
     public async ValueTask WriteAsync(IReadOnlyList<RowChange> changes)
     {
         foreach (var table in changes.GroupBy(static change => StoreCatalog.InfoOf(change.Table).Id))
         {
-            var writes = new TableWrites(table.First().Table, run.Prepared.Plan.CallerRegion, isDivided: table.Skip(StepRows / 2).Any());
-            foreach (var some in table.Chunk(StepRows))
+            var described = table.First().Table;
+            var stepRows = StoreCatalog.InfoOf(described).Spec.Locality is TableLocality.RegionalByRow ? RegionalStepRows : StepRows;
+            var writes = new TableWrites(described, run.Prepared.Plan.CallerRegion, isDivided: table.Skip(stepRows / 2).Any());
+            foreach (var some in table.Chunk(stepRows))
             {
                 var keys = some.OfType<RowChange.Update>().Select(static update => RowHandles.KeyOf(update.Row)).ToArray();
                 var stored = keys.Length == 0 && !writes.IsDivided ? []
@@ -29,7 +34,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
                 writes.Add(some, stored);
             }
 
-            foreach (var step in writes.InOrder().Chunk(StepRows))
+            foreach (var step in writes.InOrder().Chunk(stepRows))
             {
                 await OnNodeAsync(() => transaction!.WriteAsync(step));
             }

@@ -24,7 +24,7 @@ public sealed class SqlPlanTests
         Assert.Equal(("22001", "22P02"), (Run(Insert, "2026-01-03", "long", "1").State(), Run(Insert, "2026-01-03", "b", "x").State()));
         Assert.Equal(("2026-01-01 a 1.3", ""), (Run(Select, "2026-01-01").Text(), Run(Select, [null]).Text()));
         var wrong = Run(Select, "no day");
-        Assert.Equal(("22007", "32"), (wrong.State(), wrong.Error!.Facts!["position"]));
+        Assert.Equal(("22007", "30"), (wrong.State(), wrong.Error!.Facts!["position"]));
         Assert.Equal("42883", _host.Query(1, Select, null, Datum.FromInt64(1)).State());
         Assert.Equal("25006", _host.Query(1, Insert, ReadBound.BoundedStaleness(TimeSpan.FromSeconds(5)), Datum.Null, Datum.Null, Datum.Null).State());
 
@@ -64,7 +64,7 @@ public sealed class SqlPlanTests
             counted.Add($"{node}: {sql}: {_host.Query(node, sql, null, Datum.FromInt64(node)).Meta.RoundTrips}");
         }
 
-        Assert.Empty(predicted.Except(counted));
+        Assert.Equal(string.Join('\n', counted.Except(predicted)), string.Join('\n', predicted.Except(counted)));
         var text = _host.Query(1, "EXPLAIN ANALYZE UPDATE rides SET n = 3 WHERE city = 'rome'").Text();
         Assert.Contains("regional by row: europe-west1; ", text, StringComparison.Ordinal);
         Assert.Contains("Executed in: europe-west1; Round trips between regions: 1 (about ", text, StringComparison.Ordinal);

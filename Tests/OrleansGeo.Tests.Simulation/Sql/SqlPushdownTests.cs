@@ -27,6 +27,7 @@ public sealed class SqlPushdownTests
         "SELECT id, name FROM # WHERE price > 3 ORDER BY price DESC, name LIMIT 4 OFFSET 1",
         "SELECT id FROM # WHERE id % 9 = 1 ORDER BY id DESC LIMIT 3",
         "SELECT count(*), max(id) FROM # WHERE n IN (0, 2, 4)",
+        "SELECT count(*), sum(n) FROM (SELECT n FROM # ORDER BY n) sorted",
         "SELECT a.id, count(*), sum(b.price) FROM # a JOIN # b ON b.n = a.id WHERE a.id IN (1, 2, 4) GROUP BY a.id ORDER BY 1",
     ];
 

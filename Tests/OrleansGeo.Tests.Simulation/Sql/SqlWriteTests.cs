@@ -73,16 +73,17 @@ public sealed class SqlWriteTests
     }
 
     [Theory]
+    [Long]
     [InlineData("regional")]
     [InlineData("by row")]
     public void Rows_can_exchange_keys_and_unique_values_in_a_large_statement(string locality)
     {
         _host.CreateItems(locality);
-        Ok(_host.Query(1, "INSERT INTO items (id, u, n) SELECT n, n, n FROM generate_series(1, 400) n"));
-        Ok(_host.Query(1, "UPDATE items SET u = 401 - u; UPDATE items SET id = id + 1"));
-        Assert.Equal("400 400", _host.Query(1, "SELECT count(*), count(*) FILTER (WHERE id = n + 1 AND u = 401 - n) FROM items").Text());
-        Assert.Equal("401", _host.Query(1, "SELECT id FROM items WHERE u = 1").Text());
-        Assert.Equal("23505", _host.Query(1, "UPDATE items SET u = u % 399").State());
+        Ok(_host.Query(1, "INSERT INTO items (id, u, n) SELECT n, n, n FROM generate_series(1, 600) n"));
+        Ok(_host.Query(1, "UPDATE items SET u = 601 - u; UPDATE items SET id = id + 1"));
+        Assert.Equal("600 600", _host.Query(1, "SELECT count(*), count(*) FILTER (WHERE id = n + 1 AND u = 601 - n) FROM items").Text());
+        Assert.Equal("601", _host.Query(1, "SELECT id FROM items WHERE u = 1").Text());
+        Assert.Equal("23505", _host.Query(1, "UPDATE items SET u = u % 599").State());
     }
 
     [Fact]

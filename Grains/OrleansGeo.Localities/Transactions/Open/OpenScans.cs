@@ -112,7 +112,10 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         {
             var range = core.Router.Find(core.View, page.Descending ? todo.End : todo.Start, before: page.Descending);
             var upTo = range is null || hasGrown ? HlcTimestamp.Max : transaction.IgnoredAbove(range.Span.Intersect(todo));
-            var scan = new RangeOperation.TransactionalScan(todo, at, upTo, page.Descending, place.RowsWanted, page.BytesWanted);
+
+            // The transaction may have deleted the first rows.
+            var rows = Math.Min(place.RowsWanted + Math.Min(transaction.Writes.CountIn(todo), OwnWritesMax), GeoLimits.PageRowsMax);
+            var scan = new RangeOperation.TransactionalScan(todo, at, upTo, page.Descending, rows, page.BytesWanted);
             var end = page.Descending ? await core.AskBeforeAsync(scope, todo.End, scan) : await core.AskAsync(scope, todo.Start, scan);
             if (end.Outcome is RangeOutcome.Moved && !scope.IsOver)
             {

@@ -74,6 +74,9 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
         }
     }
 
+    /// <summary>Returns the number of writes in a span.</summary>
+    public int CountIn(KeySpan span) => FirstFrom(span.End) - FirstFrom(span.Start);
+
     /// <summary>Returns the key at which a scan of a span has passed so many writes; null if the span has no more than these.</summary>
     public Key? BoundAfter(KeySpan span, int count, bool descending)
     {
