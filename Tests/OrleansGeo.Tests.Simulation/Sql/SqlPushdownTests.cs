@@ -179,7 +179,7 @@ public sealed class SqlPushdownTests
         WriteKind.Put,
         [Datum.FromInt64(id)],
         [
-            new("region", Datum.FromString(s_regions[id % 3])), new("n", Datum.FromInt64(id % 5)),
+            new("region", Datum.FromString(s_regions[id % 3])), new("n", id % 11 == 10 ? Datum.Null : Datum.FromInt64(id % 5)),
             new("price", Datum.FromDecimal(id % 11 * 0.50m)), new("f", Datum.FromFloat64(id % 4 == 0 ? 1e16 / (id + 1) : 0.1 * id)),
             new("name", id % 6 == 0 ? Datum.Null : Datum.FromString($"n{id}")),
         ],
