@@ -55,6 +55,10 @@ public sealed class SqlPlanTests
             "UPDATE home SET n = n + 1 WHERE id = 1", "DELETE FROM home WHERE n < 0", "UPDATE codes SET n = 2 WHERE id = 1",
             "INSERT INTO users VALUES ($1, 1)", "INSERT INTO rides VALUES ('rome', $1, 1)", "UPDATE rides SET n = 2 WHERE city = 'rome'",
         ];
+
+        // The first call of a node to a range may have to search its leaseholder.
+        Ok(_host.Query(Europe, "SELECT count(*) FROM users"));
+        Ok(_host.Query(Europe, "UPDATE codes SET n = 1"));
         var (predicted, counted) = (new List<string>(), new List<string>());
         foreach (var (node, sql) in statements.SelectMany(static sql => ((int, string)[])[(1, sql), (Europe, sql)]))
         {
