@@ -6,13 +6,17 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 /// <param name="IsRestricted">Whether it has few rows, or a limit ends it early.</param>
 internal readonly record struct JoinStart(Planned Planned, bool IsRestricted)
 {
+    /// <summary>Whether it has at most one row. Then it may also give the bounds of a look-up, because no range is read twice.</summary>
+    public bool IsOneRow { get; init; }
+
     public static JoinStart Plan(PlanNode node, Goal goal)
     {
         // An unrestricted side goes into a hash join, which would lose its order.
-        var isRestricted = RowEstimate.Of(node).IsRestricted();
+        var reach = RowEstimate.Of(node);
+        var isRestricted = reach.IsRestricted();
         goal = isRestricted || goal.IsLimited ? goal.For(node.ColumnIds()) : Goal.None;
         var planned = PhysicalPlanner.Plan(node, goal);
-        return new(planned, isRestricted || goal.EndsEarly(planned.Sorted));
+        return new(planned, isRestricted || goal.EndsEarly(planned.Sorted)) { IsOneRow = reach == Reach.One };
     }
 }
 
@@ -22,7 +26,7 @@ internal static class JoinMethod
     public static Planned Plan(JoinKind kind, JoinStart start, PlanNode right, List<Expression> conjuncts)
     {
         var (left, ids) = (start.Planned, start.Planned.Node.ColumnIds());
-        if (kind == JoinKind.Full || !start.IsRestricted || FindLookup(right, conjuncts, ids) is null)
+        if (kind == JoinKind.Full || !start.IsRestricted || FindLookup(right, conjuncts, ids, start.IsOneRow) is null)
         {
             var keys = Conjuncts.FindKeys(conjuncts, ids.Contains, right.ColumnIds().Contains);
             return new(
@@ -46,7 +50,7 @@ internal static class JoinMethod
     }
 
     /// <summary>Returns the reach of the best table of the right side whose spans would depend on the left row, or null.</summary>
-    public static Reach? FindLookup(PlanNode right, List<Expression> conjuncts, HashSet<int> left)
+    public static Reach? FindLookup(PlanNode right, List<Expression> conjuncts, HashSet<int> left, bool withBounds = false)
     {
         if (conjuncts.Count == 0 || RowEstimate.Of(right) == Reach.One || right.IsVolatile())
         {
@@ -55,6 +59,7 @@ internal static class JoinMethod
 
         var filters = FilterPushdown.Place(right, conjuncts).Descendants(entersSubqueries: false).OfType<FilterNode>();
         return filters.Min(filter => filter.AsTable() is var (scan, all) && AccessChoice.Choose(scan, all, []) is var access
-            && access.Path.Prefix.Any(condition => condition.Values.Any(value => value.Reads(left))) ? access.Reach : (Reach?)null);
+            && access.Path.Prefix.Concat(withBounds ? access.Path.Bounds : [])
+                .Any(condition => condition.Values.Any(value => value.Reads(left))) ? access.Reach : (Reach?)null);
     }
 }

@@ -33,17 +33,35 @@ internal sealed class JoinOrder
     /// <summary>Makes <c>x IN (few rows)</c> an inner join with the distinct values, so that the join can begin there.</summary>
     private static JoinNode? ReverseSemiJoin(JoinNode join)
     {
-        if (join.Kind != JoinKind.Semi
-            || (RowEstimate.Of(join.Right) is var right && (!right.IsRestricted() || right >= RowEstimate.Of(join.Left))))
+        if (join.Kind != JoinKind.Semi)
         {
             return null;
         }
 
-        var conjuncts = Conjuncts.Of(join.Condition);
+        var (left, right, conjuncts) = (new Candidate(join.Left), new Candidate(join.Right), Conjuncts.Of(join.Condition));
+        if (!(right.Reach.IsRestricted() && right.Reach < left.Reach) && !Narrows(right, left, conjuncts, conjuncts, left.Columns))
+        {
+            return null;
+        }
+
         var keys = Conjuncts.FindKeys(conjuncts, join.Left.ColumnIds().Contains, join.Right.ColumnIds().Contains);
         return keys.IsEmpty || keys.Length < conjuncts.Count || conjuncts.Exists(item => item is Prefilter || !item.IsMovable()) ? null
             : new(JoinKind.Inner, join.Left, new DistinctNode(join.Right, [.. keys.Select(key => key.Right)]), join.Condition);
     }
+
+    /// <summary>
+    /// Tells if a small input, which must be read in any case, completes the key of a table that has only the first columns of it. Without
+    /// that input, such a prefix may select many rows, such as all orders of a warehouse.
+    /// </summary>
+    /// <param name="input">The input.</param>
+    /// <param name="table">The table.</param>
+    /// <param name="between">The conjuncts that connect the two.</param>
+    /// <param name="all">The conjuncts that connect the input with any other.</param>
+    /// <param name="others">The columns of all other inputs.</param>
+    private static bool Narrows(Candidate input, Candidate table, List<Expression> between, List<Expression> all, HashSet<int> others) =>
+        table.Reach == Reach.Few
+        && (input.Reach == Reach.Few || !input.Node.Descendants(entersSubqueries: false).OfType<ScanNode>().Any())
+        && JoinMethod.FindLookup(table.Node, between, input.Columns) is not null && JoinMethod.FindLookup(input.Node, all, others) is null;
 
     private void Collect(PlanNode node)
     {
@@ -67,7 +85,7 @@ internal sealed class JoinOrder
 
     private Planned Build(Goal goal)
     {
-        var remaining = _inputs.ConvertAll(input => new Candidate(input, input.ColumnIds(), RowEstimate.Of(input)));
+        var remaining = _inputs.ConvertAll(input => new Candidate(input));
         var all = remaining.SelectMany(input => input.Columns).ToHashSet();
         foreach (var conjunct in _conjuncts)
         {
@@ -75,6 +93,9 @@ internal sealed class JoinOrder
         }
 
         var first = remaining.MinBy(input => input.Reach)!;
+        first = remaining.Take(CandidatesMax).FirstOrDefault(input => input != first && Narrows(
+            input, first, FindReady(first, input.Columns), _conjuncts.FindAll(item => item.Reads(input.Columns)),
+            [.. all.Except(input.Columns)])) ?? first;
         if (first.Reach > Reach.Few && goal is { IsLimited: true, Order.IsEmpty: false })
         {
             first = remaining.Find(input => GivesOrder(input.Node, goal)) ?? first;
@@ -85,9 +106,13 @@ internal sealed class JoinOrder
         while (remaining.Count > 0)
         {
             var next = remaining.Count == 1 ? remaining[0]
-                : remaining.Take(CandidatesMax).MinBy(input => Rank(input, joined, start.IsRestricted))!;
+                : remaining.Take(CandidatesMax).MinBy(input => Rank(input, joined, start))!;
             var conjuncts = FindReady(next, joined);
-            start = start with { Planned = JoinMethod.Plan(JoinKind.Inner, start, next.Node, conjuncts) };
+            start = start with
+            {
+                Planned = JoinMethod.Plan(JoinKind.Inner, start, next.Node, conjuncts),
+                IsOneRow = start.IsOneRow && next.Reach == Reach.One,
+            };
             _conjuncts.RemoveAll(new HashSet<Expression>(conjuncts, ReferenceEqualityComparer.Instance).Contains);
             joined.UnionWith(next.Columns);
             remaining.Remove(next);
@@ -104,14 +129,21 @@ internal sealed class JoinOrder
     private List<Expression> FindReady(Candidate input, HashSet<int> joined) =>
         _conjuncts.FindAll(item => Array.TrueForAll(_columnsOf[item], id => joined.Contains(id) || input.Columns.Contains(id)));
 
-    private (int Method, Reach Lookup, Reach Own) Rank(Candidate input, HashSet<int> joined, bool isRestricted)
+    private (int Method, Reach Lookup, Reach Own) Rank(Candidate input, HashSet<int> joined, JoinStart start)
     {
         var conjuncts = FindReady(input, joined);
-        return isRestricted && JoinMethod.FindLookup(input.Node, conjuncts, joined) is { } lookup ? (1, lookup, input.Reach)
+        return start.IsRestricted && JoinMethod.FindLookup(input.Node, conjuncts, joined, start.IsOneRow) is { } lookup
+            ? (1, lookup, input.Reach)
             : (input.Reach == Reach.One ? 0
                 : !Conjuncts.FindKeys(conjuncts, joined.Contains, input.Columns.Contains).IsEmpty ? 2
                 : conjuncts.Count > 0 ? 3 : 4, input.Reach, input.Reach);
     }
 
-    private sealed record Candidate(PlanNode Node, HashSet<int> Columns, Reach Reach);
+    private sealed record Candidate(PlanNode Node, HashSet<int> Columns, Reach Reach)
+    {
+        public Candidate(PlanNode node)
+            : this(node, node.ColumnIds(), RowEstimate.Of(node))
+        {
+        }
+    }
 }
