@@ -9,7 +9,10 @@ namespace OrleansGeo.Sql;
 /// <param name="IsByKey">It names whole primary keys.</param>
 /// <param name="LooksUpRows">It reads an index, and then the rows of the entries.</param>
 /// <param name="IsRepeated">It may run once for each batch of other rows.</param>
-internal sealed record PlannedRead(TableInfo Table, Key[] Places, bool IsByKey, bool LooksUpRows, bool IsRepeated);
+internal sealed record PlannedRead(TableInfo Table, Key[] Places, bool IsByKey, bool LooksUpRows, bool IsRepeated)
+{
+    public bool IsByIndex { get; init; }
+}
 
 /// <summary>The partitions that a statement reads and writes, in their order. Pure.</summary>
 internal sealed class StatementAccess
@@ -58,7 +61,10 @@ internal sealed class StatementAccess
     private PlannedRead ReadOf(ScanNode scan, bool isRepeated) => new(
         StoreCatalog.InfoOf(scan.Table), PlacesOf(ScanRegions.Of(scan, _context)),
         scan.Access is { Index: null, Prefix.IsEmpty: false } && scan.Access.Prefix.Length == scan.Table.PrimaryKey.Length,
-        !StoreFragments.AreTakenBy(scan), isRepeated);
+        !StoreFragments.AreTakenBy(scan), isRepeated)
+    {
+        IsByIndex = scan.Access.Index is not null,
+    };
 
     private Key[] WrittenBy(WriteNode write) => PlacesOf(write is InsertNode insert ? ScanRegions.Of(insert, _context)
         : write.Descendants().OfType<ScanNode>().Where(scan => scan.Positions.Contains(scan.Table.RowHandle) && scan.Table == write.Table)

@@ -44,7 +44,8 @@ internal sealed class StatementCost(PartRun run, StatementAccess access)
         && read.Places.Any(place => read.Table.HomeOf(TableKeys.TableOf(place.Span)) != region);
 
     private RequestHome? HomeOf() => _core.Homes.OfTables(access.Tables)
-        ?? (access.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional) || access is { Written: [], ReadsAtMostOnce: true }
+        ?? (access.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional)
+            || access is { Written: [], ReadsAtMostOnce: true, Reads: not [{ IsByIndex: true }] }
             ? null
             : _core.Homes.OfKeys(
                 access.Reads.FirstOrDefault(static read => read.Table.Spec.Locality is not TableLocality.Global)?.Places ?? access.Written));

@@ -21,6 +21,9 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     /// <summary>False to fail with a <see cref="TimestampNeededException"/> instead of fixing the timestamp.</summary>
     public bool MayAskAllRanges { get; init; } = true;
 
+    /// <summary>True to end with a <see cref="RowsElsewhereException"/> if the only call scans an index in one other region.</summary>
+    public bool MayLeave { get; init; }
+
     /// <summary>The consistency of the reads; null before the first.</summary>
     public (string Consistency, HlcTimestamp? At, double StalenessMs)? Taken { get; private set; }
 
@@ -38,6 +41,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
             throw new TimestampNeededException();
         }
 
+        LeaveIfElsewhere(table, scans[0], isOnlyCall);
         var when = await BoundAsync(isOnlyCall);
         var pages = await scope.InParallelAsync(scans, (part, scan) => rows.Scans.ScanAsync(part, NameOf(table), scan, when));
         return Array.ConvertAll(pages, page => ValueOf(page, table));
@@ -45,6 +49,7 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
 
     public async Task<bool> TryBeginAsync(FragmentScan scan, ScanRequest first, bool isOnlyCall)
     {
+        LeaveIfElsewhere(scan.Table, first, isOnlyCall);
         var (table, when) = (scan.Table, await BoundAsync(isOnlyCall));
         if (core.View.Version < ClusterVersion.TaggedFields
             || ScanPageBuilder.TryPlan(table, NameOf(table), first, core.Host, out var page, out var span, out _) is not null
@@ -78,6 +83,17 @@ internal sealed class Snapshot(GatewayServices core, RowServices rows, RequestSt
     }
 
     private static TableRef NameOf(TableInfo table) => new(table.Database, table.Spec.Name);
+
+    // The entries of an index and their rows are read one after the other.
+    private void LeaveIfElsewhere(TableInfo table, ScanRequest scan, bool isOnlyCall)
+    {
+        if (MayLeave && isOnlyCall && scan.Index is not null && table.Spec.Locality is TableLocality.RegionalByRow
+            && ScanPageBuilder.TryPlan(table, NameOf(table), scan, core.Host, out var page, out var span, out _) is null
+            && core.Homes.OfKeys(page.PlacesOf(span).Select(static place => place.Start)) is { } home)
+        {
+            throw new RowsElsewhereException(home);
+        }
+    }
 
     // A strong page asks its own region first for a unique value, and removes the expired rows of a global table. A page of the past
     // finds the partitions that the table had then.

@@ -51,6 +51,7 @@ internal sealed class QueryAttempts(PartRun run)
     {
         var snapshot = new Snapshot(run.Core, run.Rows, run.Scope, run.Prepared.Bound, run.Prepared.Plan.Tables)
         {
+            MayLeave = run.MayLeave,
             MayAskAllRanges = !isOneCall,
         };
         var results = await new RequestRun(run, snapshot) { IsOnlyRead = isOneCall }.RunAsync();
