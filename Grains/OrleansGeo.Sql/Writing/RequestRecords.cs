@@ -7,8 +7,8 @@ namespace OrleansGeo.Sql;
 /// <summary>
 /// The records of named transactions. Other requests have theirs beside their first row, but the rows of a statement depend on the data.
 /// So the anchor is a key without a row, made from the request id, in the first table that the text writes. In a table that is regional
-/// by row, it is in the caller's home region, or else in the first partition. If the partitions have changed, the earlier places are
-/// searched first, as <see cref="IdempotencyLookup"/> explains.
+/// by row, it is in the region that the parameters name, or else in the caller's home region, or else in the first partition. If the
+/// partitions have changed, the earlier places are searched first, as <see cref="IdempotencyLookup"/> explains.
 /// </summary>
 internal sealed class RequestRecords(GatewayServices core, RowServices rows)
 {
@@ -18,13 +18,15 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     // Values take more memory than bytes of their encoding. Larger results are not encoded to find out that they do not fit.
     private const long ResultBytesMax = 16L * RequestName.AnswerBytesMax;
     private const int DetailCharsMax = 1_000;
+    private const int NamingParametersMax = 16;
     private const string WithheldDetail = "the request has failed before; its message is not kept, because rows must stay in their regions";
 
     private static readonly RecordFormat<SqlOutcome> s_format = new("the outcome of SQL", StoreCodec.Write, StoreCodec.ReadSqlOutcome);
 
     public static Key AnchorOf(PartRequest request, TableInfo table)
     {
-        var partition = table.Spec.Locality is TableLocality.RegionalByRow && request.RecordRegion is { } region
+        var partition = table.Spec.Locality is TableLocality.RegionalByRow byRow
+            && (NamedRegion(request.Whole.Sql.Parameters, table, byRow.As) ?? request.RecordRegion) is { } region
             ? table.PartitionIn(region) : null;
         return TableKeys.Row(partition?.Id ?? table.Id, SequenceCounter.Index, Datum.FromUuid(new(request.Name.Id.AsSpan())));
     }
@@ -92,6 +94,14 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     /// <summary>Returns the answer to a request that was executed before; null if it was not.</summary>
     public async Task<GeoResult<SqlResults>?> FindAsync(PartRequest request, TableInfo table) =>
         await FindEarlierAsync(request, table) ?? await FindAsync(request, AnchorOf(request, table), fenceVersion: 0);
+
+    // This guesses where the rows are. A wrong guess adds a region to the commit, but every repetition must guess the same. So it uses no
+    // plan and no column, which may change, but only the regions and their rule, whose changes leave an earlier table.
+    private static string? NamedRegion(ImmutableArray<Datum> parameters, TableInfo table, RegionRule? rule) => parameters
+        .Take(NamingParametersMax).Where(static value => value.Type == DatumType.String)
+        .Select(value => rule is null ? table.PartitionIn(value.AsString())?.Region
+            : rule.Cases.FirstOrDefault(one => one.When.Any(test => test.Among.Contains(value)))?.Region)
+        .FirstOrDefault(static region => region is { Length: > 0 });
 
     private async Task<GeoResult<SqlResults>?> FindAsync(PartRequest request, Key anchor, int fenceVersion)
     {

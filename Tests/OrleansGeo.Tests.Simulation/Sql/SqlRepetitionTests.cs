@@ -64,6 +64,26 @@ public sealed class SqlRepetitionTests
         Assert.Equal("INSERT", Ok(Send(8, "d", Append, "europe-west1")).Items[0].Command);
     }
 
+    [Long]
+    [Fact]
+    public void A_record_is_in_the_region_that_a_parameter_names()
+    {
+        Ok(_host.Define("""
+            CREATE TABLE rides (
+                id uuid PRIMARY KEY DEFAULT gen_random_uuid(), city text,
+                region text AS (CASE city WHEN 'paris' THEN 'europe-west1' ELSE 'us-east1' END) STORED) LOCALITY REGIONAL BY ROW AS region
+            """));
+        _host.RunFor(3_000);
+        SqlText insert = new("INSERT INTO rides (city) VALUES ($1) RETURNING id", [Datum.FromString("paris")]);
+        GeoResult<SqlResults> Insert(int node) => _host.Ask(node, store => store.ExecuteSqlAsync(
+            SqlHost.Database, insert, ReadBound.Strong, SqlHost.Patient with { IdempotencyKey = "a" }, default));
+
+        var first = Insert(Europe);
+        Assert.Equal((0, first.Text()), (first.Meta.RoundTrips, Insert(1).Text()));
+        Ok(_host.Define("ALTER TABLE rides SET LOCALITY REGIONAL BY TABLE"));
+        Assert.Equal((first.Text(), first.Text()), (Insert(4).Text(), _host.Query(1, "SELECT id FROM rides").Text()));
+    }
+
     [Fact]
     public void Results_that_are_too_large_for_the_record_are_returned_only_once()
     {
