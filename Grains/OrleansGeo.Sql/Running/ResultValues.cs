@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>Converts the values of a result to those that all interfaces know from rows. See <see cref="SqlResult"/>.</summary>
@@ -9,11 +11,35 @@ internal static class ResultValues
         if (type.Kind == TypeKind.Array)
         {
             var toJson = ExpressionCompiler.Compile(new Resolver(context).Function("to_jsonb", new ColumnRef(0, type)), static _ => 0);
-            return value => StoredJson.Of(SqlType.Jsonb.Format(toJson([value], context))) ?? Datum.FromString(type.Format(value));
+            return value => JsonOf(toJson([value], context)) ?? Datum.FromString(type.Format(value));
+        }
+
+        if (type.Kind == TypeKind.Jsonb)
+        {
+            return value => JsonOf(value) ?? Datum.FromString(type.Format(value));
         }
 
         // A result keeps the padding of a char(n).
         var stored = type.IsString || type.Kind is TypeKind.Unknown or TypeKind.RegType ? null : StoredType.Declared(type);
         return value => stored?.TryStore(value) ?? Datum.FromString(type.Format(value));
+    }
+
+    // PostgreSQL's text without its spaces; null if it is too deep for clients. The stored form would drop the last zero of 1.50.
+    private static Datum? JsonOf(SqlValue value)
+    {
+        var (json, isQuoted, isEscaped, depth) = (new StringBuilder(), false, false, 0);
+        foreach (var next in SqlType.Jsonb.Format(value))
+        {
+            depth += isQuoted ? 0 : next switch { '[' or '{' => 1, ']' or '}' => -1, _ => 0 };
+            if (depth > DatumJson.DepthMax)
+            {
+                return null;
+            }
+
+            json.Append(next, isQuoted || next != ' ' ? 1 : 0);
+            (isQuoted, isEscaped) = (isQuoted ^ (next == '"' && !isEscaped), next == '\\' && !isEscaped);
+        }
+
+        return json.ToString() is var text && DatumText.IsWellFormed(text) ? Datum.FromJson(text) : null;
     }
 }
