@@ -6,6 +6,9 @@ internal interface IQueryHost
     /// <summary>Called after each bounded amount of work. It lets other work run, and throws to end the statement.</summary>
     /// <param name="heldBytes">The memory that the statement holds now.</param>
     ValueTask YieldAsync(long heldBytes);
+
+    /// <summary>Waits for pg_sleep, and throws to end the statement. A host without a clock does not wait.</summary>
+    ValueTask SleepAsync(TimeSpan time) => ValueTask.CompletedTask;
 }
 
 internal sealed record QueryLimits

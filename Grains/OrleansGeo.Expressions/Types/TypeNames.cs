@@ -22,7 +22,7 @@ internal static class TypeNames
     private static readonly string[] s_unsupported =
     [
         "aclitem", "bit", "bit varying", "box", "cid", "cidr", "circle", "cstring", "datemultirange", "daterange", "inet", "int2vector",
-        "int4multirange", "int4range", "int8multirange", "int8range", "json", "jsonpath", "line", "lseg", "macaddr", "macaddr8", "money",
+        "int4multirange", "int4range", "int8multirange", "int8range", "jsonpath", "line", "lseg", "macaddr", "macaddr8", "money",
         "name", "nummultirange", "numrange", "oid", "oidvector", "path", "pg_lsn", "pg_snapshot", "point", "polygon", "record",
         "refcursor", "regclass", "regcollation", "regconfig", "regdictionary", "regnamespace", "regoper", "regoperator", "regproc",
         "regprocedure", "regrole", "tid", "time with time zone", "timetz", "tsmultirange", "tsquery", "tsrange", "tstzmultirange",
@@ -71,6 +71,7 @@ internal static class TypeNames
         {
             "int" => SqlType.Integer,
             "float" => SqlType.Double,
+            "json" => SqlType.Jsonb,
             "decimal" or "dec" => SqlType.Numeric,
             "char varying" or "nchar varying" or "national character varying" or "national char varying" => SqlType.VarChar,
             "char" or "character" or "nchar" or "national character" or "national char" => SqlType.Char with { Length = 1 },

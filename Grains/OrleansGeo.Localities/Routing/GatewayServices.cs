@@ -197,11 +197,16 @@ internal sealed class GatewayServices
     /// <summary>
     /// Waits before a retry: longer each time, with a random part so that requests do not retry together, and never beyond the deadline.
     /// </summary>
-    public async Task BackOffAsync(RequestState scope, int round)
+    public Task BackOffAsync(RequestState scope, int round)
     {
         var longestMs = Math.Min(BackOffMaxMs, BackOffMinMs << Math.Min(round, 5));
+        return PauseAsync(scope, TimeSpan.FromMilliseconds((longestMs / 2) + Host.Prng.Below((longestMs / 2) + 1)));
+    }
+
+    /// <summary>Waits for some time, or until the request is over.</summary>
+    public async Task PauseAsync(RequestState scope, TimeSpan delay)
+    {
         var remaining = scope.Remaining;
-        var delay = TimeSpan.FromMilliseconds((longestMs / 2) + Host.Prng.Below((longestMs / 2) + 1));
         if (remaining <= TimeSpan.Zero)
         {
             return;

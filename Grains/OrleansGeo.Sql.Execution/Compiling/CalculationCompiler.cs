@@ -20,7 +20,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
         foreach (var expression in expressions)
         {
             nodes += expression.Descendants().Count(node => node is not Constant) + 1;
-            var waits = expression.Contains(node => node is Subquery or SequenceCall);
+            var waits = expression.Contains(node => node is Subquery or SequenceCall or SleepCall);
             sequences.AddRange(waits ? expression.Descendants().OfType<SequenceCall>() : []);
             evaluators.Add(ExpressionCompiler.Compile(Lower(expression, scope, waits ? () => slots++ : null), scope.SlotOf));
         }
@@ -36,6 +36,7 @@ internal sealed class CalculationCompiler(StatementRun run, Invariance invarianc
     {
         ColumnRef column when scope.SlotOf(column.Column) < 0 => new OuterValue(run, FindOuter(column, scope), column.Type),
         Subquery query => LowerSubquery(query, scope, takeSlot!),
+        SleepCall call => new SubqueryValue(run, new SleepRunner(), [Lower(call.Seconds, scope, takeSlot)], takeSlot!(), call.Type),
         SequenceCall call => new SubqueryValue(
             run, new SequenceRunner(call), [.. call.Arguments.Select(value => Lower(value, scope, takeSlot))], takeSlot!(), call.Type),
         { OwnVolatility: Volatility.Volatile } when takeSlot is not null =>

@@ -39,6 +39,8 @@ internal sealed class StatementRun(EvaluationContext context, IRowSource source,
         return host.YieldAsync(Memory.UsedBytes);
     }
 
+    public ValueTask SleepAsync(TimeSpan time) => host.SleepAsync(time);
+
     /// <summary>Disposes something when the statement ends.</summary>
     public T Keep<T>(T resource)
         where T : IAsyncDisposable

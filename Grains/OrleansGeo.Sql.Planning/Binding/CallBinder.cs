@@ -1,3 +1,4 @@
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
@@ -13,7 +14,7 @@ internal static class CallBinder
             return sequence;
         }
 
-        var arguments = ExpressionBinder.BindAll(call.Arguments, scope);
+        var arguments = RowArguments.BindAll(call, scope);
         var isAggregate = Resolver.IsAggregate(call.Name);
         var isWindowFunction = WindowBinder.IsWindowFunction(call.Name);
         if (isAggregate || isWindowFunction)
@@ -24,7 +25,9 @@ internal static class CallBinder
         }
         if (Resolver.IsTableFunction(call.Name))
             return BindSetFunction(call, arguments, scope);
-        var function = scope.Resolver.Function(call.Name, arguments);
+        var function = call.Name == "pg_sleep" && scope.Statement.Catalog is not null
+            ? BindSleep(arguments, scope)
+            : scope.Resolver.Function(call.Name, arguments);
         RequirePlain(call);
         return function;
     }
@@ -79,6 +82,11 @@ internal static class CallBinder
         scope.Level.SetFunctions.Count > 0 && scope.Columns.Find(value, scope.Level, ColumnRole.SetFunction) is { } column
             ? throw SqlException.Unsupported($"a set-returning function in {construct}", scope.Columns.OffsetOf(column))
             : value;
+
+    private static SleepCall BindSleep(ImmutableArray<Expression> arguments, Scope scope) =>
+        arguments is [var seconds] && Conversions.Exists(seconds.Type, SqlType.Double, CastContext.Implicit)
+            ? new(scope.Resolver.Cast(seconds, SqlType.Double, CastContext.Implicit))
+            : throw new SqlException(SqlStates.UndefinedFunction, "function pg_sleep with these arguments does not exist");
 
     private static Expression BindSetFunction(CallSyntax syntax, ImmutableArray<Expression> arguments, Scope scope)
     {

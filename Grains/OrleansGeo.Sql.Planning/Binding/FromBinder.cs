@@ -62,8 +62,12 @@ internal static class FromBinder
             return new(common, [Expose(syntax.Name.Text, common.Columns, syntax.Alias, scope, syntax.Offset)]);
         var table = TableResolution.Find(syntax, scope.Statement.Catalog);
         ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
-        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset, table) with { IsTable = syntax.Alias is null };
-        ImmutableArray<int> primaryKey = [.. table.PrimaryKey.Select(position => columns[position].Id)];
+        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset, table) with
+        {
+            IsTable = syntax.Alias is null,
+            NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,
+        };
+        ImmutableArray<int> primaryKey = [.. (table.AddedPrimaryKey ?? table.PrimaryKey).Select(position => columns[position].Id)];
         foreach (var column in columns)
             scope.Columns[column.Id] = scope.Columns[column.Id] with { PrimaryKey = primaryKey };
         return new(new ScanNode(table, syntax.Alias?.Name.Text ?? table.Name, columns), [relation]);

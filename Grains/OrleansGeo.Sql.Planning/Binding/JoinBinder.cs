@@ -22,7 +22,8 @@ internal static class JoinBinder
         var right = FromBinder.Bind(join.Right, (kind is JoinKind.Left or JoinKind.Full ? nullable : scope) with { Relations = before });
         BindingBudget.CheckTables(left.TableCount + right.TableCount, "FROM", join.Offset);
         scope.Budget.SpendOnJoin(left.Relations.Concat(right.Relations).Sum(relation => relation.Columns.Length), join.Offset);
-        var (condition, relations) = BindCondition(join, left.Relations, right.Relations, scope);
+        var (condition, relations) = BindCondition(
+            join, Optional(left.Relations, keepsRight), Optional(right.Relations, kind is JoinKind.Left or JoinKind.Full), scope);
         if (join.Alias is not null)
             relations = [FromBinder.Rename(null, NameResolution.VisibleColumns(relations), join.Alias)];
         PlanNode plan = right.IsLateral && !keepsRight && Reads(right.Plan, left.Plan, scope, join.Offset)
@@ -60,6 +61,9 @@ internal static class JoinBinder
             ? throw new SqlException(SqlStates.DuplicateAlias, $"table name \"{repeated.Name}\" specified more than once", offset)
             : left.AddRange(right);
     }
+
+    private static ImmutableArray<Relation> Optional(ImmutableArray<Relation> side, bool isOptional) =>
+        isOptional ? [.. side.Select(relation => relation with { IsOptional = true })] : side;
 
     private static Relation Flatten(ImmutableArray<Relation> side) => new(null, NameResolution.VisibleColumns(side));
 

@@ -4,7 +4,7 @@ namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>
 /// Checks FOR UPDATE and FOR SHARE. They add nothing to the plan: a request is one serializable transaction, and its locks would end with
-/// it.
+/// it. So no row is ever locked for NOWAIT or SKIP LOCKED; of two requests that take the same row, the store repeats one.
 /// </summary>
 internal static class Locking
 {
@@ -19,9 +19,8 @@ internal static class Locking
                 throw SqlException.Unsupported($"{clause.Name} with {obstacle}", clause.Offset);
             foreach (var table in clause.Tables)
             {
-                var comparison = table.IsQuoted ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase;
                 scope.Budget.SpendOnSearch(scope.Relations.Length, table.Offset);
-                if (!scope.Relations.Any(relation => table.Text.Equals(relation.Name, comparison)))
+                if (!scope.Relations.Any(relation => relation.Name == table.Text))
                     throw new SqlException(SqlStates.UndefinedTable, $"relation \"{table.Text}\" is not in FROM", table.Offset);
             }
         }

@@ -3,8 +3,8 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql.Planning.Binding;
 
 /// <summary>
-/// Finds the columns and relations that names mean. Unlike in PostgreSQL, a name without quotes that matches nothing in any scope takes the
-/// one that differs only in case, because tables that the SDK creates have names such as <c>createdAt</c>.
+/// Finds the columns and relations that names mean. Unlike in PostgreSQL, a column without quotes that matches nothing in any scope takes
+/// the one that differs only in case, because tables that the SDK creates have columns such as <c>createdAt</c>.
 /// </summary>
 internal static class NameResolution
 {
@@ -33,7 +33,16 @@ internal static class NameResolution
     /// <summary>Tells whether any visible FROM clause has a column with exactly this name.</summary>
     public static bool IsColumn(Identifier name, Scope scope) => FindOutwards(scope, name, ignoresCase: false) is not null;
 
-    private static Expression Use(Expression value, Scope scope, int offset)
+    /// <summary>Returns the relation whose whole row an expression means, or null.</summary>
+    public static Relation? FindWholeRow(ExpressionSyntax syntax, Scope scope) => syntax switch
+    {
+        StarSyntax { Qualifier.IsEmpty: false } star => FindRelation(star.Qualifier, scope),
+        ColumnSyntax { Qualifier.IsEmpty: true, Name: var name } when !IsColumn(name, scope) => FindRelation(name, scope),
+        _ => null,
+    } is { IsScalar: false } relation ? relation : null;
+
+    /// <summary>Returns the value of a column for one place of the statement.</summary>
+    public static Expression Use(Expression value, Scope scope, int offset)
     {
         scope.Budget.Measure(value, offset);
         return scope.Columns.Place(value, offset);
@@ -44,7 +53,7 @@ internal static class NameResolution
         var name = column.Name;
         if (FindOutwards(scope, name, ignoresCase: false) is { } exact)
             return exact;
-        if (FindRelation(name, scope, ignoresCase: false) is { } relation)
+        if (FindRelation(name, scope) is { } relation)
         {
             return relation.IsScalar
                 ? relation.Columns[0] with { Name = name.Text }
@@ -89,19 +98,18 @@ internal static class NameResolution
     private static Relation FindRelation(ImmutableArray<Identifier> qualifier, Scope scope)
     {
         var name = qualifier[^1];
-        var found = FindRelation(name, scope, ignoresCase: false) ?? (name.IsQuoted ? null : FindRelation(name, scope, ignoresCase: true));
+        var found = FindRelation(name, scope);
         return found is not null && (qualifier.Length == 1 || (found.IsTable && qualifier[0].Text == TableResolution.Schema))
             ? found
             : throw new SqlException(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{name.Text}\"", qualifier[0].Offset);
     }
 
-    private static Relation? FindRelation(Identifier name, Scope scope, bool ignoresCase)
+    private static Relation? FindRelation(Identifier name, Scope scope)
     {
-        var comparison = ignoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
         foreach (var outer in scope.Outwards().Where(outer => !outer.Relations.IsEmpty))
         {
             scope.Budget.SpendOnSearch(outer.Relations.Length, name.Offset);
-            var found = outer.Relations.RemoveAll(relation => !name.Text.Equals(relation.Name, comparison));
+            var found = outer.Relations.RemoveAll(relation => relation.Name != name.Text);
             if (found.Length > 1)
                 throw new SqlException(SqlStates.AmbiguousAlias, $"table reference \"{name.Text}\" is ambiguous", name.Offset);
             if (found is [var relation])

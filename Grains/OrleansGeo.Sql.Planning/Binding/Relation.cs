@@ -25,5 +25,11 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
     /// <summary>Whether this is a function with one column. Then the relation's name also means that column.</summary>
     public bool IsScalar { get; init; }
 
+    /// <summary>Whether an outer join can put nulls in the place of its row.</summary>
+    public bool IsOptional { get; init; }
+
+    /// <summary>A column that is null only where an outer join has found no row; null if none is known.</summary>
+    public Expression? NotNull { get; init; }
+
     public IEnumerable<NamedValue> Find(string name, bool ignoresCase) => _byName[name].Where(column => ignoresCase || column.Name == name);
 }

@@ -11,16 +11,11 @@ internal static class TableResolution
     public static SqlTable Find(TableSyntax syntax, ISqlCatalog? catalog)
     {
         var (schema, name) = (syntax.Schema?.Text, syntax.Name.Text);
-        if (schema is null or Schema && catalog is not null && Find(syntax.Name, catalog) is { } table)
+        if (schema is null or Schema && catalog?.FindTable(name) is { } table)
             return table;
         var label = schema is null ? name : $"{schema}.{name}";
         throw schema is "pg_catalog" or "information_schema" || (schema is null && name.StartsWith("pg_", StringComparison.Ordinal))
             ? SqlException.Unsupported($"the system table {label}", syntax.Offset)
             : new SqlException(SqlStates.UndefinedTable, $"relation \"{label}\" does not exist", syntax.Offset);
     }
-
-    private static SqlTable? Find(Identifier name, ISqlCatalog catalog) => catalog.FindTable(name.Text)
-        ?? (!name.IsQuoted && catalog.TableNames.Where(IsSimilarTo(name)).ToList() is [var similar] ? catalog.FindTable(similar) : null);
-
-    private static Func<string, bool> IsSimilarTo(Identifier name) => other => name.Text.Equals(other, StringComparison.OrdinalIgnoreCase);
 }

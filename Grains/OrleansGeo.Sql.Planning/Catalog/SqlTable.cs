@@ -5,9 +5,6 @@ internal interface ISqlCatalog
 {
     /// <summary>Returns the table with exactly this name, or null.</summary>
     SqlTable? FindTable(string name);
-
-    /// <summary>The names of all tables, for suggestions in error messages.</summary>
-    IEnumerable<string> TableNames => [];
 }
 
 internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)
@@ -63,6 +60,9 @@ internal sealed record SqlTable(
 
     /// <summary>The name of the primary key as a constraint.</summary>
     public string PrimaryKeyName { get; init; } = $"{Name}_pkey";
+
+    /// <summary>The positions of the columns of a primary key that is only a unique index, because it was added later; else null.</summary>
+    public ImmutableArray<int>? AddedPrimaryKey { get; init; }
 
     /// <summary>A position that a read can ask for besides the columns. Its value is a bytea that identifies the stored row.</summary>
     public int RowHandle => Columns.Length;

@@ -84,6 +84,7 @@ internal sealed class ExpressionPrinter
             + $"ELSE {Print(choice.Else)} END",
         ArrayConstructor array => $"ARRAY[{Join(", ", array.Elements.Select(Print))}]",
         Subquery query => PrintSubquery(query),
+        SleepCall call => Print("pg_sleep", call.Children),
         SequenceCall call => Print(call.Arguments.IsEmpty ? "nextval" : "setval", [Constant.Unknown(call.Name), .. call.Arguments]),
         _ => Print(expression.GetType().Name.ToLowerInvariant(), expression.Children),
     };

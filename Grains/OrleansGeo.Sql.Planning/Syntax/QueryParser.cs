@@ -181,8 +181,8 @@ internal static class QueryParser
                 : tokens.Accept("key", "share") ? "KEY SHARE"
                 : throw tokens.Unexpected();
             locks.Add(new($"FOR {strength}", tokens.Accept("of") ? tokens.TakeList(static t => t.TakeName()) : [], offset));
-            tokens.Refuse("NOWAIT", "nowait");
-            tokens.Refuse("SKIP LOCKED", "skip", "locked");
+            if (!tokens.Accept("nowait"))
+                tokens.Accept("skip", "locked");
         }
 
         return locks.DrainToImmutable();

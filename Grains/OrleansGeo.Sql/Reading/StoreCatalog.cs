@@ -13,8 +13,6 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     public string CallerRegion => caller;
 
-    public IEnumerable<string> TableNames => view.Tables.Keys.Where(name => name.Database == database).Select(static name => name.Table);
-
     public static TableInfo InfoOf(SqlTable table) => (TableInfo)table.Tag!;
 
     /// <summary>Returns the name of the primary key as a constraint.</summary>
@@ -33,6 +31,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         var secondary = table.Spec.Indexes.Zip(table.IndexStates)
             .Where(index => index.Second.Phase == IndexPhase.Ready && index.Second.ReadableFrom <= oldest)
             .Select(index => IndexOf(table, index.First) with { Tag = index.First.Name });
+        var addedName = table.Spec.Indexes.FirstOrDefault(static index => index.Role == IndexRole.PrimaryKey)?.Name;
+        var added = secondary.FirstOrDefault(index => index.IsUnique && index.Name == addedName);
         return new(
             table.Spec.Name,
             [.. table.Spec.Columns.Select((_, position) => ColumnOf(RowLayout.Of(table), position))],
@@ -41,6 +41,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         {
             Tag = table,
             PrimaryKeyName = KeyNameOf(table),
+            AddedPrimaryKey = added is null ? null : [.. added.Columns.Select(static column => column.Column)],
         };
     }
 

@@ -11,5 +11,7 @@ internal sealed record PartRun(GatewayServices Core, RowServices Rows, PartReque
     /// <summary>Whether an attempt may end with a <see cref="RowsElsewhereException"/>.</summary>
     public bool MayLeave { get; init; }
 
+    public TakenValues Taken { get; } = new();
+
     public RequestState Scope => Request.Scope;
 }

@@ -27,6 +27,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <exception cref="StoreFailedException">Rows could not be read in time, or a write was refused.</exception>
     public Task<SqlResults> RunAsync() => _thread.RunAsync(async () =>
     {
+        run.Taken.BeginAttempt();
         var results = ImmutableArray.CreateBuilder<SqlResult>(run.Prepared.Queries.Length);
         foreach (var query in run.Prepared.Queries)
         {
@@ -47,6 +48,12 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             throw new StoreFailedException(error);
         }
     }
+
+    async ValueTask IQueryHost.SleepAsync(TimeSpan time) => await _thread.OnNodeAsync(async () =>
+    {
+        await run.Core.PauseAsync(run.Scope, time);
+        return Obstacle() is { } error ? throw new StoreFailedException(error) : true;
+    });
 
     private GeoError? Obstacle() => run.Scope.IsOver ? SqlErrors.OutOfTime
         : run.Memory.TrySet(_heldBytes + ResultBytes + (_transaction?.Bytes ?? 0)) ? null

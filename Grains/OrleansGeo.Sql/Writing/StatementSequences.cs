@@ -13,8 +13,7 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
         var counter = new SequenceCounter(run.Core, table, column);
         if (transaction?.NextOf(counter) is not { } next)
         {
-            var (taken, error) = await run.Core.Sequences.NextAsync(run.Scope, table, column, count);
-            return taken ?? throw Refused(error!);
+            return await TakeAsync(table, column, count);
         }
 
         transaction.SetNext(counter, next + ((decimal)count * counter.Sequence.Increment));
@@ -26,6 +25,7 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
     public async Task<bool> SetAsync(TableInfo table, int column, long? value, bool isCalled)
     {
         var counter = new SequenceCounter(run.Core, table, column);
+        run.Taken.Forget(table, column);
         if (value is not { } given)
         {
             // Other nodes would continue with their cached values, which the sequence reaches again.
@@ -44,4 +44,17 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
     }
 
     private static StoreFailedException Refused(GeoError error) => new(SqlErrors.OfRefusal(error));
+
+    private async Task<long[]> TakeAsync(TableInfo table, int column, int count)
+    {
+        var reused = run.Taken.Reuse(table, column, count);
+        if (reused.Length == count)
+        {
+            return reused;
+        }
+
+        var (taken, error) = await run.Core.Sequences.NextAsync(run.Scope, table, column, count - reused.Length);
+        run.Taken.Add(table, column, taken ?? throw Refused(error!));
+        return [.. reused, .. taken];
+    }
 }

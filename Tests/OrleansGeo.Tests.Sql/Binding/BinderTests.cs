@@ -31,8 +31,8 @@ public sealed class BinderTests
     [InlineData("SELECT (SELECT 1 FROM orders AS OF SYSTEM TIME §'-1s')", "0A000")]
     [InlineData("SELECT §\"createdat\" FROM \"Users\"", "42703")]
     [InlineData("SELECT * FROM §\"users\"", "42P01")]
-    [InlineData("SELECT §twin FROM users", "42702")]
-    [InlineData("SELECT * FROM §pair", "42P01")]
+    [InlineData("SELECT §twin FROM \"Users\"", "42702")]
+    [InlineData("SELECT * FROM §Users", "42P01")]
     [InlineData("INSERT INTO orders (id, §totl) VALUES (1, 2)", "42703")]
     [InlineData("INSERT INTO orders VALUES (1, 2), (2, §'x')", "22P02")]
     [InlineData("INSERT INTO orders SELECT 1, §true", "42804")]
@@ -47,13 +47,14 @@ public sealed class BinderTests
     }
 
     [Theory]
-    [InlineData("SELECT createdAt, users.createdAt, public.Users.ID FROM Users", "createdAt date, createdAt date, Id integer")]
-    [InlineData("SELECT createdAt FROM users a JOIN users b USING (createdAt)", "createdAt date")]
-    [InlineData("SELECT DISTINCT createdAt FROM users GROUP BY createdAt ORDER BY createdAt", "createdAt date")]
-    [InlineData("SELECT createdAt FROM users UNION SELECT NULL ORDER BY createdAt", "createdAt date")]
-    [InlineData("SELECT id FROM users, orders", "id bigint")]
-    [InlineData("SELECT (SELECT id FROM users) FROM orders", "id bigint")]
-    public void A_name_that_matches_nothing_takes_another_case(string text, string columns) => Assert.Equal(columns, Describe(Bind(text)));
+    [InlineData("SELECT createdAt, u.createdAt, u.ID FROM \"Users\" u", "createdAt date, createdAt date, Id integer")]
+    [InlineData("SELECT createdAt FROM \"Users\" a JOIN \"Users\" b USING (createdAt)", "createdAt date")]
+    [InlineData("SELECT DISTINCT createdAt FROM \"Users\" GROUP BY createdAt ORDER BY createdAt", "createdAt date")]
+    [InlineData("SELECT createdAt FROM \"Users\" UNION SELECT NULL ORDER BY createdAt", "createdAt date")]
+    [InlineData("SELECT id FROM \"Users\", orders", "id bigint")]
+    [InlineData("SELECT (SELECT id FROM \"Users\") FROM orders", "id bigint")]
+    public void A_column_that_matches_nothing_takes_another_case(string text, string columns) =>
+        Assert.Equal(columns, Describe(Bind(text)));
 
     [Fact]
     public void A_parameter_without_a_type_takes_that_of_its_use()
@@ -92,11 +93,7 @@ public sealed class BinderTests
         [
             Table("orders", ("id", SqlType.BigInt), ("total", SqlType.Numeric)),
             Table("Users", ("Id", SqlType.Integer), ("createdAt", SqlType.Date), ("Twin", SqlType.Text), ("tWin", SqlType.Text)),
-            Table("Pair", ("a", SqlType.Text)),
-            Table("PAIR", ("a", SqlType.Text)),
         ];
-
-        public IEnumerable<string> TableNames => _tables.Select(table => table.Name);
 
         public SqlTable? FindTable(string name) => Array.Find(_tables, table => table.Name == name);
 

@@ -12,8 +12,6 @@ internal sealed class MemoryTables : ISqlCatalog, IRowSource
 {
     private readonly Dictionary<string, (SqlTable Table, List<SqlValue[]> Rows)> _tables = [];
 
-    public IEnumerable<string> TableNames => _tables.Keys;
-
     public List<TableRead> Reads { get; } = [];
 
     public int RowsRead { get; private set; }

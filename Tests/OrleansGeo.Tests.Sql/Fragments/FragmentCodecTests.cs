@@ -51,7 +51,8 @@ public sealed class FragmentCodecTests
         Assert.Null(new Fragment([]) { Filter = Constant.Unknown(new('x', Fragment.BytesMax)) }.Encode());
     }
 
-    private static Expression Bind(string sql) => SchemaExpressions.BindCheck(SchemaExpressions.Parse($"({sql}) IS NULL"), "t", [], new())
+    private static Expression Bind(string sql) => SchemaExpressions
+        .BindCheck(SchemaExpressions.Parse($"({sql}) IS NULL"), "t", [], new EvaluationContext())
         is var test && test is IsNull one ? one.Operand : test;
 
     private static void AssertRoundTrip(Expression expression) =>
