@@ -1,9 +1,6 @@
 namespace OrleansGeo.Tests.Sql.Transcripts;
 
-/// <summary>
-/// Shows that the transcripts have the results of PostgreSQL 15. GEO_REWRITE=1 records them; review the diff. GEO_SQL_REFERENCE has the
-/// connection string of a server to use instead of a new one.
-/// </summary>
+/// <summary>Shows that the transcripts have the results of PostgreSQL 15. GEO_REWRITE=1 records them; review the diff.</summary>
 [Long]
 public sealed class PostgresTranscriptTests(PostgresTranscriptTests.Server server) : IClassFixture<PostgresTranscriptTests.Server>
 {
@@ -19,7 +16,7 @@ public sealed class PostgresTranscriptTests(PostgresTranscriptTests.Server serve
         await using var database = await ReferenceDatabase.CreateAsync(server.Connect(), script);
         if (Environment.GetEnvironmentVariable("GEO_REWRITE") != "1")
         {
-            await transcript.CheckAsync(database.RunAsync, entry => entry.Result);
+            await transcript.CheckAsync(entry => database.RunAsync(entry.Sql), entry => entry.Result);
             return;
         }
 
@@ -28,24 +25,8 @@ public sealed class PostgresTranscriptTests(PostgresTranscriptTests.Server serve
             await File.WriteAllLinesAsync(tables, await database.ReadTablesAsync(), cancellation);
         }
 
-        await transcript.RecordAsync(database.RunAsync);
+        await transcript.RecordAsync(entry => database.RunAsync(entry.Sql));
     }
 
-    public sealed class Server : IDisposable
-    {
-        private PostgresServer? _started;
-
-        public string Connect()
-        {
-            if (Environment.GetEnvironmentVariable("GEO_SQL_REFERENCE") is { } given)
-            {
-                return given;
-            }
-
-            Assert.SkipWhen(PostgresServer.Missing is not null, PostgresServer.Missing ?? "");
-            return (_started ??= PostgresServer.Start()).ConnectionString;
-        }
-
-        public void Dispose() => _started?.Dispose();
-    }
+    public sealed class Server : ReferenceServer;
 }

@@ -22,8 +22,7 @@ public sealed class TranscriptTests
             table.AddTo(engine, CreateContext());
         }
 
-        await transcript.CheckAsync(
-            sql => RunAsync(engine, sql), entry => entry.RefusedState is { } state ? ResultText.Error(state) : entry.Result);
+        await transcript.CheckAsync(entry => RunAsync(engine, entry.Sql), entry => entry.Expected);
     }
 
     private static EvaluationContext CreateContext() =>

@@ -1,9 +1,9 @@
 using Npgsql;
 
-namespace OrleansGeo.Tests.Sql.Transcripts;
+namespace OrleansGeo.Testing;
 
 /// <summary>A new database of a PostgreSQL server, with the collation and time zone that OrleansGeo has.</summary>
-internal sealed class ReferenceDatabase : IAsyncDisposable
+public sealed class ReferenceDatabase : IAsyncDisposable
 {
     private const string TablesQuery = """
         SELECT c.oid::regclass::text, json_build_object('name', relname,
@@ -34,6 +34,8 @@ internal sealed class ReferenceDatabase : IAsyncDisposable
         _database = new($"{server};Pooling=false;Database={_name};Timezone=UTC");
     }
 
+    public string ConnectionString => _database.ConnectionString;
+
     public static async Task<ReferenceDatabase> CreateAsync(string server, string script)
     {
         var database = new ReferenceDatabase(server);
@@ -59,7 +61,7 @@ internal sealed class ReferenceDatabase : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the lines that <see cref="RecordedTable.Parse"/> reads.</summary>
+    /// <summary>Returns the lines that describe the tables and their rows.</summary>
     public async Task<List<string>> ReadTablesAsync()
     {
         var lines = new List<string>();

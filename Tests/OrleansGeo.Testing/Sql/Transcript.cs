@@ -1,21 +1,19 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace OrleansGeo.Tests.Sql.Transcripts;
+namespace OrleansGeo.Testing;
 
 /// <summary>
-/// A file of statements with the results that PostgreSQL gave. A statement ends with a semicolon at the end of a line. Its result follows
-/// in lines that begin with <c>&gt;</c>, which the recording writes. Lines that begin with <c>--</c> are comments, except for these:
+/// A file of statements with the results that PostgreSQL gave. A statement ends with a semicolon at the end of a line, but the lines from
+/// <c>BEGIN</c> to <c>COMMIT;</c> or <c>ROLLBACK;</c> are one request. The result follows in lines that begin with <c>&gt;</c>, which the
+/// recording writes. Lines that begin with <c>--</c> are comments, except for these:
 /// <list type="bullet">
 /// <item><c>-- schema: Schemas/library.sql</c> names the script that creates the tables, relative to the file.</item>
 /// <item><c>-- refused: 0A000</c> says that OrleansGeo answers the next statement with this error, unlike PostgreSQL.</item>
 /// </list>
 /// </summary>
-internal sealed class Transcript
+public sealed class Transcript
 {
-    private const string SchemaPrefix = "-- schema: ";
-    private const string RefusedPrefix = "-- refused: ";
-
     private readonly string _path;
     private readonly List<string> _lastLines = [];
 
@@ -38,9 +36,9 @@ internal sealed class Transcript
             else
             {
                 sql.Add(line);
-                if (line.EndsWith(';'))
+                if (sql[0].StartsWith("BEGIN") ? line is "COMMIT;" or "ROLLBACK;" : line.EndsWith(';'))
                 {
-                    Entries.Add(new(number, [.. _lastLines], string.Join('\n', sql), Directive(_lastLines, RefusedPrefix)));
+                    Entries.Add(new(number, [.. _lastLines], string.Join('\n', sql)));
                     sql.Clear();
                     _lastLines.Clear();
                 }
@@ -48,7 +46,7 @@ internal sealed class Transcript
         }
 
         Assert.True(sql.Count == 0 && Entries.Count > 0, $"{path} does not end with a statement and its semicolon");
-        SchemaPath = Directive(Entries[0].Comments, SchemaPrefix) is { } schema ? Path.Combine(Path.GetDirectoryName(path)!, schema) : null;
+        SchemaPath = Entries[0].Directive("schema") is { } schema ? Path.Combine(Path.GetDirectoryName(path)!, schema) : null;
     }
 
     public List<TranscriptEntry> Entries { get; } = [];
@@ -59,29 +57,30 @@ internal sealed class Transcript
     public string? TablesPath => Path.ChangeExtension(SchemaPath, ".tables");
 
     /// <summary>Fails with every statement whose result differs from the expected one.</summary>
-    public async Task CheckAsync(Func<string, Task<List<string>>> run, Func<TranscriptEntry, List<string>> expect)
+    public async Task CheckAsync(Func<TranscriptEntry, Task<List<string>>> run, Func<TranscriptEntry, List<string>> expect)
     {
         var report = new StringBuilder();
         foreach (var entry in Entries)
         {
-            var (expected, actual) = (expect(entry), await run(entry.Sql));
+            var (expected, actual) = (expect(entry), await run(entry));
             if (!expected.SequenceEqual(actual.Select(WithoutMessage)))
             {
+                var skipped = Math.Max(0, expected.Zip(actual).TakeWhile(pair => pair.First == pair.Second).Count() - 2);
                 report.AppendLine($"{Path.GetFileName(_path)}:{entry.Line}: {entry.Sql}");
-                report.AppendJoin("", expected.Take(12).Select(line => $"  expected {line}\n"));
-                report.AppendJoin("", actual.Take(12).Select(line => $"  actual   {line}\n"));
+                report.AppendJoin("", expected.Skip(skipped).Take(12).Select(line => $"  expected {line}\n"));
+                report.AppendJoin("", actual.Skip(skipped).Take(12).Select(line => $"  actual   {line}\n"));
             }
         }
 
         Assert.True(report.Length == 0, report.ToString());
     }
 
-    public async Task RecordAsync(Func<string, Task<List<string>>> run)
+    public async Task RecordAsync(Func<TranscriptEntry, Task<List<string>>> run)
     {
         var lines = new List<string>();
         foreach (var entry in Entries)
         {
-            lines.AddRange([.. entry.Comments, entry.Sql, .. (await run(entry.Sql)).Select(line => $"> {WithoutMessage(line)}".TrimEnd())]);
+            lines.AddRange([.. entry.Comments, entry.Sql, .. (await run(entry)).Select(line => $"> {WithoutMessage(line)}".TrimEnd())]);
         }
 
         await File.WriteAllLinesAsync(_path, [.. lines, .. _lastLines]);
@@ -89,19 +88,27 @@ internal sealed class Transcript
 
     private static string WithoutMessage(string line) =>
         line.StartsWith(ResultText.ErrorPrefix) ? line[..(ResultText.ErrorPrefix.Length + 5)] : line;
-
-    private static string? Directive(IEnumerable<string> comments, string prefix) =>
-        comments.FirstOrDefault(line => line.StartsWith(prefix))?[prefix.Length..];
 }
 
 /// <summary>A statement of a transcript, with the lines before it and the lines of its result.</summary>
-internal sealed record TranscriptEntry(int Line, ImmutableArray<string> Comments, string Sql, string? RefusedState)
+public sealed record TranscriptEntry(int Line, ImmutableArray<string> Comments, string Sql)
 {
     public List<string> Result { get; } = [];
+
+    public string? RefusedState => Directive("refused");
+
+    /// <summary>The result that OrleansGeo must give.</summary>
+    public List<string> Expected => RefusedState is { } state ? ResultText.Error(state) : Result;
+
+    /// <summary>The statements of the request, without their semicolons.</summary>
+    public ImmutableArray<string> Statements => [.. Sql[..^1].Split(";\n")];
+
+    /// <summary>Returns the value of the line <c>-- name: value</c> before the statement, or null.</summary>
+    public string? Directive(string name) => Comments.FirstOrDefault(line => line.StartsWith($"-- {name}: "))?.Split(": ", 2)[1];
 }
 
 /// <summary>The lines of a result: the columns with their types, the rows, and the number of rows that a write has changed.</summary>
-internal static class ResultText
+public static class ResultText
 {
     public const string ErrorPrefix = "ERROR ";
 
