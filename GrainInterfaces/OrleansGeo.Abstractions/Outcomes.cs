@@ -160,6 +160,12 @@ public sealed record RequestOptions(TimeSpan Timeout, string? IdempotencyKey = n
     /// <summary>The sender, for logs; null for a client of Orleans. This value is not sent to other processes.</summary>
     internal RequestSource? Source { get; init; }
 
+    /// <summary>
+    /// The id of the database, table or index that the request drops; one with another id counts as not found. Null for any id. This value
+    /// is not sent to other processes.
+    /// </summary>
+    internal long? DroppedId { get; init; }
+
     /// <summary>A timeout of five seconds and no other options.</summary>
     public static RequestOptions Default { get; } = new(TimeSpan.FromSeconds(5));
 }

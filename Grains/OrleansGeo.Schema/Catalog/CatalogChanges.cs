@@ -50,7 +50,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         var body = RequestIds.Hash("drop database " + name);
         var end = await commit.RunAsync(scope, new(name, anchor, scope.IdempotencyKey, body), [anchor], async found =>
         {
-            if (found[0].Value is null)
+            if (found[0].Value is not { } bytes || !MayDrop(scope, SystemRecords.DecodeDatabase(bytes, found[0].Version).Id))
             {
                 return (null, CatalogReader.NoDatabase(name));
             }
@@ -127,7 +127,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         var body = RequestIds.Hash($"{(purge ? "purge" : "drop")} table {name.Database} {name.Table}");
         var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor, owner], async found =>
         {
-            if (found[0].Value is not { } bytes)
+            if (found[0].Value is not { } bytes || !MayDrop(scope, SystemRecords.DecodeTable(bytes, found[0].Version).Info.Id))
             {
                 return (null, found[1].Value is null ? CatalogReader.NoDatabase(name.Database) : CatalogReader.NoTable(name));
             }
@@ -152,6 +152,9 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             ? scope.Fail<TableInfo>(failed)
             : scope.Ok(SystemRecords.DecodeTable(end.Record, end.Version).Info);
     }
+
+    /// <summary>False if the request is for an earlier database, table or index of the same name.</summary>
+    internal static bool MayDrop(RequestState scope, long id) => (scope.Options.DroppedId ?? id) == id;
 
     // A purge cannot be undone, so its name must have one meaning. A view that has the table also has the earlier drops of its name.
     private async Task<GeoError?> CheckPurgeAsync(RequestState scope, TableRef name, HlcTimestamp version)

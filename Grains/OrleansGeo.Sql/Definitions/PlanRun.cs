@@ -1,3 +1,5 @@
+using OrleansGeo.Requests;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>
@@ -9,6 +11,9 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
     private const string Partly = "the statement was executed in part";
 
     private static readonly TimeSpan s_announceTimeout = TimeSpan.FromSeconds(2);
+
+    // The names of the steps that IF [NOT] EXISTS has skipped. Their objects belong to other requests, so they are not reverted.
+    private readonly HashSet<string> _skipped = [];
 
     private bool _hasChanged;
 
@@ -64,15 +69,33 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
     // Returns whether nothing is left of the steps before the one that has failed.
     private async Task<bool> RevertAsync(int failed)
     {
+        var isComplete = true;
         for (var i = failed - 1; i >= 0; i--)
         {
-            if (plan.Steps[i].Undo is not { } undo || await RunAsync(undo, $"undo {i}") is not null)
+            if (!_skipped.Contains($"{i}") && (plan.Steps[i].Undo is not { } undo || !await TryRunAsync(undo, $"undo {i}")))
             {
-                return false;
+                isComplete = false;
+                if (plan.Steps[i].GuardsEarlierSteps)
+                {
+                    break;
+                }
             }
         }
 
-        return true;
+        return isComplete;
+    }
+
+    // The store may refuse a step, such as a check that does not fit the new type of its column.
+    private async Task<bool> TryRunAsync(DefinitionStep step, string name)
+    {
+        try
+        {
+            return await RunAsync(step, name) is null;
+        }
+        catch (SqlException)
+        {
+            return false;
+        }
     }
 
     // Returns the error of an operation that has failed, and throws all others.
@@ -81,14 +104,14 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
         switch (step)
         {
             case DefinitionStep.OnTable table:
-                Accept(await calls.AskAsync(table.Call, name), step);
+                await CallAsync(table.Call, step, name);
                 return null;
             case DefinitionStep.OnDatabase database:
-                Accept(await calls.AskAsync(database.Call, name), step);
+                await CallAsync(database.Call, step, name);
                 return null;
             default:
                 var operation = (DefinitionStep.Operation)step;
-                if (Accept(await calls.AskAsync(operation.Call, name), step) is not { } begun)
+                if (await CallAsync(operation.Call, step, name) is not { } begun)
                 {
                     return null;
                 }
@@ -98,14 +121,15 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
                     await RunAsync(other, $"during {name}");
                 }
 
-                return operation.ErrorOf(await AwaitEndAsync(begun));
+                return await AwaitEndAsync(operation, begun);
         }
     }
 
     // Returns null if IF [NOT] EXISTS excuses the error.
-    private T? Accept<T>(GeoResult<T> result, DefinitionStep step)
+    private async Task<T?> CallAsync<T>(StoreRequest<T> call, DefinitionStep step, string name)
         where T : class
     {
+        var result = await calls.AskAsync(call, name, step.DroppedId);
         if (result.IsOk)
         {
             _hasChanged = true;
@@ -116,6 +140,7 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
         if (step.Excuse is { } excuse && excuse.Code == error.Code)
         {
             plan.Notices.Add(excuse.Notice);
+            _skipped.Add(name);
             return null;
         }
 
@@ -126,13 +151,13 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
     }
 
     // Reading an operation from the store needs a right for the whole cluster. The caller has begun this one, so it may see its end.
-    private async Task<OperationRecord> AwaitEndAsync(OperationInfo begun)
+    private async Task<SqlException?> AwaitEndAsync(DefinitionStep.Operation step, OperationInfo begun)
     {
         while (core.View.Operations.GetValueOrDefault(begun.Id) is { } operation)
         {
             if (operation.HasEnded)
             {
-                return operation;
+                return step.ErrorOf(operation);
             }
 
             if (await core.AwaitViewAsync(scope, core.View.Applied.Next) is not null)
@@ -143,7 +168,12 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
             }
         }
 
-        throw Unknown($"the operation {begun.Id} has ended, but its result is not kept any more ({begun.What})", begun.Id);
+        // Nothing is reverted here: the statement may have succeeded, and a later one may have removed its effect.
+        return begun.State == OperationState.Done || step.IsInEffect(core.View) ? null : throw new SqlException(
+            SqlStates.WrongObjectState,
+            $"the result of the operation {begun.Id} ({begun.What}) is not kept any more, and the table does not have its change: it has "
+            + "failed, or the table was changed again; check the table, and send the missing statements with a new idempotency key",
+            step.Offset);
     }
 
     // The next request may go to another node, which must know the end of the operation too. A node that is late finds it out itself.

@@ -9,7 +9,7 @@ namespace OrleansGeo.Sql;
 /// <param name="Region">The region of the called node.</param>
 /// <param name="Database">The database that the statement is about; null if it does not exist.</param>
 /// <param name="Tables">Its tables.</param>
-internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseSpec? Database, IReadOnlyList<TableInfo> Tables);
+internal sealed record StatementOrigin(HlcTimestamp At, string Region, DatabaseRecord? Database, IReadOnlyList<TableInfo> Tables);
 
 /// <summary>
 /// Finds the catalog on which a statement is planned. With an idempotency key, it is the catalog at the first attempt. So every attempt
@@ -78,7 +78,7 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
     private IEnumerable<TableRecord> TablesOf(string database) => core.View.Tables.Values.Where(table => table.Info.Database == database);
 
     private StatementOrigin Present(string database, HlcTimestamp at, string region) =>
-        new(at, region, core.View.Databases.GetValueOrDefault(database)?.Spec, [.. TablesOf(database).Select(static table => table.Info)]);
+        new(at, region, core.View.Databases.GetValueOrDefault(database), [.. TablesOf(database).Select(static table => table.Info)]);
 
     private async Task<StatementOrigin> ReadAsync(string database, HlcTimestamp at, string region)
     {
@@ -98,6 +98,6 @@ internal sealed class StatementOrigins(GatewayServices core, DefinitionRequest r
         Require(error);
         var tables = await core.Host.ScanBesideAsync(
             () => rows.ConvertAll(static row => SystemRecords.DecodeTable(row.Value, row.Version).Info));
-        return new(at, region, SystemRecords.DecodeDatabase(found.Value, found.Version).Spec, tables);
+        return new(at, region, SystemRecords.DecodeDatabase(found.Value, found.Version), tables);
     }
 }

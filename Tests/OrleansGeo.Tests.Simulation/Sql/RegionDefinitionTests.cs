@@ -24,7 +24,7 @@ public sealed class RegionDefinitionTests
             42704 CREATE DATABASE e PRIMARY REGION mars
             42P17 CREATE DATABASE e REGIONS "us-east1"
             3D000 ALTER DATABASE e ADD REGION "us-east1"
-            ok ALTER DATABASE d PRIMARY REGION "us-east1"
+            notice ALTER DATABASE d PRIMARY REGION "us-east1"
             22023 ALTER DATABASE d SURVIVE REGION FAILURE
             ok ALTER DATABASE d ADD REGION "europe-west1"; ALTER DATABASE d ADD REGION "us-west1"
             42710 ALTER DATABASE d ADD REGION "us-west1"
@@ -84,6 +84,62 @@ public sealed class RegionDefinitionTests
 
         _host.Expect("notice ALTER TABLE t SET LOCALITY REGIONAL BY ROW");
         Assert.Equal("1 us-west1", _host.Query(1, "SELECT a, region FROM t").Text());
+        Assert.Equal(["a", "b", "region"], _host.TableOf("t").Spec.Columns.Select(static column => column.Name));
+    }
+
+    [Fact]
+    [Long]
+    public void A_new_primary_region_replaces_only_that_of_an_empty_database()
+    {
+        _host.Expect(
+            """
+            ok CREATE DATABASE bound PRIMARY REGION "us-east1" PLACEMENT RESTRICTED
+            42704 ALTER DATABASE bound SET PRIMARY REGION "us-west1"
+            notice CREATE DATABASE d; ALTER DATABASE d SET PRIMARY REGION "us-west1"
+            notice CREATE TABLE t (a int); ALTER DATABASE d SET PRIMARY REGION "europe-west1"
+            42704 ALTER DATABASE d SET PRIMARY REGION "us-east1"
+            """,
+            "d");
+
+        Assert.Equal(["us-east1"], DatabaseOf("bound").Regions);
+        Assert.Equal(["us-west1", "europe-west1"], DatabaseOf("d").Regions);
+        Assert.Equal("europe-west1", DatabaseOf("d").PrimaryRegion);
+    }
+
+    [Fact]
+    [Long]
+    public void Becoming_regional_by_row_keeps_the_columns_of_the_user()
+    {
+        const string Hidden = "text NOT VISIBLE NOT NULL DEFAULT 'us-east1'";
+        _host.Expect($"""
+            42703 CREATE TABLE t (a int) LOCALITY REGIONAL BY ROW AS typo
+            ok CREATE TABLE t (a int PRIMARY KEY); ALTER TABLE t ADD home {Hidden}, ADD region {Hidden}
+            ok INSERT INTO t (a, home, region) VALUES (1, 'us-west1', 'europe-west1')
+            0A000 ALTER TABLE t SET LOCALITY REGIONAL BY ROW AS home
+            0A000 ALTER TABLE t SET LOCALITY REGIONAL BY ROW AS region
+            notice ALTER TABLE t SET LOCALITY REGIONAL BY ROW
+            42703 ALTER TABLE t SET LOCALITY REGIONAL BY ROW AS typo
+            notice ALTER TABLE t SET LOCALITY GLOBAL
+            0A000 ALTER TABLE t SET LOCALITY REGIONAL BY ROW AS crdb_region
+            notice ALTER TABLE t SET LOCALITY REGIONAL BY ROW AS place
+            """);
+
+        Assert.Equal("us-west1 europe-west1 us-east1", _host.Query(1, "SELECT home, region, place FROM t").Text());
+    }
+
+    [Fact]
+    [Long]
+    public void Leaving_regional_by_row_does_not_overwrite_a_visible_column()
+    {
+        _host.Expect("""
+            ok CREATE TABLE t (a int PRIMARY KEY, home text) LOCALITY REGIONAL BY ROW AS home; INSERT INTO t VALUES (1, 'us-west1')
+            0A000 ALTER TABLE t SET LOCALITY GLOBAL
+            0A000 ALTER TABLE t SET LOCALITY REGIONAL
+            """);
+        Assert.Equal("1 us-west1", _host.Query(1, "TABLE t").Text());
+
+        _host.Expect("notice ALTER TABLE t ALTER home SET NOT VISIBLE, SET LOCALITY GLOBAL");
+        Assert.IsType<TableLocality.Global>(_host.TableOf("t").Spec.Locality);
     }
 
     [Fact]

@@ -14,6 +14,8 @@ public sealed class RepeatedDefinitionTests
         ALTER TABLE t ADD c timestamptz DEFAULT now(), ADD CHECK (b > 0); ALTER TABLE t RENAME b TO n
         """;
 
+    private static readonly RequestOptions s_keyed = SqlHost.Patient with { IdempotencyKey = "migration" };
+
     private readonly ScenarioHost _host = new(880_012, syncMicros: 200);
 
     [Fact]
@@ -62,6 +64,97 @@ public sealed class RepeatedDefinitionTests
     }
 
     [Fact]
+    [Long]
+    public void A_repeat_through_another_node_completes_the_statement_of_a_crashed_node()
+    {
+        const string Alter = "ALTER TABLE t DROP a, ADD a text DEFAULT 'new', ADD UNIQUE (b), ADD CHECK (b > 0)";
+        Ok(_host.Define("CREATE TABLE t (id int PRIMARY KEY, a int, b int); INSERT INTO t VALUES (1, 2, 3)"));
+        CrashDuring(Alter, () => _host.TableOf("t").Spec.Columns.Length == 4);
+        Assert.Empty(_host.TableOf("t").Spec.Checks);
+
+        Ok(_host.Define(Alter, options: s_keyed, node: 4));
+
+        Assert.Equal("1 3 new", _host.Query(1, "TABLE t").Text());
+        Assert.True(_host.TableOf("t") is { IndexStates: [{ Phase: IndexPhase.Ready }], Spec.Checks: [_] });
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("TABLE", "CREATE TABLE # (a int)")]
+    [InlineData("INDEX", "CREATE INDEX # ON zonal (v)")]
+    public void A_repeated_drop_keeps_a_newer_object_of_the_same_name(string kind, string create)
+    {
+        var drop = $"DROP {kind} IF EXISTS x, y";
+        Ok(_host.Define($"{create.Replace('#', 'x')}; {create.Replace('#', 'y')}"));
+        CrashDuring(drop, () => kind == "TABLE" ? !_host.Define("SHOW CREATE TABLE x").IsOk
+            : _host.TableOf("zonal").IndexStates is [{ Phase: not IndexPhase.Ready }, _]);
+        Ok(_host.Define($"DROP {kind} y; {create.Replace('#', 'y')}"));
+
+        Assert.Single(Ok(_host.Define(drop, options: s_keyed)).Items[0].Notices);
+
+        _host.Expect($"42P07 {create.Replace('#', 'y')}");
+    }
+
+    [Fact]
+    [Long]
+    public void A_repeated_drop_keeps_a_newer_database_of_the_same_name()
+    {
+        Ok(_host.Define("CREATE DATABASE d; CREATE TABLE x (a int)", "d"));
+        CrashDuring("DROP DATABASE IF EXISTS d", () => !_host.Define("SHOW CREATE TABLE x", "d").IsOk);
+        Ok(_host.Define("DROP DATABASE d; CREATE DATABASE d"));
+
+        Assert.Single(Ok(_host.Define("DROP DATABASE IF EXISTS d", options: s_keyed)).Items[0].Notices);
+
+        _host.Expect("42P04 CREATE DATABASE d");
+    }
+
+    [Fact]
+    [Long]
+    public void A_repeat_decides_from_the_catalog_when_its_operations_are_gone()
+    {
+        const string Many = """
+            CREATE INDEX i ON t (a); DROP INDEX old; ALTER TABLE t ADD CHECK (a > 0), ALTER a SET NOT NULL, ALTER a TYPE smallint
+            """;
+        const string Failing = "ALTER TABLE t ADD UNIQUE (a)";
+        var other = s_keyed with { IdempotencyKey = "other" };
+        Ok(_host.Define("CREATE TABLE t (id int PRIMARY KEY, a int, INDEX old (a)); INSERT INTO t VALUES (1, 1), (2, 1)"));
+        Ok(_host.Define(Many, options: s_keyed));
+        Assert.Equal("23505", _host.Define(Failing, options: other).State());
+        for (var i = 0; i < GeoLimits.EndedOperationsMax; i++)
+        {
+            Ok(_host.Ask(1, store => store.ForbidNullAsync(new(SqlHost.Database, "t"), "id", SqlHost.Patient, default)));
+        }
+
+        _host.RunUntil(
+            () => Ok(_host.Ask(1, store => store.ListOperationsAsync(SqlHost.Patient, default))).Items.All(static one => one.Index is null),
+            60_000, "the operations are kept");
+
+        Ok(_host.Define(Many, options: s_keyed, node: 4));
+        Assert.Equal("55000", _host.Define(Failing, options: other, node: 4).State());
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("CREATE TABLE u (a int)", "CREATE TABLE u (b text)", "42P07")]
+    [InlineData("ALTER TABLE t ADD c int UNIQUE", "ALTER TABLE t ADD c text CHECK (c <> '')", "42701")]
+    [InlineData("CREATE INDEX i ON t (a)", "CREATE UNIQUE INDEX i ON t (b)", "42P07")]
+    [InlineData("ALTER TABLE t DROP a", "ALTER TABLE t RENAME a TO c", "42703")]
+    public void One_of_two_conflicting_statements_wins_and_the_other_leaves_nothing(string first, string second, string state)
+    {
+        const string Create = "CREATE TABLE t (id int PRIMARY KEY, a int, b int)";
+        Ok(_host.Define(Create));
+        var (statements, answers) = (new[] { first, second }, new GeoResult<SqlResults>?[2]);
+        _host.Begin(async () => answers[0] = await SendAsync(4, first, SqlHost.Patient));
+        _host.Begin(async () => answers[1] = await SendAsync(7, second, SqlHost.Patient));
+        _host.RunUntil(() => !answers.Contains(null), 60_000, "the statements have not ended");
+
+        Assert.Equal([null, state], answers.Select(static answer => answer!.State()).Order());
+        Ok(_host.Define($"CREATE DATABASE alone; {Create}; {statements[answers[0]!.IsOk ? 0 : 1]}", "alone"));
+        var table = first.StartsWith("CREATE TABLE", StringComparison.Ordinal) ? "u" : "t";
+        Assert.Equal(_host.ShowCreate(table, "alone"), _host.ShowCreate(table));
+    }
+
+    [Fact]
     public void A_caller_without_the_right_changes_nothing()
     {
         string? StateOf(string sql, RightLevel level) => _host.Ask(1, store => store.ExecuteSqlAsync(
@@ -83,5 +176,16 @@ public sealed class RepeatedDefinitionTests
 
         Ok(answer);
         Assert.InRange(answer.Meta.RoundTrips, 6, 8);
+    }
+
+    private Task<GeoResult<SqlResults>> SendAsync(int node, string sql, RequestOptions options) =>
+        _host.StoreOf(new(node))!.ExecuteSqlAsync(SqlHost.Database, new(sql, []), ReadBound.Strong, options, default);
+
+    // The called node is far from the catalog, so the others see each step before it can make the next one.
+    private void CrashDuring(string sql, Func<bool> hasBegun)
+    {
+        _host.Begin(() => SendAsync(7, sql, s_keyed));
+        _host.RunUntil(hasBegun, 30_000, "the statement has not begun");
+        _host.Crash([new(7)]);
     }
 }

@@ -104,7 +104,9 @@ internal static class ColumnParser
     {
         if (tokens.Accept("no", "cycle") || tokens.Accept("no", "minvalue") || tokens.Accept("no", "maxvalue"))
             return identity;
-        if (tokens.Current.Word is "cycle" or "sequence" or "restart" or "owned" or "logged" or "unlogged")
+        if (tokens.Accept("sequence", "name"))
+            return identity with { Name = FromParser.ParseQualifiedName(tokens) };
+        if (tokens.Current.Word is "cycle" or "restart" or "owned" or "logged" or "unlogged")
             throw SqlException.Unsupported($"the option {tokens.Current.Text.ToUpperInvariant()} of an identity column", tokens.Offset);
         return tokens.Accept("start", "with") || tokens.Accept("start") ? identity with { Start = ParseInteger(tokens) }
             : tokens.Accept("increment", "by") || tokens.Accept("increment") ? identity with { Increment = ParseInteger(tokens) }

@@ -24,6 +24,9 @@ internal sealed record ColumnDefinition(Identifier Name, TypeSyntax Type)
 /// <summary>GENERATED … AS IDENTITY, with the options that were given.</summary>
 internal sealed record IdentitySyntax(bool IsAlways, int Offset)
 {
+    /// <summary>The option SEQUENCE NAME.</summary>
+    public TableSyntax? Name { get; init; }
+
     public long? Start { get; init; }
 
     public long? Increment { get; init; }

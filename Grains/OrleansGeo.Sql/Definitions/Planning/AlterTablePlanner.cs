@@ -1,4 +1,3 @@
-using OrleansGeo.Requests;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
@@ -9,6 +8,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
     private readonly TableDraft _table = steps.Table;
     private readonly ColumnPlanner _columns = new(steps);
     private readonly ConstraintPlanner _constraints = new(steps);
+    private readonly LocalityPlanner _placement = new(steps);
 
     private enum Pass
     {
@@ -44,6 +44,8 @@ internal sealed class AlterTablePlanner(TableSteps steps)
                 }
             }
         }
+
+        steps.Finish();
     }
 
     private static Pass PassOf(TableAction action) => action switch
@@ -74,16 +76,11 @@ internal sealed class AlterTablePlanner(TableSteps steps)
             case TableAction.Rename rename:
                 Rename(rename.Name);
                 break;
-            case TableAction.SetLocality { Locality: { Form: LocalityForm.RegionalByRow } byRow }:
-                SetRegionalByRow(byRow);
-                break;
-            case TableAction.SetLocality { Locality: var locality }:
-                // A global table keeps the regions that it excepts.
-                Move(new(locality.Form == LocalityForm.Global && _table.Spec.Locality is TableLocality.Global global
-                    ? global : NewTables.LocalityOf(locality, _table.Catalog)));
+            case TableAction.SetLocality set:
+                _placement.SetLocality(set.Locality);
                 break;
             case TableAction.SetSurvival set:
-                Move(new(Survive: new(NewTables.GoalOf(set.SurvivesRegion))));
+                _placement.SetGoal(NewTables.GoalOf(set.SurvivesRegion));
                 break;
             case not TableAction.WithoutEffect:
                 _columns.Change(action);
@@ -99,34 +96,4 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         _table.Spec = _table.Spec with { Name = name.Text };
         steps.Alter(new TableAlteration.DropFormerName(former));
     }
-
-    private void SetRegionalByRow(LocalitySyntax locality)
-    {
-        if (_table.Spec.Locality is TableLocality.RegionalByRow present)
-        {
-            Move(new(locality.Name is not { } other || other.Text == present.Column ? present
-                : throw SqlException.Unsupported("replacing the region column", other.Offset)));
-            return;
-        }
-
-        var name = locality.Name is { } given ? DefinitionNames.CheckedColumn(given)
-            : _table.FindColumn(RegionColumns.Usual) is { } usual && !IsFormerRegionColumn(usual) ? RegionColumns.Other
-            : RegionColumns.Usual;
-        if (_table.FindColumn(name) is { } column)
-        {
-            steps.DropColumn(IsFormerRegionColumn(column) ? column : throw SqlException.Unsupported(
-                $"making the existing column \"{name}\" the region column, which would move rows,", locality.Offset));
-            steps.Plan.Notices.Add($"the hidden column \"{name}\" of the earlier locality is replaced by a new one");
-        }
-
-        Move(new(new TableLocality.RegionalByRow(name)), steps.StepOf(new TableAlteration.SetHidden(name, IsHidden: true)));
-    }
-
-    // A table that stops being regional by row keeps its region column, with the region of all rows as the default.
-    private bool IsFormerRegionColumn(ColumnSpec column) => column is { Hidden: true, Nullable: false, Default.Type: DatumType.String }
-        && _table.Catalog.Database.Regions.Contains(column.Default.Value.AsString()) && !_table.Spec.PrimaryKey.Contains(column.Name)
-        && !_table.Spec.Indexes.Any(index => index.ColumnNames().Concat(index.Storing).Contains(column.Name));
-
-    private void Move(TableMove move, DefinitionStep? meanwhile = null) =>
-        steps.Plan.Add(new DefinitionStep.Operation(new MoveTable(_table.Name, move)) { Meanwhile = meanwhile });
 }

@@ -18,7 +18,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
             return false;
         }
 
-        var column = ColumnSpecs.Of(add.Column, _table.Context);
+        var column = ColumnSpecs.Of(add.Column, _table);
         var isGenerated = column.Sequence is not null || (column.DefaultFunction is not null
             && SchemaExpressions.BindDefault(add.Column.Default!.Syntax, RowLayout.TypeOf(column).Sql, _table.Context).IsVolatile);
         if (isGenerated)
@@ -62,9 +62,10 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 steps.ForbidNull(_table.ColumnOf(set.Column).Name);
                 break;
             case TableAction.SetHidden set:
-                steps.Alter(PrimaryKeys.IsRowId(_table.ColumnOf(set.Column) with { Hidden = true })
-                    ? throw SqlException.Unsupported("hiding or showing a generated rowid", set.Offset)
-                    : new TableAlteration.SetHidden(set.Column.Text, set.IsHidden));
+                steps.SetHidden(
+                    PrimaryKeys.IsRowId(_table.ColumnOf(set.Column) with { Hidden = true })
+                        ? throw SqlException.Unsupported("hiding or showing a generated rowid", set.Offset) : _table.ColumnOf(set.Column),
+                    set.IsHidden);
                 break;
             case TableAction.SetType set:
                 TypePlanner.Add(steps, set);
@@ -100,10 +101,9 @@ internal sealed class ColumnPlanner(TableSteps steps)
     private void Drop(ColumnSpec column, int offset)
     {
         var dependent = _table.Spec.Expiry?.Column == column.Name ? "the expiry of rows"
-            : _table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
-                && rule.Cases.Any(one => one.When.Any(test => test.Column == column.Name)) ? "the region of rows"
+            : _table.ComputesRegionFrom(column.Name) ? "the region of rows"
             : null;
-        steps.DropColumn(dependent is null ? column : throw new SqlException(
+        steps.DropColumn(dependent is null ? column.Name : throw new SqlException(
             SqlStates.DependentObjects, $"cannot drop column \"{column.Name}\" because {dependent} depends on it", offset));
     }
 
@@ -142,7 +142,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
         {
             case TableAction.AddIdentity add:
                 var column = _table.ColumnOf(add.Column);
-                var sequence = ColumnSpecs.SequenceOf(add.Identity, RowLayout.TypeOf(column).Sql);
+                var sequence = ColumnSpecs.SequenceOf(add.Identity, column, _table);
                 steps.SetSequence(column.Name, column.Nullable ? throw Wrong(add.Column, "must be NOT NULL before identity can be added")
                     : column is { Sequence: null, Default: null, DefaultFunction: null } ? sequence
                     : throw Wrong(add.Column, "already has a default or an identity"));

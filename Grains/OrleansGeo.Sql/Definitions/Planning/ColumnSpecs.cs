@@ -9,7 +9,7 @@ internal static class ColumnSpecs
     // Every node keeps all defaults in memory.
     private const int DefaultBytesMax = 64 * 1024;
 
-    public static ColumnSpec Of(ColumnDefinition definition, EvaluationContext context)
+    public static ColumnSpec Of(ColumnDefinition definition, TableDraft table)
     {
         var (name, offset) = (DefinitionNames.CheckedColumn(definition.Name), definition.Name.Offset);
         if (definition.Computed is { } computed)
@@ -26,7 +26,7 @@ internal static class ColumnSpecs
         };
         if (serial is null && definition.Identity is null)
         {
-            return WithDefault(column, definition.Default, context);
+            return WithDefault(column, definition.Default, table.Context);
         }
 
         if (definition.IsNullable == true || (serial is not null && definition is not { Default: null, Identity: null }))
@@ -37,7 +37,7 @@ internal static class ColumnSpecs
         return column with
         {
             Nullable = false,
-            Sequence = definition.Identity is { } identity ? SequenceOf(identity, type.Sql) : new(SequenceKind.Serial),
+            Sequence = definition.Identity is { } identity ? SequenceOf(identity, column, table) : new(SequenceKind.Serial),
         };
     }
 
@@ -81,9 +81,11 @@ internal static class ColumnSpecs
             ? type.Store(value)
             : throw new SqlException(SqlStates.LimitExceeded, $"a value in a definition may take {DefaultBytesMax} bytes of memory"));
 
-    public static ColumnSequence SequenceOf(IdentitySyntax identity, SqlType type)
+    public static ColumnSequence SequenceOf(IdentitySyntax identity, ColumnSpec column, TableDraft table)
     {
+        var type = RowLayout.TypeOf(column).Sql;
         RequireIdentityType(type, identity.Offset);
+        RequireName(identity.Name, $"{table.Spec.Name}_{column.Name}_seq");
         var increment = identity.Increment ?? 1;
         var highest = type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
         var (min, max) = increment < 0 ? (-highest - 1, -1L) : (1L, highest);
@@ -111,6 +113,16 @@ internal static class ColumnSpecs
         if (!type.IsInteger)
         {
             throw new SqlException(SqlStates.InvalidParameterValue, "identity column type must be smallint, integer, or bigint", offset);
+        }
+    }
+
+    // The catalog does not store the name of a sequence.
+    private static void RequireName(TableSyntax? given, string name)
+    {
+        if (given is not null && (given.Name.Text != name || DefinitionCatalog.CheckSchema(given.Schema) is not null))
+        {
+            throw DefinitionCatalog.CheckSchema(given.Schema)
+                ?? SqlException.Unsupported($"a SEQUENCE NAME other than \"{name}\"", given.Offset);
         }
     }
 

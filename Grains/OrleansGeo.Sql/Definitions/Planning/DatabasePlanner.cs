@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Syntax;
 namespace OrleansGeo.Sql;
 
 /// <summary>Plans CREATE, ALTER and DROP DATABASE. The store checks whether regions and goals fit together.</summary>
-internal sealed class DatabasePlanner(DatabaseSpec? database, IReadOnlyList<TableInfo> tables, DefinitionPlan plan)
+internal sealed class DatabasePlanner(DatabaseRecord? database, IReadOnlyList<TableInfo> tables, DefinitionPlan plan)
 {
     private const int RegionsMax = 1_000;
 
@@ -28,21 +28,23 @@ internal sealed class DatabasePlanner(DatabaseSpec? database, IReadOnlyList<Tabl
                 plan.Skip(drop.IfExists, missing);
                 break;
             case DropDatabaseStatement drop:
-                foreach (var table in tables.Select(static table => table.Spec.Name))
+                foreach (var table in tables)
                 {
-                    plan.Add(new DefinitionStep.OnTable(new DropTable(new(name, table)))
+                    plan.Add(new DefinitionStep.OnTable(new DropTable(new(name, table.Spec.Name)))
                     {
-                        Excuse = ("table-not-found", $"table \"{table}\" was dropped by another request"),
+                        DroppedId = table.Id,
+                        Excuse = ("table-not-found", $"table \"{table.Spec.Name}\" was dropped by another request"),
                     });
                 }
 
                 plan.Add(new DefinitionStep.OnDatabase(new DropDatabase(name))
                 {
+                    DroppedId = database!.Id,
                     Excuse = DefinitionPlan.Excuse(drop.IfExists, "database-not-found", missing),
                 });
                 break;
             default:
-                Alter(database ?? throw missing, ((AlterDatabaseStatement)statement).Action);
+                Alter(database?.Spec ?? throw missing, ((AlterDatabaseStatement)statement).Action);
                 break;
         }
     }
@@ -119,19 +121,28 @@ internal sealed class DatabasePlanner(DatabaseSpec? database, IReadOnlyList<Tabl
             settings.SecondaryRegion is { } secondary ? new(secondary.Text) : null);
 
         // In CockroachDB, a database without regions gets its first one so. Here such a database has the region where it was created.
-        if (set.PrimaryRegion is { } primary && spec is { Regions: [var only], SuperRegions.IsEmpty: true } && only != primary
-            && tables.All(static table => table.Spec is
-                { Failover.IsEmpty: true, Locality: TableLocality.Regional { Region: null } or TableLocality.Global }))
+        if (set.PrimaryRegion is not { } primary
+            || spec is not { Regions: [var only], SuperRegions.IsEmpty: true, Placement: PlacementPolicy.Default } || only == primary)
         {
-            Change(new DatabaseChange.AddRegion(primary));
             Change(set);
+            return;
+        }
+
+        Change(new DatabaseChange.AddRegion(primary));
+        Change(set);
+        if (tables.Count == 0)
+        {
             Change(new DatabaseChange.DropRegion(only));
+            plan.Notices.Add($"database \"{spec.Name}\" has no tables, so \"{primary}\" replaces its only region \"{only}\"");
         }
         else
         {
-            Change(set);
+            plan.Notices.Add($"the region \"{primary}\" is added to database \"{spec.Name}\", and the tables of the primary region move "
+                + $"there; \"{only}\" stays a region of the database");
         }
     }
 
-    private void Change(DatabaseChange change) => plan.Add(new DefinitionStep.Operation(new ChangeDatabase(database!.Name, change)));
+    // A change of a database cannot fail once it has begun, and a later statement may have replaced its effect.
+    private void Change(DatabaseChange change) =>
+        plan.Add(new DefinitionStep.Operation(new ChangeDatabase(database!.Spec.Name, change), IsInEffect: static _ => true));
 }

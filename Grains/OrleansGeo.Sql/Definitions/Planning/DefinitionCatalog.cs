@@ -10,14 +10,18 @@ namespace OrleansGeo.Sql;
 internal sealed class DefinitionCatalog
 {
     private readonly Dictionary<string, TableSpec> _tables;
+    private readonly Dictionary<string, TableInfo> _infos;
     private readonly ILookup<string, TableSpec> _owners;
 
     public DefinitionCatalog(DatabaseSpec database, IEnumerable<TableInfo> tables)
     {
+        _infos = tables.Where(static table => !UnfinishedTables.IsName(table.Spec.Name))
+            .ToDictionary(static table => table.Spec.Name, StringComparer.Ordinal);
+
         // A check that is being added has its name already, and can be dropped.
         TableSpec[] specs =
         [
-            .. tables.Where(static table => !UnfinishedTables.IsName(table.Spec.Name)).Select(static table =>
+            .. _infos.Values.Select(static table =>
                 table.Spec with { Checks = table.Spec.Checks.AddRange(table.PendingChecks.Select(static pending => pending.Check)) }),
         ];
         Database = database;
@@ -42,6 +46,9 @@ internal sealed class DefinitionCatalog
 
     public static SqlException Missing(TableSyntax name) =>
         CheckSchema(name.Schema) ?? new(SqlStates.UndefinedTable, $"relation \"{name.Name.Text}\" does not exist", name.Offset);
+
+    /// <summary>Returns an existing table as it was before the statement.</summary>
+    public TableInfo InfoOf(string table) => _infos[table];
 
     public bool HasTable(string name) => _tables.ContainsKey(name);
 

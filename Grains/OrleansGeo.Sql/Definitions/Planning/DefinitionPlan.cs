@@ -36,6 +36,12 @@ internal abstract record DefinitionStep
     /// <summary>The step that reverts this one; null if there is none.</summary>
     public DefinitionStep? Undo { get; init; }
 
+    /// <summary>True if the earlier steps can be reverted only after this one, because they use a name that it has changed.</summary>
+    public bool GuardsEarlierSteps { get; init; }
+
+    /// <summary>The id of the database, table or index that the step drops. A newer one with the same name must stay.</summary>
+    public long? DroppedId { get; init; }
+
     /// <summary>The code of an error of the store that is only a notice.</summary>
     public (string Code, string Notice)? Excuse { get; init; }
 
@@ -44,7 +50,9 @@ internal abstract record DefinitionStep
     public sealed record OnDatabase(StoreRequest<DatabaseInfo> Call) : DefinitionStep;
 
     /// <summary>A call that begins an operation. The step ends with that.</summary>
-    public sealed record Operation(StoreRequest<OperationInfo> Call) : DefinitionStep
+    /// <param name="Call">The call.</param>
+    /// <param name="IsInEffect">Tells from the catalog whether the operation was done, when its record is not kept any more.</param>
+    public sealed record Operation(StoreRequest<OperationInfo> Call, Func<SystemView, bool> IsInEffect) : DefinitionStep
     {
         /// <summary>A step that must follow the call at once, however long the operation takes.</summary>
         public DefinitionStep? Meanwhile { get; init; }
@@ -56,6 +64,9 @@ internal abstract record DefinitionStep
         public SqlException? ErrorOf(OperationRecord ended) => ended.State switch
         {
             OperationState.Done => null,
+
+            // An index that is being built is dropped by its own operation, which then ends as cancelled or failed.
+            _ when Call is WorkOnIndex { Work: IndexWork.Drop } && ended.Index is { IsWanted: false } => null,
             OperationState.Cancelled => new(SqlStates.QueryCanceled, $"the operation {ended.Id} was cancelled", Offset),
             _ => Violation?.At(Offset)
                 ?? new(ended.FailureSqlState ?? SqlStates.WrongObjectState, ended.Index?.Failure ?? ended.Job!.Failure!, Offset),

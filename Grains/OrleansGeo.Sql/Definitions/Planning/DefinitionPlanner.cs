@@ -11,7 +11,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
     /// <summary>Plans a statement that changes the catalog. The database may be null only for a statement about databases.</summary>
     /// <exception cref="SqlException">The statement is wrong.</exception>
     public static DefinitionPlan Plan(
-        DefinitionStatement statement, DatabaseSpec? database, IReadOnlyList<TableInfo> tables, EvaluationContext context)
+        DefinitionStatement statement, DatabaseRecord? database, IReadOnlyList<TableInfo> tables, EvaluationContext context)
     {
         var plan = new DefinitionPlan { Offset = statement.Offset };
         if (statement is DatabaseStatement ofDatabase)
@@ -20,7 +20,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         }
         else
         {
-            new DefinitionPlanner(new(database!, tables), context, plan).Add(statement);
+            new DefinitionPlanner(new(database!.Spec, tables), context, plan).Add(statement);
         }
 
         return plan;
@@ -98,6 +98,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             plan.Offset = name.Offset;
             plan.Add(new DefinitionStep.OnTable(new DropTable(new(catalog.Database.Name, table.Name)))
             {
+                DroppedId = catalog.InfoOf(table.Name).Id,
                 Excuse = DefinitionPlan.Excuse(drop.IfExists, "table-not-found", missing),
             });
         }

@@ -14,7 +14,7 @@ internal static class NewTables
         var region = create.Locality is { Form: LocalityForm.RegionalByRow } byRow ? RegionColumns.Choose(create, byRow, notices) : null;
         foreach (var column in create.Columns)
         {
-            table.AddColumn(column == region ? RegionColumns.SpecOf(column, table) : ColumnSpecs.Of(column, context), column.Name.Offset);
+            table.AddColumn(column == region ? RegionColumns.SpecOf(column, table) : ColumnSpecs.Of(column, table), column.Name.Offset);
         }
 
         if (region is not null && table.FindColumn(region.Name.Text) is null)

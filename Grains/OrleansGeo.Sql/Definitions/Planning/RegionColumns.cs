@@ -16,17 +16,23 @@ internal static class RegionColumns
     public static bool IsRegionType(TypeSyntax type) =>
         type is { Name: TypeName or $"public.{TypeName}", IsArray: false, Modifiers.IsEmpty: true };
 
-    /// <summary>Returns the region column of a new table. It is a hidden one if the statement does not declare it.</summary>
+    /// <summary>Returns the region column of a new table. Without AS, it is a hidden one if the statement declares none.</summary>
     public static ColumnDefinition Choose(CreateTableStatement create, LocalitySyntax locality, List<string> notices)
     {
         ColumnDefinition? Find(string name) => create.Columns.FirstOrDefault(column => column.Name.Text == name);
-        var name = locality.Name ?? new(Usual, IsQuoted: true, locality.Offset);
-        if (locality.Name is null && Find(Other) is { } other)
+        if (locality.Name is { } given)
+        {
+            return Find(given.Text) ?? throw new SqlException(
+                SqlStates.UndefinedColumn, $"column \"{given.Text}\" named in REGIONAL BY ROW AS does not exist", given.Offset);
+        }
+
+        var name = new Identifier(Usual, IsQuoted: true, locality.Offset);
+        if (Find(Other) is { } other)
         {
             return other;
         }
 
-        if (locality.Name is null && Find(Usual) is { Computed: null, IsHidden: false } usual && !IsRegionType(usual.Type))
+        if (Find(Usual) is { Computed: null, IsHidden: false } usual && !IsRegionType(usual.Type))
         {
             name = name with { Text = Other };
             notices.Add($"the column \"{Usual}\" does not place the rows, but the hidden column \"{Other}\" does; "
@@ -45,7 +51,7 @@ internal static class RegionColumns
             Default = null,
             Computed = null,
         };
-        var column = ColumnSpecs.Of(plain, table.Context);
+        var column = ColumnSpecs.Of(plain, table);
         if (RowLayout.TypeOf(column).Sql.Kind is not (TypeKind.Text or TypeKind.VarChar))
         {
             throw new SqlException(

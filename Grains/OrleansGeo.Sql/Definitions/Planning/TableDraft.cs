@@ -33,6 +33,9 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
     public void SetColumn(ColumnSpec column) =>
         Spec = Spec with { Columns = [.. Spec.Columns.Select(one => one.Name == column.Name ? column : one)] };
 
+    public bool ComputesRegionFrom(string column) =>
+        Spec.Locality is TableLocality.RegionalByRow { As: { } rule } && rule.Cases.Any(one => one.When.Any(test => test.Column == column));
+
     /// <summary>Binds a condition. The id of each column is its position.</summary>
     public Expression Bind(ExpressionSyntax condition) => SchemaExpressions.BindCheck(
         condition, Spec.Name, [.. Spec.Columns.Select(static one => new SqlColumn(one.Name, RowLayout.TypeOf(one).Sql, one.Nullable))],

@@ -3,14 +3,29 @@ using OrleansGeo.Sql.Planning.Binding;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The single changes of an existing table. Each adds a step to the plan, and changes the draft in the same way.</summary>
+/// <summary>
+/// The single changes of an existing table. Each adds a step to the plan, and changes the draft in the same way. A dropped column cannot be
+/// brought back, so it leaves the draft at once, but the table only in <see cref="Finish"/>.
+/// </summary>
 internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 {
+    // The draft has lost these, and the table still has them.
+    private readonly List<(string Name, int Offset)> _droppedColumns = [];
+    private readonly List<IndexSpec> _droppedIndexes = [];
+    private readonly List<(CheckSpec Check, List<string> Columns)> _droppedChecks = [];
+
     public TableDraft Table => table;
 
     public DefinitionPlan Plan => plan;
 
+    /// <summary>The table before the statement.</summary>
+    public TableInfo Before { get; } = table.Catalog.InfoOf(table.Spec.Name);
+
     public DefinitionStep.OnTable StepOf(TableAlteration alteration) => new(new AlterTable(table.Name, alteration));
+
+    /// <summary>Returns the step for a call, with a test of whether the table has its effect.</summary>
+    public DefinitionStep.Operation StepOf(StoreRequest<OperationInfo> call, Func<TableInfo, bool> isInEffect) =>
+        new(call, view => view.TableOf(Before.Id) is { } now && isInEffect(now.Info));
 
     /// <summary>Adds only the step.</summary>
     public void Alter(TableAlteration alteration, TableAlteration? undo = null) =>
@@ -18,29 +33,84 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
 
     public void AddColumn(ColumnSpec column, (string Code, string Notice)? excuse = null)
     {
+        FreeColumnName(column.Name);
         table.AddColumn(column, plan.Offset);
         plan.Add(new DefinitionStep.OnTable(new ChangeTable(table.Name, new([column])))
         {
-            // With an excuse, the column may be that of another request.
-            Undo = excuse is null ? StepOf(new TableAlteration.DropColumn(column.Name)) : null,
+            Undo = StepOf(new TableAlteration.DropColumn(column.Name)),
             Excuse = excuse,
         });
     }
 
     /// <summary>Drops a column with the checks and indexes that use it.</summary>
-    public void DropColumn(ColumnSpec column)
+    public void DropColumn(string name)
     {
-        foreach (var index in table.Spec.Indexes.Where(index => index.ColumnNames().Concat(index.Storing).Contains(column.Name)))
-        {
-            DropIndex(index.Name);
-        }
-
-        Alter(new TableAlteration.DropColumn(column.Name));
+        var indexes = table.Spec.Indexes.RemoveAll(index => !Contains(index, name));
+        var checks = table.Spec.Checks.RemoveAll(check => !ColumnsOf(check).Contains(name));
+        _droppedColumns.Add((name, plan.Offset));
+        _droppedIndexes.AddRange(indexes);
+        _droppedChecks.AddRange(checks.Select(check => (check, ColumnsOf(check))));
         table.Spec = table.Spec with
         {
-            Columns = table.Spec.Columns.RemoveAll(one => one.Name == column.Name),
-            Checks = table.Spec.Checks.RemoveAll(check => Uses(check, column)),
+            Columns = table.Spec.Columns.RemoveAll(one => one.Name == name),
+            Indexes = table.Spec.Indexes.RemoveRange(indexes),
+            Checks = table.Spec.Checks.RemoveRange(checks),
         };
+    }
+
+    /// <summary>Renames a dropped column if it has the name, so that a new column can take that.</summary>
+    public void FreeColumnName(string name)
+    {
+        var position = _droppedColumns.FindIndex(column => column.Name == name);
+        if (position < 0)
+        {
+            return;
+        }
+
+        DropDependents();
+        var aside = DefinitionNames.Generated(
+            name, [], "dropped", one => Before.IndexOf(one) >= 0 || table.FindColumn(one) is not null
+                || _droppedColumns.Exists(column => column.Name == one));
+        _droppedColumns[position] = (aside, _droppedColumns[position].Offset);
+
+        // The reverse has the same two steps: first the rename, then the drop of the former name.
+        Alter(new TableAlteration.RenameColumn(name, aside), undo: new TableAlteration.DropFormerColumnName(aside));
+        plan.Add(StepOf(new TableAlteration.DropFormerColumnName(name)) with
+        {
+            Undo = StepOf(new TableAlteration.RenameColumn(aside, name)),
+            GuardsEarlierSteps = true,
+        });
+    }
+
+    /// <summary>Drops the indexes and checks of dropped columns now, if one of them would prevent a new type of another column.</summary>
+    public void FreeColumn(string name)
+    {
+        if (_droppedIndexes.Exists(index => Contains(index, name)) || _droppedChecks.Exists(check => check.Columns.Contains(name)))
+        {
+            DropDependents();
+        }
+    }
+
+    /// <summary>Adds the steps that drop the columns. No step that rows can fail may follow.</summary>
+    public void Finish()
+    {
+        _droppedIndexes.ForEach(index => plan.Add(DropOf(index)));
+        foreach (var (name, offset) in _droppedColumns)
+        {
+            plan.Offset = offset;
+            Alter(new TableAlteration.DropColumn(name));
+        }
+    }
+
+    /// <summary>True if an index or a check uses a column.</summary>
+    public bool IsUsed(string column) => IsIndexed(column) || table.Spec.Checks.Any(check => ColumnsOf(check).Contains(column));
+
+    public bool IsIndexed(string column) => table.Spec.Indexes.Any(index => Contains(index, column));
+
+    public void SetHidden(ColumnSpec column, bool isHidden)
+    {
+        Alter(new TableAlteration.SetHidden(column.Name, isHidden), undo: new TableAlteration.SetHidden(column.Name, column.Hidden));
+        table.SetColumn(column with { Hidden = isHidden });
     }
 
     public void SetDefault(ColumnSpec column)
@@ -54,7 +124,9 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         var column = table.FindColumn(name)!;
         var set = new TableAlteration.SetSequence(name, sequence);
-        Alter(set, undo: column.Sequence is null ? set with { Sequence = null } : null);
+
+        // A dropped sequence would come back without its position.
+        Alter(set, undo: sequence is null ? null : set with { Sequence = column.Sequence });
         table.SetColumn(column with { Sequence = sequence });
     }
 
@@ -62,7 +134,7 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         if (table.FindColumn(name) is { Nullable: true } column)
         {
-            plan.Add(new DefinitionStep.Operation(new ForbidNull(table.Name, name))
+            plan.Add(NotNullOf(name) with
             {
                 Undo = StepOf(new TableAlteration.AllowNull(name)),
                 Violation = violation,
@@ -75,46 +147,87 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     {
         if (table.FindColumn(name) is { Nullable: false } column)
         {
-            plan.Add(StepOf(new TableAlteration.AllowNull(name)) with
-            {
-                Undo = new DefinitionStep.Operation(new ForbidNull(table.Name, name)),
-            });
+            plan.Add(StepOf(new TableAlteration.AllowNull(name)) with { Undo = NotNullOf(name) });
             table.SetColumn(column with { Nullable = true });
         }
     }
 
     public void AddIndex(IndexSpec index, (string Code, string Notice)? excuse = null)
     {
+        FreeConstraintName(index.Name);
         table.AddIndex(index, plan.Offset);
-        plan.Add(StepOf(new IndexWork.Add(index)) with { Undo = StepOf(new IndexWork.Drop(index.Name)), Excuse = excuse });
+        var undo = StepOf(new WorkOnIndex(table.Name, new IndexWork.Drop(index.Name)), now => StateOf(now, index.Name) is null);
+        plan.Add(AdditionOf(index) with { Undo = undo, Excuse = excuse });
     }
 
     public void DropIndex(string name, (string Code, string Notice)? excuse = null)
     {
-        plan.Add(StepOf(new IndexWork.Drop(name)) with { Excuse = excuse });
+        plan.Add(DropOf(table.Spec.Indexes.First(index => index.Name == name)) with { Excuse = excuse });
         table.Spec = table.Spec with { Indexes = table.Spec.Indexes.RemoveAll(index => index.Name == name) };
     }
 
     /// <summary>Adds the step for a check that the draft has already.</summary>
-    public void AddCheck(CheckSpec check) => plan.Add(
-        new DefinitionStep.Operation(new AddCheck(table.Name, check)) { Undo = StepOf(new TableAlteration.DropCheck(check.Name)) });
+    public void AddCheck(CheckSpec check)
+    {
+        FreeConstraintName(check.Name);
+        plan.Add(AdditionOf(check) with { Undo = StepOf(new TableAlteration.DropCheck(check.Name)) });
+    }
 
     public void DropCheck(string name)
     {
         var check = table.Spec.Checks.First(one => one.Name == name);
-        plan.Add(StepOf(new TableAlteration.DropCheck(name)) with { Undo = new DefinitionStep.Operation(new AddCheck(table.Name, check)) });
+        plan.Add(DropOf(check));
         table.Spec = table.Spec with { Checks = table.Spec.Checks.Remove(check) };
     }
 
     /// <summary>Names the stored key as a constraint. With an empty name it is none.</summary>
     public void NamePrimaryKey(string name)
     {
+        FreeConstraintName(name);
         Alter(new TableAlteration.NamePrimaryKey(name), new TableAlteration.NamePrimaryKey(PrimaryKeys.NameOfStored(table.Spec) ?? ""));
         table.Spec = table.Spec with { PrimaryKeyName = name };
     }
 
-    private bool Uses(CheckSpec check, ColumnSpec column) =>
-        table.ColumnsIn(table.Bind(SchemaExpressions.Parse(check.Expression))).Contains(column.Name);
+    private static bool Contains(IndexSpec index, string column) => index.ColumnNames().Concat(index.Storing).Contains(column);
 
-    private DefinitionStep.Operation StepOf(IndexWork work) => new(new WorkOnIndex(table.Name, work));
+    private static IndexState? StateOf(TableInfo info, string index) =>
+        info.IndexStates.Where((_, i) => info.Spec.Indexes[i].Name == index).FirstOrDefault();
+
+    private void FreeConstraintName(string name)
+    {
+        if (_droppedIndexes.Exists(index => index.Name == name) || _droppedChecks.Exists(one => one.Check.Name == name))
+        {
+            DropDependents();
+        }
+    }
+
+    // Unlike their columns, the indexes and checks can be brought back.
+    private void DropDependents()
+    {
+        _droppedIndexes.ForEach(index => plan.Add(DropOf(index)));
+        _droppedChecks.ForEach(one => plan.Add(DropOf(one.Check)));
+        _droppedIndexes.Clear();
+        _droppedChecks.Clear();
+    }
+
+    private List<string> ColumnsOf(CheckSpec check) => table.ColumnsIn(table.Bind(SchemaExpressions.Parse(check.Expression)));
+
+    private DefinitionStep.Operation NotNullOf(string name) =>
+        StepOf(new ForbidNull(table.Name, name), now => now.Spec.Columns.Any(column => column.Name == name && !column.Nullable));
+
+    private DefinitionStep.Operation AdditionOf(IndexSpec index) =>
+        StepOf(new WorkOnIndex(table.Name, new IndexWork.Add(index)), now => StateOf(now, index.Name)?.Phase == IndexPhase.Ready);
+
+    private DefinitionStep.Operation AdditionOf(CheckSpec check) =>
+        StepOf(new AddCheck(table.Name, check), now => now.Spec.Checks.Any(one => one.Name == check.Name));
+
+    private DefinitionStep.Operation DropOf(IndexSpec index)
+    {
+        var id = StateOf(Before, index.Name)!.Id;
+        var drop = StepOf(new WorkOnIndex(table.Name, new IndexWork.Drop(index.Name)), now => now.IndexStates.All(one => one.Id != id));
+        return drop with { DroppedId = id, Undo = AdditionOf(index) };
+    }
+
+    private DefinitionStep.OnTable DropOf(CheckSpec check) =>
+        StepOf(new TableAlteration.DropCheck(check.Name)) with { Undo = AdditionOf(check) };
 }

@@ -32,8 +32,14 @@ internal static class TypePlanner
             throw SqlException.Unsupported($"a change from {from.Sql.Name} to {to.Sql.Name}, which would rewrite rows,", offset);
         }
 
+        if (from.Storage != to.Storage && StoredUseOf(column, steps) is { } use)
+        {
+            throw SqlException.Unsupported($"a change from {from.Sql.Name} to {to.Sql.Name} of a column {use}", offset);
+        }
+
+        steps.FreeColumn(column.Name);
         var call = new SetSqlType(steps.Table.Name, column.Name, to.Sql.ToString());
-        steps.Plan.Add(new DefinitionStep.Operation(call));
+        steps.Plan.Add(steps.StepOf(call, now => now.Spec.Columns.Any(one => one.Name == column.Name && one.SqlType == call.SqlType)));
         if (from.Storage != to.Storage)
         {
             steps.Alter(new TableAlteration.DropFormerType(column.Name));
@@ -46,6 +52,14 @@ internal static class TypePlanner
             Default = column.Default is { } value ? DatumWidening.To(to.Storage, value) : null,
         });
     }
+
+    // The store refuses these too, but only after the earlier steps of the statement.
+    private static string? StoredUseOf(ColumnSpec column, TableSteps steps) =>
+        steps.Table.Spec.PrimaryKey.Contains(column.Name) ? "in the stored key"
+        : steps.IsIndexed(column.Name) ? "in an index"
+        : column.Sequence is not null ? "with a sequence"
+        : steps.Table.ComputesRegionFrom(column.Name) ? "from which the region is computed"
+        : null;
 
     private static bool IsPlain(ExpressionSyntax conversion, ColumnSpec column, SqlType type) =>
         (conversion is CastSyntax cast && SchemaExpressions.TypeOf(cast.Type).WithoutModifiers == type.WithoutModifiers

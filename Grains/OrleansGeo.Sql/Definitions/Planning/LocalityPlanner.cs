@@ -1,0 +1,104 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans the changes of the locality and the survival goal of an existing table.</summary>
+internal sealed class LocalityPlanner(TableSteps steps)
+{
+    private readonly TableDraft _table = steps.Table;
+
+    public void SetGoal(SurvivalGoal? goal) =>
+        steps.Plan.Add(steps.StepOf(new MoveTable(_table.Name, new(Survive: new(goal))), now => now.Spec.Survive == goal));
+
+    public void SetLocality(LocalitySyntax locality)
+    {
+        var present = _table.Spec.Locality;
+        if (locality.Form != LocalityForm.RegionalByRow)
+        {
+            if (present is TableLocality.RegionalByRow left)
+            {
+                CheckOverwrite(left, locality.Offset);
+            }
+
+            // A global table keeps the regions that it excepts.
+            Move(locality.Form == LocalityForm.Global && present is TableLocality.Global
+                ? present : NewTables.LocalityOf(locality, _table.Catalog));
+        }
+        else if (present is TableLocality.RegionalByRow byRow)
+        {
+            Move(locality.Name is not { } other || _table.ColumnOf(other).Name == byRow.Column ? present
+                : throw SqlException.Unsupported("replacing the region column", other.Offset));
+        }
+        else
+        {
+            var name = locality.Name is { } given ? NameGivenColumn(given) : NameImplicitColumn(locality.Offset);
+            steps.FreeColumnName(name);
+            Move(new TableLocality.RegionalByRow(name), steps.StepOf(new TableAlteration.SetHidden(name, IsHidden: true)));
+        }
+    }
+
+    private static SqlException ColumnExists(string name, int offset) => new(
+        SqlStates.FeatureNotSupported,
+        $"making the existing column \"{name}\" the region column is not supported; name a new column after AS, and then move the rows "
+        + "with an UPDATE of that column",
+        offset);
+
+    private static bool IsSame(TableLocality a, TableLocality b) => (a, b) switch
+    {
+        (TableLocality.Regional one, TableLocality.Regional other) => one.Region == other.Region,
+        (TableLocality.RegionalByRow one, TableLocality.RegionalByRow other) => one.Column == other.Column,
+        _ => a is TableLocality.Global && b is TableLocality.Global,
+    };
+
+    // The store moves a row to the one region by writing that into its region column.
+    private void CheckOverwrite(TableLocality.RegionalByRow left, int offset)
+    {
+        if (left.As is null && !_table.FindColumn(left.Column)!.Hidden && steps.Before.Becomes is null)
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                $"leaving REGIONAL BY ROW would overwrite all values of the column \"{left.Column}\"; copy them to another column if you "
+                + $"need them, and hide it with ALTER COLUMN \"{left.Column}\" SET NOT VISIBLE",
+                offset);
+        }
+
+        steps.Plan.Notices.Add($"all rows move to one region, which overwrites the values of the column \"{left.Column}\""
+            + (left.As is null ? "" : "; it is not computed any more"));
+    }
+
+    private string NameGivenColumn(Identifier name)
+    {
+        if (_table.FindColumn(name.Text) is not null)
+        {
+            throw ColumnExists(name.Text, name.Offset);
+        }
+
+        steps.Plan.Notices.Add($"the table has no column \"{name.Text}\", so it is added as a hidden column with the region of each row");
+        return DefinitionNames.CheckedColumn(name);
+    }
+
+    private string NameImplicitColumn(int offset)
+    {
+        var name = _table.FindColumn(RegionColumns.Usual) is { } usual && !IsLeftOver(usual) ? RegionColumns.Other : RegionColumns.Usual;
+        if (_table.FindColumn(name) is { } column)
+        {
+            steps.DropColumn(IsLeftOver(column) ? name : throw ColumnExists(name, offset));
+            steps.Plan.Notices.Add($"the hidden column \"{name}\" of the earlier locality is replaced by a new one");
+        }
+        else if (name == RegionColumns.Other)
+        {
+            steps.Plan.Notices.Add($"the column \"{RegionColumns.Usual}\" does not place the rows, but the hidden column \"{name}\" does");
+        }
+
+        return name;
+    }
+
+    // True for a column that the catalog records as an earlier region column, unless the user has shown it or built on it since.
+    private bool IsLeftOver(ColumnSpec column) => column.Hidden && !steps.IsUsed(column.Name)
+        && steps.Before.IndexOf(column.Name) is >= 0 and var position && ReferenceEquals(steps.Before.Spec.Columns[position], column)
+        && steps.Before.FormerLayouts.Any(layout => layout.RegionColumnId == steps.Before.ColumnIds[position]);
+
+    private void Move(TableLocality locality, DefinitionStep? meanwhile = null) => steps.Plan.Add(
+        steps.StepOf(new MoveTable(_table.Name, new(locality)), now => IsSame(now.Spec.Locality, locality)) with { Meanwhile = meanwhile });
+}
