@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace OrleansGeo.Primitives;
@@ -88,6 +89,7 @@ public sealed class CodecWriter
     /// <summary>Writes a key as its length and bytes.</summary>
     public void WriteKey(Key value) => WriteBytes(value.Span);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Span<byte> Grow(int count)
     {
         if (_buffer.Length - _length < count)
@@ -115,6 +117,7 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
     public byte FieldVersion { get; private set; } = SinceAttribute.First;
 
     /// <summary>Reads one byte.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public byte ReadByte()
     {
         Require(1);
@@ -135,9 +138,10 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
     public ulong ReadUInt64()
     {
         ulong value = 0;
-        for (var shift = 0; shift < 64; shift += 7)
+        var rest = _rest;
+        for (var (i, shift) = (0, 0); shift < 64; i++, shift += 7)
         {
-            var b = ReadByte();
+            var b = i < rest.Length ? rest[i] : throw TooShort(1, 0);
             if (shift == 63 && b > 1)
             {
                 break;
@@ -146,6 +150,7 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
             value |= (ulong)(b & 0x7F) << shift;
             if ((b & 0x80) == 0)
             {
+                _rest = rest[(i + 1)..];
                 return value;
             }
         }
@@ -171,7 +176,7 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
     public int ReadCount()
     {
         var count = ReadUInt64();
-        return count <= (ulong)_rest.Length ? (int)count : throw new CodecException($"a count of {count} with {_rest.Length} bytes left");
+        return count <= (ulong)_rest.Length ? (int)count : throw TooMany(count, _rest.Length);
     }
 
     /// <summary>Reads eight bytes, big endian.</summary>
@@ -212,9 +217,7 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
     public byte ReadVersion(string what, byte newest)
     {
         var version = ReadByte();
-        return version >= 1 && version <= newest
-            ? version
-            : throw new CodecException($"{what} has format version {version}; this build reads 1 to {newest}");
+        return version >= 1 && version <= newest ? version : throw UnknownVersion(what, version, newest);
     }
 
     /// <summary>Reads the version of the fields that follow, and refuses one that is newer than this build.</summary>
@@ -231,12 +234,21 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
 
     private static readonly UTF8Encoding s_strictUtf8 = new(false, true);
 
+    // A method that formats a message is not inlined, and clears a large frame at each call. Scans call these methods for every row.
+    private static CodecException TooShort(int needed, int left) => new($"{needed} bytes are needed and {left} are left");
+
+    private static CodecException TooMany(ulong count, int left) => new($"a count of {count} with {left} bytes left");
+
+    private static CodecException UnknownVersion(string what, byte version, byte newest) =>
+        new($"{what} has format version {version}; this build reads 1 to {newest}");
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private readonly void Require(int count)
     {
         // A negative count, read from the same bytes, is refused like one that is too large.
         if ((uint)count > (uint)_rest.Length)
         {
-            throw new CodecException($"{count} bytes are needed and {_rest.Length} are left");
+            throw TooShort(count, _rest.Length);
         }
     }
 }

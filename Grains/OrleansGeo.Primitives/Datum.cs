@@ -279,6 +279,8 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>The text form (see <see cref="DatumText"/>), or <c>null</c>.</summary>
     public override string ToString() => IsNull ? "null" : DatumText.Format(this);
 
-    private Datum Of(DatumType type) =>
-        _type == type ? this : throw new InvalidOperationException($"the value has type {_type}, not {type}");
+    private Datum Of(DatumType type) => _type == type ? this : throw WrongType(_type, type);
+
+    private static InvalidOperationException WrongType(DatumType actual, DatumType asked) =>
+        new($"the value has type {actual}, not {asked}");
 }

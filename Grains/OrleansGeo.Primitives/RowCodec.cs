@@ -213,7 +213,8 @@ public static class RowCodec
     private static ColumnType ReadType(ref CodecReader input)
     {
         var type = input.ReadByte();
-        return ColumnType.Find((DatumType)type)
-            ?? throw new CodecException($"a row has a value of type {type}, which this build does not know");
+        return ColumnType.Find((DatumType)type) ?? throw UnknownType(type);
     }
+
+    private static CodecException UnknownType(byte type) => new($"a row has a value of type {type}, which this build does not know");
 }

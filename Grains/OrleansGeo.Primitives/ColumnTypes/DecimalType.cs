@@ -52,6 +52,13 @@ internal sealed class DecimalType() : ColumnType(DatumType.Decimal)
             : throw new CodecException("a decimal of a row has more than 96 bits or 28 digits after the point");
     }
 
+    internal override void SkipValue(ref CodecReader input)
+    {
+        input.ReadByte();
+        input.ReadUInt64();
+        input.ReadUInt64();
+    }
+
     internal override void EncodeKey(CodecWriter output, Datum value) =>
         NumberKeys.Encode(output, TagZero, DatumNumber.FromDecimal(value.AsDecimal()));
 

@@ -20,6 +20,7 @@ internal sealed class StoredColumns
     private readonly Datum[] _keyValues;
     private readonly CodecWriter _key = new(0);
     private readonly CodecWriter _value = new(0);
+    private Datum[]? _texts;
     private bool _isKeyDecoded;
     private bool _areFieldsFound;
 
@@ -57,31 +58,12 @@ internal sealed class StoredColumns
     }
 
     /// <summary>Returns the value of the source at a position.</summary>
-    public Datum Read(int slot) => FieldOf(slot) is { IsEmpty: false } field ? RowCodec.ReadField(field)
+    public Datum Read(int slot) => FieldOf(slot) is { IsEmpty: false } field ? ValueOf(field)
         : _sources[slot].KeyPosition is >= 0 and var position ? KeyValue(position)
         : _sources[slot].Missing;
 
     /// <summary>Returns the function that gives the value of a source as SQL sees it.</summary>
-    public Evaluator ReaderOf(int slot, StoredType type)
-    {
-        if (type.Sql.Kind is not (TypeKind.Text or TypeKind.VarChar))
-        {
-            return (_, context) => type.ToSql(Read(slot), context);
-        }
-
-        string?[]? cache = null;
-        return (_, context) =>
-        {
-            var utf8 = RowCodec.TextOfField(FieldOf(slot));
-            if (utf8.Length is 0 or > CachedTextBytesMax)
-            {
-                return type.ToSql(Read(slot), context);
-            }
-
-            ref var cached = ref (cache ??= new string?[CachedTexts])[((7 * utf8.Length) + (3 * utf8[0]) + utf8[^1]) % CachedTexts];
-            return SqlValue.Text(Ascii.Equals(utf8, cached) ? cached : cached = Read(slot).AsString());
-        };
-    }
+    public Evaluator ReaderOf(int slot, StoredType type) => (_, context) => type.ToSql(Read(slot), context);
 
     /// <summary>Returns the row with only the columns of the sources. The bytes are in <paramref name="buffer"/>.</summary>
     public ReadOnlySpan<byte> Project(CodecWriter buffer)
@@ -97,6 +79,18 @@ internal sealed class StoredColumns
         }
 
         return buffer.Written;
+    }
+
+    private Datum ValueOf(ReadOnlySpan<byte> field)
+    {
+        var utf8 = RowCodec.TextOfField(field);
+        if (utf8.Length is 0 or > CachedTextBytesMax)
+        {
+            return RowCodec.ReadField(field);
+        }
+
+        ref var cached = ref (_texts ??= new Datum[CachedTexts])[((7 * utf8.Length) + (3 * utf8[0]) + utf8[^1]) % CachedTexts];
+        return !cached.IsNull && Ascii.Equals(utf8, cached.AsString()) ? cached : cached = RowCodec.ReadField(field);
     }
 
     private Range[] Fields()

@@ -51,7 +51,7 @@ internal readonly record struct MvccValue(HlcTimestamp Timestamp, bool IsTombsto
             (TombstoneKind, 1) => true,
             (TransactionValueKind, > TransactionId.Length) => false,
             (TransactionTombstoneKind, TransactionId.Length + 1) => true,
-            _ => throw new CodecException($"a version of kind {stored[0]} and {stored.Length} bytes"),
+            _ => throw UnknownKind(stored[0], stored.Length),
         };
 
     /// <summary>The value's bytes in the stored form of a value.</summary>
@@ -62,4 +62,6 @@ internal readonly record struct MvccValue(HlcTimestamp Timestamp, bool IsTombsto
     public static bool IsBy(ReadOnlySpan<byte> stored, TransactionId id) =>
         stored.Length > TransactionId.Length && stored[0] is TransactionValueKind or TransactionTombstoneKind
         && TransactionId.Read(stored[1..]) == id;
+
+    private static CodecException UnknownKind(byte kind, int length) => new($"a version of kind {kind} and {length} bytes");
 }
