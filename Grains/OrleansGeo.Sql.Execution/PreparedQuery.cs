@@ -50,7 +50,11 @@ internal sealed class PreparedQuery
         SetsSequences = Executes && bound.SetsSequences;
         Columns = _explain is null ? bound.Columns : [new(0, SqlType.Text, "QUERY PLAN")];
         Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
-        _pushed = options is { Optimizes: true, PushesDown: true } ? Pushdown.Find(Plan, options.TakesFragments) : null;
+
+        // A transaction that writes reads its rows without fragments.
+        _pushed = options is { Optimizes: true, PushesDown: true } && written.Count == 0 && !bound.LocksRows
+            ? Pushdown.Find(Plan, options.TakesFragments)
+            : null;
     }
 
     /// <summary>The names and types of the result. A write without RETURNING has none.</summary>

@@ -13,7 +13,7 @@ internal sealed class PartPlan
         var options = new QueryOptions
         {
             DescribeScan = scan => ScanRegions.Describe(scan, context),
-            PushesDown = version >= ClusterVersion.TaggedFields,
+            PushesDown = part.FirstWritten is null && version >= ClusterVersion.TaggedFields,
             TakesFragments = StoreFragments.AreTakenBy,
         };
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
