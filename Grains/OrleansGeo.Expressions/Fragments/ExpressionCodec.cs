@@ -83,6 +83,7 @@ internal static class ExpressionCodec
         }
     }
 
+    /// <summary>Reads an aggregate with its arguments.</summary>
     /// <exception cref="CodecException">As for <see cref="ReadExpression"/>.</exception>
     public static AggregateCall ReadAggregate(this ref CodecReader reader, int columns)
     {

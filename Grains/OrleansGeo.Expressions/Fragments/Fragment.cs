@@ -38,6 +38,7 @@ internal sealed record Fragment(ImmutableArray<SqlType> Inputs)
             _ => node is not (Constant or Comparison or IsDistinct or InList or Quantified or Junction or Not or IsNull),
         }));
 
+    /// <summary>Reads the result of <see cref="Encode"/>.</summary>
     /// <exception cref="CodecException">The bytes are not a fragment that this build knows.</exception>
     public static Fragment Decode(ReadOnlySpan<byte> bytes)
     {
@@ -147,6 +148,7 @@ internal sealed record FragmentGrouping(ImmutableArray<Expression> Keys, Immutab
         return writer.ToArray();
     }
 
+    /// <summary>Reads the result of <see cref="Encode"/>.</summary>
     /// <exception cref="CodecException">The bytes are not groups of these keys and aggregates.</exception>
     public PartialGroup[] Decode(ReadOnlySpan<byte> bytes)
     {

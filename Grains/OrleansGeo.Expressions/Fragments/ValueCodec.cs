@@ -17,6 +17,7 @@ internal static class ValueCodec
             new[] { scalar.Length, scalar.Precision, scalar.Scale }.OfType<int>().ToList(), static (w, number) => w.WriteInt32(number));
     }
 
+    /// <summary>Reads a type with its modifiers.</summary>
     /// <exception cref="CodecException">The type is unknown, or has invalid modifiers.</exception>
     public static SqlType ReadType(this ref CodecReader reader)
     {
@@ -74,6 +75,7 @@ internal static class ValueCodec
         }
     }
 
+    /// <summary>Reads a value, which may be null.</summary>
     /// <exception cref="CodecException">The bytes are not a value of the type.</exception>
     public static SqlValue ReadValue(this ref CodecReader reader, SqlType type) => !reader.ReadBool() ? SqlValue.Null : type.Kind switch
     {

@@ -97,9 +97,8 @@ internal sealed class Pushdown
     private static bool IsByKey(ScanNode scan) =>
         scan.Access is { Index: null, Prefix.IsEmpty: false } && scan.Access.Prefix.Length == scan.Table.PrimaryKey.Length;
 
-    // A scan that moves nulls reads them twice, and can drop only rows, not groups.
     private PushedWork? Aggregate(AggregateNode node) =>
-        !_scan.Access.MovesNulls && node.Aggregates.All(static one => one is { Distinct: false, Order.IsEmpty: true, Call.CanMerge: true })
+        node.Aggregates.All(static one => one is { Distinct: false, Order.IsEmpty: true, Call.CanMerge: true })
             ? Extend(_filtered.Fragment with
             {
                 Grouping = new(
@@ -116,13 +115,14 @@ internal sealed class Pushdown
             ? work with { Limit = limit }
             : null;
 
-    // The fragment has the filter, and expressions on the columns of the projection.
+    // The fragment has the filter, and expressions on the columns of the projection. A scan that moves nulls reads them twice and drops
+    // one copy, which by then must not be in a group or have displaced a top row.
     private PushedWork? Extend(Fragment fragment)
     {
         var values = _items.ToDictionary(static item => item.Column.Id, static item => item.Value);
         var inlined = (fragment with { Filter = null })
             .Map(value => value.Rewrite(node => node is ColumnRef column ? values.GetValueOrDefault(column.Column) : null));
-        return _filtered.HasWholeFilter && inlined.Expressions().TrueForAll(CanSend)
+        return _filtered.HasWholeFilter && !_scan.Access.MovesNulls && inlined.Expressions().TrueForAll(CanSend)
             ? _filtered with { Fragment = inlined with { Filter = fragment.Filter } }
             : null;
     }

@@ -60,7 +60,13 @@ internal sealed class FragmentCursor
 
         if (_scan.TakeRows(_plan.NeedsRows ? _lookups : BatchRows) is { Count: > 0 } rows)
         {
-            return (_plan.NeedsRows ? await LookUpAsync(rows) : rows).ConvertAll(Decode);
+            rows = _plan.NeedsRows ? await LookUpAsync(rows) : rows;
+            if (rows.Sum(static one => (long)one.Row.Key.Length + one.Row.Value!.Length) > StoreCursor.LightBytesMax)
+            {
+                await _thread.LeaveNodeAsync();
+            }
+
+            return rows.ConvertAll(Decode);
         }
 
         return _scan.IsDone ? null : await _thread.OnNodeAsync(async () =>

@@ -8,13 +8,15 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class StoreCursor : IRowCursor
 {
+    /// <summary>A query decodes more than this only beside the node's thread.</summary>
+    public const long LightBytesMax = 16 << 10;
+
     private const int FirstKeys = 32;
     private const int KeysMax = 256;
     private const int FirstScans = 8;
     private const int ScansMax = 64;
     private const int BatchRows = 1_024;
     private const long CallBytes = 8 << 20;
-    private const long LightBytesMax = 16 << 10;
 
     private readonly (string Name, StoredType Type)?[] _columns;
     private readonly TableInfo _table;

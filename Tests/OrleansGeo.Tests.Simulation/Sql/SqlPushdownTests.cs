@@ -28,6 +28,7 @@ public sealed class SqlPushdownTests
         "SELECT id FROM # WHERE id % 9 = 1 ORDER BY id DESC LIMIT 3",
         "SELECT count(*), max(id) FROM # WHERE n IN (0, 2, 4)",
         "SELECT count(*), sum(n) FROM (SELECT n FROM # ORDER BY n) sorted",
+        $"SELECT n, count(*) FROM # WHERE n IN ({string.Join(", ", Enumerable.Range(-254, 258))}) GROUP BY n ORDER BY n",
         "SELECT a.id, count(*), sum(b.price) FROM # a JOIN # b ON b.n = a.id WHERE a.id IN (1, 2, 4) GROUP BY a.id ORDER BY 1",
     ];
 

@@ -55,6 +55,16 @@ public sealed class PushdownTests
         Assert.DoesNotContain("At replicas", await engine.QueryAsync($"EXPLAIN {sql}", (SqlType.Integer, SqlValue.Int64(1))));
     }
 
+    [Theory]
+    [InlineData("SELECT count(*) FROM (SELECT * FROM users ORDER BY age) u", "300")]
+    [InlineData("SELECT id FROM (SELECT * FROM users ORDER BY age) u ORDER BY id % 1 LIMIT 2", "1 2")]
+    public async Task Nulls_that_a_scan_reads_twice_count_once(string sql, string expected)
+    {
+        var engine = Blog.Create();
+        engine.Tables.AppliesFragments = true;
+        Assert.Equal(expected, await engine.QueryAsync(sql));
+    }
+
     private static async Task CompareAsync(int seeds)
     {
         var (reduced, failed) = (0, 0);
