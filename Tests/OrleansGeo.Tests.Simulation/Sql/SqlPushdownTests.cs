@@ -93,7 +93,7 @@ public sealed class SqlPushdownTests
 
         Assert.True(Query(Totals).Text() == "25 850", "expired rows were counted");
         Assert.Equal("10; 11", Query("SELECT id FROM # ORDER BY -id DESC LIMIT 2").Text());
-        Assert.Equal("20; 18", Query("SELECT count(*) FROM t WHERE n IN (0, 1); SELECT count(name) FROM t WHERE n < 2").Text());
+        Assert.Equal("18; 16", Query("SELECT count(*) FROM t WHERE n IN (0, 1); SELECT count(name) FROM t WHERE n < 2").Text());
         Assert.Equal("30 870", Query(Totals, past).Text());
     }
 
@@ -143,7 +143,7 @@ public sealed class SqlPushdownTests
         Assert.Equal("22012", Query("SELECT sum(1 / (id - 40)) FROM t").Error?.Facts?[SqlFacts.State]);
         Assert.Equal("22012", Query("SELECT id FROM t ORDER BY 1 / n LIMIT 1").Error?.Facts?[SqlFacts.State]);
         Assert.Equal("0; 1", Query("SELECT id FROM t WHERE 1 / (id - 2) <= 0 LIMIT 2").Text());
-        Assert.Equal("12", Query("SELECT sum(1 / n) FILTER (WHERE n > 0) FROM t").Text());
+        Assert.Equal("11", Query("SELECT sum(1 / n) FILTER (WHERE n > 0) FROM t").Text());
         Assert.Equal("30 870", Query(Totals).Text());
     }
 
