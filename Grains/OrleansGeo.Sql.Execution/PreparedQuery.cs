@@ -24,7 +24,7 @@ internal sealed record QueryOptions
     public Func<ScanNode, string?>? DescribeScan { get; init; }
 }
 
-/// <summary>A query, write or EXPLAIN that is bound and planned. See <see cref="ParameterCasts"/> for the values for which it holds.</summary>
+/// <summary>A query, write or EXPLAIN that is bound and planned. See <see cref="ParameterCasts"/> for its parameters.</summary>
 internal sealed class PreparedQuery
 {
     private readonly QueryOptions _options;

@@ -20,6 +20,7 @@ internal sealed class SqlRequests
     private readonly DefinitionRunner _definitions;
     private int _running;
 
+    /// <summary>Creates the parts of SQL for one gateway.</summary>
     /// <param name="core">The services of the gateway.</param>
     /// <param name="rows">Its parts for rows.</param>
     /// <param name="gateway">Executes changes of the schema.</param>
@@ -93,7 +94,8 @@ internal sealed class SqlRequests
         try
         {
             var result = await RunPartsAsync(scope, request, parts, part => !part.Changes ? RequestName.None
-                : new(RequestIds.FromKey(request.Database, idempotencyKey, part.First), hash, (long)IdempotencyTable.Kept.TotalMilliseconds));
+                : new(RequestIds.FromKey(request.Database, idempotencyKey, part.First), hash,
+                    (long)IdempotencyTable.Kept.TotalMilliseconds));
             mayHaveBeenExecuted = result.IsOk || result.Error.Kind == GeoErrorKind.OutcomeUnknown;
             return result;
         }

@@ -23,7 +23,7 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
     /// <summary>The region of the called node, if that has passed the statements on; else null.</summary>
     public string? GatewayRegion { get; init; }
 
-    /// <summary>The region in which the called node looks for the record of a write that it has passed on; null for the usual one.</summary>
+    /// <summary>The region in which the called node looks for the record of a forwarded write; null for the usual one.</summary>
     public string? RecordRegion { get; init; }
 
     public SqlRights Rights { get; init; } = SqlRights.All;

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>The conversions of <see cref="StoredType"/> for numbers, times and UUIDs. Null stands for a value that cannot be stored.</summary>
+/// <summary>The conversions of <see cref="StoredType"/> for numbers, times and UUIDs. Null means that a value cannot be stored.</summary>
 internal static class StoredScalars
 {
     private const int NanosPerMicro = 1_000;

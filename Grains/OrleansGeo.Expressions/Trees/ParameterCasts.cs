@@ -24,7 +24,7 @@ internal sealed class ParameterCasts(int given)
         return new(given + _casts.IndexOf((unknown.Index, type)), type);
     }
 
-    /// <summary>False if a text may be a number with an exponent, name a time zone, or be nested. These are much work even if short.</summary>
+    /// <summary>False if a text may be a number with an exponent, name a time zone, or be nested: all are much work.</summary>
     public bool AreCheap(ImmutableArray<Datum> values) => _casts.TrueForAll(cast => values[cast.Index].IsNull
         || cast.Type is { IsString: true } or { IsInteger: true } or { IsFloat: true } or { Kind: TypeKind.Uuid or TypeKind.Boolean }
         || !values[cast.Index].AsString().AsSpan().ContainsAnyExcept(s_plainChars));

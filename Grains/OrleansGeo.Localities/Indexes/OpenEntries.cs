@@ -30,8 +30,11 @@ internal sealed class OpenEntries(OpenReads reads)
 
     /// <summary>Removes the entries of expired rows that the transaction has just deleted. Returns null, or the error.</summary>
     public Task<GeoError?> RemoveEntriesAsync(
-        RequestState scope, OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> expired) => ChangeAsync(
-        scope, transaction, ChangesOf(transaction, before, expired, expired.Keys.Order().Select(static key => KeyValuePair.Create(key, -1))), []);
+        RequestState scope, OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> expired)
+    {
+        var positions = expired.Keys.Order().Select(static key => KeyValuePair.Create(key, -1));
+        return ChangeAsync(scope, transaction, ChangesOf(transaction, before, expired, positions), []);
+    }
 
     private static IndexChanges ChangesOf(
         OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found,

@@ -28,7 +28,8 @@ internal static class Domicile
 
     /// <summary>Returns false if all data of a database may be stored everywhere.</summary>
     public static bool Restricts(GatewayServices core, string database) => !PlantedBug.Is(BugTellsElsewhere)
-        && core.View.Databases.GetValueOrDefault(database)?.Spec is not { Placement: not PlacementPolicy.Restricted, SuperRegions.IsEmpty: true };
+        && core.View.Databases.GetValueOrDefault(database)?.Spec
+            is not { Placement: not PlacementPolicy.Restricted, SuperRegions.IsEmpty: true };
 
     /// <summary>Returns true when the values of some keys may be stored beside another key.</summary>
     public static bool MayBeStoredBeside(GatewayServices core, IEnumerable<Key> keys, Key other)

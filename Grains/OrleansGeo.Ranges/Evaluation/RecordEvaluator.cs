@@ -137,7 +137,8 @@ internal sealed class RecordEvaluator(
         if (isCommitted)
         {
             RecordedRequests.Remember(
-                command, tag.Anchor, record.Request, record.Timestamp, RecordedOutcome.Executed(record.Timestamp, [], record.Request.Answer));
+                command, tag.Anchor, record.Request, record.Timestamp,
+                RecordedOutcome.Executed(record.Timestamp, [], record.Request.Answer));
         }
     }
 

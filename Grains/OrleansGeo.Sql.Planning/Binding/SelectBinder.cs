@@ -60,7 +60,8 @@ internal static class SelectBinder
         var visible = columns[..targets.VisibleCount];
         if (visible.Length < columns.Length)
             plan = new ProjectNode(plan, [.. visible.Select(Projection.Keep)]);
-        var literals = targets.Items.Select(item => item.Value is (Constant or Parameter) and { Type.Kind: TypeKind.Unknown } ? item.Value : null);
+        var literals =
+            targets.Items.Select(item => item.Value is (Constant or Parameter) and { Type.Kind: TypeKind.Unknown } ? item.Value : null);
         return new(plan, visible) { Literals = [.. literals.Take(visible.Length)] };
     }
 

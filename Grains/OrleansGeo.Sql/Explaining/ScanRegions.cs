@@ -28,13 +28,15 @@ internal static class ScanRegions
     private static Expression Inlined(Expression value, PlanNode input) => input switch
     {
         ProjectNode project =>
-            Inlined(value.ReplaceColumns(column => project.Items.FirstOrDefault(item => item.Column.Id == column.Column)?.Value), project.Input),
+            Inlined(value.ReplaceColumns(column => project.Items.FirstOrDefault(item => item.Column.Id == column.Column)?.Value),
+                project.Input),
         ValuesNode { Rows: [var row] } values => value.ReplaceColumns(column =>
             values.Output.Zip(row).FirstOrDefault(item => item.First.Id == column.Column).Second),
         _ => value,
     };
 
-    private static TablePartition[] Matching(TableInfo table, EvaluationContext context, IEnumerable<(int Position, Expression Value)> equal)
+    private static TablePartition[] Matching(
+        TableInfo table, EvaluationContext context, IEnumerable<(int Position, Expression Value)> equal)
     {
         var (layout, known) = (RowLayout.Of(table), new Dictionary<int, Datum>());
         if (layout.Regions is not { } regions)
@@ -61,7 +63,8 @@ internal static class ScanRegions
     {
         try
         {
-            return value.Type.SharesBehaviorWith(type.Sql) && !value.IsVolatile && !value.Contains(static part => part is ColumnRef or Subquery)
+            return value.Type.SharesBehaviorWith(type.Sql) && !value.IsVolatile
+                && !value.Contains(static part => part is ColumnRef or Subquery)
                 ? type.TryStore(ExpressionCompiler.Evaluate(value, context))
                 : null;
         }

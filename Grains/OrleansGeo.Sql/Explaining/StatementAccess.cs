@@ -23,10 +23,12 @@ internal sealed class StatementAccess
     {
         (_context, Tables, ReadsAtMostOnce) = (context, PartPlan.TablesOf([query]), query.ReadsAtMostOnce);
         var nodes = query.Plan.Descendants().ToList();
-        var repeated = new HashSet<PlanNode>(nodes.SelectMany(RepeatedInputs).SelectMany(static one => one.Descendants()), ReferenceEqualityComparer.Instance);
+        var repeated = new HashSet<PlanNode>(
+            nodes.SelectMany(RepeatedInputs).SelectMany(static one => one.Descendants()), ReferenceEqualityComparer.Instance);
         Reads = [.. nodes.OfType<ScanNode>().Select(scan => ReadOf(scan, repeated.Contains(scan)))];
         Written = [.. nodes.OfType<WriteNode>().SelectMany(WrittenBy).Distinct()];
-        Searched = [.. nodes.OfType<WriteNode>().Where(MustSearchAllRegions).SelectMany(static write => PlacesOf(InfoOf(write).Partitions))];
+        Searched =
+            [.. nodes.OfType<WriteNode>().Where(MustSearchAllRegions).SelectMany(static write => PlacesOf(InfoOf(write).Partitions))];
     }
 
     public ImmutableArray<TableInfo> Tables { get; }
@@ -41,7 +43,8 @@ internal sealed class StatementAccess
     public Key[] Searched { get; }
 
     public static Key[] PlacesOf(IEnumerable<TablePartition> partitions) =>
-        [.. partitions.Where(static one => one.Region.Length > 0).Select(static one => TableKeys.IndexPrefix(one.Id, TableKeys.PrimaryIndex))];
+        [.. partitions.Where(static one => one.Region.Length > 0)
+            .Select(static one => TableKeys.IndexPrefix(one.Id, TableKeys.PrimaryIndex))];
 
     private static TableInfo InfoOf(WriteNode write) => StoreCatalog.InfoOf(write.Table);
 

@@ -36,7 +36,8 @@ internal sealed class StatementCost(PartRun run, StatementAccess access)
             string.Create(CultureInfo.InvariantCulture, $"Round trips between regions: {cost.RoundTrips}")
                 + (cost is { RoundTrips: > 0, Ms: { } ms } ? string.Create(CultureInfo.InvariantCulture, $" (about {ms:0} ms)") : "")
                 + (access.Reads.Any(read => read.IsRepeated && IsFar(read, region)) ? ", and more for each further batch of rows" : "")
-                + (access.Reads.Any(static read => read is { IsByKey: true, Places.Length: > 1 }) ? ", or fewer for rows in that region" : ""),
+                + (access.Reads.Any(static read => read is { IsByKey: true, Places.Length: > 1 })
+                    ? ", or fewer for rows in that region" : ""),
         ];
     }
 
@@ -48,7 +49,8 @@ internal sealed class StatementCost(PartRun run, StatementAccess access)
             || access is { Written: [], ReadsAtMostOnce: true, Reads: not [{ IsByIndex: true }] }
             ? null
             : _core.Homes.OfKeys(
-                access.Reads.FirstOrDefault(static read => read.Table.Spec.Locality is not TableLocality.Global)?.Places ?? access.Written));
+                access.Reads.FirstOrDefault(static read => read.Table.Spec.Locality is not TableLocality.Global)?.Places
+                ?? access.Written));
 
     private RequestWork WorkFrom(ExplainedRanges from)
     {

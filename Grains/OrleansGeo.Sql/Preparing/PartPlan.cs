@@ -7,6 +7,7 @@ namespace OrleansGeo.Sql;
 /// <summary>The statements of a transaction, bound and planned. It is created beside the node's thread, and never changes.</summary>
 internal sealed class PartPlan
 {
+    /// <summary>Binds and plans.</summary>
     /// <exception cref="SqlException">A statement is wrong.</exception>
     public PartPlan(ScriptPart part, StoreCatalog catalog, SqlType[] parameterTypes, EvaluationContext context, ClusterVersion version)
     {

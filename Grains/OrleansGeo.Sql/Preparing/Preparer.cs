@@ -40,6 +40,7 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
         return parts;
     }
 
+    /// <summary>Returns the plans of a transaction, with its parameters.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
     /// <exception cref="StoreFailedException">The database does not exist, or the catalog could not be read.</exception>
     public async ValueTask<PreparedPart> PrepareAsync(PartRequest request)

@@ -17,7 +17,8 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     public int Length => Statements[^1].Offset + Statements[^1].Length - Offset;
 
     /// <summary>The statements that read or write rows.</summary>
-    public ImmutableArray<SqlStatement> Queries { get; } = Statements.RemoveAll(static one => one is not (QueryStatement or ExplainStatement));
+    public ImmutableArray<SqlStatement> Queries { get; } =
+        Statements.RemoveAll(static one => one is not (QueryStatement or ExplainStatement));
 
     /// <summary>The first table that it writes; null if it writes none.</summary>
     public TableSyntax? FirstWritten { get; } = Statements.Select(Script.WrittenBy).FirstOrDefault(static table => table is not null);
@@ -39,6 +40,7 @@ internal sealed class Script
     private TransactionStatement? _begin;
     private DefinitionStatement? _definedInBlock;
 
+    /// <summary>Returns the parts of a text.</summary>
     /// <exception cref="SqlException">The text has a mistake, or cannot be executed as it asks.</exception>
     public static ImmutableArray<ScriptPart> Parse(string text)
     {
@@ -108,7 +110,8 @@ internal sealed class Script
         if (_begin is null)
         {
             throw new SqlException(
-                SqlStates.NoActiveTransaction, $"{statement.Tag} needs its BEGIN in the same request; each request commits", statement.Offset);
+                SqlStates.NoActiveTransaction, $"{statement.Tag} needs its BEGIN in the same request; each request commits",
+                statement.Offset);
         }
 
         if (statement.Command == TransactionCommand.Rollback && _definedInBlock is { } definition)

@@ -63,9 +63,10 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
 
     // RETURNING needs the region before the row is written, so it is chosen here, as the store would choose it.
     private ColumnDefault RegionOf(TableInfo table, ColumnSpec column) =>
-        table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule } ? new ColumnDefault.Computed(TablePrinter.RuleOf(rule, table.Spec))
-            : new ColumnDefault.Fixed(
-                SqlValue.Text(column.Default is { IsNull: false } usual ? usual.AsString() : RegionalByRowRequest.FallbackOf(table, caller).Region));
+        table.Spec.Locality is TableLocality.RegionalByRow { As: { } rule }
+            ? new ColumnDefault.Computed(TablePrinter.RuleOf(rule, table.Spec))
+            : new ColumnDefault.Fixed(SqlValue.Text(
+                column.Default is { IsNull: false } usual ? usual.AsString() : RegionalByRowRequest.FallbackOf(table, caller).Region));
 
     // Stored times that SQL sees as equal can differ in their nanoseconds. So the columns after a time have no order, and the index is not
     // unique for SQL. JSON has another order in keys than in SQL.

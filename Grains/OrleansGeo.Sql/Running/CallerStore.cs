@@ -3,7 +3,7 @@ using OrleansGeo.Rights;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>The store as the caller of SQL may use it. So a statement needs the same right as the request of REST with its effect.</summary>
+/// <summary>The store as the caller of SQL may use it. So a statement needs the right of the request of REST with its effect.</summary>
 internal sealed class CallerStore(IGeoStore store, ExecuteSql request, RequestSource? source, IRequestLog? log) : GuardedStore(store)
 {
     protected override RequestSource? Source => source;

@@ -15,6 +15,7 @@ internal sealed class QueryAttempts(PartRun run)
         table.Spec.Locality is TableLocality.RegionalByRow
         || (core.Router.TryCover(core.View, TableKeys.Span(table.Id), out var ranges) && ranges.Count > FewRanges));
 
+    /// <summary>Returns the results.</summary>
     /// <exception cref="SqlException">A statement failed.</exception>
     /// <exception cref="StoreFailedException">Rows could not be read in time.</exception>
     public async Task<GeoResult<SqlResults>> RunAsync() =>

@@ -78,7 +78,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         if (query.Command == "EXPLAIN")
         {
             var cost = new StatementCost(run, new(query, _context));
-            rows.AddRange((await _thread.OnNodeAsync(cost.DescribeAsync)).Select(static line => ImmutableArray.Create(Datum.FromString(line))));
+            rows.AddRange(
+                (await _thread.OnNodeAsync(cost.DescribeAsync)).Select(static line => ImmutableArray.Create(Datum.FromString(line))));
         }
 
         return new([.. query.Columns.Select(static column => new SqlResultColumn(column.Name, column.Type.Name))], rows.ToImmutable())

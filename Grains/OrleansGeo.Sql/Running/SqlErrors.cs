@@ -34,7 +34,8 @@ internal static class SqlErrors
     }
 
     /// <summary>Lets the position in an error of a part count from the beginning of the whole text.</summary>
-    public static GeoError InText(GeoError error, string text, int start) => error.Facts?.GetValueOrDefault(SqlFacts.Position) is { } position
+    public static GeoError InText(GeoError error, string text, int start) =>
+        error.Facts?.GetValueOrDefault(SqlFacts.Position) is { } position
         ? With(error, SqlFacts.Position, int.Parse(position, CultureInfo.InvariantCulture) + CodePoints(text.AsSpan(..start)))
         : error;
 
@@ -61,7 +62,8 @@ internal static class SqlErrors
     {
         var column = table.Spec.Columns[position].Name;
         var error = Make(
-            SqlStates.NotNullViolation, $"null value in column \"{column}\" of relation \"{table.Spec.Name}\" violates not-null constraint");
+            SqlStates.NotNullViolation,
+            $"null value in column \"{column}\" of relation \"{table.Spec.Name}\" violates not-null constraint");
         return With(With(error, SqlFacts.Table, table.Spec.Name), SqlFacts.Column, column);
     }
 
@@ -78,9 +80,11 @@ internal static class SqlErrors
     public static GeoError WithState(GeoError error) =>
         error.Facts?.ContainsKey(SqlFacts.State) == true ? error : With(error, SqlFacts.State, StateOf(error));
 
-    private static GeoError Make(string state, string message) => With(
-        new(state is SqlStates.OutOfMemory or SqlStates.LimitExceeded ? GeoErrorKind.TooLarge : GeoErrorKind.Unprocessable, Code, message, "sql"),
-        SqlFacts.State, state);
+    private static GeoError Make(string state, string message)
+    {
+        var kind = state is SqlStates.OutOfMemory or SqlStates.LimitExceeded ? GeoErrorKind.TooLarge : GeoErrorKind.Unprocessable;
+        return With(new(kind, Code, message, "sql"), SqlFacts.State, state);
+    }
 
     private static GeoError Duplicate(GeoError error, StepWrite write)
     {
@@ -91,7 +95,8 @@ internal static class SqlErrors
         var values = columns.Select(column => DatumText.Quote(row[layout.PositionOf(IndexSpec.ColumnOf(column))].ToString()));
         var duplicate = Make(
             SqlStates.UniqueViolation,
-            $"duplicate key value violates unique constraint \"{constraint}\": ({string.Join(", ", columns)})=({string.Join(", ", values)})");
+            $"duplicate key value violates unique constraint \"{constraint}\": "
+            + $"({string.Join(", ", columns)})=({string.Join(", ", values)})");
         return With(With(duplicate, SqlFacts.Table, table.Spec.Name), SqlFacts.Constraint, constraint);
     }
 

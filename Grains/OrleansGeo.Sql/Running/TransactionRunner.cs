@@ -100,7 +100,9 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
         try
         {
-            return await (request.Part.FirstWritten is null ? new QueryAttempts(run).RunAsync() : new WriteAttempts(run, _records).RunAsync());
+            return request.Part.FirstWritten is null
+                ? await new QueryAttempts(run).RunAsync()
+                : await new WriteAttempts(run, _records).RunAsync();
         }
         catch (SqlException failure)
         {
@@ -113,7 +115,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
     }
 }
 
-/// <summary>The first rows that a transaction needs are in one other region, where it should run. It has read and written nothing.</summary>
+/// <summary>The first rows that a transaction needs are in one other region, where it should run. It has done nothing yet.</summary>
 internal sealed class RowsElsewhereException(RequestHome home) : Exception("the rows of the transaction are in another region")
 {
     public RequestHome Home => home;

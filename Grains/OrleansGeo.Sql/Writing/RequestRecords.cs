@@ -42,7 +42,8 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
             outcome = outcome with { Error = error with { Detail = mayShowRows ? DatumText.Quote(error.Detail) : WithheldDetail } };
         }
 
-        return resultBytes <= (mayShowRows ? ResultBytesMax : 0) && s_format.Encode(outcome) is { Length: <= RequestName.AnswerBytesMax } bytes
+        return resultBytes <= (mayShowRows ? ResultBytesMax : 0)
+            && s_format.Encode(outcome) is { Length: <= RequestName.AnswerBytesMax } bytes
             ? [.. bytes]
             : [.. s_format.Encode(outcome with { Results = null, Error = null })];
     }

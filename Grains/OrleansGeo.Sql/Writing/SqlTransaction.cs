@@ -20,6 +20,7 @@ internal sealed class SqlTransaction : IStoreReads
     private readonly string _caller;
     private bool _mayLeave;
 
+    /// <summary>Begins an attempt.</summary>
     /// <param name="run">The request.</param>
     /// <param name="mayAssume">See <see cref="OpenTransaction.MayAssume"/>.</param>
     public SqlTransaction(PartRun run, bool mayAssume)
@@ -61,17 +62,19 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>The error for a row that a scan has shown, but whose key was taken as free.</summary>
     public static StoreFailedException WrongAssumption() => new(OpenTransactionErrors.Conflict("a key that seemed free has a row"));
 
-    public async Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
+    public async Task<ImmutableArray<VersionedRow>> ReadAsync(
+        TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
         [.. (await FindAsync(table, keys)).OfType<VersionedRow>()];
 
     /// <summary>Returns the row of each key, or null.</summary>
     public async Task<VersionedRow?[]> FindAsync(TableInfo table, IEnumerable<ImmutableArray<Datum>> keys)
     {
         // A key that names a wrong region has no row.
+        var regions = RowLayout.Of(table).Regions;
         RowLocations?[] rows =
         [
-            .. keys.Select(key => (RowMapper.TryKey(table, key, out var name) ?? RowLayout.Of(table).Regions?.PartitionOf(key.AsSpan()).Error)
-                is null ? new RowLocations(table, key, name) : null),
+            .. keys.Select(key => (RowMapper.TryKey(table, key, out var name) ?? regions?.PartitionOf(key.AsSpan()).Error) is null
+                ? new RowLocations(table, key, name) : null),
         ];
         RowLocations[] possible = [.. rows.OfType<RowLocations>()];
         LeaveIfElsewhere(table, possible.SelectMany(static row => row.Places));
@@ -86,8 +89,8 @@ internal sealed class SqlTransaction : IStoreReads
         // A key is cheaper to check at the commit than a span.
         if (scans.All(scan => scan is { Index: null, From: null, To: null } && scan.Prefix.Length == table.Spec.PrimaryKey.Length))
         {
-            return Array.ConvertAll(
-                await FindAsync(table, scans.Select(static scan => scan.Prefix)), static row => new ScanPage(row is null ? [] : [row], null));
+            var rows = await FindAsync(table, scans.Select(static scan => scan.Prefix));
+            return Array.ConvertAll(rows, static row => new ScanPage(row is null ? [] : [row], null));
         }
 
         var planned = scans.Select(scan => Plan(table, scan)).ToArray();
@@ -114,7 +117,8 @@ internal sealed class SqlTransaction : IStoreReads
             ?? _state.Limits.Check(_state.Writes);
         return error is null ? true
             : error.Kind == GeoErrorKind.NotFound && HasAssumed ? throw WrongAssumption()
-            : throw new StoreFailedException(SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
+            : throw new StoreFailedException(
+                SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
     }
 
     /// <summary>Returns the next value of a sequence that this transaction has restarted; null for other sequences.</summary>
@@ -143,8 +147,9 @@ internal sealed class SqlTransaction : IStoreReads
             return (_state.ReadAt ?? _core.Host.Clock, [], null);
         }
 
-        var made = await new TransactionCoordinator(
-            _core, _rows.Resolver, _rows.TransactionReads, _scope, body, name.IsSome ? name : RowWrites.Unnamed(_core), name.IsSome).RunAsync();
+        var named = name.IsSome ? name : RowWrites.Unnamed(_core);
+        var made = await new TransactionCoordinator(_core, _rows.Resolver, _rows.TransactionReads, _scope, body, named, name.IsSome)
+            .RunAsync();
         return (made.Value?.CommitTimestamp ?? default, body.EarlierAnswer, made.Error);
 
         RequestBody MakeBody() => new(new(_core, _reads, _state, anchor));

@@ -39,7 +39,8 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
             return await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled) is { } error ? throw Refused(error) : true;
         }
 
-        transaction.SetNext(counter, counter.CheckBounds(given) is { } invalid ? throw Refused(invalid) : counter.NextAfter(given, isCalled));
+        transaction.SetNext(
+            counter, counter.CheckBounds(given) is { } invalid ? throw Refused(invalid) : counter.NextAfter(given, isCalled));
         return true;
     }
 

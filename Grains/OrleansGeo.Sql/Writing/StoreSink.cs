@@ -4,7 +4,7 @@ using OrleansGeo.Sql.Planning.Catalog;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Passes the changes of a statement to its transaction. It encodes them beside the node's thread, and the node applies them in short steps.
+/// Passes the changes of a statement to its transaction. It encodes them beside the node's thread, and the node applies them in steps.
 /// </summary>
 /// <param name="run">The request.</param>
 /// <param name="thread">The thread of the statement.</param>
@@ -30,7 +30,8 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
             {
                 var keys = some.OfType<RowChange.Update>().Select(static update => RowHandles.KeyOf(update.Row)).ToArray();
                 var stored = keys.Length == 0 && !writes.IsDivided ? []
-                    : await OnNodeAsync(() => keys.Length == 0 ? Task.FromResult<VersionedRow?[]>([]) : transaction!.FindAsync(writes.Table, keys));
+                    : await OnNodeAsync(() =>
+                        keys.Length == 0 ? Task.FromResult<VersionedRow?[]>([]) : transaction!.FindAsync(writes.Table, keys));
                 writes.Add(some, stored);
             }
 
@@ -41,7 +42,8 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         }
     }
 
-    public void Check(SqlTable table, SqlValue[] row) => new TableWrites(table, run.Prepared.Plan.CallerRegion, isDivided: false).Check(row);
+    public void Check(SqlTable table, SqlValue[] row) =>
+        new TableWrites(table, run.Prepared.Plan.CallerRegion, isDivided: false).Check(row);
 
     public async ValueTask<long[]> NextValuesAsync(SqlTable table, int column, int count) =>
         await OnNodeAsync(() => _sequences.NextAsync(StoreCatalog.InfoOf(table), column, count));

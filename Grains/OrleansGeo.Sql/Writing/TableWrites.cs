@@ -32,7 +32,8 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
             switch (change)
             {
                 case RowChange.Insert insert:
-                    _rows.Add(Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with { RandomColumns = insert.RandomColumns });
+                    _rows.Add(
+                        Map(WriteKind.Insert, Stored(insert.Values), namesRegion: true) with { RandomColumns = insert.RandomColumns });
                     break;
                 case RowChange.Update update:
                     Add(update, rows.Dequeue() ?? throw SqlTransaction.WrongAssumption());

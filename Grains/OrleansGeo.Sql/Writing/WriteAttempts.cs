@@ -23,6 +23,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     // Only a commit shows that an assumption was right.
     private bool _mayAssume = !run.Request.Part.IsRolledBack;
 
+    /// <summary>Returns the results, or the error that the statements have caused.</summary>
     /// <exception cref="StoreFailedException">The store could not execute the statements in time.</exception>
     public async Task<GeoResult<SqlResults>> RunAsync()
     {

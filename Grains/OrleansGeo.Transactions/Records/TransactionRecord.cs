@@ -36,6 +36,9 @@ internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte>
     /// <summary>The largest <see cref="Answer"/>.</summary>
     public const int AnswerBytesMax = 64 << 10;
 
+    // The format has no version, so an impossible time stands in the place of RetainMs.
+    private const long AnswerFollows = long.MinValue;
+
     /// <summary>No request id.</summary>
     public static RequestName None { get; } = new([], [], 0);
 
@@ -52,20 +55,21 @@ internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte>
     {
         writer.WriteBytes(Id.AsSpan());
         writer.WriteBytes(BodyHash.AsSpan());
-
-        // The format has no version. A negative time says that an answer follows.
-        writer.WriteInt64(Answer.IsEmpty ? RetainMs : ~RetainMs);
         if (!Answer.IsEmpty)
         {
+            writer.WriteInt64(AnswerFollows);
             writer.WriteBytes(Answer.AsSpan());
         }
+
+        writer.WriteInt64(RetainMs);
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     public static RequestName Read(ref CodecReader reader)
     {
         var (id, hash, retain) = (reader.ReadBytes().ToArray(), reader.ReadBytes().ToArray(), reader.ReadInt64());
-        return retain >= 0 ? new([.. id], [.. hash], retain) : new([.. id], [.. hash], ~retain) { Answer = [.. reader.ReadBytes()] };
+        var answer = retain == AnswerFollows ? reader.ReadBytes().ToArray() : [];
+        return new([.. id], [.. hash], retain == AnswerFollows ? reader.ReadInt64() : retain) { Answer = [.. answer] };
     }
 }
 

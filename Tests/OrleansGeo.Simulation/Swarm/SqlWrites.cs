@@ -89,7 +89,8 @@ internal sealed class SqlWrites : SwarmFeature
                 break;
             default:
                 var amount = Datum.FromInt64(Prng.Between(1, 9));
-                Expect("SELECT id, u FROM ledger", request, await ExecuteAsync($"{Transfer} RETURNING u", request, Account(), Account(), amount));
+                Expect("SELECT id, u FROM ledger", request,
+                    await ExecuteAsync($"{Transfer} RETURNING u", request, Account(), Account(), amount));
                 break;
         }
     }

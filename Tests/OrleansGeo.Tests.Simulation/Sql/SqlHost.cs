@@ -27,8 +27,8 @@ internal static class SqlHost
 
     /// <summary>Creates the table items, with the key id, the unique column u, and the columns n and region.</summary>
     public static void CreateItems(this ScenarioHost host, string locality) => host.Create(new(
-        "items", [new("id", DatumType.Int64), new("u", DatumType.Int64), new("n", DatumType.Int64), new("region", DatumType.String)], ["id"],
-        LocalityOf(locality))
+        "items", [new("id", DatumType.Int64), new("u", DatumType.Int64), new("n", DatumType.Int64), new("region", DatumType.String)],
+        ["id"], LocalityOf(locality))
     {
         Indexes = [new("byU", ["u"], Unique: true)],
     });

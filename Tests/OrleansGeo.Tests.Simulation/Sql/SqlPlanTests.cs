@@ -26,9 +26,11 @@ public sealed class SqlPlanTests
         var wrong = Run(Select, "no day");
         Assert.Equal(("22007", "30"), (wrong.State(), wrong.Error!.Facts!["position"]));
         Assert.Equal("42883", _host.Query(1, Select, null, Datum.FromInt64(1)).State());
-        Assert.Equal("25006", _host.Query(1, Insert, ReadBound.BoundedStaleness(TimeSpan.FromSeconds(5)), Datum.Null, Datum.Null, Datum.Null).State());
+        Assert.Equal("25006",
+            _host.Query(1, Insert, ReadBound.BoundedStaleness(TimeSpan.FromSeconds(5)), Datum.Null, Datum.Null, Datum.Null).State());
 
-        Assert.All(["SELECT 'now'::timestamptz = now()", "SELECT 'now'::timestamptz = now()"], sql => Assert.Equal("true", Run(sql).Text()));
+        Assert.All(["SELECT 'now'::timestamptz = now()", "SELECT 'now'::timestamptz = now()"], sql =>
+            Assert.Equal("true", Run(sql).Text()));
         Assert.All(["now", "now"], now => Assert.Equal("true", Run("SELECT $1::timestamptz = now()", now).Text()));
 
         Ok(_host.Query(Europe, "ALTER TABLE days DROP name"));
@@ -46,12 +48,14 @@ public sealed class SqlPlanTests
             CREATE TABLE rides (
                 city text, id int, n int, PRIMARY KEY (city, id),
                 region text AS (CASE WHEN city = 'rome' THEN 'europe-west1' ELSE 'us-east1' END) STORED) LOCALITY REGIONAL BY ROW AS region;
-            INSERT INTO home VALUES (1, 1); INSERT INTO abroad VALUES (1, 1); INSERT INTO codes VALUES (1, 1); INSERT INTO rides VALUES ('rome', 0, 1)
+            INSERT INTO home VALUES (1, 1); INSERT INTO abroad VALUES (1, 1); INSERT INTO codes VALUES (1, 1);
+            INSERT INTO rides VALUES ('rome', 0, 1)
             """));
         string[] statements =
         [
             "SELECT n FROM home WHERE id = 1", "SELECT * FROM home JOIN codes USING (id) WHERE home.n = 1", "SELECT n FROM codes",
-            "SELECT * FROM home JOIN abroad USING (id) WHERE id = 1", "SELECT count(*) FROM users", "SELECT n FROM rides WHERE city = 'rome'",
+            "SELECT * FROM home JOIN abroad USING (id) WHERE id = 1", "SELECT count(*) FROM users",
+            "SELECT n FROM rides WHERE city = 'rome'",
             "UPDATE home SET n = n + 1 WHERE id = 1", "DELETE FROM home WHERE n < 0", "UPDATE codes SET n = 2 WHERE id = 1",
             "INSERT INTO users VALUES ($1, 1)", "INSERT INTO rides VALUES ('rome', $1, 1)", "UPDATE rides SET n = 2 WHERE city = 'rome'",
         ];

@@ -24,7 +24,8 @@ public sealed class SqlRepetitionTests
         _host.CreateItems(locality);
         var first = Send(1, "a", Append);
         Assert.All([1, 4, Europe], node => Assert.Equal(
-            (first.Text(), first.Meta.ReadTimestamp), Send(node, "a", Append) is var again ? (again.Text(), again.Meta.ReadTimestamp) : default));
+            (first.Text(), first.Meta.ReadTimestamp),
+            Send(node, "a", Append) is var again ? (again.Text(), again.Meta.ReadTimestamp) : default));
         Assert.Equal("idempotency-mismatch", Send(5, "a", "DELETE FROM items").Error?.Code);
 
         // The first attempt wrote no row, and a repetition would.
@@ -132,7 +133,8 @@ public sealed class SqlRepetitionTests
             CREATE TABLE people (name text PRIMARY KEY) LOCALITY REGIONAL BY TABLE IN "europe-west1"; INSERT INTO people VALUES ('Ada')
             """));
         string[] Twice(string key, string sql) => [.. Enumerable.Range(0, 2).Select(_ => Send(1, key, sql))
-            .Select(static sent => sent.IsOk ? sent.Text() : $"{sent.State()} {sent.Error.Detail.Contains("Ada", StringComparison.Ordinal)}")];
+            .Select(static sent =>
+                sent.IsOk ? sent.Text() : $"{sent.State()} {sent.Error.Detail.Contains("Ada", StringComparison.Ordinal)}")];
 
         Assert.Equal(["Ada", "40003 False"], Twice("a", "INSERT INTO items (id) VALUES (1); SELECT name FROM people"));
         Assert.Equal(["23505 True", "23505 False"], Twice("b", "DELETE FROM items; INSERT INTO people VALUES ('Ada')"));
@@ -148,7 +150,8 @@ public sealed class SqlRepetitionTests
         Ok(_host.Query(Europe, "SELECT count(*) FROM items"));
         var (home, end) = (_host.LeaseholderOf(table), _host.LogEndOf(table));
         _host.Begin(async () =>
-            done = await _host.StoreOf(new(Europe))!.ExecuteSqlAsync(SqlHost.Database, new(Append, []), ReadBound.Strong, SqlHost.Patient, default));
+            done = await _host.StoreOf(new(Europe))!.ExecuteSqlAsync(
+                SqlHost.Database, new(Append, []), ReadBound.Strong, SqlHost.Patient, default));
         var follower = _host.NodeOf(ScenarioHost.NodesOf(ScenarioHost.Home).First(node => node != home)).Replicas[_host.RangeOf(table).Id];
         _host.RunUntil(() => follower.Core.LastIndex > end, 5_000, "nothing was written");
         _host.Crash([home]);
@@ -159,5 +162,6 @@ public sealed class SqlRepetitionTests
     }
 
     private GeoResult<SqlResults> Send(int node, string key, string sql, string? region = null) => _host.Ask(node, store =>
-        store.ExecuteSqlAsync(SqlHost.Database, new(sql, []), ReadBound.Strong, SqlHost.Patient with { IdempotencyKey = key, Region = region }, default));
+        store.ExecuteSqlAsync(
+            SqlHost.Database, new(sql, []), ReadBound.Strong, SqlHost.Patient with { IdempotencyKey = key, Region = region }, default));
 }

@@ -25,7 +25,8 @@ public sealed class SqlWriteTests
             SELECT id, n FROM items
             """);
         Assert.Equal(("50; 2 50", 1), (done.Text(), done.Meta.RoundTrips));
-        Assert.Equal(["INSERT 2", "UPDATE 1", "DELETE 1", "SELECT 1"], done.Value!.Items.Select(static one => $"{one.Command} {one.RowCount}"));
+        Assert.Equal(
+            ["INSERT 2", "UPDATE 1", "DELETE 1", "SELECT 1"], done.Value!.Items.Select(static one => $"{one.Command} {one.RowCount}"));
         Assert.Equal(0, _host.Query(2, "UPDATE items SET n = n + 1").Meta.RoundTrips);
 
         var refused = _host.Query(Europe, "DELETE FROM items WHERE id = 2; INSERT INTO items (id, u) VALUES (3, 7), (4, 7)");
@@ -42,7 +43,8 @@ public sealed class SqlWriteTests
         _host.CreateItems("regional");
         const string Insert = "INSERT INTO items (id) VALUES";
         var done = _host.Query(Europe, $"BEGIN; {Insert} (1); COMMIT; BEGIN; {Insert} (2); SELECT count(*) FROM items; ROLLBACK");
-        Assert.Equal(["BEGIN", "INSERT", "COMMIT", "BEGIN", "INSERT", "SELECT", "ROLLBACK"], Ok(done).Items.Select(static one => one.Command));
+        Assert.Equal(
+            ["BEGIN", "INSERT", "COMMIT", "BEGIN", "INSERT", "SELECT", "ROLLBACK"], Ok(done).Items.Select(static one => one.Command));
         Assert.Equal("2", done.Text());
 
         Assert.Equal("23505", _host.Query(1, $"BEGIN; {Insert} (1); ROLLBACK").State());
@@ -62,13 +64,16 @@ public sealed class SqlWriteTests
     [Fact]
     public void An_update_keeps_the_exact_values_that_it_does_not_assign()
     {
-        _host.Create(new("events", [new("at", DatumType.Timestamp), new("doc", DatumType.Json), new("n", DatumType.Int64)], ["at"], SqlHost.LocalityOf("regional")));
+        _host.Create(new("events", [new("at", DatumType.Timestamp), new("doc", DatumType.Json), new("n", DatumType.Int64)], ["at"],
+            SqlHost.LocalityOf("regional")));
         ImmutableArray<Datum>[] keys = [[Datum.FromTimestamp(1_000, 1)], [Datum.FromTimestamp(1_000, 2)]];
         _host.Fill(1, "events", keys.Select(static (key, n) =>
-            new RowWrite(WriteKind.Put, key, [new("doc", Datum.FromJson("""{"a":1}""")), new("n", Datum.FromInt64(n))], Precondition.None)));
+            new RowWrite(
+                WriteKind.Put, key, [new("doc", Datum.FromJson("""{"a":1}""")), new("n", Datum.FromInt64(n))], Precondition.None)));
 
         Ok(_host.Query(1, """UPDATE events SET doc = '{"b": null}' WHERE n = 1; DELETE FROM events WHERE n = 0"""));
-        var rows = Ok(_host.Ask(1, store => store.ReadRowsAsync(new(SqlHost.Database, "events"), [.. keys], ReadBound.Strong, SqlHost.Patient, default)));
+        var rows = Ok(_host.Ask(1, store =>
+            store.ReadRowsAsync(new(SqlHost.Database, "events"), [.. keys], ReadBound.Strong, SqlHost.Patient, default)));
         Assert.Equal([null, """{"b":null}"""], rows.Items.Select(static row => row?.Row["doc"].AsJson()));
     }
 
@@ -125,9 +130,11 @@ public sealed class SqlWriteTests
     [Fact]
     public void Rows_of_the_own_region_cost_no_round_trip_and_need_no_other_region()
     {
-        var (city, uuid) = (new ColumnSpec("city", DatumType.String), new ColumnSpec("id", DatumType.Uuid, DefaultFunction: "gen_random_uuid()"));
+        var (city, uuid) =
+            (new ColumnSpec("city", DatumType.String), new ColumnSpec("id", DatumType.Uuid, DefaultFunction: "gen_random_uuid()"));
         var rule = new RegionRule([new("europe-west1", [new("city", [Datum.FromString("rome")])]), new("us-east1", [])]);
-        _host.Create(new("rides", [city, uuid, new("n", DatumType.Int64)], ["city", "id"], new TableLocality.RegionalByRow("region", rule)));
+        _host.Create(
+            new("rides", [city, uuid, new("n", DatumType.Int64)], ["city", "id"], new TableLocality.RegionalByRow("region", rule)));
         _host.Create(new("users", [uuid, city], ["id"], new TableLocality.RegionalByRow("region")));
         const string Ride = """
             INSERT INTO rides (city, n) VALUES ('rome', 1) RETURNING region;
@@ -140,7 +147,8 @@ public sealed class SqlWriteTests
         _host.RunFor(5_000);
         Assert.Equal(("europe-west1; 2", 0), CostOf(Europe, Ride));
         Assert.Equal(("europe-west1", 0), CostOf(Europe, "INSERT INTO users (city) VALUES ('rome') RETURNING region"));
-        Assert.Equal(("2; 2", 0), CostOf(Europe, "SELECT count(*) FROM rides WHERE city = 'rome'; SELECT min(n) FROM rides WHERE city = 'rome'"));
+        Assert.Equal(
+            ("2; 2", 0), CostOf(Europe, "SELECT count(*) FROM rides WHERE city = 'rome'; SELECT min(n) FROM rides WHERE city = 'rome'"));
     }
 
     [Fact]
@@ -155,7 +163,8 @@ public sealed class SqlWriteTests
             while (!isOver)
             {
                 await _host.StoreOf(new(Europe))!.ExecuteSqlAsync(
-                    SqlHost.Database, new("UPDATE items SET n = n + 3 - 2 * id WHERE id IN (1, 2)", []), ReadBound.Strong, SqlHost.Patient, default);
+                    SqlHost.Database, new("UPDATE items SET n = n + 3 - 2 * id WHERE id IN (1, 2)", []), ReadBound.Strong,
+                    SqlHost.Patient, default);
             }
         });
         for (var i = 0; i < 25; i++)

@@ -41,7 +41,8 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         foreach (var key in keys)
         {
             var found = kept[key] = stored[key];
-            transaction.AddRow(key, new(rows[key].Table, rows[key].Key, found.Version) { IsExpired = transaction.NoteExpiry(found) }, found.Value);
+            transaction.AddRow(
+                key, new(rows[key].Table, rows[key].Key, found.Version) { IsExpired = transaction.NoteExpiry(found) }, found.Value);
         }
 
         return (transaction.Tables.HasExpiry ? kept.Keys.Order().ToDictionary(static key => key, key => Visible(kept[key])) : kept, null);

@@ -57,7 +57,8 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         RequestState scope, OpenTransaction transaction, (ScanPageBuilder Page, KeySpan Span)[] scans)
     {
         var rowsMax = Math.Max(1, GeoLimits.PageRowsMax / scans.Length);
-        var places = Array.ConvertAll(scans, scan => scan.Page.PlacesOf(scan.Span).Select(one => new Place(scan.Page, one, rowsMax)).ToArray());
+        var places =
+            Array.ConvertAll(scans, scan => scan.Page.PlacesOf(scan.Span).Select(one => new Place(scan.Page, one, rowsMax)).ToArray());
         if (await ReadPlacesAsync(scope, transaction, [.. places.SelectMany(static all => all)]) is { } failed)
         {
             return (null, failed);

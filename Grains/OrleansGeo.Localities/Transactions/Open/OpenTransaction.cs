@@ -286,7 +286,8 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         foreach (var span in Spans.All)
         {
             var start = span.Start;
-            foreach (var (key, _) in Writes.In(span).Where(write => Rows.ContainsKey(write.Key) && WriteOf(write.Key, write.Value) is not null))
+            foreach (var (key, _) in Writes.In(span)
+                .Where(write => Rows.ContainsKey(write.Key) && WriteOf(write.Key, write.Value) is not null))
             {
                 pieces.Add(new(start, key));
                 start = key.Successor;

@@ -18,7 +18,8 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         try
         {
             OpenWrites.AssumeNewRows(transaction, writes, caller);
-            var error = await ApplyWithoutExpiredAsync(scope, transaction, () => Array.Exists(writes, static one => one.Regional is not null)
+            var isByRow = Array.Exists(writes, static one => one.Regional is not null);
+            var error = await ApplyWithoutExpiredAsync(scope, transaction, () => isByRow
                 ? ApplyInRegionsAsync(scope, transaction, writes, caller)
                 : ApplyAsync(scope, transaction, writes));
             isMade = error is null;

@@ -26,7 +26,7 @@ internal static class OpenWrites
         return rows;
     }
 
-    /// <summary>Takes the places of inserted rows as free, if the transaction may do so. Other writes need to know the stored row.</summary>
+    /// <summary>Takes the places of inserted rows as free, if the transaction may do so. Other writes need the stored row.</summary>
     public static void AssumeNewRows(OpenTransaction transaction, StepWrite[] writes, string caller)
     {
         if (!transaction.MayAssume)

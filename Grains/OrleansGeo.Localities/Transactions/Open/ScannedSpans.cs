@@ -1,6 +1,6 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>The spans of which a transaction has read every row. Spans that touch are joined, so the pages of a scan are one. Pure.</summary>
+/// <summary>The spans of which a transaction has read every row. Spans that touch, such as pages, are joined. Pure.</summary>
 internal sealed class ScannedSpans
 {
     private static readonly Comparer<KeySpan> s_byEnd = Comparer<KeySpan>.Create(static (a, b) => a.End.CompareTo(b.End));

@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// <param name="Regional">The write with its region; null unless the table is regional by row.</param>
 internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite? Regional)
 {
-    /// <summary>The columns whose values are random and were drawn for this write, so that no other region has to be asked for them.</summary>
+    /// <summary>The columns with new random values, for which no other region has to be asked.</summary>
     public ImmutableArray<int> RandomColumns { get; init; } = [];
 
     /// <summary>True if the table is regional by row, and the key is known to be in no partition.</summary>
