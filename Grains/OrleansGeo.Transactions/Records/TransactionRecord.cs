@@ -45,7 +45,7 @@ internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte>
     /// <summary>
     /// The answer that a repetition gets if this attempt commits; empty if it can be read from the rows again. From cluster version 2.
     /// </summary>
-    public ImmutableArray<byte> Answer { get; init; } = [];
+    internal ImmutableArray<byte> Answer { get; init; } = [];
 
     /// <summary>True if the client named the request.</summary>
     public bool IsSome => !Id.IsEmpty;

@@ -42,6 +42,15 @@ public sealed class TransactionFormatTests
     }
 
     [Fact]
+    public void A_record_keeps_the_answer_of_its_request()
+    {
+        var stored = Stored(new TransactionRecord(s_tag, TransactionStatus.Staging, new(9), [], new([7], [8], 9) { Answer = [5] }).Write);
+        var name = TransactionRecord.Decode(stored).Request;
+        Assert.Equal((9L, (byte)5), (name.RetainMs, Assert.Single(name.Answer)));
+        AssertRefusesBroken(stored, bytes => TransactionRecord.Decode(bytes));
+    }
+
+    [Fact]
     public void Truncated_extended_or_newer_forms_are_rejected()
     {
         AssertRefusesBroken(Stored(new Intent(new([0x62]), s_tag, new(7), [8, 9]).Write), bytes => Intent.Decode(bytes));
