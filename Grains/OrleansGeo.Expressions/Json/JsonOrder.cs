@@ -25,7 +25,7 @@ internal static class JsonOrder
     /// <summary>The operator <c>@&gt;</c>. Only at the top does an array contain a bare scalar.</summary>
     public static bool Contains(Jsonb whole, Jsonb part, EvaluationContext context)
     {
-        var workMax = context.WorkBytes + ValueLimits.StepsMax;
+        var workMax = context.WorkBytes + context.EvaluationBytesMax;
         return whole.Kind == JsonKind.Array && part.IsScalar ? HasElement(whole, part) : Has(whole, part);
 
         bool Has(Jsonb outer, Jsonb inner)

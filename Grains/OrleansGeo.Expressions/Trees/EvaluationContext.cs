@@ -51,6 +51,9 @@ internal sealed class EvaluationContext
     /// </summary>
     public long WorkBytes { get; set; }
 
+    /// <summary>The part of <see cref="WorkBytes"/> that has compiled patterns, which later rows can use.</summary>
+    public long SetupBytes { get; set; }
+
     /// <summary>Adds to <see cref="WorkBytes"/>, and fails with 54000 if one evaluation needs more than its limit.</summary>
     public void Spend(long bytes)
     {

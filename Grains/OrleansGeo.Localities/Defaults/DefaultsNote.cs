@@ -7,7 +7,8 @@ namespace OrleansGeo.Localities;
 /// <para>
 /// <b>Exactly once.</b> The outcome of a request is recorded beside the key of its row. So every attempt must generate the same key, also
 /// from a sequence or from the time. Before a request with an idempotency key writes such a row, it records its inputs at a place that
-/// follows from its id alone. The first note stays for longer than the outcome, and every attempt uses it.
+/// follows from the request. Every attempt uses the first note. It is kept for as long as a client may repeat the request after its first
+/// attempt, and no longer: a request that is executed again after its outcome has expired must get new values.
 /// </para>
 /// </summary>
 /// <param name="Now">The result of now().</param>
@@ -20,34 +21,45 @@ internal sealed record DefaultsNote(HlcTimestamp Now, string Region, ImmutableSo
 
     private const byte Format = 1;
 
-    private static readonly long s_retainMs = (long)(2 * IdempotencyTable.Kept).TotalMilliseconds;
-
     /// <summary>Returns the key beside which the note of a request is recorded.</summary>
-    public static Key AnchorOf(TableInfo table, ImmutableArray<byte> requestId) =>
-        TableKeys.Row(table.Id, SequenceCounter.Index, Datum.FromInt64(0), Datum.FromBytes([.. requestId]));
+    /// <param name="table">The table.</param>
+    /// <param name="positions">The columns that the request generates.</param>
+    /// <param name="region">The home region that the client named; null without one.</param>
+    /// <param name="requestId">The id of the request.</param>
+    public static Key AnchorOf(TableInfo table, IEnumerable<int> positions, string? region, ImmutableArray<byte> requestId)
+    {
+        // Only the first partition is the same for all attempts, whatever changes. An attempt that misses a note for checked values still
+        // has the same key, so it cannot make another row.
+        var isNear = region is not null && table.Spec.Locality is TableLocality.RegionalByRow
+            && !positions.Any(RowLayout.Of(table).Defaults.DecidesPlace);
+        var partition = (isNear ? table.OpenIn(region!)?.Id : null) ?? table.Id;
+        return TableKeys.Row(partition, SequenceCounter.Index, Datum.FromInt64(0), Datum.FromBytes([.. requestId]));
+    }
+
+    /// <summary>Returns the name of the note of some writes. Other writes with the same idempotency key do not get its values.</summary>
+    public static RequestName NameOf(TableInfo table, ImmutableArray<RowWrite> writes, ImmutableArray<byte> requestId) => new(
+        requestId, RequestIds.Hash(writes.SelectMany(write => RequestIds.BodyHash(table.Id, write)).ToArray().AsSpan()),
+        (long)IdempotencyTable.Kept.TotalMilliseconds);
 
     /// <summary>Returns the note of an earlier attempt; null if there is none, or if that is not known.</summary>
-    public static async Task<DefaultsNote?> FindAsync(GatewayServices core, RequestState scope, TableInfo table, ImmutableArray<byte> id)
-    {
-        var anchor = AnchorOf(table, id);
-        return Of(await core.AskAsync(scope, anchor, IdempotencyLookup.FindRecord(anchor, NameOf(id))));
-    }
+    public static async Task<DefaultsNote?> FindAsync(GatewayServices core, RequestState scope, Key anchor, RequestName name) =>
+        Of(await core.AskAsync(scope, anchor, IdempotencyLookup.FindRecord(anchor, name)));
 
     /// <summary>Records this note unless the request has one. Returns the note that counts.</summary>
     public async Task<(DefaultsNote? Note, GeoError? Error)> RecordAsync(
-        GatewayServices core, RequestState scope, TableInfo table, ImmutableArray<byte> id)
+        GatewayServices core, RequestState scope, Key anchor, RequestName name)
     {
         if (PlantedBug.Is(BugGeneratesAgain))
         {
             return (this, null);
         }
 
-        var (anchor, content) = (AnchorOf(table, id), new RangeOutcome.Refused(0, RefusalReason.Note, Now) { Content = Encode() });
-        var end = await core.AskAsync(scope, anchor, new RangeOperation.RefuseRequest(anchor, NameOf(id), content));
-        return Of(end) is { } note ? (note, null) : (null, end.Error ?? CatalogReader.Unexpected(end.Outcome));
+        var content = new RangeOutcome.Refused(0, RefusalReason.Note, Now) { Content = Encode() };
+        var end = await core.AskAsync(scope, anchor, new RangeOperation.RefuseRequest(anchor, name, content));
+        return Of(end) is { } note ? (note, null)
+            : (null, end.Outcome is RangeOutcome.RequestMismatch ? IdempotencyTable.Mismatch
+                : end.Error ?? CatalogReader.Unexpected(end.Outcome));
     }
-
-    private static RequestName NameOf(ImmutableArray<byte> id) => new(id, RowWrites.EmptyBodyHash, s_retainMs);
 
     private static DefaultsNote? Of(CallEnd end)
     {

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using OrleansGeo.Expressions;
+using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Localities;
 
@@ -104,13 +105,14 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         }
 
         var noteId = Array.Exists(columns, column => defaults.MustRepeat(column.Key)) ? requestId : null;
-        var (note, error) = await ChooseAsync(scope, table, columns, noteId);
+        var name = noteId is { } named ? await RunAsync(writes.Length, () => DefaultsNote.NameOf(table, writes, named)) : null;
+        var (note, error) = await ChooseAsync(scope, table, columns, name);
         var id = noteId ?? core.RandomId();
         return note is null ? (writes, error) : await RunAsync(writes.Length, () => Fill(table, writes, missing, note, id));
     }
 
     /// <summary>Returns the keys that are written to complete some writes, in rounds. A cache is taken to have enough values.</summary>
-    public IEnumerable<Key[]> WrittenKeys(IEnumerable<(TableInfo Table, RowWrite Write)> writes, bool mayRepeat)
+    public IEnumerable<Key[]> WrittenKeys(IEnumerable<(TableInfo Table, RowWrite Write)> writes, bool mayRepeat, string? region)
     {
         foreach (var rows in writes.GroupBy(static row => row.Table.Id))
         {
@@ -125,16 +127,16 @@ internal sealed class GeneratedDefaults(GatewayServices core)
 
             if (mayRepeat && Array.Exists(missing, defaults.MustRepeat))
             {
-                yield return [DefaultsNote.AnchorOf(table, [])];
+                yield return [DefaultsNote.AnchorOf(table, missing, region, [])];
             }
         }
     }
 
-    private async ValueTask<T> RunAsync<T>(int rows, Func<T> work) => rows > FewRows ? await core.Host.RunBesideAsync(work) : work();
+    private ValueTask<T> RunAsync<T>(int rows, Func<T> work) => core.RunAsync(rows > FewRows, work);
 
     // The columns are positions, each with the number of its missing values.
     private async Task<(DefaultsNote? Note, GeoError? Error)> ChooseAsync(
-        RequestState scope, TableInfo table, KeyValuePair<int, int>[] columns, ImmutableArray<byte>? noteId)
+        RequestState scope, TableInfo table, KeyValuePair<int, int>[] columns, RequestName? name)
     {
         var numbered = Array.FindAll(columns, column => table.Spec.Columns[column.Key].Sequence is not null);
         var taken = await scope.InParallelAsync(numbered, (part, one) => core.Sequences.NextAsync(part, table, one.Key, one.Value));
@@ -142,15 +144,16 @@ internal sealed class GeneratedDefaults(GatewayServices core)
         var numbers = numbered.Zip(taken).Where(static one => one.Second.Values is not null)
             .ToImmutableSortedDictionary(one => table.ColumnIds[one.First.Key], static one => one.Second.Values!);
         var own = new DefaultsNote(core.Host.WallTime, scope.Region ?? core.Host.Self.Region, numbers);
-        if (noteId is not { } id || error is { Kind: not GeoErrorKind.Unprocessable })
+        if (name is null || error is { Kind: not GeoErrorKind.Unprocessable })
         {
             return (error is null ? own : null, error);
         }
 
         // An earlier attempt may have taken the last values of a sequence.
+        var anchor = DefaultsNote.AnchorOf(table, columns.Select(static column => column.Key), scope.Region, name.Id);
         (var first, error) = error is null
-            ? await own.RecordAsync(core, scope, table, id)
-            : (await DefaultsNote.FindAsync(core, scope, table, id), error);
+            ? await own.RecordAsync(core, scope, anchor, name)
+            : (await DefaultsNote.FindAsync(core, scope, anchor, name), error);
         if (first is null)
         {
             return (null, error);

@@ -6,6 +6,9 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class Sequences(GatewayServices core)
 {
+    /// <summary>Test builds only: a node hands out the values that it has cached before a setval through another node.</summary>
+    public const string BugKeepsCache = "sequences.keeps-cache";
+
     // The deadline of a request says nothing about the rows here: no row was written yet.
     private static readonly GeoError s_late =
         GatewayServices.Deadline("the values of a sequence did not arrive in time; nothing was written");
@@ -44,7 +47,7 @@ internal sealed class Sequences(GatewayServices core)
         }
     }
 
-    /// <summary>Sets a sequence as setval does. Other nodes first use up the values that they have cached.</summary>
+    /// <summary>Sets a sequence as setval does. Other nodes keep their cached values until the table changes.</summary>
     /// <param name="scope">The state of the request.</param>
     /// <param name="table">The table.</param>
     /// <param name="position">The position of the column.</param>
@@ -64,10 +67,12 @@ internal sealed class Sequences(GatewayServices core)
         return error;
     }
 
-    // A supply that is replaced still serves the callers that it has.
+    // A supply that is replaced still serves the callers that it has. The version is that of the node, because the caller's may be older.
     private Supply SupplyOf(SequenceCounter counter)
     {
-        if (_supplies.TryGetValue(counter.Key, out var known) && known.Counter.Sequence == counter.Sequence)
+        var version = core.View.TableOf(counter.Table.Id)?.Info.SchemaVersion ?? 0;
+        if (_supplies.TryGetValue(counter.Key, out var known) && known.Counter.Sequence == counter.Sequence
+            && (known.SchemaVersion == version || PlantedBug.Is(BugKeepsCache)))
         {
             return known;
         }
@@ -77,7 +82,7 @@ internal sealed class Sequences(GatewayServices core)
             _supplies.Remove(key);
         }
 
-        return _supplies[counter.Key] = new(counter);
+        return _supplies[counter.Key] = new(counter, version);
     }
 
     private async Task ServeAsync(Supply supply)
@@ -119,9 +124,11 @@ internal sealed class Sequences(GatewayServices core)
     }
 
     /// <summary>The values of a sequence that this node has taken and not handed out, and the callers that wait for more.</summary>
-    private sealed class Supply(SequenceCounter counter)
+    private sealed class Supply(SequenceCounter counter, int schemaVersion)
     {
         public SequenceCounter Counter => counter;
+
+        public int SchemaVersion => schemaVersion;
 
         public Queue<long> Values { get; } = new();
 

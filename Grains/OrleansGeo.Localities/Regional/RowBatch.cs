@@ -68,9 +68,10 @@ internal sealed class RowBatch(
     private async Task WriteAsync(int position, Task before)
     {
         await before;
-        if (Requests.WriteSizes.Of(writes[position]) > LargeWriteBytes)
+        if (Requests.WriteSizes.Of(writes[position]) > LargeWriteBytes
+            || (core.View.FindTable(table) is { } known && CostlyWork.HasCostlyChecks(known.Info)))
         {
-            // Many writes begin at once, and to map and hash a large one takes a while.
+            // Many writes begin at once, and it takes a while to map and hash a large one, or to test costly checks.
             await Task.Yield();
         }
 

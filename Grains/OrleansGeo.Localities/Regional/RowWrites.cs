@@ -125,7 +125,7 @@ internal sealed class RowWrites(
         RequestState scope, TableInfo table, RowWrite write, RequestName name, bool mayRepeat, bool isRepeated)
     {
         if (mayRepeat && (isRepeated || !table.Earlier.IsEmpty)
-            && await lookup.FindOutcomeAsync(scope, EarlierRequest.Of(table, write, name.Id, scope.Region, isRepeated), name) is { } known)
+            && await FindOutcomeAsync(scope, table, write, name, isRepeated) is { } known)
         {
             return known.ToResult(scope, table, known.Result?.Writes[0].Key ?? write.Key);
         }
@@ -159,6 +159,14 @@ internal sealed class RowWrites(
         var several = RegionalByRowRequest.Of(table, write, key, mapped);
         var answer = await regionalByRow.AnswerFromOutcomeAsync(scope, several, end) ?? await regionalByRow.RunAsync(scope, several, name);
         return answer.ToResult(scope, table, key);
+    }
+
+    private async Task<RegionalByRowAnswer?> FindOutcomeAsync(
+        RequestState scope, TableInfo table, RowWrite write, RequestName name, bool isRepeated)
+    {
+        var earlier = await core.RunAsync(
+            CostlyWork.HasCostlyHistory(table), () => EarlierRequest.Of(table, write, name.Id, scope.Region, isRepeated));
+        return await lookup.FindOutcomeAsync(scope, earlier, name);
     }
 
     /// <summary>Converts the result of a call to the answer to a write of one row.</summary>

@@ -140,8 +140,9 @@ internal sealed class RegionalByRowRequest
     /// <summary>The tables of the request.</summary>
     public IEnumerable<TableInfo> Tables => _tables.Values;
 
-    /// <summary>It has so many rows that it is planned beside the node's thread.</summary>
-    public bool IsLarge => _rows.Count > 32;
+    /// <summary>It has so many rows, or such costly checks, that it is planned beside the node's thread.</summary>
+    public bool IsLarge => _rows.Count > 32
+        || (_rows.Count > 1 && _mapped.Writes.Any(write => RowLayout.Of(_rows[write.Key].Table).Constraints.IsResultCostly(write)));
 
     /// <summary>It writes nothing.</summary>
     public bool IsRead => _mapped.Writes.IsEmpty;

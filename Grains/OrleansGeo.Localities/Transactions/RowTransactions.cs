@@ -38,7 +38,8 @@ internal sealed class RowTransactions(
         }
 
         var isWrite = !request.Writes.IsEmpty;
-        var ((attempt, invalid), bodyHash) = transact.IsBulk ? await core.Host.RunBesideAsync(Prepare) : Prepare();
+        var isCostly = transact.IsBulk || (request.Writes.Length > 1 && tables.Values.Any(CostlyWork.HasCostlyChecks));
+        var ((attempt, invalid), bodyHash) = await core.RunAsync(isCostly, Prepare);
         if (attempt is null)
         {
             return await RefuseAsync(scope, request, tables, idempotencyKey is null ? null : id, invalid!);
@@ -61,10 +62,16 @@ internal sealed class RowTransactions(
                 isOpen => ExecuteHereAsync(isNamed || isOpen ? name : RequestName.None));
 
         async Task<GeoResult<TransactionResult>> ExecuteHereAsync(RequestName name) => !name.IsSome ? await attempt(null)
-            : await lookup.FindOutcomeAsync(scope, EarlierRequest.Of(request, tables, id, scope.Region), name) is { } known
+            : await lookup.FindOutcomeAsync(
+                scope, await MapEarlierAsync(tables, () => EarlierRequest.Of(request, tables, id, scope.Region)), name) is { } known
                 ? Answer(scope, known)
             : await attempt(name);
     }
+
+    // The versions of one table make the rows of all tables be mapped again.
+    private ValueTask<T> MapEarlierAsync<T>(Dictionary<string, TableInfo> tables, Func<T> map) => core.RunAsync(
+        tables.Values.Any(static table => !table.Earlier.IsEmpty)
+        && tables.Values.Any(static table => CostlyWork.HasCostlyChecks(table) || CostlyWork.HasCostlyHistory(table)), map);
 
     // It uses no state of the node that can change. The attempt does.
     private (Attempt? Attempt, GeoError? Invalid) Map(
@@ -93,7 +100,8 @@ internal sealed class RowTransactions(
         RequestState scope, TransactionRequest request, Dictionary<string, TableInfo> tables, ImmutableArray<byte>? id, GeoError invalid)
     {
         if (id is not { } named || request.Writes.IsEmpty
-            || EarlierRequest.OfInvalid(request, tables, named, scope.Region) is not { Count: > 0 } earlier)
+            || await MapEarlierAsync(tables, () => EarlierRequest.OfInvalid(request, tables, named, scope.Region))
+                is not { Count: > 0 } earlier)
         {
             return scope.Fail<TransactionResult>(invalid);
         }

@@ -352,8 +352,8 @@ internal static class RowMapper
                     layout.Table, column.Name, NullNotAllowed, $"null cannot be added to the column {column.Name}");
             }
 
-            patches.Add(new(
-                layout.ValueIds[at], PatchAction.Add, values[position], RowPatch.OrZero(layout.Missing(position), column.Type)));
+            var missing = RowPatch.OrZero(layout.Missing(position), column.Type);
+            patches.Add(layout.Constraints.Bound(position, new(layout.ValueIds[at], PatchAction.Add, values[position], missing)));
         }
 
         bytes = RowPatch.Encode(CollectionsMarshal.AsSpan(patches));

@@ -32,7 +32,11 @@ internal enum PatchAction : byte
 /// <param name="Value">The value to set, merge or add.</param>
 /// <param name="Missing">The column's value in a row that does not store it, for <see cref="PatchAction.Add"/> (zero instead of null) and
 /// <see cref="PatchAction.MergeJson"/>. Null for all other actions.</param>
-internal readonly record struct ColumnPatch(int ColumnId, PatchAction Action, Datum Value, Datum Missing = default);
+internal readonly record struct ColumnPatch(int ColumnId, PatchAction Action, Datum Value, Datum Missing = default)
+{
+    /// <summary>The bound of the sum of <see cref="PatchAction.Add"/>, from <see cref="SumBounds"/>; null if it has none.</summary>
+    public Datum SumMax { get; init; }
+}
 
 /// <summary>
 /// Changes to some columns of a row as bytes, by ascending column id. The range applies them to the bytes of the row, so it needs no
@@ -45,6 +49,9 @@ internal static class RowPatch
     // Adds StoreNull, and the value to merge with if the row has none. Written only when one of them is needed.
     private const byte WithAddedDefaults = 2;
 
+    // Adds the bounds of sums. Only declared types have them, and these need a cluster whose nodes all read this version.
+    private const byte WithBounds = 3;
+
     /// <summary>Encodes a patch. The column ids must be strictly ascending.</summary>
     public static byte[] Encode(ReadOnlySpan<ColumnPatch> columns)
     {
@@ -52,15 +59,16 @@ internal static class RowPatch
         foreach (var column in columns)
         {
             var isNew = column.Action == PatchAction.StoreNull || (column.Action == PatchAction.MergeJson && !column.Missing.IsNull);
-            version = isNew ? WithAddedDefaults : version;
+            version = Math.Max(version, !column.SumMax.IsNull ? WithBounds : isNew ? WithAddedDefaults : Version);
         }
 
         var output = new CodecWriter(64);
         output.WriteByte(version);
         output.WriteUInt64((ulong)columns.Length);
         var previous = -1;
-        foreach (var (id, action, value, missing) in columns)
+        foreach (var column in columns)
         {
+            var (id, action, value, missing) = column;
             Invariant.Holds(id > previous);
             previous = id;
             output.WriteInt32(id);
@@ -74,8 +82,12 @@ internal static class RowPatch
             {
                 Invariant.Holds(IsNumber(value.Type) && missing.Type == value.Type);
                 RowCodec.WriteValue(output, missing);
+                if (version >= WithBounds)
+                {
+                    output.WriteDatum(column.SumMax);
+                }
             }
-            else if (action == PatchAction.MergeJson && version == WithAddedDefaults)
+            else if (action == PatchAction.MergeJson && version >= WithAddedDefaults)
             {
                 output.WriteDatum(missing);
             }
@@ -88,7 +100,7 @@ internal static class RowPatch
     public static ColumnPatch[] Decode(ReadOnlySpan<byte> patch)
     {
         var input = new CodecReader(patch);
-        var version = input.ReadVersion("a row patch", WithAddedDefaults);
+        var version = input.ReadVersion("a row patch", WithBounds);
         var columns = new ColumnPatch[input.ReadCount()];
         var previous = -1;
         for (var i = 0; i < columns.Length; i++)
@@ -113,7 +125,8 @@ internal static class RowPatch
                 throw new CodecException("a row patch adds a value that is not a number");
             }
 
-            columns[i] = new(id, action, value, missing);
+            var hasBound = action == PatchAction.Add && version >= WithBounds && input.ReadBool();
+            columns[i] = new(id, action, value, missing) { SumMax = hasBound ? RowCodec.ReadValue(ref input) : Datum.Null };
             previous = id;
         }
 
@@ -195,7 +208,7 @@ internal static class RowPatch
                 var number = DatumWidening.To(change.Value.Type, OrZero(before, change.Value.Type));
                 var summand = DatumWidening.To(number.Type, change.Value);
                 return number.Type == summand.Type
-                    ? TryAdd(number, summand, out after)
+                    ? TryAdd(number, summand, out after) && SumBounds.Holds(after, change.SumMax)
                     : throw new CodecException("a row patch adds to a column of another type");
         }
     }

@@ -58,8 +58,8 @@ internal sealed class Explanations(
         var complete = GeneratedDefaults.WithExamples(request, tables, core.Host.WallTime);
         var home = core.Homes.OfTransaction(complete, tables);
         return AfterDefaultsAsync(
-            ranges, request.Writes.Where(one => tables.ContainsKey(one.Table)).Select(one => (tables[one.Table], one.Write)), isNamed,
-            ranges.PlanAsync(home, from => writes.TransactAsync(scope, from, complete, tables, isNamed || home is not null)));
+            scope, ranges, request.Writes.Where(one => tables.ContainsKey(one.Table)).Select(one => (tables[one.Table], one.Write)),
+            isNamed, ranges.PlanAsync(home, from => writes.TransactAsync(scope, from, complete, tables, isNamed || home is not null)));
     }
 
     private Task<Planned> WriteAsync(RequestState scope, ExplainedRanges ranges, TableInfo table, RowWrite write, bool isNamed, bool isNew)
@@ -67,17 +67,17 @@ internal sealed class Explanations(
         var complete = RowLayout.Of(table).Defaults.WithExamples(write, core.Host.WallTime);
         var home = core.Homes.OfWrite(table, complete);
         return AfterDefaultsAsync(
-            ranges, [(table, write)], isNamed,
+            scope, ranges, [(table, write)], isNamed,
             ranges.PlanAsync(home, from => writes.WriteAsync(scope, from, table, complete, isNamed || home is not null, isNew)));
     }
 
     private async Task<Planned> AfterDefaultsAsync(
-        ExplainedRanges ranges, IEnumerable<(TableInfo Table, RowWrite Write)> rows, bool isNamed, Task<Planned> rest)
+        RequestState scope, ExplainedRanges ranges, IEnumerable<(TableInfo Table, RowWrite Write)> rows, bool isNamed, Task<Planned> rest)
     {
         var planned = await rest;
         return planned.Work is not { } work ? planned : planned with
         {
-            Work = core.Defaults.WrittenKeys(rows, isNamed).Reverse()
+            Work = core.Defaults.WrittenKeys(rows, isNamed, scope.Region).Reverse()
                 .Aggregate(work, (later, keys) => RequestWork.Then(ranges.Write(keys), later)),
         };
     }

@@ -1,3 +1,5 @@
+using OrleansGeo.Schema;
+
 namespace OrleansGeo.Sql;
 
 /// <summary>
@@ -36,7 +38,9 @@ internal sealed class StatementSequences(PartRun run, SqlTransaction? transactio
 
         if (transaction?.NextOf(counter) is null)
         {
-            return await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled) is { } error ? throw Refused(error) : true;
+            var error = await run.Core.Sequences.SetAsync(run.Scope, table, column, given, isCalled)
+                ?? (counter.Block > 1 ? await SequenceCaches.DropAsync(run.Core, run.Scope, table) : null);
+            return error is null ? true : throw Refused(error);
         }
 
         transaction.SetNext(

@@ -50,6 +50,9 @@ internal sealed class SimNodeScheduler : NodeScheduler
     /// <summary>The number of waiting work items.</summary>
     public int Waiting => _queue.Count;
 
+    /// <summary>The number of calls of <see cref="RunBesideAsync"/>.</summary>
+    public int RunsBeside { get; private set; }
+
     /// <summary>Pauses the process, like SIGSTOP. New work waits until the end of the pause.</summary>
     public void Pause(long micros) => PausedUntilMicros = Math.Max(PausedUntilMicros, _world.NowMicros + micros);
 
@@ -63,6 +66,7 @@ internal sealed class SimNodeScheduler : NodeScheduler
     public override Task<T> RunBesideAsync<T>(Func<T> work)
     {
         var done = new TaskCompletionSource<T>();
+        RunsBeside++;
         Post(_ => RunBeside(work, done), null);
         return done.Task;
     }

@@ -101,6 +101,17 @@ public sealed class DefinitionTests
     }
 
     [Fact]
+    [Long]
+    public void The_record_of_a_failed_validation_quotes_no_value()
+    {
+        var table = _story.Create(s_spec);
+        Ok(_story.Send(table, Write(WriteKind.Put, "a", ("Note~", "secret"))));
+        var operation = _story.Cluster.Do((store, options) => store.AddCheckAsync(table, new("c", "\"Note~\"::int > 0"), options, default));
+        _story.Host.RunUntil(() => (operation = _story.Cluster.Get(operation)).Ended is not null, 120_000, "the operation did not end");
+        Assert.Equal(("22P02", "the row a makes the check c fail with an error"), (operation.FailureSqlState, operation.Failure));
+    }
+
+    [Fact]
     [ShowsPlantedBug(RowConstraints.BugIgnoresPendingChecks, "a write violated a check that was being added")]
     public void A_check_is_never_added_over_a_concurrent_violation()
     {

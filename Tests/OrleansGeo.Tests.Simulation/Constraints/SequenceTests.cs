@@ -1,7 +1,9 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Schema.Backups;
 using OrleansGeo.Tests.Simulation.Backups;
+using OrleansGeo.Tests.Simulation.Retention;
 using OrleansGeo.Tests.Simulation.Seeds;
+using OrleansGeo.Tests.Simulation.Sql;
 using static OrleansGeo.Tests.Simulation.Constraints.ConstraintStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -138,6 +140,35 @@ public sealed class SequenceTests
             Assert.Equal(3, Insert(other, 1));
             Assert.Equal("23514 named", Describe(_story.Send(other, Write(WriteKind.Insert, null, ("v", ""))).Error));
         });
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(Sequences.BugKeepsCache, "row-exists")]
+    public void All_nodes_drop_their_cached_values_before_setval_returns()
+    {
+        var table = _story.Create(s_spec with { Locality = new TableLocality.RegionalByRow("region") });
+        Assert.Equal(1, Insert(table, 7));
+        Ok(_story.Host.Query(1, "INSERT INTO orders (id) VALUES (2), (1000); SELECT setval('orders_id_seq', max(id)) FROM orders"));
+        Assert.Equal(1_001, Insert(table, 7));
+    }
+
+    [Fact]
+    [Long]
+    public void A_key_that_has_expired_gets_new_values()
+    {
+        var table = _story.Create(s_spec);
+        Assert.Equal(1, Ok(_story.Send(table, s_insert, 1, "daily")).Key[0].AsInt64());
+        Skip(23);
+        Assert.Equal(1, Ok(_story.Send(table, s_insert, 2, "daily")).Key[0].AsInt64());
+        Skip(2);
+        Assert.NotEqual(1, Ok(_story.Send(table, s_insert, 3, "daily")).Key[0].AsInt64());
+
+        void Skip(int hours)
+        {
+            Assert.All(_story.Host.Nodes, node => _story.Host.Cluster.JumpClock(node, hours * 3_600_000L));
+            _story.Host.RunFor(RetentionStory.CollectedWithinMs);
+        }
     }
 
     private long Insert(TableRef table, int node) => Ok(_story.Send(table, s_insert, node)).Key[0].AsInt64();

@@ -88,6 +88,7 @@ internal sealed class RegexPattern
 
     private static Regex Build(RegexNode node, EvaluationContext context)
     {
+        context.SetupBytes += BuildWorkBytes;
         context.Spend(BuildWorkBytes);
         try
         {

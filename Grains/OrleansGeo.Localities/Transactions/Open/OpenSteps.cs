@@ -151,23 +151,40 @@ internal sealed class OpenSteps(
             return Fail(scope, incomplete);
         }
 
+        var tables = new (TableInfo? Table, GeoError? Error)[given.Length];
+        for (var i = 0; i < given.Length && (i == 0 || tables[i - 1].Error is null); i++)
+        {
+            var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, given[i].Table));
+            tables[i] = (table?.Info, error);
+        }
+
         // Generated values are derived from a new id for each step: a step that was executed is never executed again.
         var id = core.RandomId();
         var caller = scope.Region ?? core.Host.Self.Region;
         var writes = new StepWrite[given.Length];
-        for (var i = 0; i < given.Length; i++)
+        var isCostly = given.Length > 1 && Array.Exists(tables, static one => one.Table is { } table && CostlyWork.HasCostlyChecks(table));
+        if (await core.RunAsync(isCostly, Map) is { } unmapped)
         {
-            var (table, error) = await catalog.TableAsync(scope, new(transaction.Database, given[i].Table));
-            var writeId = TransactionMapper.WriteId(id.AsSpan(), i);
-            if ((error ?? StepWrite.TryMap(table!.Info, given[i].Write, writeId, caller, out writes[i])) is { } invalid)
-            {
-                return Fail(scope, TransactionMapper.At("writes", i, invalid));
-            }
+            return Fail(scope, unmapped);
         }
 
         return await _writer.WriteAsync(scope, transaction, writes, caller) is { } refused
             ? Fail(scope, refused)
             : Ok(scope, transaction, new TransactionAnswer.Written([.. writes.Select(static write => write.Row.Key)]));
+
+        GeoError? Map()
+        {
+            for (var i = 0; i < given.Length; i++)
+            {
+                var writeId = TransactionMapper.WriteId(id.AsSpan(), i);
+                if ((tables[i].Error ?? StepWrite.TryMap(tables[i].Table!, given[i].Write, writeId, caller, out writes[i])) is { } invalid)
+                {
+                    return TransactionMapper.At("writes", i, invalid);
+                }
+            }
+
+            return null;
+        }
     }
 
     private static GeoResult<TransactionAnswer> AddSavepoint(RequestState scope, OpenTransaction transaction, string name) =>

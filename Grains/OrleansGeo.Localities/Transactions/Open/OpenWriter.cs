@@ -32,6 +32,10 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         }
     }
 
+    // A transaction runs one step at a time, so another thread may work on it while the step waits.
+    private static bool AreCostly(StepWrite[] writes) =>
+        writes.Length > 1 && Array.Exists(writes, static one => RowLayout.Of(one.Row.Table).Constraints.IsResultCostly(one.Write));
+
     // If the writes meet expired rows, the transaction deletes these rows and their index entries first, and applies the writes again.
     private async Task<GeoError?> ApplyWithoutExpiredAsync(RequestState scope, OpenTransaction transaction, Func<Task<GeoError?>> apply)
     {
@@ -64,7 +68,8 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         }
 
         var before = transaction.Writes;
-        transaction.Writes = OpenWrites.Apply(transaction, writes, found, out var refusal);
+        (transaction.Writes, var refusal) =
+            await core.RunAsync(AreCostly(writes), () => (OpenWrites.Apply(transaction, writes, found, out var error), error));
         return refusal ?? await _entries.AddEntriesAsync(scope, transaction, before, found, writes);
     }
 
@@ -90,7 +95,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         }
 
         var before = transaction.Writes;
-        return TransactionRowLocator.Apply(transaction, extended, found, caller)
+        return await core.RunAsync(AreCostly(writes), () => TransactionRowLocator.Apply(transaction, extended, found, caller))
             ?? await _entries.AddEntriesAsync(scope, transaction, before, found, writes);
     }
 }

@@ -18,6 +18,8 @@ internal sealed class RowConstraints
     /// <summary>Test builds only: the row that results from a merge or increment is not tested.</summary>
     public const string BugSkipsResults = "checks.skips-results";
 
+    private const int CheapChecksCharsMax = 400;
+
     // Assignments read nothing from a context, and only add up their work in it.
     private static EvaluationContext Context => s_context ??= new();
 
@@ -27,6 +29,7 @@ internal sealed class RowConstraints
     private readonly RowLayout _layout;
     private readonly CompiledCheck[] _checks;
     private readonly bool[] _hasLimits;
+    private readonly Datum[] _sumsMax;
     private readonly int _changing = -1;
     private readonly StoredType? _nextType;
 
@@ -48,10 +51,29 @@ internal sealed class RowConstraints
         _checks = [.. checks.OrderBy(static check => check.Name, StringComparer.Ordinal)];
         _hasLimits = [.. layout.Types.Select((type, position) => type.HasLimits() || position == _changing)];
         (_layout, IsEmpty) = (layout, _checks.Length == 0 && !_hasLimits.Contains(true));
+        AreCostly = !Array.TrueForAll(_checks, static check => check.HasFixedCost)
+            || spec.Checks.Concat(pending).Sum(static check => check.Expression.Length) > CheapChecksCharsMax;
+        _sumsMax =
+        [
+            .. layout.Types.Select((type, position) => position == _changing || IsChecked(position) ? Datum.Null : SumBounds.MaxOf(type)),
+        ];
+    }
+
+    private enum Change
+    {
+        None,
+        Given,
+        FromStored,
+
+        // A sum that only the gateway can round or refuse.
+        UnfittedSum,
     }
 
     /// <summary>True if every value of the stored types is allowed.</summary>
     public bool IsEmpty { get; }
+
+    /// <summary>True if the checks of one row can take milliseconds. Several rows must then be tested beside the node's thread.</summary>
+    public bool AreCostly { get; }
 
     /// <summary>True if a check uses the column at a position.</summary>
     public bool IsChecked(int position) => Array.Exists(_checks, check => check.Positions.Contains(position));
@@ -115,6 +137,10 @@ internal sealed class RowConstraints
         return Test(values, check => IsTouched(check, changes) && IsDecided(check, changes));
     }
 
+    /// <summary>Returns the addition to a column with the bound of its type, if a range can then keep the sum within that type.</summary>
+    public ColumnPatch Bound(int position, ColumnPatch addition) => BoundedSummand(position, addition.Value) is { } summand
+        ? addition with { Value = summand, SumMax = _sumsMax[position] } : addition;
+
     /// <summary>True if it depends on the stored row whether a write is allowed, or what it stores.</summary>
     public bool NeedsStoredRow(RowWrite write) =>
         !IsEmpty && write.Kind is WriteKind.Merge or WriteKind.Increment && NeedsStoredRow(ChangesOf(write));
@@ -133,7 +159,7 @@ internal sealed class RowConstraints
 
         var row = _layout.Decode(key.AsSpan(), result);
         var sums = new List<ColumnPatch>();
-        foreach (var position in _layout.ValuePositions.Where(position => changes[position] == PatchAction.Add && _hasLimits[position]))
+        foreach (var position in _layout.ValuePositions.Where(position => changes[position] == Change.UnfittedSum))
         {
             if (Assign(position, ref row[position]) is { } violation)
             {
@@ -151,38 +177,46 @@ internal sealed class RowConstraints
         return Test(row, check => IsTouched(check, changes));
     }
 
-    private static bool IsTouched(CompiledCheck check, PatchAction?[] changes) =>
-        Array.Exists(check.Positions, position => changes[position] is not null);
+    /// <summary>True if <see cref="TestResult"/> can take milliseconds for a write.</summary>
+    public bool IsResultCostly(KeyWrite write) => AreCostly && write.Kind is WriteKind.Merge or WriteKind.Increment;
 
-    private bool IsDecided(CompiledCheck check, PatchAction?[] changes) => Array.TrueForAll(check.Positions, position =>
-        changes[position] is not (null or PatchAction.Add or PatchAction.MergeJson) || _layout.KeyPositions.Contains(position));
+    private static bool IsTouched(CompiledCheck check, Change[] changes) =>
+        Array.Exists(check.Positions, position => changes[position] != Change.None);
 
-    private bool NeedsStoredRow(PatchAction?[] changes) =>
-        changes.Where((change, position) => change == PatchAction.Add && _hasLimits[position]).Any()
+    private bool IsDecided(CompiledCheck check, Change[] changes) =>
+        Array.TrueForAll(check.Positions, position => changes[position] == Change.Given || _layout.KeyPositions.Contains(position));
+
+    private bool NeedsStoredRow(Change[] changes) => Array.IndexOf(changes, Change.UnfittedSum) >= 0
         || Array.Exists(_checks, check => IsTouched(check, changes) && !IsDecided(check, changes));
 
-    // The change of each column by position; null if it stays.
-    private PatchAction?[] ChangesOf(RowWrite write)
+    private Datum? BoundedSummand(int position, Datum value) => SumBounds.TryFit(value, _sumsMax[position]);
+
+    private Change SumOf(int position, bool isBounded) => _hasLimits[position] && !isBounded ? Change.UnfittedSum : Change.FromStored;
+
+    // The change of each column by position.
+    private Change[] ChangesOf(RowWrite write)
     {
-        var changes = new PatchAction?[_hasLimits.Length];
+        var changes = new Change[_hasLimits.Length];
         foreach (var (name, value) in write.Values)
         {
             if (_layout.PositionOf(name) is >= 0 and var position && !_layout.KeyPositions.Contains(position))
             {
-                changes[position] = write.Kind == WriteKind.Increment ? PatchAction.Add
-                    : RowMapper.IsJsonPatch(value) ? PatchAction.MergeJson : PatchAction.Set;
+                changes[position] = write.Kind == WriteKind.Increment ? SumOf(position, BoundedSummand(position, value) is not null)
+                    : RowMapper.IsJsonPatch(value) ? Change.FromStored : Change.Given;
             }
         }
 
         return changes;
     }
 
-    private PatchAction?[] ChangesOf(KeyWrite write)
+    private Change[] ChangesOf(KeyWrite write)
     {
-        var changes = new PatchAction?[_hasLimits.Length];
-        foreach (var change in RowPatch.Decode(write.Value.Span))
+        var changes = new Change[_hasLimits.Length];
+        foreach (var patch in RowPatch.Decode(write.Value.Span))
         {
-            changes[_layout.Table.ColumnIds.IndexOf(change.ColumnId)] = change.Action;
+            var position = _layout.Table.ColumnIds.IndexOf(patch.ColumnId);
+            changes[position] = patch.Action == PatchAction.Add ? SumOf(position, !patch.SumMax.IsNull)
+                : patch.Action == PatchAction.MergeJson ? Change.FromStored : Change.Given;
         }
 
         return changes;
@@ -190,9 +224,10 @@ internal sealed class RowConstraints
 
     private RowViolation? Test(ReadOnlySpan<Datum> row, Func<CompiledCheck, bool> applies)
     {
+        CheckInputs? inputs = null;
         foreach (var check in _checks)
         {
-            if (applies(check) && check.Test(row) is { } violation)
+            if (applies(check) && check.Test(row, inputs ??= new(row.Length)) is { } violation)
             {
                 return violation;
             }

@@ -63,8 +63,10 @@ internal sealed class RowDefaults
     /// True if every attempt of a request must generate the same value for a column: the value decides where the outcome of the request is
     /// recorded, or whether the request is refused before that record is read.
     /// </summary>
-    public bool MustRepeat(int position) =>
-        _layout.KeyPositions.Contains(position) || _layout.Regions?.DependsOn(position) == true || _layout.Constraints.IsChecked(position);
+    public bool MustRepeat(int position) => DecidesPlace(position) || _layout.Constraints.IsChecked(position);
+
+    /// <summary>True if the stored key of a row depends on a column.</summary>
+    public bool DecidesPlace(int position) => _layout.KeyPositions.Contains(position) || _layout.Regions?.DependsOn(position) == true;
 
     /// <summary>Returns a write with a generated value.</summary>
     public RowWrite With(RowWrite write, int position, Datum value) => Array.IndexOf(_layout.KeyPositions, position) is >= 0 and var inKey

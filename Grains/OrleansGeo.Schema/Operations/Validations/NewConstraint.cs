@@ -27,7 +27,9 @@ internal abstract class NewConstraint
     /// <summary>Returns the next record of the table, without the constraint.</summary>
     public abstract TableInfo Withdraw();
 
-    private static RowFault? FaultOf(RowViolation? violation) => violation is null ? null : new(violation.State, violation.Description);
+    // The record of the operation is stored in every region, and the message may quote values that must stay in one.
+    private static RowFault? FaultOf(RowViolation? violation) =>
+        violation is null ? null : new(violation.State, (violation with { Message = null }).Description);
 
     private sealed class NotNull(TableInfo table, int position) : NewConstraint
     {
@@ -47,7 +49,7 @@ internal abstract class NewConstraint
     {
         private readonly CompiledCheck _check = new(pending.Check, table.Spec);
 
-        public override RowFault? Test(Datum[] row) => FaultOf(_check.Test(row));
+        public override RowFault? Test(Datum[] row) => FaultOf(_check.Test(row, new(row.Length)));
 
         public override GeoError? TryAccept(out TableInfo next)
         {

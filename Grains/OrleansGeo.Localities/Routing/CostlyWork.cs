@@ -1,0 +1,16 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>Keeps the checks of several rows off the node's thread.</summary>
+internal static class CostlyWork
+{
+    /// <summary>Runs work beside the node's thread if it is costly, else at once. It must use no state that others change.</summary>
+    public static async ValueTask<T> RunAsync<T>(this GatewayServices core, bool isCostly, Func<T> work) =>
+        isCostly ? await core.Host.RunBesideAsync(work) : work();
+
+    /// <summary>True if the checks of one row of a table can take milliseconds.</summary>
+    public static bool HasCostlyChecks(TableInfo table) => RowLayout.Of(table).Constraints.AreCostly;
+
+    /// <summary>True if a table has earlier versions, and it can take milliseconds to map a row by each.</summary>
+    public static bool HasCostlyHistory(TableInfo table) =>
+        !table.Earlier.IsEmpty && (HasCostlyChecks(table) || table.Earlier.Any(static earlier => HasCostlyChecks(earlier.Table)));
+}

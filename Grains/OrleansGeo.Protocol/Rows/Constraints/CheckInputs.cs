@@ -1,0 +1,37 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>The state that all checks of one row share: its converted values, and the work that is left.</summary>
+internal sealed class CheckInputs(int columns)
+{
+    private const int WorkPerJsonChar = 4;
+
+    // While the type of a column changes, checks see it in two types.
+    private readonly (StoredType? Type, SqlValue Value)[] _converted = new (StoredType?, SqlValue)[columns];
+    private long _workLeftBytes = CompiledCheck.WorkBytesMax;
+
+    /// <summary>Returns the value of a column as SQL sees it.</summary>
+    /// <exception cref="SqlException">The value cannot be converted, or the row has needed too much work.</exception>
+    public SqlValue ValueOf(int position, StoredType type, Datum stored, EvaluationContext context)
+    {
+        ref var known = ref _converted[position];
+        if (known.Type != type)
+        {
+            known = (type, type.ToSql(stored, context));
+            Spend(stored.Type == DatumType.Json ? (long)WorkPerJsonChar * stored.AsJson().Length : known.Value.WorkBytes);
+        }
+
+        return known.Value;
+    }
+
+    /// <summary>Counts work that was done.</summary>
+    /// <exception cref="SqlException">The row has needed too much work.</exception>
+    public void Spend(long bytes)
+    {
+        if ((_workLeftBytes -= bytes) < 0)
+        {
+            throw new SqlException(SqlStates.LimitExceeded, "the checks of the table need too much work for one row; use smaller values");
+        }
+    }
+}
