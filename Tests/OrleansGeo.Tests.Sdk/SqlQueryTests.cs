@@ -67,6 +67,10 @@ public sealed class SqlQueryTests(EmbeddedFixture cluster) : IClassFixture<Embed
     }
 
     [Fact]
+    public async Task Number_with_many_trailing_zeros_becomes_a_decimal() =>
+        Assert.Equal([100m], await Away.QueryAsync<decimal>($"SELECT 100::numeric(40,30)", cancellation: Cancellation));
+
+    [Fact]
     public async Task Times_are_computed_as_intervals()
     {
         var hour = TimeSpan.FromHours(1);

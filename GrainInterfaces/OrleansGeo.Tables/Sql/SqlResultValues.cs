@@ -47,10 +47,17 @@ internal sealed class SqlResultValues(ColumnMap property, SqlResultColumn column
         };
     }
 
+    // A number arrives as text if a decimal has no room for its trailing zeros.
+    private Datum? DecimalOf(Datum text) => column.Type == "numeric" && text.AsString().Contains('.', StringComparison.Ordinal)
+        && DatumText.TryParse(DatumType.Decimal, text.AsString().TrimEnd('0').TrimEnd('.'), out var number, out _)
+        ? number : default(Datum?);
+
     private Datum Convert(Datum value) => (value.Type, property.Type) switch
     {
         (DatumType.Decimal, DatumType.Int64) => DatumWidening.Back(DatumType.Int64, value.WithoutTrailingZeros()),
         (DatumType.Decimal, DatumType.Float64) => Datum.FromFloat64((double)value.AsDecimal()),
+        (DatumType.String, DatumType.Decimal or DatumType.Int64 or DatumType.Float64) when DecimalOf(value) is { } number =>
+            Convert(number),
         (DatumType.Int64, DatumType.Float64) => Datum.FromFloat64(value.AsInt64()),
 
         // The time zone of SQL is UTC.

@@ -21,8 +21,12 @@ internal static class ResultValues
 
         // A result keeps the padding of a char(n).
         var stored = type.IsString || type.Kind is TypeKind.Unknown or TypeKind.RegType ? null : StoredType.Declared(type);
-        return value => stored?.TryStore(value) ?? Datum.FromString(type.Format(value));
+        return value => stored?.TryStore(value) is { } datum && HasAllDigits(datum, value) ? datum : Datum.FromString(type.Format(value));
     }
+
+    // A decimal drops the trailing zeros for which it has no room.
+    private static bool HasAllDigits(Datum datum, SqlValue value) =>
+        datum.Type != DatumType.Decimal || Numeric.ScaleIfSmall(value) >= 0 || datum.AsDecimal().Scale == value.AsNumeric.Scale;
 
     // PostgreSQL's text without its spaces; null if it is too deep for clients. The stored form would drop the last zero of 1.50.
     private static Datum? JsonOf(SqlValue value)
