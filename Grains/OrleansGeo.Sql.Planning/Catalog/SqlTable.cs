@@ -64,6 +64,11 @@ internal sealed record SqlTable(
     /// <summary>The positions of the columns of a primary key that is only a unique index, because it was added later; else null.</summary>
     public ImmutableArray<int>? AddedPrimaryKey { get; init; }
 
+    /// <summary>
+    /// Unique keys that serve only ON CONFLICT. Their entries lack the order of SQL, or rows may differ only in what SQL does not see.
+    /// </summary>
+    public ImmutableArray<SqlIndex> ConflictKeys { get; init; } = [];
+
     /// <summary>A position that a read can ask for besides the columns. Its value is a bytea that identifies the stored row.</summary>
     public int RowHandle => Columns.Length;
 

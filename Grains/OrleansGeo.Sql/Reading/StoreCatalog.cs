@@ -42,6 +42,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             Tag = table,
             PrimaryKeyName = KeyNameOf(table),
             AddedPrimaryKey = added is null ? null : [.. added.Columns.Select(static column => column.Column)],
+            ConflictKeys = [.. ConflictKeysOf(table)],
         };
     }
 
@@ -68,6 +69,14 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             : new ColumnDefault.Fixed(SqlValue.Text(
                 column.Default is { IsNull: false } usual ? usual.AsString() : RegionalByRowRequest.FallbackOf(table, caller).Region));
 
+    private static IEnumerable<SqlIndex> ConflictKeysOf(TableInfo table) => table.Spec.Indexes
+        .Where((index, position) => index.Unique && table.IndexStates[position].Phase == IndexPhase.Ready)
+        .Prepend(new(KeyNameOf(table), table.Spec.PrimaryKey, Unique: true)).Where(index => !IndexOf(table, index).IsUnique)
+        .Select(index => new SqlIndex(index.Name, [.. index.Columns.Select(element => PartOf(table, element))], IsUnique: true));
+
+    private static SqlIndexColumn PartOf(TableInfo table, string element) =>
+        new(table.IndexOf(IndexSpec.ColumnOf(element)), IndexSpec.IsLower(element));
+
     // Stored times that SQL sees as equal can differ in their nanoseconds. So the columns after a time have no order, and the index is not
     // unique for SQL. JSON has another order in keys than in SQL.
     private static SqlIndex IndexOf(TableInfo table, IndexSpec index)
@@ -75,11 +84,11 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         var columns = ImmutableArray.CreateBuilder<SqlIndexColumn>();
         foreach (var element in index.Columns)
         {
-            var position = table.IndexOf(IndexSpec.ColumnOf(element));
-            var type = RowLayout.Of(table).Types[position];
+            var part = PartOf(table, element);
+            var type = RowLayout.Of(table).Types[part.Column];
             if (type.KeepsOrder)
             {
-                columns.Add(new(position, IndexSpec.IsLower(element)));
+                columns.Add(part);
             }
 
             if (!type.KeepsOrder || type.HasNanoseconds)

@@ -19,7 +19,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
         scope.Statement.Writes.Where(write => write.Table.Name.Text.Equals(Table.Name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The primary key and the unique indexes.</summary>
-    public IEnumerable<SqlIndex> UniqueKeys => Table.Indexes.Where(index => index.IsUnique)
+    public IEnumerable<SqlIndex> UniqueKeys => Table.Indexes.Where(index => index.IsUnique).Concat(Table.ConflictKeys)
         .Prepend(new(Table.PrimaryKeyName, Table.KeyOf(null), IsUnique: true)).Where(index => !index.Columns.IsEmpty);
 
     /// <summary>Returns the position of a column. Like every name without quotes, it may differ in case if nothing else matches.</summary>
