@@ -8,6 +8,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>The maximum size of all results of a request.</summary>
     public const long ResultBytesMax = 16L << 20;
 
+    /// <summary>Test builds only: replicas get no work but their spans. This must change no result.</summary>
+    public const string WithoutPushdown = "sql.without-pushdown";
+
     private readonly QueryThread _thread = new(run.Core.Host, run.Prepared.IsLight);
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
@@ -37,7 +40,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         return new SqlResults(results.MoveToImmutable());
     });
 
-    IRowCursor IRowSource.Open(TableRead read) => new StoreCursor(read, IsOnlyRead, _thread, reads, _context);
+    IRowCursor IRowSource.Open(TableRead read) => new StoreCursor(
+        PlantedBug.Is(WithoutPushdown) ? read with { Hints = [], Fragment = null } : read, IsOnlyRead, _thread, reads, _context);
 
     async ValueTask IQueryHost.YieldAsync(long heldBytes)
     {

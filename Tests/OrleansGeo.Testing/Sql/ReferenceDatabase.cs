@@ -40,19 +40,22 @@ public sealed class ReferenceDatabase : IAsyncDisposable
     {
         var database = new ReferenceDatabase(server);
         await database._server.OpenAsync();
-        await QueryAsync(database._server, $"CREATE DATABASE {database._name} TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C.utf8'");
+        Query(database._server, $"CREATE DATABASE {database._name} TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C.utf8'");
         await database._database.OpenAsync();
-        await QueryAsync(database._database, $"{script};\nSET jit = off");
-        var types = await QueryAsync(database._database, "SELECT oid, format_type(oid, NULL) FROM pg_type");
+        Query(database._database, $"{script};\nSET jit = off");
+        var types = Query(database._database, "SELECT oid, format_type(oid, NULL) FROM pg_type");
         database._typeNames = types.Rows.ToDictionary(row => uint.Parse(row[0]!), row => row[1]!);
         return database;
     }
 
-    public async Task<List<string>> RunAsync(string sql)
+    public Task<List<string>> RunAsync(string sql) => Task.FromResult(Run(sql));
+
+    /// <summary>Runs a statement on the calling thread, which a simulation must not leave.</summary>
+    public List<string> Run(string sql)
     {
         try
         {
-            var (columns, rows, changed) = await QueryAsync(_database, sql);
+            var (columns, rows, changed) = Query(_database, sql);
             return ResultText.Rows(sql, columns.Select(column => (column.Name, _typeNames[column.Type])), rows, changed);
         }
         catch (PostgresException error)
@@ -62,12 +65,12 @@ public sealed class ReferenceDatabase : IAsyncDisposable
     }
 
     /// <summary>Returns the lines that describe the tables and their rows.</summary>
-    public async Task<List<string>> ReadTablesAsync()
+    public List<string> ReadTables()
     {
         var lines = new List<string>();
-        foreach (var table in (await QueryAsync(_database, TablesQuery)).Rows)
+        foreach (var table in Query(_database, TablesQuery).Rows)
         {
-            var rows = await QueryAsync(_database, $"SELECT to_json(ARRAY[{table[2]}]) FROM {table[0]}");
+            var rows = Query(_database, $"SELECT to_json(ARRAY[{table[2]}]) FROM {table[0]}");
             lines.AddRange([table[1]!, .. rows.Rows.Select(row => row[0]!)]);
         }
 
@@ -77,24 +80,24 @@ public sealed class ReferenceDatabase : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _database.DisposeAsync();
-        await QueryAsync(_server, $"DROP DATABASE {_name} WITH (FORCE)");
+        Query(_server, $"DROP DATABASE {_name} WITH (FORCE)");
         await _server.DisposeAsync();
     }
 
-    private static async Task<(List<(string Name, uint Type)> Columns, List<string?[]> Rows, long? Changed)> QueryAsync(
+    private static (List<(string Name, uint Type)> Columns, List<string?[]> Rows, long? Changed) Query(
         NpgsqlConnection connection, string sql)
     {
-        await using var command = new NpgsqlCommand(sql, connection) { AllResultTypesAreUnknown = true };
-        await using var reader = await command.ExecuteReaderAsync();
+        using var command = new NpgsqlCommand(sql, connection) { AllResultTypesAreUnknown = true };
+        using var reader = command.ExecuteReader();
         var ordinals = Enumerable.Range(0, reader.FieldCount).ToList();
         var columns = ordinals.ConvertAll(index => (reader.GetName(index), reader.GetDataTypeOID(index)));
         var rows = new List<string?[]>();
-        while (await reader.ReadAsync())
+        while (reader.Read())
         {
             rows.Add([.. ordinals.Select(index => reader.IsDBNull(index) ? null : reader.GetString(index))]);
         }
 
-        while (await reader.NextResultAsync())
+        while (reader.NextResult())
         {
             // A later statement of a script may still fail.
         }

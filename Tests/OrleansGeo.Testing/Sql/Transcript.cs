@@ -114,6 +114,15 @@ public static class ResultText
 
     public static List<string> Error(string state, string message = "") => [$"{ErrorPrefix}{state} {message}".TrimEnd()];
 
+    /// <summary>Tells if a result is an error whose SQLSTATE begins with one of these texts, or any error if there are none.</summary>
+    public static bool Fails(List<string> result, params string[] states) =>
+        states.DefaultIfEmpty("").Any(state => result[0].StartsWith(ErrorPrefix + state));
+
+    public static string StateOf(List<string> error) => error[0].Split(' ')[1];
+
+    public static string Difference(string sql, List<string> expected, List<string> actual) =>
+        $"{sql}\n  expected {string.Join(" / ", expected.Take(40))}\n  actual   {string.Join(" / ", actual.Take(40))}";
+
     /// <summary>Prints rows. They are sorted, unless the statement orders them itself.</summary>
     public static List<string> Rows(
         string sql, IEnumerable<(string Name, string Type)> columns, IEnumerable<IEnumerable<string?>> rows, long? changed = null)

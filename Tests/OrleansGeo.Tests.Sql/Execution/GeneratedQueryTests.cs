@@ -21,7 +21,7 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
         await using var database = await ReferenceDatabase.CreateAsync(server.Connect(), "SET statement_timeout = '5s'");
         await CompareAsync(seeds: 100, async schema =>
         {
-            await database.RunAsync(schema.Script + "ANALYZE p, q, r, s");
+            await database.RunAsync(schema.Script);
             return database.RunAsync;
         });
     }
@@ -29,7 +29,7 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
     private static Task CompareWithPlainExecutionAsync(int seeds) => CompareAsync(seeds, schema =>
     {
         var plain = new MemoryEngine(schema.CreateTables()) { Options = new() { Optimizes = false }, YieldsMax = 200 };
-        return Task.FromResult<Func<string, Task<List<string>>>>(sql => RunAsync(plain, sql));
+        return Task.FromResult<Func<string, Task<List<string>>>>(sql => TranscriptTests.RunAsync(plain, sql));
     });
 
     private static async Task CompareAsync(int seeds, Func<RandomSchema, Task<Func<string, Task<List<string>>>>> connect)
@@ -38,22 +38,19 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
         foreach (var seed in TestSeeds.Take(seeds).TakeWhile(_ => differences.Count < 20))
         {
             var random = new Prng(seed);
-            var (schema, queries) = (new RandomSchema(random), new RandomQueries(random));
+            var schema = new RandomSchema(random);
+            var queries = new RandomQueries(random, new(random, schema));
             var (reference, engine) = (await connect(schema), new MemoryEngine(schema.CreateTables()));
             for (var i = 0; i < QueriesPerSeed; i++, total++)
             {
                 var sql = queries.Next();
                 Vary(engine.Tables, random);
                 engine.Tables.AppliesFragments = i % 4 > 0;
-                var (expected, actual) = (await reference(sql), await RunAsync(engine, sql));
+                var (expected, actual) = (await reference(sql), await TranscriptTests.RunAsync(engine, sql));
                 withRows += expected.Count > 1 ? 1 : 0;
-
-                // PostgreSQL moves divisions past their protection, and refuses some full joins. A plain execution can be too slow.
-                var isUndecided = Fails(expected, SqlStates.DivisionByZero) || Fails(expected, SqlStates.QueryCanceled)
-                    || Fails(expected, SqlStates.FeatureNotSupported);
-                if (Fails(actual, SqlStates.DivisionByZero) || (!isUndecided && (!expected.SequenceEqual(actual) || Fails(expected, ""))))
+                if (!QueryResults.Agree(expected, actual))
                 {
-                    differences.Add($"GEO_SEED={seed}: {sql}\n  expected {Show(expected)}\n  actual   {Show(actual)}");
+                    differences.Add($"GEO_SEED={seed}: {ResultText.Difference(sql, expected, actual)}");
                 }
             }
         }
@@ -65,25 +62,4 @@ public sealed class GeneratedQueryTests(PostgresTranscriptTests.Server server) :
     private static void Vary(MemoryTables tables, Prng random) =>
         (tables.HasIndexes, tables.ReturnsSupersets, tables.IsAsynchronous, tables.BatchRowsMax) =
             (random.Chance(0.8), random.Chance(0.5), random.Chance(0.1), random.Chance(0.3) ? 1 + random.Below(3) : 1024);
-
-    private static bool Fails(List<string> result, string state) => result[0].StartsWith(ResultText.ErrorPrefix + state);
-
-    private static string Show(List<string> result) => string.Join(" / ", result.Take(12));
-
-    private static async Task<List<string>> RunAsync(MemoryEngine engine, string sql)
-    {
-        try
-        {
-            var result = await engine.RunAsync(sql);
-            return ResultText.Rows(sql, result.Columns, result.Rows);
-        }
-        catch (SqlException error)
-        {
-            return ResultText.Error(error.State, error.Message);
-        }
-        catch (Exception bug)
-        {
-            return [.. bug.ToString().Split('\n').Take(4)];
-        }
-    }
 }

@@ -4,7 +4,9 @@ namespace OrleansGeo.Tests.Sql.Execution;
 /// Writes queries over a <see cref="RandomSchema"/> whose results are determined. Every table and subquery has the columns id, a, b and t,
 /// so any part fits anywhere. Each division is protected from zeros by the structure of the query, so no query may fail.
 /// </summary>
-internal sealed class RandomQueries(Prng random)
+/// <param name="random">The source of all choices.</param>
+/// <param name="typed">Adds queries and sources that use the other columns of the tables; null if they have none.</param>
+internal sealed class RandomQueries(Prng random, TypedQueries? typed = null)
 {
     private readonly List<string> _commonTables = [];
     private int _names;
@@ -12,14 +14,19 @@ internal sealed class RandomQueries(Prng random)
 
     public string Next()
     {
+        if (typed is not null && (typed.IsLarge || random.Chance(0.55)))
+        {
+            return typed.Next();
+        }
+
         (_names, _tablesLeft) = (0, 6);
         var query = Query([], depth: random.Below(4));
         return random.Chance(0.3) ? $"SELECT * FROM ({query}) result {Order()}" : query;
     }
 
-    private string Pick(params string[] choices) => choices[random.Below(choices.Length)];
+    private string Pick(params string[] choices) => random.Pick(choices);
 
-    private string Maybe(double probability, Func<string> text) => random.Chance(probability) ? text() : "";
+    private string Maybe(double probability, Func<string> text) => random.Maybe(probability, text);
 
     private string Name() => $"x{_names++}";
 
@@ -70,7 +77,7 @@ internal sealed class RandomQueries(Prng random)
             3 => $"SELECT {x} AS id, {y} AS a, {Window(own, x, y, text)} AS b, {text} AS t FROM {from}",
             4 => $"SELECT * FROM (SELECT DISTINCT ON (1) {x} AS id, {y} AS a, 0 AS b, {text} AS t FROM {from} "
                 + $"ORDER BY 1, 2 DESC, 4) {Name()}",
-            5 or 6 or 7 when Pick(own) is var table => $"SELECT {table}.* FROM {from}",
+            5 or 6 or 7 when Pick(own) is var table => $"SELECT {table}.id, {table}.a, {table}.b, {table}.t FROM {from}",
             _ => $"SELECT {Maybe(0.2, () => "DISTINCT ")}{x} AS id, {Number(own, outer, depth)} AS a, {y} AS b, {text} AS t FROM {from}",
         };
     }
@@ -99,6 +106,7 @@ internal sealed class RandomQueries(Prng random)
     private string Table(string[] outer, int depth) =>
         --_tablesLeft > 0 && depth > 0 && random.Chance(0.3) ? $"({Query(outer, depth - 1)})"
         : random.Chance(0.08) ? ProtectedDivision()
+        : typed is not null && random.Chance(0.1) ? typed.Source()
         : _commonTables.Count > 0 && random.Chance(0.6) ? Pick([.. _commonTables]) : Pick("p", "q", "r", "s");
 
     private string ProtectedDivision()
@@ -108,8 +116,8 @@ internal sealed class RandomQueries(Prng random)
             $"{table} d JOIN (VALUES (1), (2), (4)) v (n) ON {column} = n",
             $"(SELECT * FROM {table} WHERE {column} * 2 <> 0) d",
             $"(SELECT * FROM {table} WHERE {column} IN (SELECT generate_series(1, 3))) d",
-            $"(SELECT * FROM {table} GROUP BY id, a, b, t HAVING sum({column}) > 0) d");
-        return random.Chance(0.5) ? $"(SELECT d.* FROM {rows} WHERE 4 / {column} < 4)"
+            $"(SELECT id, a, b, t FROM {table} GROUP BY id, a, b, t HAVING sum({column}) > 0) d");
+        return random.Chance(0.5) ? $"(SELECT id, a, b, t FROM {rows} WHERE 4 / {column} < 4)"
             : $"(SELECT id, 4 / {column} AS a, b, t FROM {rows})";
     }
 

@@ -22,7 +22,7 @@ public sealed class PostgresTranscriptTests(PostgresTranscriptTests.Server serve
 
         if (transcript.TablesPath is { } tables)
         {
-            await File.WriteAllLinesAsync(tables, await database.ReadTablesAsync(), cancellation);
+            await File.WriteAllLinesAsync(tables, database.ReadTables(), cancellation);
         }
 
         await transcript.RecordAsync(entry => database.RunAsync(entry.Sql));

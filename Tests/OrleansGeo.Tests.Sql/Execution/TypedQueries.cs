@@ -1,0 +1,156 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Tests.Sql.Execution;
+
+/// <summary>
+/// Writes queries over all columns of a <see cref="RandomSchema"/>, whose results are determined. They follow its keys, and compare columns
+/// with values of other types. The first table of a query is called x, and the second y.
+/// </summary>
+internal sealed class TypedQueries(Prng random, RandomSchema schema)
+{
+    public bool IsLarge => schema.IsLarge;
+
+    public string Next()
+    {
+        var (table, other) = (random.Pick(schema.Tables), random.Pick(schema.Tables));
+        var (from, columns) = ($"{table.Name} x{random.Maybe(0.75, () => $" WHERE {Condition(table)}")}", KeyColumns(table));
+        var (names, shown) = (List(columns, c => $"x.{c.Name}"), List(columns, c => c.Sample.Canonical($"x.{c.Name}") + $" AS c{c.Name}"));
+        var any = Column(table).Name;
+        return random.Below(14) switch
+        {
+            0 or 1 => $"SELECT * FROM {table.Name} x WHERE {Condition(table)}",
+            2 or 3 => $"SELECT {names}{random.Pick("", ", x.id", $", x.{any}", $", x.{any}::text")} FROM {from}",
+            4 => $"SELECT {random.Pick("*", $"x.id, x.{any}")} FROM {from} {Order([.. columns, table.Columns[0]])}",
+            5 => $"SELECT {shown} FROM {from} {Order(columns)}",
+            6 => $"SELECT {random.Several(3, () => Aggregate(table, "x"))} FROM {from}",
+            7 => $"SELECT {shown}, {random.Several(2, () => Aggregate(table, "x"))} FROM {from} GROUP BY {names}",
+            8 => $"SELECT {shown} FROM (SELECT DISTINCT {names} FROM {from}) x",
+            9 or 10 => $"SELECT x.id, x.{any}, y.id, y.{Column(other).Name} FROM {Join(table, other)}",
+            11 => $"SELECT x.id, {Aggregate(other, "y")} FROM {Join(table, other)} GROUP BY x.id",
+            12 => $"SELECT x.id FROM {table.Name} x WHERE {Subquery(table, other)}",
+            _ => $"SELECT count(*) FROM (SELECT x.{any} FROM {from} {random.Pick("UNION", "INTERSECT", "EXCEPT ALL")} "
+                + $"SELECT {any} FROM {other.Name}) y",
+        };
+    }
+
+    /// <summary>Returns a subquery with the columns that <see cref="RandomQueries"/> needs.</summary>
+    public string Source()
+    {
+        var (table, other) = (random.Pick(schema.Tables), random.Pick(schema.Tables));
+        return random.Chance(0.7) ? $"(SELECT id, a, b, t FROM {table.Name} x WHERE {Condition(table)})"
+            : $"(SELECT x.id, y.a, x.b, y.t FROM {Join(table, other)} ORDER BY x.id, y.id LIMIT 9)";
+    }
+
+    /// <summary>Returns a condition on the row x of a table.</summary>
+    public string Condition(RandomTable table, string row = "x") => random.Below(12) switch
+    {
+        < 4 => KeyCondition(table, row),
+        4 => $"{Condition(table, row)} AND {Condition(table, row)}",
+        5 => $"({Condition(table, row)} OR {Condition(table, row)})",
+        6 when random.Chance(0.5) => $"NOT ({Condition(table, row)})",
+        7 when KeyColumns(table) is { Length: > 1 } columns => $"({List(columns, column => $"{row}.{column.Name}")}) "
+            + (random.Chance(0.6) ? $"{Comparison()} ({List(columns, Value)})"
+                : $"IN ({random.Several(3, () => $"({List(columns, Value)})")})"),
+        _ => Test(Column(table), row),
+    };
+
+    /// <summary>Returns a value of the family of a column, with a cast to its own type.</summary>
+    public string TypedValue(RandomColumn column)
+    {
+        var type = random.Pick(column.Family.Types);
+        return $"'{random.Pick(type.Values)}'::{type.Cast}";
+    }
+
+    private static string List(RandomColumn[] columns, Func<RandomColumn, string> text) => string.Join(", ", columns.Select(text));
+
+    private string Comparison() => random.Pick("=", "=", "<", "<=", ">", ">=", "<>");
+
+    private RandomColumn Column(RandomTable table) =>
+        random.Pick(random.Chance(0.9) ? table.Columns[RandomTable.FirstTyped..] : table.Columns);
+
+    // The last keys are the drawn ones.
+    private SqlIndex Key(RandomTable table) => random.Chance(0.25) ? table.Keys.First() : random.Pick([.. table.Keys.TakeLast(3)]);
+
+    private RandomColumn[] KeyColumns(RandomTable table) => random.Chance(0.2) ? [Column(table)]
+        : [.. Key(table).Columns.Take(1 + random.Below(4)).Select(part => table.Columns[part.Column])];
+
+    private string Value(RandomColumn column) => random.Below(20) switch
+    {
+        0 => "NULL",
+        < 4 when column.Family.Others.Length > 0 => random.Pick(column.Family.Others),
+        < 12 => TypedValue(column),
+        _ => RandomTable.Literal(random.Pick(column.Sample.Values)),
+    };
+
+    private string Test(RandomColumn column, string row)
+    {
+        var (name, family) = ($"{row}.{column.Name}", column.Family);
+        return random.Below(16) switch
+        {
+            0 => $"{name} IS {random.Pick("", "NOT ")}NULL",
+            1 or 2 => $"{name} {random.Pick("IN", "IN", "IN", "NOT IN")} ({random.Several(4, () => Value(column))})",
+            3 when column.Type.Element is null => $"{name} = ANY (ARRAY[{random.Several(4, () => TypedValue(column))}])",
+            4 or 5 => $"{name} BETWEEN {Value(column)} AND {Value(column)}",
+            6 => $"{Value(column)} {Comparison()} {name}",
+            7 => $"{name} IS {random.Pick("", "NOT ")}DISTINCT FROM {Value(column)}",
+            8 => $"({name} {Comparison()} {Value(column)} OR {name} = {Value(column)})",
+            9 when family.Casts.Length > 0 => $"{name}::{random.Pick(family.Casts)} {Comparison()} {TypedValue(column)}",
+            10 or 11 or 12 when family.Tests.Length > 0 => random.Pick(family.Tests).Replace("#", name),
+            _ => $"{name} {Comparison()} {Value(column)}",
+        };
+    }
+
+    // The first columns of a key have the values of a row that exists, and the next one may have any test.
+    private string KeyCondition(RandomTable table, string row)
+    {
+        var (key, values) = (Key(table).Columns, table.Rows.Count > 0 ? random.Pick(table.Rows) : table.DrawRow(0));
+        var equal = random.Below(key.Length + 1);
+        return string.Join(" AND ", key[..equal].Select(Equality)
+            .Concat(key.Skip(equal).Take(equal == 0 || random.Chance(0.7) ? 1 : 0).Select(part => Test(table.Columns[part.Column], row))));
+
+        string Equality(SqlIndexColumn part)
+        {
+            var (column, value) = (table.Columns[part.Column], RandomTable.Literal(values[part.Column]));
+            var name = part.IsLower ? $"lower({row}.{column.Name})" : $"{row}.{column.Name}";
+            return values[part.Column] is null ? $"{name} IS NULL"
+                : random.Chance(0.3) ? $"{name} IN ({value}, {Value(column)})"
+                : $"{name} = {(part.IsLower ? $"lower({value})" : value + random.Maybe(0.5, () => $"::{column.Type}"))}";
+        }
+    }
+
+    private string Order(RandomColumn[] columns)
+    {
+        var direction = random.Pick("", "", " DESC", " NULLS FIRST", " DESC NULLS LAST");
+        return $"ORDER BY {List(columns, column => $"x.{column.Name}{(random.Chance(0.9) ? direction : " DESC")}")}"
+            + random.Maybe(0.8, () => $" LIMIT {1 + random.Below(5)}") + random.Maybe(0.2, () => $" OFFSET {random.Below(4)}");
+    }
+
+    private string Aggregate(RandomTable table, string row)
+    {
+        var (column, filter) = (Column(table), random.Maybe(0.1, () => $" FILTER (WHERE {Condition(table, row)})"));
+        var name = $"{row}.{column.Name}";
+        return random.Below(7) switch
+        {
+            < 2 when column.Sample.HasExtremes => column.Sample.Canonical($"{random.Pick("min", "max")}({name}){filter}"),
+            < 4 when column.Sample.HasSum => $"{random.Pick("sum", "avg")}({name}){filter}",
+            < 4 when column.Type == SqlType.Boolean => $"{random.Pick("bool_and", "bool_or")}({name}){filter}",
+            4 => $"count(*){filter}",
+            _ => $"count({random.Pick("", "", "DISTINCT ")}{name}){filter}",
+        };
+    }
+
+    private string Match(RandomTable other) => string.Join(" AND ", KeyColumns(other).Select(column =>
+        column.Type.IsString && random.Chance(0.2) ? $"lower(y.{column.Name}) = lower(x.{column.Name})"
+        : $"y.{column.Name} {(random.Chance(0.85) ? "=" : Comparison())} x.{column.Name}"));
+
+    private string Join(RandomTable table, RandomTable other) =>
+        $"{table.Name} x {random.Pick("JOIN", "JOIN", "LEFT JOIN")} {other.Name} y ON {Match(other)}"
+        + random.Maybe(0.3, () => $" AND {Condition(other, "y")}") + random.Maybe(0.8, () => $" WHERE {Condition(table)}");
+
+    private string Subquery(RandomTable table, RandomTable other)
+    {
+        var (name, filter) = (KeyColumns(table)[0].Name, random.Maybe(0.6, () => $" AND {Condition(other, "y")}"));
+        return random.Chance(0.5) ? $"{random.Pick("", "NOT ")}EXISTS (SELECT FROM {other.Name} y WHERE {Match(other)}{filter})"
+            : $"x.{name} {random.Pick("IN", "IN", "NOT IN", "< ALL")} (SELECT y.{name} FROM {other.Name} y WHERE true{filter})";
+    }
+}
