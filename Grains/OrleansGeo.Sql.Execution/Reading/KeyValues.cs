@@ -52,7 +52,7 @@ internal sealed class KeyValues
                 _ when values[0].IsNull => null,
                 { Form: KeyForm.Array } => await ListAsync(values[0].AsArray, frame.Run),
                 { Form: KeyForm.Pattern } => BoundPattern(values[0].AsText),
-                _ => [Bound(values[0], frame.Run.Context)],
+                _ => Bound(values[0], frame.Run.Context),
             };
         }
         catch (SqlException error) when (error.IsCausedByRow())
@@ -107,11 +107,24 @@ internal sealed class KeyValues
     }
 
     // A conversion rounds to a neighbor of the value. The bound includes that neighbor, so it loses no row.
-    private ColumnCondition Bound(SqlValue value, EvaluationContext context) => _toColumn is null ? Create(_condition.Comparison, value)
-        : Create(
-            _condition.Comparison is KeyComparison.Less or KeyComparison.LessOrEqual
-                ? KeyComparison.LessOrEqual : KeyComparison.GreaterOrEqual,
-            _toColumn(value, context));
+    private ColumnCondition[] Bound(SqlValue value, EvaluationContext context)
+    {
+        if (_toColumn is null)
+        {
+            return [Create(_condition.Comparison, value)];
+        }
+
+        try
+        {
+            var isUpper = _condition.Comparison is KeyComparison.Less or KeyComparison.LessOrEqual;
+            return [Create(isUpper ? KeyComparison.LessOrEqual : KeyComparison.GreaterOrEqual, _toColumn(value, context))];
+        }
+        catch (SqlException)
+        {
+            // The column has no neighbor of this value, such as NaN for an integer. The filter can still compare the two.
+            return [];
+        }
+    }
 
     private ColumnCondition[] BoundPattern(string pattern)
     {
