@@ -9,13 +9,16 @@ internal static class SchemaExpressions
     private static readonly Clause s_check = new("check constraints");
     private static readonly Clause s_default = new("DEFAULT expressions");
 
+    /// <summary>Reads the name of a type.</summary>
     /// <exception cref="SqlException">The text is not a supported type.</exception>
     public static SqlType ParseType(string text) => TypeOf(Whole(text, TypeParser.Parse));
 
+    /// <summary>Returns the type that a statement names.</summary>
     /// <exception cref="SqlException">The type is not supported.</exception>
     public static SqlType TypeOf(TypeSyntax syntax) =>
         SqlType.Named(syntax.Name, syntax.Modifiers.AsSpan()) is var type && syntax.IsArray ? type.ToArray() : type;
 
+    /// <summary>Reads an expression.</summary>
     /// <exception cref="SqlException">The text is not one expression.</exception>
     public static ExpressionSyntax Parse(string text) => Whole(text, ExpressionParser.Parse);
 

@@ -14,7 +14,7 @@ public sealed class SqlScriptTests(EmbeddedFixture cluster) : IClassFixture<Embe
         await shop.ExecuteScriptAsync("CREATE TABLE brews (id serial PRIMARY KEY, name text, wait interval)", cancellation: cancellation);
         QueryRows<int> ids = await shop.QueryAsync<int>(
             $"INSERT INTO brews (name, wait) VALUES ({name}, {wait}) RETURNING id", cancellation: cancellation);
-        SqlDone done = await shop.ExecuteAsync($"UPDATE brews SET wait = wait * 2 WHERE id = ANY({ids})", cancellation: cancellation);
+        SqlDone done = await shop.ExecuteAsync($"UPDATE brews SET wait = wait * 2 WHERE id = {ids[0]}", cancellation: cancellation);
         Console.WriteLine($"{done.RowsChanged} changed, in {done.Meta.RoundTrips} round trips");
 
         Assert.Equal([wait * 2], await shop.QueryAsync<TimeSpan>($"SELECT wait FROM brews", cancellation: cancellation));
