@@ -13,7 +13,6 @@ public sealed partial class TierTests
         ["Orleans/SmokeTests.cs"] = "the one test on real silos",
         ["Simulation/Seeds/SeedTests.cs"] = "a seed must give the same run in another process",
         ["Simulation/World/SimWorldTests.cs"] = "a seed must give the same run in another process",
-        ["Sql/Transcripts/PostgresTranscriptTests.cs"] = "it compares with PostgreSQL only in the long tier",
     };
 
     [Fact]

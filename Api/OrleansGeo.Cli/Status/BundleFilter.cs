@@ -22,12 +22,12 @@ internal sealed class BundleFilter(string kept)
     public static BundleFilter Tables { get; } = new(
         "tables name database id columns type nullable formerNames formerType primaryKey indexes unique storing state locality region "
         + "column as rehome except survive effectiveSurvive homeRegion failover schemaVersion expiry afterSeconds keepVersions seconds "
-        + "unfinished operation number");
+        + "unfinished operation number sqlType hidden");
 
     /// <summary>Removes the findings, and all texts that are made from errors or from the request.</summary>
     public static BundleFilter Operations { get; } = new(
         "operations id kind database table state begun ended ranges rangesDone lost range voters gone startedAnew was from at completeUpTo "
-        + "leftBehind node writes first last exact index name examined faults asOf asOfTime");
+        + "leftBehind node writes first last exact index name examined faults asOf asOfTime failureSqlState");
 
     /// <summary>Removes the failure, which can quote the answer of a storage service.</summary>
     public static BundleFilter Schedules { get; } = new("schedules name cron database location keep fullEvery tables next lastBackup");

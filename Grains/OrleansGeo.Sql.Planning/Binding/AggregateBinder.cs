@@ -48,7 +48,12 @@ internal static class AggregateBinder
     private static Scope FindOwner(ImmutableArray<Expression> inputs, Scope scope)
     {
         var columns = inputs.SelectMany(input => input.FindColumns()).ToList();
-        var level = columns.Select(column => scope.Columns[column.Column].Level).MaxBy(candidate => candidate.Depth) ?? scope.Level;
+
+        // The columns of an inserted row may be those of the query that has made it, which encloses nothing.
+        var levels = columns.ConvertAll(column => scope.Columns[column.Column].Level);
+        var level = levels.Count == 0 ? scope.Level
+            : scope.Outwards().FirstOrDefault(outer => levels.Contains(outer.Level))?.Level
+                ?? throw new SqlException(SqlStates.GroupingError, "aggregate functions are not allowed on the row that is written");
         foreach (var column in columns.Where(column => scope.Columns[column.Column].Level == level))
         {
             var offset = scope.Columns.OffsetOf(column);

@@ -27,6 +27,7 @@ internal sealed class PartPlan
         SetsSequences = Queries.Any(static query => query.SetsSequences);
         NeedsPresent = FirstWritten is not null || UsesSequences || Queries.Any(static query => query.LocksRows);
         IsLight = PlanWeight.AreLight(Queries);
+        IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries);
     }
 
     public ImmutableArray<PreparedQuery> Queries { get; }
@@ -57,6 +58,9 @@ internal sealed class PartPlan
 
     /// <summary>See <see cref="PlanWeight.AreLight"/>.</summary>
     public bool IsLight { get; }
+
+    /// <summary>See <see cref="BlindUpdate"/>.</summary>
+    public bool IsBlindUpdate { get; }
 
     public static ImmutableArray<TableInfo> TablesOf(IEnumerable<PreparedQuery> queries) =>
         [.. queries.SelectMany(static query => query.Tables).Select(StoreCatalog.InfoOf).DistinctBy(static table => table.Id)];

@@ -26,6 +26,7 @@ internal sealed class SqlTransaction : IStoreReads
     public SqlTransaction(PartRun run, bool mayAssume)
     {
         (_core, _rows, _scope, _caller, _mayLeave) = (run.Core, run.Rows, run.Scope, run.Prepared.Plan.CallerRegion, run.MayLeave);
+        IsBlind = mayAssume && run.Prepared.Plan.IsBlindUpdate;
         _reads = new(_core, _rows.TransactionReads);
         _state = new(new(_core.Host.Self.Id, 0, []), run.Request.Whole.Database, new())
         {
@@ -44,7 +45,10 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>The transaction ends as if with a conflict when it has read more rows.</summary>
     public long RowsReadMax { get; init; } = long.MaxValue;
 
-    public bool HasAssumed => _state.HasAssumed;
+    /// <summary>True if it executes a <see cref="BlindUpdate"/>, and so reads nothing.</summary>
+    public bool IsBlind { get; }
+
+    public bool HasAssumed => IsBlind || _state.HasAssumed;
 
     /// <summary>The estimated memory of its reads and writes.</summary>
     public long Bytes => _state.Bytes;
@@ -76,6 +80,11 @@ internal sealed class SqlTransaction : IStoreReads
             .. keys.Select(key => (RowMapper.TryKey(table, key, out var name) ?? regions?.PartitionOf(key.AsSpan()).Error) is null
                 ? new RowLocations(table, key, name) : null),
         ];
+        if (IsBlind)
+        {
+            return Array.ConvertAll(rows, static row => row is null ? null : BlindUpdate.Assume(row));
+        }
+
         RowLocations[] possible = [.. rows.OfType<RowLocations>()];
         LeaveIfElsewhere(table, possible.SelectMany(static row => row.Places));
         var (found, error) = await new TransactionRowLocator(_core, _reads).FindAsync(_scope, _state, possible);
@@ -120,6 +129,9 @@ internal sealed class SqlTransaction : IStoreReads
             : throw new StoreFailedException(
                 SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
     }
+
+    /// <summary>Lets the commit apply the patch of a <see cref="BlindUpdate"/>.</summary>
+    public void Patch(KeyWrite patch) => _state.Patch = patch;
 
     /// <summary>Returns the next value of a sequence that this transaction has restarted; null for other sequences.</summary>
     public decimal? NextOf(SequenceCounter counter) =>

@@ -21,6 +21,13 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     public async ValueTask WriteAsync(IReadOnlyList<RowChange> changes)
     {
+        if (transaction!.IsBlind)
+        {
+            var update = (RowChange.Update)changes.Single();
+            transaction.Patch(new TableWrites(update.Table, run.Prepared.Plan.CallerRegion, isDivided: false).PatchOf(update));
+            return;
+        }
+
         foreach (var table in changes.GroupBy(static change => StoreCatalog.InfoOf(change.Table).Id))
         {
             var described = table.First().Table;
@@ -31,13 +38,13 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
                 var keys = some.OfType<RowChange.Update>().Select(static update => RowHandles.KeyOf(update.Row)).ToArray();
                 var stored = keys.Length == 0 && !writes.IsDivided ? []
                     : await OnNodeAsync(() =>
-                        keys.Length == 0 ? Task.FromResult<VersionedRow?[]>([]) : transaction!.FindAsync(writes.Table, keys));
+                        keys.Length == 0 ? Task.FromResult<VersionedRow?[]>([]) : transaction.FindAsync(writes.Table, keys));
                 writes.Add(some, stored);
             }
 
             foreach (var step in writes.InOrder().Chunk(stepRows))
             {
-                await OnNodeAsync(() => transaction!.WriteAsync(step));
+                await OnNodeAsync(() => transaction.WriteAsync(step));
             }
         }
     }

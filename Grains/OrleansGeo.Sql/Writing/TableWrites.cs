@@ -47,6 +47,12 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
 
     public IEnumerable<StepWrite> InOrder() => _removals.Concat(_rows);
 
+    /// <summary>Converts a <see cref="BlindUpdate"/>.</summary>
+    public KeyWrite PatchOf(RowChange.Update update) => Map(new(
+        WriteKind.Merge, RowHandles.KeyOf(update.Row),
+        [.. update.Columns.Zip(update.Values, (column, value) => KeyValuePair.Create(_layout.Column(column).Name, Stored(column, value)))],
+        Precondition.None)).Write;
+
     /// <summary>Refuses a row that could not be inserted into an empty table.</summary>
     public void Check(SqlValue[] values) => Map(WriteKind.Insert, Stored(values), namesRegion: true);
 

@@ -112,6 +112,7 @@ public sealed class DefinitionTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(RowConstraints.BugIgnoresPendingChecks, "a write violated a check that was being added")]
     public void A_check_is_never_added_over_a_concurrent_violation()
     {
@@ -151,6 +152,7 @@ public sealed class DefinitionTests
     }
 
     [Fact]
+    [Long]
     public void Existing_rows_get_a_stable_default_of_one_moment()
     {
         var table = _story.Create(s_spec);

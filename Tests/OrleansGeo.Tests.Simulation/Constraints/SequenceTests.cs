@@ -22,6 +22,7 @@ public sealed class SequenceTests
     private readonly ConstraintStory _story = new(3803);
 
     [Theory]
+    [Long]
     [InlineData("regional")]
     [InlineData("by row")]
     [InlineData("time")]
@@ -127,6 +128,7 @@ public sealed class SequenceTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(SavedSequences.BugBeginsAgain, "row-exists")]
     public void Restored_and_copied_tables_keep_their_checks_and_continue_their_sequences()
     {

@@ -102,6 +102,7 @@ public sealed class WritePathTests
     }
 
     [Fact]
+    [Long]
     public void Contended_increments_stop_at_their_check()
     {
         var (table, results) = (Create("by row"), new List<GeoError?>());

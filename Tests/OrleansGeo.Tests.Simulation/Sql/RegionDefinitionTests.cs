@@ -143,6 +143,7 @@ public sealed class RegionDefinitionTests
     }
 
     [Fact]
+    [Long]
     public void The_shown_statement_creates_an_equal_table()
     {
         Ok(_host.Define($$"""

@@ -19,6 +19,7 @@ public sealed class RepeatedDefinitionTests
     private readonly ScenarioHost _host = new(880_012, syncMicros: 200);
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(StatementOrigins.BugPlansAgain, "the repeat has another effect")]
     public void A_repeat_through_another_region_has_the_same_answer_and_no_effect()
     {
@@ -170,6 +171,7 @@ public sealed class RepeatedDefinitionTests
     }
 
     [Fact]
+    [Long]
     public void A_statement_reports_the_round_trips_of_its_calls()
     {
         var answer = _host.Define("CREATE INDEX ON zonal (v)");

@@ -38,6 +38,7 @@ public sealed class SqlPlanTests
     }
 
     [Fact]
+    [Long]
     public void Explain_predicts_the_round_trips_of_a_statement()
     {
         Ok(_host.Query(1, """

@@ -57,6 +57,7 @@ public sealed class SqlPushdownTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(FragmentReads.BugMixesTimestamps, "a row that moves was not counted once")]
     public void A_count_of_all_regions_takes_one_round_trip_and_sees_one_moment()
     {

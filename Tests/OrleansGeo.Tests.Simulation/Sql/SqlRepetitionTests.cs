@@ -16,6 +16,7 @@ public sealed class SqlRepetitionTests
     private readonly ScenarioHost _host = new(880_004, syncMicros: 200);
 
     [Theory]
+    [Long]
     [InlineData("regional")]
     [InlineData("by row")]
     [InlineData("global")]
@@ -50,6 +51,7 @@ public sealed class SqlRepetitionTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(RequestRecords.BugForgetsEarlierPlaces, "the request was executed twice")]
     public void A_repetition_finds_its_results_after_the_table_was_changed()
     {
@@ -97,6 +99,7 @@ public sealed class SqlRepetitionTests
     }
 
     [Fact]
+    [Long]
     public void A_script_with_changes_of_the_schema_can_be_repeated()
     {
         const string Script = """
@@ -108,6 +111,7 @@ public sealed class SqlRepetitionTests
     }
 
     [Fact]
+    [Long]
     public void A_sequence_is_restarted_only_by_a_commit_and_set_only_once()
     {
         const string Add = "INSERT INTO notes DEFAULT VALUES RETURNING id";

@@ -102,7 +102,32 @@ public sealed class SqlWriteTests
         Assert.Equal("23505", _host.Query(1, "INSERT INTO items (id) VALUES (1); UPDATE items SET n = 1; DELETE FROM items").State());
     }
 
+    [Fact]
+    [ShowsPlantedBug(BlindUpdate.BugPatchesAnyColumn, "the index has missed an update")]
+    public void An_update_that_needs_no_stored_value_has_the_same_effects()
+    {
+        Ok(_host.Query(1, """
+            CREATE TABLE t (id int PRIMARY KEY, a text NOT NULL, b text, u int UNIQUE, low int, high int, CHECK (low <= high));
+            INSERT INTO t VALUES (1, 'a', 'b', 1, 1, 5)
+            """));
+        string Set(string change, string? key = null) => _host.Ask(Europe, store => store.ExecuteSqlAsync(
+            SqlHost.Database, new($"UPDATE t SET {change}", []), ReadBound.Strong, SqlHost.Patient with { IdempotencyKey = key }, default))
+            is var done && done.IsOk ? $"{done.Value.Items[0].RowCount} {done.Text()}".Trim() : done.State()!;
+
+        Assert.Equal(["1 1 x", "1"], [Set("a = 'x' WHERE id = 1 RETURNING id, a"), Set("b = NULL WHERE id = 1", "k1")]);
+        Assert.Equal(["0", "0", "0"], [Set("a = 'y' WHERE id = 2", "k2"), Set("a = NULL WHERE id = 2"), Set("a = 'y' WHERE id = 1.5")]);
+        Assert.Equal(["23502", "1"], [Set("a = NULL WHERE id = 1"), Set("u = 2 WHERE id = 1")]);
+        Assert.True(_host.Query(1, "SELECT id FROM t WHERE u = 2").Text() == "1", "the index has missed an update");
+        Assert.Equal("23514", Set("low = 6 WHERE id = 1"));
+
+        Ok(_host.Query(1, "UPDATE t SET b = 'c'; INSERT INTO t (id, a) VALUES (2, repeat('a', 1048000))"));
+        Assert.Equal(["1", "0"], [Set("b = NULL WHERE id = 1", "k1"), Set("a = 'y' WHERE id = 2", "k2")]);
+        Assert.All([null, "k3", "k3"], key => Assert.Equal("54000", Set($"b = '{new string('b', 1_000)}' WHERE id = 2", key)));
+        Assert.Equal("1 x c 2 1 5", _host.Query(1, "SELECT * FROM t WHERE id = 1").Text());
+    }
+
     [Theory]
+    [Long]
     [InlineData("UPDATE items SET n = n + 1 WHERE id = 1 RETURNING n")]
     [InlineData("INSERT INTO items (id, n) VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = items.n + 1 RETURNING n")]
     [InlineData("UPDATE items SET n = n + 1 WHERE u = 1 RETURNING n")]
@@ -152,6 +177,7 @@ public sealed class SqlWriteTests
     }
 
     [Fact]
+    [Long]
     [ShowsPlantedBug(OpenReads.BugScansAtManyTimestamps, "the transaction saw half of another")]
     public void A_scan_in_a_transaction_sees_all_regions_at_one_timestamp()
     {

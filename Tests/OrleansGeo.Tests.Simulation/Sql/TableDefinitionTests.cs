@@ -128,6 +128,7 @@ public sealed class TableDefinitionTests
     }
 
     [Fact]
+    [Long]
     public void Alter_table_tests_the_rows_and_reverts_a_failed_statement()
     {
         Ok(_host.Define("CREATE TABLE t (id int PRIMARY KEY, name text, n int, w real CHECK (w > 0)); CREATE INDEX ON t (n, w)"));

@@ -17,7 +17,11 @@ public sealed class StoreGoldenTests
 
     // Properties that were added after the first files were written, with the values that they have without their features.
     private static readonly string[] s_laterDefaults =
-        ["ColumnHistories: []", "Expiry: null", "FormerNames: []", "HighestDroppedColumnId: 0", "KeepVersions: null", "WithDrops: False"];
+    [
+        "Checks: []", "ColumnHistories: []", "Expiry: null", "FailureSqlState: null", "FormerNames: []", "Hidden: False",
+        "HighestDroppedColumnId: 0", "KeepVersions: null", "PrimaryKeyName: null", "Sequence: null", "SqlType: null", "WithDrops: False",
+        "Role: Index",
+    ];
 
     [Fact]
     public void Requests_and_answers_keep_their_binary_format()

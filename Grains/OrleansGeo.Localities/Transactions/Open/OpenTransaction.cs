@@ -99,6 +99,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The rows that it is going to write.</summary>
     public WriteBuffer Writes { get; set; } = WriteBuffer.Empty;
 
+    /// <summary>A merge into a row that must exist. A transaction that has one reads and writes nothing else.</summary>
+    public KeyWrite? Patch { get; set; }
+
     /// <summary>The estimated memory of all its keys and values. Savepoints count as if they shared nothing.</summary>
     public long Bytes => _readBytes + Writes.HeapBytes + _savepoints.Sum(static savepoint => savepoint.Writes.HeapBytes);
 
@@ -267,6 +270,11 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     {
         var writes = Writes.OrderBy(static pair => pair.Value.Order).Select(pair => WriteOf(pair.Key, pair.Value)).OfType<KeyWrite>();
         var checks = Rows.OrderBy(static pair => pair.Key).Select(static pair => KeyCheck.AsFound(pair.Key, pair.Value.Version));
+        if (Patch is { } patch)
+        {
+            (writes, checks) = ([patch], [new(patch.Key, Precondition.Exists, null, false)]);
+        }
+
         return new([.. anchor is { } first ? writes.Prepend(KeyWrite.Nothing(first)) : writes], [.. checks]);
     }
 

@@ -24,6 +24,7 @@ public sealed class ApplicationTests
         new([Conduit, MovR, TpcC], [ScenarioHost.Home, "europe-west1"], [false, true]);
 
     [Fact]
+    [Long]
     public Task Requests_of_MovR_with_keys_are_sent_to_their_region() => CheckAsync(MovR, ScenarioHost.Home, withKeys: true);
 
     [Long]
