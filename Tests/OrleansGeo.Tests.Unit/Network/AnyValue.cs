@@ -19,10 +19,14 @@ public static class AnyValue
     // Recursive types end at this depth. Other messages are not that deep.
     private const int DepthMax = 16;
 
-    private static readonly NullabilityInfoContext s_nullability = new();
+    // A context caches without a lock.
+    [ThreadStatic]
+    private static NullabilityInfoContext? s_nullability;
 
     [ThreadStatic]
     private static int s_depth;
+
+    private static NullabilityInfoContext Nullability => s_nullability ??= new();
 
     public static object Make(Type type, Prng prng)
     {
@@ -165,12 +169,12 @@ public static class AnyValue
         // Tuples have no nullability information, and none of their items is null here.
         var isTuple = type.IsAssignableTo(typeof(ITuple)) || type.Name.StartsWith(nameof(KeyValuePair), StringComparison.Ordinal);
         var arguments = constructor.GetParameters()
-            .Select(p => isTuple ? Make(p.ParameterType, prng) : MakeOrNull(s_nullability.Create(p), p.ParameterType, prng));
+            .Select(p => isTuple ? Make(p.ParameterType, prng) : MakeOrNull(Nullability.Create(p), p.ParameterType, prng));
         var made = constructor.Invoke([.. arguments]);
         var given = constructor.GetParameters().Select(p => p.Name).ToArray();
         foreach (var property in Properties(type).Where(p => p.CanWrite && !given.Contains(p.Name)))
         {
-            property.SetValue(made, MakeOrNull(s_nullability.Create(property), property.PropertyType, prng));
+            property.SetValue(made, MakeOrNull(Nullability.Create(property), property.PropertyType, prng));
         }
 
         // A part that is gone has no other fields, and every other part has a descriptor. Anything else is not a valid message.
