@@ -23,7 +23,8 @@ internal sealed class RecordEvaluator(
     public bool HasRemovals => _recordsToRemove.Count > 0;
 
     // A leader of an older build would take a committed record as proof that the intents beside it are resolved.
-    private bool MayNeedParts => data.Intents.Bytes > data.Rows.Limits.TransactionPartBytes && view.Version >= ClusterVersion.TaggedFields;
+    private bool MayNeedParts => view.Version >= ClusterVersion.TaggedFields
+        && (data.Intents.Bytes > data.Rows.Limits.TransactionPartBytes || data.Intents.Count > ResolutionParts.PartKeys);
 
     public NextStep Evaluate(PendingDecision pending) => !lease.MayServe()
         ? new NextStep.Redirect(lease.NotLeaseholder())

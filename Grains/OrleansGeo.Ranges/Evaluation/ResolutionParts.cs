@@ -3,7 +3,7 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Ranges;
 
 /// <summary>
-/// Divides a command that turns many bytes of intents into versions. Its entry is small, but to apply it would hold a node for long.
+/// Divides a command that resolves many intents, or many bytes of them. To apply it as one entry would hold a node for long.
 /// <para>
 /// A new leader may commit only the first entries. So the first one stores every decided record, and only the last one removes records.
 /// Each state in between is that of a decided transaction whose intents are partly resolved, as it is usual over several ranges.
@@ -13,6 +13,9 @@ internal static class ResolutionParts
 {
     /// <summary>Test builds only: all intents of a range become versions in one entry.</summary>
     public const string BugResolvesWhole = "transactions.resolves-whole";
+
+    /// <summary>The most intents that one entry resolves.</summary>
+    public const int PartKeys = 512;
 
     /// <summary>Returns the entries of a command.</summary>
     /// <param name="command">The command, without new intents.</param>
@@ -24,7 +27,7 @@ internal static class ResolutionParts
         foreach (var resolution in command.Resolutions)
         {
             var size = resolution.Commit is null ? 0 : data.Intents.Find(resolution.Key, resolution.Id)?.Value?.Length ?? 0;
-            if (bytes > 0 && bytes + size > data.Rows.Limits.TransactionPartBytes)
+            if (parts[^1].Resolutions.Count == PartKeys || (bytes > 0 && bytes + size > data.Rows.Limits.TransactionPartBytes))
             {
                 parts.Add(new());
                 bytes = 0;

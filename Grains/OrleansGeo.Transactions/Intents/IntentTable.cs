@@ -232,11 +232,4 @@ internal sealed class IntentTable
             _byTransaction.Remove(intent.By.Id);
         }
     }
-
-    private sealed class TransactionKeys(MonoTime since) : List<Key>
-    {
-        public MonoTime Since => since;
-
-        public long Bytes { get; set; }
-    }
 }

@@ -35,6 +35,17 @@ public sealed class ResolutionPartsTests : IDisposable
     }
 
     [Fact]
+    public void Many_small_intents_are_divided_too()
+    {
+        foreach (var key in _staged.Keys.Concat(Enumerable.Range(3, 2 * ResolutionParts.PartKeys).Select(static n => KeyOf($"d{n}"))))
+        {
+            _range.Data.Intents.Put(new(key, _staged.Tag, _staged.Timestamp, [1]), _range.Clock.Mono());
+        }
+
+        Assert.Equal([ResolutionParts.PartKeys + 1, ResolutionParts.PartKeys, 4], Commit().Select(static part => part.Split(", ").Length));
+    }
+
+    [Fact]
     public void Nothing_is_divided_while_an_older_build_may_lead()
     {
         _range.Version = ClusterVersion.Initial;
