@@ -53,6 +53,10 @@ internal sealed class StoreScans
 
     private static Key KeyOf(ImmutableArray<Datum> values) => TableKeys.Row(long.MaxValue, long.MaxValue, values.AsSpan());
 
+    // A double is compared with a real without a conversion. To round it would move a bound, or make two keys one.
+    private static Datum? Exactly(StoredType type, SqlValue value) =>
+        type.Sql.Kind == TypeKind.Real && !value.IsNull && (float)value.AsDouble != value.AsDouble ? null : type.TryStore(value);
+
     private ImmutableArray<Datum> Folded(ImmutableArray<Datum> prefix) =>
         [.. prefix.Select((value, i) =>
             _columns[i].IsLower && !value.IsNull ? Datum.FromString(CaseFolding.Fold(value.AsString())) : value)];
@@ -68,7 +72,7 @@ internal sealed class StoreScans
         var prefix = ImmutableArray.CreateBuilder<Datum>(span.Prefix.Length);
         foreach (var (value, column) in span.Prefix.Zip(_columns))
         {
-            if (TypeOf(column.Column).TryStore(value) is not { } stored
+            if (Exactly(TypeOf(column.Column), value) is not { } stored
                 || (stored.IsNull && !_read.Table.Columns[column.Column].IsNullable))
             {
                 return null;
@@ -100,7 +104,7 @@ internal sealed class StoreScans
         };
 
         ImmutableArray<Datum>? BoundOf(SpanBound? bound, bool isLast) =>
-            bound is { } given && TypeOf(_columns[prefix.Length].Column) is var next && next.TryStore(given.Value) is { } stored
+            bound is { } given && TypeOf(_columns[prefix.Length].Column) is var next && Exactly(next, given.Value) is { } stored
             && prefix.Add(isLast ? next.LastOf(stored) : stored) is var values && !IsTooLong(values) ? values : null;
     }
 
@@ -113,7 +117,7 @@ internal sealed class StoreScans
             return null;
         }
 
-        var tests = hint.Values.Select(value => type.TryStore(value) is { } stored ? TestOf(name, type, hint, stored) : null)
+        var tests = hint.Values.Select(value => Exactly(type, value) is { } stored ? TestOf(name, type, hint, stored) : null)
             .ToArray();
         return tests.Length == 0 || tests.Contains(null) ? null : tests.Aggregate(static (all, next) => all!.Or(next!));
     }

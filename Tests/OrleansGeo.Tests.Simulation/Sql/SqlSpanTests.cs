@@ -1,5 +1,6 @@
 using System.Text;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Scenarios;
 
 namespace OrleansGeo.Tests.Simulation.Sql;
 
@@ -64,6 +65,15 @@ public sealed class SqlSpanTests
 
         Assert.Equal("2", _host.Query(1, "SELECT n FROM log WHERE at = '1970-01-01' AND n = 2").Text());
         Assert.Equal("1; 2", _host.Query(1, "SELECT n FROM log ORDER BY at, n LIMIT 2").Text());
+    }
+
+    [Fact]
+    public void A_double_is_not_rounded_to_the_real_of_a_key()
+    {
+        Answers.Ok(_host.Query(1, "CREATE TABLE r (x real PRIMARY KEY, y real); INSERT INTO r VALUES (0, 0), (0.1, 0.1)"));
+        string[] conditions = ["x IN (0, '5e-324'::float8)", "x > 0.1::float8", "x < '5e-324'::float8"];
+        Assert.Equal(["1", "1", "1"], conditions.Select(condition => _host.Query(1, $"SELECT count(*) FROM r WHERE {condition}").Text()));
+        Assert.Equal("0.1", _host.Query(1, "UPDATE r SET y = y WHERE y > 0.1::float8 RETURNING y::text").Text());
     }
 
     [Fact]

@@ -72,7 +72,10 @@ internal sealed class QueryRun
         var position = _random.Pick(_random.Pick([.. table.Keys]).Columns).Column;
         var column = table.Columns[position];
         string[] values = [.. column.Sample.Values.Select(text => column.Type.Format(table.Parse(text, position)))];
-        var create = TableLocalities.CreateTable(_random, locality, (table.Name, table.Body), (column.Name, values));
+
+        // No region can be computed from JSON.
+        var rule = column.Type.Kind == TypeKind.Jsonb ? default((string, string[])?) : (column.Name, values);
+        var create = TableLocalities.CreateTable(_random, locality, (table.Name, table.Body), rule);
         _store.Prepare(string.Join("; ", table.CreateIndexes(unique: true).Prepend(create)));
         foreach (var (region, rows) in table.Rows.Chunk((table.Rows.Count / 3) + 1).Index())
         {
