@@ -13,7 +13,8 @@ internal static class SiloDashboard
     /// <summary>
     /// Makes the silo collect the data of the dashboard. The log stream is left out, because one request for it lasts an hour.
     /// </summary>
-    public static void Add(ISiloBuilder silo) => silo.AddDashboard(static options => options.HideTrace = true);
+    public static void Add(ISiloBuilder silo) =>
+        StartGate.AddAfterSilo(silo.Services, () => silo.AddDashboard(static options => options.HideTrace = true));
 
     /// <summary>Serves the dashboard. It shows the states of grains, so callers need the right to read everything.</summary>
     public static void Map(IEndpointRouteBuilder endpoints) =>

@@ -15,6 +15,20 @@ internal static class StartGate
     public static void Add(IServiceCollection services) =>
         services.Configure<HostOptions>(static host => host.ServicesStartConcurrently = true);
 
+    /// <summary>Registers services. The hosted ones among them start only when the silo has started, so they can call grains.</summary>
+    public static void AddAfterSilo(IServiceCollection services, Action add)
+    {
+        var before = services.ToHashSet();
+        add();
+        foreach (var hosted in services.Where(one => one.ServiceType == typeof(IHostedService) && !before.Contains(one)).ToList())
+        {
+            services.Remove(hosted);
+            services.AddSingleton<IHostedService>(provider => new LateService((IHostedService)(hosted.ImplementationInstance
+                ?? hosted.ImplementationFactory?.Invoke(provider)
+                ?? ActivatorUtilities.CreateInstance(provider, hosted.ImplementationType!))));
+        }
+    }
+
     /// <summary>Refuses requests until the silo and its node have started.</summary>
     public static void Use(WebApplication app, string node)
     {
@@ -30,4 +44,19 @@ internal static class StartGate
         {
             RetryAfterMs = 1_000,
         });
+
+    private sealed class LateService(IHostedService service) : IHostedLifecycleService
+    {
+        public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StartedAsync(CancellationToken cancellationToken) => service.StartAsync(cancellationToken);
+
+        public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => service.StopAsync(cancellationToken);
+
+        public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
 }
