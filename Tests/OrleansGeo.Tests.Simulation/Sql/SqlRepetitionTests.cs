@@ -42,8 +42,9 @@ public sealed class SqlRepetitionTests
     {
         _host.CreateItems("regional");
         const string Insert = "INSERT INTO items (id) VALUES (1)";
-        Ok(Send(1, "a", Insert));
-        Assert.True(Send(Europe, "a", Insert).IsOk, "the repetition failed on its own row");
+        const string IntoEmpty = "INSERT INTO items (id) SELECT 1 / (1 - count(*)) FROM items";
+        Ok(Send(1, "a", IntoEmpty));
+        Assert.True(Send(Europe, "a", IntoEmpty).IsOk, "the repetition failed on its own row");
 
         Assert.True(RetryPolicy.Settles(Send(1, "b", Insert).Error));
         Ok(_host.Query(1, "DELETE FROM items"));

@@ -97,9 +97,9 @@ public sealed class SqlWriteTests
     {
         _host.CreateItems("regional");
         Ok(_host.Query(1, "INSERT INTO items (id) VALUES (1)"));
-        var done = _host.Query(1, "INSERT INTO items (id) VALUES (1); DELETE FROM items WHERE id = 1");
-        Assert.True(done.State() == "23505", "a duplicate key was accepted");
-        Assert.Equal("23505", _host.Query(1, "INSERT INTO items (id) VALUES (1); UPDATE items SET n = 1; DELETE FROM items").State());
+        string[] deletions = ["DELETE FROM items WHERE id = 1", "UPDATE items SET n = 1; DELETE FROM items"];
+        var states = deletions.Select(deletion => _host.Query(1, $"INSERT INTO items (id) VALUES (1); {deletion}").State());
+        Assert.True(states.All(static state => state == "23505"), "a duplicate key was accepted");
     }
 
     [Fact]
