@@ -54,7 +54,7 @@ internal sealed class SqlRequests
         {
             var parts = await _preparer.ParseAsync(request.Sql.Text, isPart: scope.ForwardedAs is not null);
             return scope.ForwardedAs is { } name ? await _transactions.RunAsync(new(scope, request, parts[0], name))
-                : RefusalOf(request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
+                : await RefusalOfAsync(scope, request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
                 : scope.IdempotencyKey is { } key && parts.Any(static part => part.Changes) ? await RunOnceAsync(scope, request, parts, key)
                 : await RunPartsAsync(scope, request, parts, static _ => RequestName.None);
         }
@@ -68,17 +68,20 @@ internal sealed class SqlRequests
         }
     }
 
-    private GeoError? RefusalOf(ExecuteSql request, ImmutableArray<ScriptPart> parts)
+    private async ValueTask<GeoError?> RefusalOfAsync(RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts)
     {
         var writes = parts.Any(static part => part.FirstWritten is not null);
         var first = parts.FirstOrDefault(static part => part.Changes);
         return (writes ? CallerStore.RefusalOfWrites(request) : null)
             ?? (first is null ? null
                 : request.Bound is not ReadBound.StrongRead ? SqlErrors.Of(SqlErrors.StaleWrite(first.Offset), request.Sql.Text)
-                : _core.View.Version < ClusterVersion.TaggedFields
-                    ? ClusterVersions.Refusal("a statement of SQL writes", _core.Host.OlderNodes(), "sql")
-                : null);
+                : await RefusalOfVersionAsync(scope));
     }
+
+    // A node that has just joined, or was cut off, may not know the version of the cluster yet.
+    private async ValueTask<GeoError?> RefusalOfVersionAsync(RequestState scope) => _core.View.Version >= ClusterVersion.TaggedFields ? null
+        : await _core.RefreshSystemAsync(scope) ?? (_core.View.Version >= ClusterVersion.TaggedFields ? null
+            : ClusterVersions.Refusal("a statement of SQL writes", _core.Host.OlderNodes(), "sql"));
 
     private async Task<GeoResult<SqlResults>> RunOnceAsync(
         RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, string idempotencyKey)
