@@ -150,7 +150,7 @@ public sealed record IndexSpec(string Name, ImmutableArray<string> Columns, bool
     /// <summary>Further columns that the index contains, so that reads of only these columns can be served from the index alone.</summary>
     public ImmutableArray<string> Storing { get; init; } = [];
 
-    /// <summary>What SQL has declared a unique index as.</summary>
+    /// <summary>The kind of constraint or index that SQL has declared.</summary>
     [Since(2)]
     public IndexRole Role { get; init => field = value == default ? IndexRole.Index : value; } = IndexRole.Index;
 

@@ -10,8 +10,8 @@ using OrleansGeo.Tables;
 namespace OrleansGeo.Benchmarks.Peers;
 
 /// <summary>
-/// Measures SQL: statements by key beside the same requests of the rows interface, and aggregates and joins beside PostgreSQL. The answers
-/// of the queries must be the same on both systems.
+/// Measures SQL: statements by key beside the same requests of the rows interface, and aggregates and joins beside PostgreSQL. Both
+/// systems must return the same results.
 /// </summary>
 /// <param name="bench">The clients and the times.</param>
 /// <param name="orders">The rows of the table that is aggregated. That of the joins has a tenth of them, ten for each customer.</param>

@@ -20,8 +20,8 @@ internal enum RowDecision
 }
 
 /// <summary>
-/// Applies a fragment to rows, one at a time. It never fails: a row for which an expression fails is returned. The query then evaluates
-/// that row itself, and so reports the error only if it needs the row.
+/// Applies a fragment to rows, one at a time. It never fails: a row for which an expression fails is returned. The query evaluates
+/// the row again, and reports the error only if the row is needed.
 /// </summary>
 /// <typeparam name="TRow">The caller's form of a row.</typeparam>
 internal sealed class FragmentRun<TRow>

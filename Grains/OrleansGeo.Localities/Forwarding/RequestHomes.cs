@@ -5,8 +5,8 @@ internal readonly record struct RequestHome(NodeId Node, string Region, RangeId 
 
 /// <summary>
 /// Decides which requests are forwarded, and where. Forwarding is faster if a request may call ranges several times in a row, and their
-/// leases are in one other region. One range of each table stands for the others, whose leases prefer the same region. Requests for tables
-/// that are regional by row depend on the region of the called node, so only SQL, which sends that region along, forwards them.
+/// leases are in one other region. One range of each table stands for the others, whose leases prefer the same region. A request for a
+/// regional-by-row table depends on the region of the called node. Only SQL sends that region, so only its requests are forwarded.
 /// </summary>
 internal sealed class RequestHomes(GatewayServices core)
 {

@@ -3,8 +3,8 @@ using OrleansGeo.Expressions;
 namespace OrleansGeo.Protocol;
 
 /// <summary>
-/// The conditions of REST as a compiled expression. They see more than SQL does, so their operands have other types: a time is the number
-/// of its nanoseconds, and JSON is replaced by its order relative to the literal. One thread at a time may use it. Pure.
+/// The conditions of REST as a compiled expression. They see more than SQL does, so their operands have other types: a time becomes a
+/// count of nanoseconds, and JSON becomes the result of comparing it with the literal. Not thread-safe. Pure.
 /// </summary>
 internal sealed class ConditionTest
 {

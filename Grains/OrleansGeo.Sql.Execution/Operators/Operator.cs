@@ -3,8 +3,8 @@ global using Batch = System.Collections.Generic.List<OrleansGeo.Expressions.SqlV
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>
-/// A compiled node of a plan. It belongs to one execution of a statement, in which it can run many times, also interleaved. So the state
-/// of a run is stored in local variables of <see cref="RunAsync"/>.
+/// A compiled node of a plan. It belongs to one execution of a statement, in which it can run many times, also interleaved. So
+/// <see cref="RunAsync"/> keeps the state of each run in local variables.
 /// </summary>
 internal abstract class Operator
 {

@@ -23,8 +23,8 @@ internal enum Reach
 internal sealed record Access(AccessPath Path, Reach Reach, int Sorted);
 
 /// <summary>
-/// Chooses between the primary key and the indexes: a full unique match, else the longest prefix of equalities and a range, else the index
-/// that gives the order. If they are equal, the primary key is chosen.
+/// Chooses between the primary key and the indexes: a full unique match, else the longest prefix of equalities and a range, else an index
+/// in the requested order. It prefers the primary key in a tie.
 /// </summary>
 internal sealed class AccessChoice
 {

@@ -14,8 +14,8 @@ internal static class PlanWeight
     public static bool IsSmall(IEnumerable<PreparedQuery> queries) => PartsOf(NodesOf(queries)) <= KeptPartsMax;
 
     /// <summary>
-    /// True if the statements read and write a few single rows, and only compare and calculate. That is no more work than a request for
-    /// rows, and less than the changes of threads would cost. So they run on the node's thread.
+    /// True if the statements access a few rows by key, and use only comparisons and arithmetic. The node's thread runs such
+    /// statements, because switching threads would cost more than executing them.
     /// </summary>
     public static bool AreLight(IEnumerable<PreparedQuery> queries) => NodesOf(queries) is var nodes
         && nodes.All(static node => IsLight(node) && node.Expressions().SelectMany(PlanTraversal.Descendants).All(IsLight))

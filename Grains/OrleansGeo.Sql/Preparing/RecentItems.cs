@@ -1,8 +1,8 @@
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// A cache in two generations. When the young one is full, the old one is dropped; an item that is used moves to the young one. So items
-/// that are used once do not push out those that are used all the time.
+/// A cache in two generations. When the young one is full, the old one is dropped; an item that is used moves to the young one. So
+/// rarely used items do not evict frequently used ones.
 /// </summary>
 /// <param name="generationSize">It holds at most twice so many items.</param>
 internal sealed class RecentItems<TKey, TValue>(int generationSize)

@@ -83,7 +83,7 @@ internal sealed class WriteComparison(Func<string, Task<List<string>>> reference
             return Fails(expected) || expected.SequenceEqual(actual);
         }
 
-        // Of several rows that fail, either may be reported. No generated statement has a mistake.
+        // If several rows fail, each side may report a different one. All generated statements are valid SQL.
         return Fails(expected, "2") && (Fails(actual, "2") || (mayPass && !Fails(actual)));
     }
 }
