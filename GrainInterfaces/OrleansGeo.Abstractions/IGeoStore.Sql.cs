@@ -9,4 +9,15 @@ public partial interface IGeoStore
     internal sealed Task<GeoResult<SqlResults>> ExecuteSqlAsync(
         string database, SqlText sql, ReadBound bound, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(new ExecuteSql(database, sql, bound), options, cancellation);
+
+    /// <summary>Executes commands of a connection.</summary>
+    internal sealed Task<GeoResult<SqlBatchAnswer>> ExecuteSqlBatchAsync(
+        string database, SqlBatch batch, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new ExecuteSqlBatch(database, batch), options, cancellation);
+
+    /// <summary>Binds one statement. The types of parameters that are zero or missing are inferred.</summary>
+    internal sealed Task<GeoResult<SqlDescription>> DescribeSqlAsync(
+        string database, SqlSession session, string text, ImmutableArray<int> parameterTypes, RequestOptions options,
+        CancellationToken cancellation) =>
+        AskAsync(new DescribeSql(database, session, text, parameterTypes), options, cancellation);
 }

@@ -13,3 +13,18 @@ internal sealed partial record ExecuteSql(string Database, SqlText Sql, ReadBoun
 
     public override bool IsLong => true;
 }
+
+/// <summary>A failed statement is part of the answer. The request itself fails only if it was not begun.</summary>
+[StoreOperation(101, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record ExecuteSqlBatch(string Database, SqlBatch Batch) : DatabaseRequest<SqlBatchAnswer>(Database)
+{
+    public override bool Changes => true;
+
+    public override bool IsBulk => true;
+
+    public override bool IsLong => true;
+}
+
+[StoreOperation(102, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record DescribeSql(string Database, SqlSession Session, string Text, ImmutableArray<int> ParameterTypes)
+    : DatabaseRequest<SqlDescription>(Database);

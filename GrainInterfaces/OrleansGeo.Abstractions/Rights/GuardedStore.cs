@@ -40,10 +40,7 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
         var needed = request.Right;
         if (Has(needed))
         {
-            var limited = request is ExecuteSql sql
-                ? (StoreRequest<T>)(object)(sql with { Sql = sql.Sql with { Rights = sql.Sql.Rights.LimitedTo(sql.Database, Has) } })
-                : request;
-            return limited.CallAsync(store, options with { Source = Source }, cancellation);
+            return ((StoreRequest<T>)Limited(request)).CallAsync(store, options with { Source = Source }, cancellation);
         }
 
         return Task.FromResult(new GeoResult<T>(null, RefusalOf(needed, request.Audited), ResponseMeta.Local()));
@@ -73,6 +70,20 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
 
     /// <summary>Names the caller whose quota a new transaction uses.</summary>
     protected abstract TransactionBegin WithCaller(TransactionBegin begin);
+
+    // Only the node finds out which rights statements need.
+    private object Limited(object request) => request switch
+    {
+        ExecuteSql one => one with { Sql = one.Sql with { Rights = one.Sql.Rights.LimitedTo(one.Database, Has) } },
+        ExecuteSqlBatch { Batch: var batch } one when WithCaller(new()) is var begin => one with
+        {
+            Batch = batch with
+            {
+                Rights = batch.Rights.LimitedTo(one.Database, Has), Caller = begin.Caller, CallerOpenMax = begin.CallerOpenMax,
+            },
+        },
+        _ => request,
+    };
 
     private OperationInfo Visible(OperationInfo info) => Has(new(RightLevel.Read, null)) ? info : WithoutRows(info);
 }

@@ -4,7 +4,14 @@ namespace OrleansGeo.Sql;
 /// <param name="Name">The name, which need not be unique.</param>
 /// <param name="Type">The name of its type in PostgreSQL.</param>
 [Encoded]
-internal sealed record SqlResultColumn(string Name, string Type);
+internal sealed record SqlResultColumn(string Name, string Type)
+{
+    /// <summary>The oid of its type, for a connection.</summary>
+    public int TypeOid { get; init; }
+
+    /// <summary>The modifier of its type as PostgreSQL encodes it, for a connection.</summary>
+    public int TypeModifier { get; init; } = -1;
+}
 
 /// <summary>
 /// The result of one statement. Arrays are JSON. A value that no <see cref="DatumType"/> can hold, such as an interval or a number of 40
@@ -21,7 +28,19 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
 
     /// <summary>Remarks for the user, such as that a table to drop did not exist.</summary>
     public ImmutableArray<string> Notices { get; init; } = [];
+
+    /// <summary>For a connection, the rows are here instead of in <see cref="Rows"/>. Null if the statement returns none.</summary>
+    public SqlEncodedRows? Encoded { get; init; }
+
+    /// <summary>The name of the prepared statement of a DEALLOCATE.</summary>
+    public string? Subject { get; init; }
 }
+
+/// <summary>Rows in the format of PostgreSQL's protocol.</summary>
+/// <param name="Messages">The content of each DataRow, or for a COPY of each CopyData.</param>
+/// <param name="Copy">The form of the data of a COPY TO STDOUT; else null.</param>
+[Encoded]
+internal sealed record SqlEncodedRows(ImmutableArray<ImmutableArray<byte>> Messages, SqlCopyRequest? Copy);
 
 /// <summary>The outcome of a transaction of SQL, as it is recorded for a repetition.</summary>
 /// <param name="Results">Null after an error, and if they could not be recorded.</param>

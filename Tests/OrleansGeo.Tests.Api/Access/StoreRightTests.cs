@@ -86,6 +86,8 @@ public sealed class StoreRightTests : IDisposable
         Of(new Scan(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "listRows"),
         Of(new ReadChanges(new(Database, null, ChangeStart.Now)), "streamDatabaseChanges"),
         Of(new ExecuteSql(Database, new("SELECT 1", []), ReadBound.Strong), "executeSql"),
+        Of(new ExecuteSqlBatch(Database, new(new("", ImmutableSortedDictionary<string, string>.Empty), [])), "executeSql"),
+        Of(new DescribeSql(Database, new("", ImmutableSortedDictionary<string, string>.Empty), "SELECT 1", []), "executeSql"),
         Of(new CountRows(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "countRows"),
         Of(new EstimateRows(s_table, new([], null, null, [], false, 1, null)), "estimateRows"),
         Of(new WriteRow(s_table, s_write), "putRow"),

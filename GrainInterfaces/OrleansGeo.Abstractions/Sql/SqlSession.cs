@@ -1,0 +1,78 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>Whether a session is between BEGIN and the end of its transaction.</summary>
+internal enum SqlSessionStatus
+{
+    Idle,
+    InBlock,
+
+    /// <summary>A statement of the block has failed. Only ROLLBACK and COMMIT are accepted.</summary>
+    Failed,
+}
+
+/// <summary>
+/// The state of a connection between two batches. The caller keeps it, and sends it with the next batch. So nodes keep only open
+/// transactions.
+/// </summary>
+/// <param name="User">The name that <c>current_user</c> returns. It gives no rights.</param>
+/// <param name="StartSettings">The settings with which the connection has begun. RESET returns to them.</param>
+[Encoded]
+internal sealed record SqlSession(string User, ImmutableSortedDictionary<string, string> StartSettings)
+{
+    /// <summary>The settings that SET has changed.</summary>
+    public ImmutableSortedDictionary<string, string> Settings { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
+
+    /// <summary>The transaction that has begun and not ended; null if there is none.</summary>
+    public SqlBlock? Block { get; init; }
+
+    /// <summary>The round trips between regions of the last batch that read or wrote rows.</summary>
+    public int RoundTrips { get; init; }
+
+    public SqlSessionStatus Status => Block switch
+    {
+        { IsExplicit: true, HasFailed: true } => SqlSessionStatus.Failed,
+        { IsExplicit: true } => SqlSessionStatus.InBlock,
+        _ => SqlSessionStatus.Idle,
+    };
+}
+
+/// <summary>The statements from BEGIN to COMMIT, or those of a batch without BEGIN.</summary>
+/// <param name="SettingsBefore">The settings to which a rollback returns.</param>
+[Encoded]
+internal sealed record SqlBlock(ImmutableSortedDictionary<string, string> SettingsBefore)
+{
+    /// <summary>True after BEGIN.</summary>
+    public bool IsExplicit { get; init; }
+
+    public bool HasFailed { get; init; }
+
+    /// <summary>True once a statement has read or written rows.</summary>
+    public bool HasQueried { get; init; }
+
+    /// <summary>True if a change of the schema has committed, which a rollback cannot undo.</summary>
+    public bool HasDefined { get; init; }
+
+    /// <summary>The settings of SET LOCAL and SET TRANSACTION, which end with the block.</summary>
+    public ImmutableSortedDictionary<string, string> LocalSettings { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
+
+    /// <summary>The handle of its open transaction; null until a statement needs one.</summary>
+    public string? Transaction { get; init; }
+
+    /// <summary>The number of requests that the open transaction has answered. A savepoint is the state after so many.</summary>
+    public int Steps { get; init; }
+
+    /// <summary>The value of <see cref="Steps"/> whose writes the open transaction must return to before its next statement.</summary>
+    public int? RollBackTo { get; init; }
+
+    /// <summary>The savepoints, the oldest first.</summary>
+    public ImmutableArray<SqlSavepoint> Savepoints { get; init; } = [];
+}
+
+/// <summary>A savepoint of a block.</summary>
+/// <param name="Name">The name, which need not be unique.</param>
+/// <param name="Steps">See <see cref="SqlBlock.Steps"/>; null if the writes after it were committed by a change of the schema.</param>
+/// <param name="Settings">See <see cref="SqlSession.Settings"/>.</param>
+/// <param name="LocalSettings">See <see cref="SqlBlock.LocalSettings"/>.</param>
+[Encoded]
+internal sealed record SqlSavepoint(
+    string Name, int? Steps, ImmutableSortedDictionary<string, string> Settings, ImmutableSortedDictionary<string, string> LocalSettings);
