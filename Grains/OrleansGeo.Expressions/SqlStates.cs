@@ -26,6 +26,8 @@ internal static class SqlStates
     public const string InvalidEscapeSequence = "22025";
     public const string ArraySubscriptError = "2202E";
     public const string InvalidTextRepresentation = "22P02";
+    public const string InvalidBinaryRepresentation = "22P03";
+    public const string BadCopyFormat = "22P04";
     public const string UntranslatableCharacter = "22P05";
     public const string NotNullViolation = "23502";
     public const string UniqueViolation = "23505";

@@ -1,0 +1,77 @@
+using System.Buffers;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>The binary format of an array: its dimensions, a flag for nulls, the type of its elements, its bounds, and the elements.</summary>
+internal static class BinaryArray
+{
+    private const int DimensionsMax = 6;
+
+    public static SqlValue Read(ref WireReader reader, int elementOid, EvaluationContext context)
+    {
+        var (dimensions, flags, oid) = (reader.Read<int>(), reader.Read<int>(), reader.Read<int>());
+        if (dimensions is < 0 or > DimensionsMax || flags is not (0 or 1))
+        {
+            throw WireReader.Malformed("invalid number of dimensions or invalid flags of an array");
+        }
+
+        if (WireTypes.TypeOf(oid) != WireTypes.TypeOf(elementOid))
+        {
+            throw new SqlException(SqlStates.DatatypeMismatch, $"binary data has array element type {oid} instead of expected {elementOid}");
+        }
+
+        var (length, lowerBound) = dimensions switch
+        {
+            0 => (0, 1),
+            1 => (reader.Read<int>(), reader.Read<int>()),
+            _ => throw SqlException.Unsupported("an array with more than one dimension"),
+        };
+        if (length < 0 || length > reader.BytesLeft / sizeof(int))
+        {
+            throw WireReader.Malformed($"the data cannot hold an array of {length} elements");
+        }
+
+        return length == 0 || lowerBound == 1 ? ReadElements(ref reader, oid, ValueLimits.CheckArrayLength(length), context)
+            : throw SqlException.Unsupported("an array whose lower bound is not 1");
+    }
+
+    public static void Write(IBufferWriter<byte> output, SqlType element, SqlValue[] values)
+    {
+        output.WriteNumber(values.Length == 0 ? 0 : 1);
+        output.WriteNumber(Array.Exists(values, value => value.IsNull) ? 1 : 0);
+        output.WriteNumber(TypeNames.Oid(element));
+        if (values.Length > 0)
+        {
+            output.WriteNumber(values.Length);
+            output.WriteNumber(1);
+        }
+
+        var field = new ArrayBufferWriter<byte>();
+        foreach (var value in values)
+        {
+            field.ResetWrittenCount();
+            field.WriteField(element, value, isBinary: true);
+            output.Write(field.WrittenSpan);
+        }
+    }
+
+    private static SqlValue ReadElements(ref WireReader reader, int oid, int count, EvaluationContext context)
+    {
+        var (values, type, work) = (new SqlValue[count], WireTypes.TypeOf(oid)!, 0L);
+        foreach (ref var value in values.AsSpan())
+        {
+            var length = reader.Read<int>();
+            value = length == WireWriter.NullLength ? SqlValue.Null
+                : oid == WireTypes.Json ? WireTypes.ReadParameter(oid, reader.Take(length), context)
+                : BinaryFormat.Read(type, reader.Take(length), context);
+
+            // Ten bytes can be a number of 100,000 digits.
+            if ((work += value.WorkBytes) > ValueLimits.StepsMax / 4)
+            {
+                throw ValueLimits.TooManySteps("reading an array");
+            }
+        }
+
+        return SqlValue.Array(values);
+    }
+}

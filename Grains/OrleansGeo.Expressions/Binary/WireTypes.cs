@@ -1,0 +1,38 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>Types as PostgreSQL's protocol names them: by an oid and a modifier.</summary>
+internal static class WireTypes
+{
+    public const int Json = 114;
+    public const int JsonArray = 199;
+
+    /// <summary>A modifier of text or numeric includes the size of the value's header in PostgreSQL.</summary>
+    private const int HeaderBytes = 4;
+
+    private const int AllIntervalFields = 0x7FFF;
+    private const int ScaleMask = 0x7FF;
+
+    /// <summary>Returns the type of a parameter, or null if OrleansGeo lacks it. <c>json</c> is jsonb, and 0 is unknown.</summary>
+    public static SqlType? TypeOf(int oid) => oid switch
+    {
+        0 => SqlType.Unknown,
+        Json => SqlType.Jsonb,
+        JsonArray => SqlType.Jsonb.ToArray(),
+        _ => TypeNames.FindByOid(oid),
+    };
+
+    /// <summary>Returns <c>atttypmod</c>, which is -1 for a type without modifiers. An array has that of its elements.</summary>
+    public static int ModifierOf(SqlType type) => (type.Element ?? type) switch
+    {
+        { Length: { } length } => length + HeaderBytes,
+        { Kind: TypeKind.Numeric, Precision: { } precision } number => ((precision << 16) | ((number.Scale ?? 0) & ScaleMask)) + HeaderBytes,
+        { Kind: TypeKind.Interval, Precision: { } precision } => (AllIntervalFields << 16) | precision,
+        { Precision: { } precision } => precision,
+        _ => -1,
+    };
+
+    /// <summary>Reads a parameter in binary format. The value has the type that <see cref="TypeOf"/> returns.</summary>
+    public static SqlValue ReadParameter(int oid, ReadOnlySpan<byte> bytes, EvaluationContext context) => oid == Json
+        ? SqlType.Jsonb.Parse(WireReader.Text(bytes), context)
+        : BinaryFormat.Read(TypeOf(oid) ?? throw SqlException.Unsupported($"a parameter of the type with oid {(uint)oid}"), bytes, context);
+}

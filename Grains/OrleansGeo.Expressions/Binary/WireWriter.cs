@@ -1,0 +1,48 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Text;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>Writes numbers in network order, text as UTF-8, and fields that begin with their length.</summary>
+internal static class WireWriter
+{
+    public const int NullLength = -1;
+
+    public static void WriteNumber<T>(this IBufferWriter<byte> output, T value)
+        where T : IBinaryInteger<T> => output.Advance(value.WriteBigEndian(output.GetSpan(Unsafe.SizeOf<T>())));
+
+    public static void WriteText(this IBufferWriter<byte> output, ReadOnlySpan<char> text) => Encoding.UTF8.GetBytes(text, output);
+
+    /// <summary>Writes the length of a value and the value, or only <see cref="NullLength"/>.</summary>
+    public static void WriteField(this ArrayBufferWriter<byte> output, SqlType type, SqlValue value, bool isBinary)
+    {
+        output.WriteNumber(NullLength);
+        if (value.IsNull)
+        {
+            return;
+        }
+
+        var start = output.WrittenCount;
+        if (isBinary)
+        {
+            BinaryFormat.Write(output, type, value);
+        }
+        else if (type.IsInteger)
+        {
+            const int LengthMax = 20;
+            value.AsInt64.TryFormat(output.GetSpan(LengthMax), out var length, provider: System.Globalization.CultureInfo.InvariantCulture);
+            output.Advance(length);
+        }
+        else
+        {
+            output.WriteText(type.Format(value));
+        }
+
+        var written = MemoryMarshal.AsMemory(output.WrittenMemory).Span;
+        BinaryPrimitives.WriteInt32BigEndian(written[(start - sizeof(int))..], written.Length - start);
+    }
+}
