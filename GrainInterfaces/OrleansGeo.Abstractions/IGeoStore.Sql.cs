@@ -15,6 +15,11 @@ public partial interface IGeoStore
         string database, SqlBatch batch, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(new ExecuteSqlBatch(database, batch), options, cancellation);
 
+    /// <summary>Executes statements in the open transaction of a connection, which this node has or begins.</summary>
+    internal sealed Task<GeoResult<SqlStepAnswer>> StepSqlBlockAsync(
+        string database, ImmutableArray<SqlText> statements, SqlStep step, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new StepSqlBlock(database, statements, step), options, cancellation);
+
     /// <summary>Binds one statement. The types of parameters that are zero or missing are inferred.</summary>
     internal sealed Task<GeoResult<SqlDescription>> DescribeSqlAsync(
         string database, SqlSession session, string text, ImmutableArray<int> parameterTypes, RequestOptions options,

@@ -3,6 +3,7 @@ namespace OrleansGeo.Expressions;
 /// <summary>The SQLSTATEs of errors, in the order of their codes. They are those of PostgreSQL.</summary>
 internal static class SqlStates
 {
+    public const string ProtocolViolation = "08P01";
     public const string FeatureNotSupported = "0A000";
     public const string CardinalityViolation = "21000";
     public const string DataException = "22000";
@@ -32,13 +33,17 @@ internal static class SqlStates
     public const string NotNullViolation = "23502";
     public const string UniqueViolation = "23505";
     public const string CheckViolation = "23514";
+    public const string ActiveTransaction = "25001";
     public const string ReadOnlyTransaction = "25006";
     public const string NoActiveTransaction = "25P01";
+    public const string InFailedTransaction = "25P02";
     public const string DependentObjects = "2BP01";
+    public const string UndefinedSavepoint = "3B001";
     public const string InvalidCatalogName = "3D000";
     public const string UndefinedSchema = "3F000";
     public const string SerializationFailure = "40001";
     public const string OutcomeUnknown = "40003";
+    public const string Deadlock = "40P01";
     public const string InsufficientPrivilege = "42501";
     public const string SyntaxError = "42601";
     public const string InvalidName = "42602";
@@ -75,6 +80,7 @@ internal static class SqlStates
     public const string TooManyArguments = "54023";
     public const string WrongObjectState = "55000";
     public const string ObjectInUse = "55006";
+    public const string FixedSetting = "55P02";
     public const string QueryCanceled = "57014";
     public const string CannotConnectNow = "57P03";
     public const string SnapshotTooOld = "72000";

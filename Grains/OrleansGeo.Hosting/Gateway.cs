@@ -33,7 +33,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
         var catalog = new CatalogServices(_core, _rows.Catalog, _handlers);
         _operations = new(_core, _rows, catalog, this, _handlers);
         _cluster = new(_core, _rows, catalog, _handlers);
-        _handlers.Add<ExecuteSql, SqlResults>("sql", new SqlRequests(_core, _rows, this, () => Log).ExecuteAsync);
+        new SqlServices(_core, _rows, this, () => Log).AddTo(_handlers);
     }
 
     /// <summary>Receives changes and slow requests, or null.</summary>

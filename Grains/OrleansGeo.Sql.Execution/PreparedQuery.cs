@@ -60,6 +60,9 @@ internal sealed class PreparedQuery
     /// <summary>The names and types of the result. A write without RETURNING has none.</summary>
     public ImmutableArray<PlanColumn> Columns { get; }
 
+    /// <summary>False for a write without RETURNING. Other statements may return rows without columns.</summary>
+    public bool ReturnsRows => _explain is not null || _syntax is not WriteSyntax { Returning.IsEmpty: true };
+
     /// <summary>The tables whose rows or sequences the bound statement uses, also where the optimiser found that it needs none.</summary>
     public ImmutableArray<SqlTable> Tables { get; }
 
@@ -128,7 +131,7 @@ internal sealed class PreparedQuery
                 {
                     rows += batch.Count;
                     await run.SpendAsync(batch.Count * StatementRun.RowWorkBytes);
-                    if (_explain is null && _syntax is not WriteSyntax { Returning.IsEmpty: true })
+                    if (_explain is null && ReturnsRows)
                     {
                         yield return batch;
                     }

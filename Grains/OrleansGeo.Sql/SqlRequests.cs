@@ -6,54 +6,29 @@ using OrleansGeo.Wire;
 namespace OrleansGeo.Sql;
 
 /// <summary>Executes requests of SQL: parses the text, and runs its parts one after the other until one fails. See docs/adr/0038.</summary>
-internal sealed class SqlRequests
+internal sealed class SqlRequests(SqlServices sql)
 {
-    /// <summary>The maximum number of requests that a node executes at once.</summary>
-    public const int RunningMax = 256;
-
-    private readonly GatewayServices _core;
-    private readonly IdempotencyTable _idempotency;
-    private readonly IGeoStore _gateway;
-    private readonly Func<IRequestLog?> _log;
-    private readonly Preparer _preparer;
-    private readonly TransactionRunner _transactions;
-    private readonly DefinitionRunner _definitions;
-    private int _running;
-
-    /// <summary>Creates the parts of SQL for one gateway.</summary>
-    /// <param name="core">The services of the gateway.</param>
-    /// <param name="rows">Its parts for rows.</param>
-    /// <param name="gateway">Executes changes of the schema.</param>
-    /// <param name="log">Returns the audit log, or null.</param>
-    public SqlRequests(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
-    {
-        (_core, _idempotency, _gateway, _log) = (core, rows.Idempotency, gateway, log);
-        (_preparer, _definitions) = (new(core, rows.Catalog), new(core));
-        _transactions = new(core, rows, _preparer);
-    }
+    private readonly GatewayServices _core = sql.Core;
 
     public async Task<GeoResult<SqlResults>> ExecuteAsync(RequestState scope, ExecuteSql request)
     {
-        var result = _running < RunningMax ? await CountedAsync(scope, request) : scope.Fail<SqlResults>(new(
-            GeoErrorKind.Overloaded, "overloaded", $"this node is executing {RunningMax} requests of SQL, which is the limit",
-            RetryAfterMs: 100));
+        var result = await sql.Running.RunAsync(scope, () => ParseAndRunAsync(scope, request));
         return result.Error is { } error ? result with { Error = SqlErrors.WithState(error) } : result;
     }
 
-    private static ImmutableArray<byte> HashOf(SqlText sql)
+    private static ImmutableArray<byte> HashOf(SqlText text)
     {
         var bytes = new CodecWriter();
-        StoreCodec.Write(bytes, new SqlText(sql.Text, sql.Parameters));
+        StoreCodec.Write(bytes, new SqlText(text.Text, text.Parameters));
         return RequestIds.Hash(bytes.Written);
     }
 
-    private async Task<GeoResult<SqlResults>> CountedAsync(RequestState scope, ExecuteSql request)
+    private async Task<GeoResult<SqlResults>> ParseAndRunAsync(RequestState scope, ExecuteSql request)
     {
-        _running++;
         try
         {
-            var parts = await _preparer.ParseAsync(request.Sql.Text, isPart: scope.ForwardedAs is not null);
-            return scope.ForwardedAs is { } name ? await _transactions.RunAsync(new(scope, request, parts[0], name))
+            var parts = await sql.Preparer.ParseAsync(request.Sql.Text, isPart: scope.ForwardedAs is not null);
+            return scope.ForwardedAs is { } name ? await sql.Transactions.RunAsync(new(scope, request, parts[0], name))
                 : await RefusalOfAsync(scope, request, parts) is { } refusal ? scope.Fail<SqlResults>(refusal)
                 : scope.IdempotencyKey is { } key && parts.Any(static part => part.Changes) ? await RunOnceAsync(scope, request, parts, key)
                 : await RunPartsAsync(scope, request, parts, static _ => RequestName.None);
@@ -61,10 +36,6 @@ internal sealed class SqlRequests
         catch (SqlException failure)
         {
             return scope.Fail<SqlResults>(SqlErrors.Of(failure, request.Sql.Text));
-        }
-        finally
-        {
-            _running--;
         }
     }
 
@@ -75,20 +46,15 @@ internal sealed class SqlRequests
         return (writes ? CallerStore.RefusalOfWrites(request) : null)
             ?? (first is null ? null
                 : request.Bound is not ReadBound.StrongRead ? SqlErrors.Of(SqlErrors.StaleWrite(first.Offset), request.Sql.Text)
-                : await RefusalOfVersionAsync(scope));
+                : await sql.RefusalOfVersionAsync(scope));
     }
-
-    // A node that has just joined, or was cut off, may not know the version of the cluster yet.
-    private async ValueTask<GeoError?> RefusalOfVersionAsync(RequestState scope) => _core.View.Version >= ClusterVersion.TaggedFields ? null
-        : await _core.RefreshSystemAsync(scope) ?? (_core.View.Version >= ClusterVersion.TaggedFields ? null
-            : ClusterVersions.Refusal("a statement of SQL writes", _core.Host.OlderNodes(), "sql"));
 
     private async Task<GeoResult<SqlResults>> RunOnceAsync(
         RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, string idempotencyKey)
     {
         var hash = Preparer.IsSmall(request.Sql) ? HashOf(request.Sql) : await _core.Host.RunBesideAsync(() => HashOf(request.Sql));
         var key = new Key([.. RequestIds.FromKey(request.Database, idempotencyKey, 0)]);
-        if (_idempotency.Begin(key, hash) is { } refused)
+        if (sql.Rows.Idempotency.Begin(key, hash) is { } refused)
         {
             return scope.Fail<SqlResults>(refused);
         }
@@ -104,7 +70,7 @@ internal sealed class SqlRequests
         }
         finally
         {
-            _idempotency.End(key, hash, mayHaveBeenExecuted);
+            sql.Rows.Idempotency.End(key, hash, mayHaveBeenExecuted);
         }
     }
 
@@ -148,7 +114,7 @@ internal sealed class SqlRequests
         var (scope, _, part, _) = request;
         if (part.Queries.Length == part.Statements.Length)
         {
-            return await _transactions.RunAsync(request);
+            return await sql.Transactions.RunAsync(request);
         }
 
         var defined = new Queue<SqlResult>();
@@ -156,7 +122,7 @@ internal sealed class SqlRequests
         {
             foreach (var statement in part.Statements.OfType<DefinitionStatement>())
             {
-                defined.Enqueue(await DefineAsync(request, statement));
+                defined.Enqueue(await sql.DefineAsync(request, statement));
             }
         }
         catch (SqlException failure)
@@ -168,7 +134,7 @@ internal sealed class SqlRequests
             return scope.Fail<SqlResults>(failure.Error);
         }
 
-        var done = part.Queries.IsEmpty ? scope.Ok(new SqlResults([])) : await _transactions.RunAsync(request);
+        var done = part.Queries.IsEmpty ? scope.Ok(new SqlResults([])) : await sql.Transactions.RunAsync(request);
         var queried = new Queue<SqlResult>(done.Value?.Items ?? []);
         return !done.IsOk ? done : done with
         {
@@ -176,12 +142,5 @@ internal sealed class SqlRequests
                 ? new([], []) { Command = control.Tag }
                 : (statement is DefinitionStatement ? defined : queried).Dequeue())]),
         };
-    }
-
-    private Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
-    {
-        var store = new CallerStore(_gateway, request.Whole, request.Scope.Options.Source, _log());
-        var key = request.Name.IsSome ? Convert.ToHexStringLower(request.Name.Id.AsSpan()) : null;
-        return _definitions.RunAsync(new(store, request.Scope, request.Whole.Database, key), statement);
     }
 }

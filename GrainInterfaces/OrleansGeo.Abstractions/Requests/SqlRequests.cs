@@ -20,7 +20,19 @@ internal sealed partial record ExecuteSqlBatch(string Database, SqlBatch Batch) 
 {
     public override bool Changes => true;
 
-    public override bool IsBulk => true;
+    public override bool IsBulk => Batch.Commands.Length > FewRows;
+
+    public override bool IsLong => true;
+}
+
+/// <summary>Nodes send it to each other. A failed statement is part of the answer.</summary>
+[StoreOperation(103, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record StepSqlBlock(string Database, ImmutableArray<SqlText> Statements, SqlStep Step)
+    : DatabaseRequest<SqlStepAnswer>(Database)
+{
+    public override bool Changes => Step.End == SqlStepEnd.Commit;
+
+    public override bool IsRepeatable => false;
 
     public override bool IsLong => true;
 }

@@ -82,6 +82,11 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
                 Rights = batch.Rights.LimitedTo(one.Database, Has), Caller = begin.Caller, CallerOpenMax = begin.CallerOpenMax,
             },
         },
+        StepSqlBlock one when WithCaller(new()) is var begin => one with
+        {
+            Statements = [.. one.Statements.Select(sql => sql with { Rights = sql.Rights.LimitedTo(one.Database, Has) })],
+            Step = one.Step with { Caller = begin.Caller, CallerOpenMax = begin.CallerOpenMax },
+        },
         _ => request,
     };
 

@@ -19,14 +19,20 @@ internal enum SqlSessionStatus
 [Encoded]
 internal sealed record SqlSession(string User, ImmutableSortedDictionary<string, string> StartSettings)
 {
+    public static ImmutableSortedDictionary<string, string> NoSettings { get; } =
+        ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
     /// <summary>The settings that SET has changed.</summary>
-    public ImmutableSortedDictionary<string, string> Settings { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
+    public ImmutableSortedDictionary<string, string> Settings { get; init; } = NoSettings;
 
     /// <summary>The transaction that has begun and not ended; null if there is none.</summary>
     public SqlBlock? Block { get; init; }
 
     /// <summary>The round trips between regions of the last batch that read or wrote rows.</summary>
     public int RoundTrips { get; init; }
+
+    /// <summary>The position in the log of the catalog that has the last change of the schema by this session.</summary>
+    public long CatalogIndex { get; init; }
 
     public SqlSessionStatus Status => Block switch
     {
@@ -37,9 +43,10 @@ internal sealed record SqlSession(string User, ImmutableSortedDictionary<string,
 }
 
 /// <summary>The statements from BEGIN to COMMIT, or those of a batch without BEGIN.</summary>
+/// <param name="BeganUnixMs">The result of now().</param>
 /// <param name="SettingsBefore">The settings to which a rollback returns.</param>
 [Encoded]
-internal sealed record SqlBlock(ImmutableSortedDictionary<string, string> SettingsBefore)
+internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<string, string> SettingsBefore)
 {
     /// <summary>True after BEGIN.</summary>
     public bool IsExplicit { get; init; }
@@ -53,12 +60,15 @@ internal sealed record SqlBlock(ImmutableSortedDictionary<string, string> Settin
     public bool HasDefined { get; init; }
 
     /// <summary>The settings of SET LOCAL and SET TRANSACTION, which end with the block.</summary>
-    public ImmutableSortedDictionary<string, string> LocalSettings { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
+    public ImmutableSortedDictionary<string, string> LocalSettings { get; init; } = SqlSession.NoSettings;
 
-    /// <summary>The handle of its open transaction; null until a statement needs one.</summary>
-    public string? Transaction { get; init; }
+    /// <summary>Its open transaction; null until a statement needs one.</summary>
+    public SqlBlockHandle? Transaction { get; init; }
 
-    /// <summary>The number of requests that the open transaction has answered. A savepoint is the state after so many.</summary>
+    /// <summary>True if a statement that writes was sent to the open transaction.</summary>
+    public bool HasWritten { get; init; }
+
+    /// <summary>The number of steps that were sent to the open transaction. A savepoint is the state after so many.</summary>
     public int Steps { get; init; }
 
     /// <summary>The value of <see cref="Steps"/> whose writes the open transaction must return to before its next statement.</summary>
@@ -70,9 +80,13 @@ internal sealed record SqlBlock(ImmutableSortedDictionary<string, string> Settin
 
 /// <summary>A savepoint of a block.</summary>
 /// <param name="Name">The name, which need not be unique.</param>
-/// <param name="Steps">See <see cref="SqlBlock.Steps"/>; null if the writes after it were committed by a change of the schema.</param>
+/// <param name="Steps">See <see cref="SqlBlock.Steps"/>.</param>
 /// <param name="Settings">See <see cref="SqlSession.Settings"/>.</param>
 /// <param name="LocalSettings">See <see cref="SqlBlock.LocalSettings"/>.</param>
 [Encoded]
 internal sealed record SqlSavepoint(
-    string Name, int? Steps, ImmutableSortedDictionary<string, string> Settings, ImmutableSortedDictionary<string, string> LocalSettings);
+    string Name, int Steps, ImmutableSortedDictionary<string, string> Settings, ImmutableSortedDictionary<string, string> LocalSettings)
+{
+    /// <summary>True if a later change of the schema has committed the block so far.</summary>
+    public bool IsBeforeDefinition { get; init; }
+}

@@ -26,6 +26,9 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
     /// <summary>The region in which the called node looks for the record of a forwarded write; null for the usual one.</summary>
     public string? RecordRegion { get; init; }
 
+    /// <summary>Null unless it is one statement from a connection of PostgreSQL's protocol.</summary>
+    public SqlConnection? Connection { get; init; }
+
     public SqlRights Rights { get; init; } = SqlRights.All;
 
     /// <summary>

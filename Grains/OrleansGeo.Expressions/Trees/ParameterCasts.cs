@@ -24,10 +24,16 @@ internal sealed class ParameterCasts(int given)
         return new(given + _casts.IndexOf((unknown.Index, type)), type);
     }
 
-    /// <summary>False if a text may be a number with an exponent, name a time zone, or be nested: all are much work.</summary>
-    public bool AreCheap(ImmutableArray<Datum> values) => _casts.TrueForAll(cast => values[cast.Index].IsNull
-        || cast.Type is { IsString: true } or { IsInteger: true } or { IsFloat: true } or { Kind: TypeKind.Uuid or TypeKind.Boolean }
-        || !values[cast.Index].AsString().AsSpan().ContainsAnyExcept(s_plainChars));
+    /// <summary>False if a text may be a number with an exponent, name a time zone, or be nested: all are much work to read.</summary>
+    public static bool IsCheap(Datum value, SqlType type) => value.Type != DatumType.String
+        || type is { IsString: true } or { IsInteger: true } or { IsFloat: true }
+            or { Kind: TypeKind.Uuid or TypeKind.Boolean or TypeKind.Unknown }
+        || !value.AsString().AsSpan().ContainsAnyExcept(s_plainChars);
+
+    public bool AreCheap(ImmutableArray<Datum> values) => _casts.TrueForAll(cast => IsCheap(values[cast.Index], cast.Type));
+
+    /// <summary>Returns the type that the first use of a parameter gives to it; null if no use does.</summary>
+    public SqlType? TypeOf(int index) => _casts.Find(cast => cast.Index == index).Type;
 
     /// <summary>Returns the given values, and then the further ones.</summary>
     /// <exception cref="SqlException">A text is not a value of its type.</exception>

@@ -17,6 +17,12 @@ internal sealed class RequestSchemaVersions
     /// <summary>True when the rows of one of the tables expire.</summary>
     public bool HasExpiry { get; private set; }
 
+    /// <summary>The tables in the order in which they were added.</summary>
+    public IReadOnlyList<TableInfo> All => _tables;
+
+    /// <summary>Removes all but the first tables. The request must not depend on anything that it has read from the others.</summary>
+    public void KeepFirst(int count) => _tables.RemoveRange(count, _tables.Count - count);
+
     /// <summary>Returns the table of a stored key if its rows expire, else null. The key may be that of an index entry.</summary>
     public TableInfo? ExpiringTableOf(Key key)
     {

@@ -92,7 +92,7 @@ internal sealed class RequestState
     public GeoError? LastError => _whole._lastError;
 
     /// <summary>The client's cancellation.</summary>
-    public CancellationToken Cancellation { get; }
+    public CancellationToken Cancellation { get; private init; }
 
     /// <summary>The timestamp of the client's session; zero without one.</summary>
     public HlcTimestamp Session { get; }
@@ -123,6 +123,9 @@ internal sealed class RequestState
 
     /// <summary>Makes a part of this request that runs in parallel with others.</summary>
     public RequestState Fork() => new(this, _timeout);
+
+    /// <summary>Makes a part that another token cancels.</summary>
+    public RequestState Fork(CancellationToken cancellation) => new(this, _timeout) { Cancellation = cancellation };
 
     /// <summary>Makes a part that writes independently, as a request with its own age.</summary>
     public RequestState ForkWrite()

@@ -13,7 +13,9 @@ internal static class SqlParser
         {
             if (tokens.Accept(";"))
                 continue;
-            if (DefinitionParser.Begins(tokens.Current))
+            if (SessionParser.TryParse(tokens) is { } session)
+                statements.Add(session);
+            else if (DefinitionParser.Begins(tokens.Current))
                 statements.Add(DefinitionParser.Parse(tokens));
             else if (TransactionParser.TryParse(tokens) is { } control)
                 statements.Add(control);

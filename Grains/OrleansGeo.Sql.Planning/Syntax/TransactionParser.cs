@@ -7,10 +7,17 @@ internal enum TransactionCommand
     Rollback,
 }
 
+/// <summary>The modes that a statement gives to a transaction. The others are null.</summary>
+/// <param name="Isolation">The name of the level in lower case.</param>
+internal readonly record struct TransactionModes(string? Isolation, bool? IsReadOnly);
+
 /// <summary>A statement that begins or ends a transaction.</summary>
 /// <param name="Tag">The name of the command in its answer.</param>
-internal sealed record TransactionStatement(TransactionCommand Command, string Tag, bool IsReadOnly, int Offset, int Length)
-    : SqlStatement(Offset, Length);
+internal sealed record TransactionStatement(TransactionCommand Command, string Tag, TransactionModes Modes, int Offset, int Length)
+    : SqlStatement(Offset, Length)
+{
+    public bool IsReadOnly => Modes.IsReadOnly == true;
+}
 
 /// <summary>Parses all spellings of BEGIN, COMMIT and ROLLBACK.</summary>
 internal static class TransactionParser
@@ -20,7 +27,7 @@ internal static class TransactionParser
     {
         var start = tokens.Offset;
         if (tokens.Accept("start", "transaction"))
-            return ParseModes(tokens, "START TRANSACTION", start);
+            return new(TransactionCommand.Begin, "START TRANSACTION", ParseModes(tokens), start, tokens.TakenEnd - start);
         if (tokens.Current.Word is not ("begin" or "commit" or "end" or "rollback" or "abort"))
             return null;
 
@@ -28,32 +35,30 @@ internal static class TransactionParser
         tokens.Refuse("a prepared transaction", "prepared");
         _ = tokens.Accept("work") || tokens.Accept("transaction");
         if (verb == "begin")
-            return ParseModes(tokens, "BEGIN", start);
+            return new(TransactionCommand.Begin, "BEGIN", ParseModes(tokens), start, tokens.TakenEnd - start);
 
-        tokens.Refuse("ROLLBACK TO SAVEPOINT", "to");
         tokens.Refuse("AND CHAIN", "and", "chain");
         tokens.Accept("and", "no", "chain");
         var (command, tag) = verb is "commit" or "end" ? (TransactionCommand.Commit, "COMMIT") : (TransactionCommand.Rollback, "ROLLBACK");
-        return new(command, tag, IsReadOnly: false, start, tokens.TakenEnd - start);
+        return new(command, tag, default, start, tokens.TakenEnd - start);
     }
 
-    // Every transaction is serializable, which the standard allows for each level.
-    private static TransactionStatement ParseModes(TokenCursor tokens, string tag, int start)
+    /// <summary>Takes the rest of the statement, which may be empty.</summary>
+    public static TransactionModes ParseModes(TokenCursor tokens)
     {
-        var isReadOnly = false;
+        var modes = default(TransactionModes);
         for (var isFirst = true; tokens.Current.Kind != TokenKind.End && !tokens.At(";"); isFirst = false)
         {
             _ = isFirst || tokens.Accept(",");
-            tokens.Refuse("AS OF SYSTEM TIME after BEGIN", "as", "of");
+            tokens.Refuse("AS OF SYSTEM TIME for a transaction", "as", "of");
             if (tokens.Accept("isolation", "level"))
             {
-                if (!(tokens.Accept("serializable") || tokens.Accept("repeatable", "read") || tokens.Accept("read", "committed")))
-                    tokens.Expect("read", "uncommitted");
+                modes = modes with { Isolation = ParseLevel(tokens) };
             }
             else if (tokens.Accept("read"))
             {
-                isReadOnly = tokens.Accept("only");
-                if (!isReadOnly)
+                modes = modes with { IsReadOnly = tokens.Accept("only") };
+                if (modes.IsReadOnly == false)
                     tokens.Expect("write");
             }
             else
@@ -63,6 +68,18 @@ internal static class TransactionParser
             }
         }
 
-        return new(TransactionCommand.Begin, tag, isReadOnly, start, tokens.TakenEnd - start);
+        return modes;
+    }
+
+    private static string ParseLevel(TokenCursor tokens)
+    {
+        if (tokens.Accept("serializable"))
+            return "serializable";
+        if (tokens.Accept("repeatable", "read"))
+            return "repeatable read";
+        if (tokens.Accept("read", "committed"))
+            return "read committed";
+        tokens.Expect("read", "uncommitted");
+        return "read uncommitted";
     }
 }

@@ -17,7 +17,7 @@ internal sealed record NodeFacts(
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
 internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node)
 {
-    public SqlType[] ParameterTypes { get; } = [.. request.Sql.Parameters.Select(TypeOf)];
+    public SqlType[] ParameterTypes { get; } = StatementParameters.TypesOf(request.Sql);
 
     /// <summary>Makes plans for this request alone.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
@@ -67,13 +67,18 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         }
     }
 
-    // As for a literal, a small number is an integer. Few functions take a bigint.
-    private static SqlType TypeOf(Datum value) => value.Type switch
+    /// <summary>Binds the only statement without the values of its parameters, and returns their types and those of its result.</summary>
+    /// <exception cref="SqlException">The statement is wrong.</exception>
+    public SqlDescription Describe()
     {
-        DatumType.None or DatumType.String => SqlType.Unknown,
-        DatumType.Int64 when value.AsInt64() is >= int.MinValue and <= int.MaxValue => SqlType.Integer,
-        var type => StoredType.Of(type).Sql,
-    };
+        var context = new EvaluationContext { TimeZones = SystemTimeZones.Instance, ParameterCasts = new(ParameterTypes.Length) };
+        var query =
+            new PreparedQuery(part.Statements[0], CatalogAt(ReadBound.Strong), ParameterTypes, context, new() { Optimizes = false });
+        return new(
+            [.. request.Sql.Connection!.ParameterTypes.Select((oid, i) =>
+                ParameterTypes[i].Kind != TypeKind.Unknown ? oid : TypeNames.Oid(context.ParameterCasts.TypeOf(i) ?? SqlType.Text))],
+            [.. query.Columns.Select(static column => ConnectionRows.ColumnOf(column.Name, column.Type))], query.ReturnsRows);
+    }
 
     private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound) =>
         plan.NeedsPresent && bound is not ReadBound.StrongRead ? throw SqlErrors.StaleWrite(part.FirstWritten?.Offset ?? part.Offset)
@@ -83,13 +88,13 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     {
         var context = new EvaluationContext
         {
-            NowUnixMicroseconds = node.Now.WallMillis * 1_000,
+            NowUnixMicroseconds = (request.Sql.Connection?.NowUnixMs ?? node.Now.WallMillis) * 1_000,
             Random = node.Random,
             UuidSecret = node.UuidSecret,
             TimeZones = SystemTimeZones.Instance,
             GatewayRegion = node.GatewayRegion,
         };
-        context.Parameters = [.. request.Sql.Parameters.Select(value => StoredType.Of(value.Type).ToSql(value, context))];
+        context.Parameters = StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
         return context;
     }
 

@@ -43,9 +43,20 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
     /// <summary>Returns the plans of a transaction, with its parameters.</summary>
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
     /// <exception cref="StoreFailedException">The database does not exist, or the catalog could not be read.</exception>
-    public async ValueTask<PreparedPart> PrepareAsync(PartRequest request)
+    public ValueTask<PreparedPart> PrepareAsync(PartRequest request) =>
+        WithCatalogAsync(request, static (preparer, part) => preparer.BindAsync(part));
+
+    /// <summary>Returns the types of the parameters and of the result of one statement. It fails like <see cref="PrepareAsync"/>.</summary>
+    public ValueTask<SqlDescription> DescribeAsync(PartRequest request) => WithCatalogAsync(
+        request, (preparer, part) => new ValueTask<SqlDescription>(core.Host.ScanBesideAsync(preparer.BindingOf(part).Binding.Describe)));
+
+    /// <summary>Returns null if statements can be executed in a database.</summary>
+    public async ValueTask<GeoError?> RefusalOfDatabaseAsync(RequestState scope, string database) =>
+        (await catalog.DatabaseAsync(scope, database)).Error;
+
+    private async ValueTask<T> WithCatalogAsync<T>(PartRequest request, Func<Preparer, PartRequest, ValueTask<T>> bind)
     {
-        if (await catalog.DatabaseAsync(request.Scope, request.Whole.Database) is (_, { } missing))
+        if (await RefusalOfDatabaseAsync(request.Scope, request.Whole.Database) is { } missing)
         {
             throw new StoreFailedException(missing);
         }
@@ -53,7 +64,7 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
         var known = core.View;
         try
         {
-            return await BindAsync(request);
+            return await bind(this, request);
         }
         catch (SqlException unknown) when (!FixedTimestampReads.IsLocalOnly(request.Whole.Bound)
             && unknown.State is SqlStates.UndefinedTable or SqlStates.UndefinedColumn or SqlStates.InvalidColumnReference)
@@ -69,7 +80,7 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
                 throw;
             }
 
-            return await BindAsync(request);
+            return await bind(this, request);
         }
     }
 
@@ -79,14 +90,19 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
         Bound: ReadBound.StrongRead or ReadBound.Bounded, Sql: { Text.Length: <= KeptCharsMax, Parameters.Length: <= KeptCharsMax },
     } && request.Part.Queries.All(static statement => statement is QueryStatement { AsOfSystemTime: null });
 
-    private async ValueTask<PreparedPart> BindAsync(PartRequest request)
+    private (PartBinding Binding, NodeFacts Node) BindingOf(PartRequest request)
     {
         var (scope, whole, part, _) = request;
-        var called = (scope.ForwardedAs is null ? null : whole.Sql.GatewayRegion) ?? core.Host.Self.Region;
+        var called = (scope.ForwardedAs is null && whole.Sql.Connection is null ? null : whole.Sql.GatewayRegion) ?? core.Host.Self.Region;
         var node = new NodeFacts(
             core.View, core.Host.WallTime, core.Host.Prng.Fork(0), [.. core.RandomId(), .. core.Host.TokenSecret.Span], called,
             scope.Region ?? called);
-        var binding = new PartBinding(whole, part, node);
+        return (new(whole, part, node), node);
+    }
+
+    private async ValueTask<PreparedPart> BindAsync(PartRequest request)
+    {
+        var ((_, whole, part, _), (binding, node)) = (request, BindingOf(request));
         if (!MayKeepPlan(request))
         {
             return await core.Host.ScanBesideAsync(binding.Bind);
@@ -96,15 +112,16 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
         {
             for (var i = 0; i < text.Length; i++)
             {
-                text[i] = (char)all[i].Kind;
+                text[i] = (char)TypeNames.Oid(all[i]);
             }
         });
         var key = new PlanKey(part.Statements, whole.Database, node.CallerRegion, types);
         var plans = PlansFor(node.View);
         if (plans.TryGet(key, out var plan))
         {
-            return (IsSmall(whole.Sql) && plan?.Casts!.AreCheap(whole.Sql.Parameters) == true ? binding.TryUse(plan) : null)
-                ?? await core.Host.ScanBesideAsync(Use);
+            var isCheap = IsSmall(whole.Sql) && plan?.Casts!.AreCheap(whole.Sql.Parameters) == true
+                && StatementParameters.AreCheap(whole.Sql, binding.ParameterTypes);
+            return (isCheap ? binding.TryUse(plan!) : null) ?? await core.Host.ScanBesideAsync(Use);
         }
 
         var prepared = await core.Host.ScanBesideAsync(() =>

@@ -44,12 +44,7 @@ internal sealed class Script
     /// <exception cref="SqlException">The text has a mistake, or cannot be executed as it asks.</exception>
     public static ImmutableArray<ScriptPart> Parse(string text)
     {
-        if (text.Length > SqlText.CharsMax)
-        {
-            throw new SqlException(SqlStates.LimitExceeded, $"the text has {text.Length} characters; the limit is {SqlText.CharsMax}");
-        }
-
-        var statements = SqlParser.Parse(text);
+        var statements = StatementsOf(text);
         if (statements.Length > StatementsMax)
         {
             throw new SqlException(SqlStates.LimitExceeded, $"the text has {statements.Length} statements; the limit is {StatementsMax}");
@@ -64,22 +59,33 @@ internal sealed class Script
         script.EndPart();
         return script._begin is not { } begin ? script._parts.DrainToImmutable() : throw new SqlException(
             SqlStates.FeatureNotSupported,
-            "a transaction over several requests is not supported; send BEGIN, the statements and COMMIT in one request", begin.Offset);
+            "a transaction over several requests is not supported; send BEGIN and COMMIT in one request, or connect to the port of SQL",
+            begin.Offset);
     }
 
-    /// <summary>Reads a part that another node has cut from its text. Its BEGIN or COMMIT may belong to another part.</summary>
-    public static ImmutableArray<ScriptPart> ParsePart(string text) => [new(0, SqlParser.Parse(text))];
+    /// <summary>Reads a text without dividing it: a command of a connection, or a part that another node has cut from its text.</summary>
+    public static ImmutableArray<ScriptPart> ParsePart(string text) => [new(0, StatementsOf(text))];
 
     /// <summary>Returns the first table that the execution of a statement writes, or null.</summary>
     public static TableSyntax? WrittenBy(SqlStatement statement) =>
         (statement is ExplainStatement { Analyze: true } explain ? explain.Statement : statement as QueryStatement)?.FirstWritten;
 
+    private static ImmutableArray<SqlStatement> StatementsOf(string text) => text.Length <= SqlText.CharsMax ? SqlParser.Parse(text)
+        : throw new SqlException(SqlStates.LimitExceeded, $"the text has {text.Length} characters; the limit is {SqlText.CharsMax}");
+
     private void Add(SqlStatement statement)
     {
+        if (statement is SessionStatement)
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                "settings and savepoints are not supported in a request; they need a connection to the port of SQL", statement.Offset);
+        }
+
         var definition = statement is DefinitionStatement { Changes: true } change ? change : null;
         if (_begin is { IsReadOnly: true } && (definition is not null || WrittenBy(statement) is not null))
         {
-            throw new SqlException(SqlStates.ReadOnlyTransaction, "a read-only transaction cannot change anything", statement.Offset);
+            throw SqlErrors.ReadOnly(statement.Offset);
         }
 
         if (definition is not null)

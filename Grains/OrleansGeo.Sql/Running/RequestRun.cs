@@ -65,31 +65,33 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
 
     private async Task<SqlResult> CollectAsync(PreparedQuery query)
     {
-        var converters = query.Columns.Select(column => ResultValues.ConverterOf(column.Type, _context)).ToArray();
-        var rows = ImmutableArray.CreateBuilder<ImmutableArray<Datum>>();
+        var columns = query.Columns.Select(static column => (column.Name, column.Type)).ToArray();
+        IResultRows rows = run.Request.Whole.Sql.Connection is { } connection
+            ? new ConnectionRows(columns, connection.BinaryColumns, query.ReturnsRows)
+            : new RequestRows(columns, _context);
         await foreach (var batch in query.RunAsync(this, new StoreSink(run, _thread, _transaction, Obstacle), this))
         {
             foreach (var row in batch)
             {
-                var bytes = MemoryBudget.BytesOf(row);
+                var bytes = rows.Add(row);
                 (ResultBytes, _context.WorkBytes) = (ResultBytes + bytes, _context.WorkBytes + bytes);
-                rows.Add(ResultBytes <= ResultBytesMax
-                    ? [.. row.Select((value, i) => value.IsNull ? Datum.Null : converters[i](value))]
-                    : throw ResultTooLarge());
+                if (ResultBytes > ResultBytesMax)
+                {
+                    throw ResultTooLarge();
+                }
             }
         }
 
         if (query.Command == "EXPLAIN")
         {
             var cost = new StatementCost(run, new(query, _context));
-            rows.AddRange(
-                (await _thread.OnNodeAsync(cost.DescribeAsync)).Select(static line => ImmutableArray.Create(Datum.FromString(line))));
+            foreach (var line in await _thread.OnNodeAsync(cost.DescribeAsync))
+            {
+                rows.Add([SqlValue.Text(line)]);
+            }
         }
 
-        return new([.. query.Columns.Select(static column => new SqlResultColumn(column.Name, column.Type.Name))], rows.ToImmutable())
-        {
-            Command = query.Command,
-            RowCount = query.ChangedRows ?? (query.Command == "SELECT" ? rows.Count : null),
-        };
+        var count = query.ChangedRows ?? (query.Command == "SELECT" ? rows.Count : null);
+        return rows.ToResult() with { Command = query.Command, RowCount = count };
     }
 }

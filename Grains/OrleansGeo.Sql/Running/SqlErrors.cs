@@ -25,6 +25,21 @@ internal static class SqlErrors
     public static SqlException StaleWrite(int offset) =>
         new(SqlStates.ReadOnlyTransaction, "a request that reads stale rows or the past cannot write; use the consistency strong", offset);
 
+    public static SqlException ReadOnly(int offset) =>
+        new(SqlStates.ReadOnlyTransaction, "a read-only transaction cannot change anything", offset);
+
+    public static SqlException SeveralStatements() =>
+        new(SqlStates.SyntaxError, "cannot insert multiple commands into a prepared statement");
+
+    /// <summary>Returns the SQLSTATE of any error.</summary>
+    public static string State(GeoError error) => WithState(error).Facts![SqlFacts.State];
+
+    /// <summary>True if an error says that the transaction has no effect, and may succeed if it is repeated.</summary>
+    public static bool IsRollback(GeoError error) => State(error) is SqlStates.SerializationFailure or SqlStates.Deadlock;
+
+    /// <summary>Replaces the SQLSTATE of an error.</summary>
+    public static GeoError WithState(GeoError error, string state) => With(error, SqlFacts.State, state);
+
     /// <summary>Converts an error in a text. Its position counts from an index of the text.</summary>
     public static GeoError Of(SqlException failure, string text, int start = 0)
     {

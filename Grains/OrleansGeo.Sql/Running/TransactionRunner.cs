@@ -7,9 +7,8 @@ namespace OrleansGeo.Sql;
 /// in one other region, it sends the text there, so that the whole transaction crosses the wide-area network once. Tables that are regional
 /// by row have no home. A transaction on them is sent on if the first rows that it needs are in one other region.
 /// </summary>
-internal sealed class TransactionRunner(GatewayServices core, RowServices rows, Preparer preparer)
+internal sealed class TransactionRunner(GatewayServices core, RowServices rows, Preparer preparer, SharedMemory allMemory)
 {
-    private readonly SharedMemory _memory = new();
     private readonly RequestRecords _records = new(core, rows);
 
     public async Task<GeoResult<SqlResults>> RunAsync(PartRequest request)
@@ -33,7 +32,8 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         return result;
     }
 
-    private static GeoError? RefusalOfSequences(PartRequest request) => CallerStore.RefusalOfWrites(request.Whole)
+    /// <summary>Returns null if the statements may change sequences.</summary>
+    public static GeoError? RefusalOfSequences(PartRequest request) => CallerStore.RefusalOfWrites(request.Whole)
         ?? (!request.Part.IsReadOnly ? null
             : request.ErrorOf(new(SqlStates.ReadOnlyTransaction, "a read-only transaction cannot change a sequence", request.Part.Offset)));
 
@@ -96,7 +96,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
     // An error is a result here, because the forwarder may still get an answer from the other node.
     private async Task<GeoResult<SqlResults>> RunHereAsync(PartRequest request, PreparedPart part, bool mayLeave)
     {
-        using var memory = _memory.Open();
+        using var memory = allMemory.Open();
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
         try
         {

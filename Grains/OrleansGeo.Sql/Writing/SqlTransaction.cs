@@ -3,15 +3,12 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// One attempt at the statements of a transaction. It is an <see cref="OpenTransaction"/> that begins and ends within its request: it locks
-/// nothing, sees its own writes, and checks its reads when it commits. Runs on the node's thread. Each method throws a
+/// The access of statements to an <see cref="OpenTransaction"/>, which sees its own writes and checks its reads when it commits. It is one
+/// attempt at the statements of a request, or one statement of an <see cref="OpenBlock"/>. Runs on the node's thread. Each method throws a
 /// <see cref="StoreFailedException"/> where it has no error to return.
 /// </summary>
 internal sealed class SqlTransaction : IStoreReads
 {
-    // The plan of a larger commit is made beside the node's thread.
-    private const int KeysOnThreadMax = 256;
-
     private readonly GatewayServices _core;
     private readonly RowServices _rows;
     private readonly RequestState _scope;
@@ -24,15 +21,16 @@ internal sealed class SqlTransaction : IStoreReads
     /// <param name="run">The request.</param>
     /// <param name="mayAssume">See <see cref="OpenTransaction.MayAssume"/>.</param>
     public SqlTransaction(PartRun run, bool mayAssume)
+        : this(run, Begin(run.Core, run.Request.Whole.Database, mayAssume))
+    {
+    }
+
+    /// <summary>Continues a transaction.</summary>
+    public SqlTransaction(PartRun run, OpenTransaction state)
     {
         (_core, _rows, _scope, _caller, _mayLeave) = (run.Core, run.Rows, run.Scope, run.Prepared.Plan.CallerRegion, run.MayLeave);
-        IsBlind = mayAssume && run.Prepared.Plan.IsBlindUpdate;
-        _reads = new(_core, _rows.TransactionReads);
-        _state = new(new(_core.Host.Self.Id, 0, []), run.Request.Whole.Database, new())
-        {
-            Limits = TransactionLimits.OfStatements,
-            MayAssume = mayAssume,
-        };
+        IsBlind = state.MayAssume && run.Prepared.Plan.IsBlindUpdate;
+        (_reads, _state) = (new(_core, _rows.TransactionReads), state);
 
         // The ranges refuse the versions to which the statements were bound, if newer ones mean something else.
         (_scope.Tables, _scope.ReliesOnSchema) = (_state.Tables, true);
@@ -59,6 +57,10 @@ internal sealed class SqlTransaction : IStoreReads
         .Concat(_state.Spans.All.Select(static span => span.Start));
 
     private bool HasReadTooMuch => _state.ScannedRows + _state.Rows.Count > RowsReadMax;
+
+    /// <summary>Returns a transaction that has read and written nothing.</summary>
+    public static OpenTransaction Begin(GatewayServices core, string database, bool mayAssume) =>
+        new(new(core.Host.Self.Id, 0, []), database, new()) { Limits = TransactionLimits.OfStatements, MayAssume = mayAssume };
 
     /// <summary>True if an error has ended only this attempt.</summary>
     public static bool IsConflict(GeoError error) => error.Code == OpenTransactionErrors.ConflictCode;
@@ -148,24 +150,9 @@ internal sealed class SqlTransaction : IStoreReads
         return _scope.Ok(results, "strong", _state.ReadAt);
     }
 
-    /// <summary>Commits. If an attempt of the request has committed before, the result has its timestamp and its recorded answer.</summary>
-    /// <param name="name">The name of the request, with its answer; or none.</param>
-    /// <param name="anchor">The key beside which a named request is recorded.</param>
-    public async Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAsync(RequestName name, Key? anchor)
-    {
-        var body = _state.Writes.Count + _state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await _core.Host.ScanBesideAsync(MakeBody);
-        if (body.Plan.Writes.IsEmpty)
-        {
-            return (_state.ReadAt ?? _core.Host.Clock, [], null);
-        }
-
-        var named = name.IsSome ? name : RowWrites.Unnamed(_core);
-        var made = await new TransactionCoordinator(_core, _rows.Resolver, _rows.TransactionReads, _scope, body, named, name.IsSome)
-            .RunAsync();
-        return (made.Value?.CommitTimestamp ?? default, body.EarlierAnswer, made.Error);
-
-        RequestBody MakeBody() => new(new(_core, _reads, _state, anchor));
-    }
+    /// <summary>See <see cref="SqlCommit.RunAsync"/>.</summary>
+    public Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAsync(RequestName name, Key? anchor) =>
+        new SqlCommit(_core, _rows, _scope, _state).RunAsync(name, anchor);
 
     private (ScanPageBuilder Page, KeySpan Span) Plan(TableInfo table, ScanRequest scan)
     {

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Requests;
 using OrleansGeo.Rights;
+using OrleansGeo.Sql;
 using OrleansGeo.Tables;
 using OrleansGeo.Tests.Api.Client;
 using OrleansGeo.Tests.Api.Model;
@@ -87,6 +88,7 @@ public sealed class StoreRightTests : IDisposable
         Of(new ReadChanges(new(Database, null, ChangeStart.Now)), "streamDatabaseChanges"),
         Of(new ExecuteSql(Database, new("SELECT 1", []), ReadBound.Strong), "executeSql"),
         Of(new ExecuteSqlBatch(Database, new(new("", ImmutableSortedDictionary<string, string>.Empty), [])), "executeSql"),
+        Of(new StepSqlBlock(Database, [new("SELECT 1", [])], new([], 0, 1, SqlStepEnd.None)), "executeSql"),
         Of(new DescribeSql(Database, new("", ImmutableSortedDictionary<string, string>.Empty), "SELECT 1", []), "executeSql"),
         Of(new CountRows(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "countRows"),
         Of(new EstimateRows(s_table, new([], null, null, [], false, 1, null)), "estimateRows"),

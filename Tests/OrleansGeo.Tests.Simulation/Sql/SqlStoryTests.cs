@@ -136,13 +136,13 @@ public sealed class SqlStoryTests
 
         _host.World.BesideMicrosMax = 20_000;
         var states = new List<string?>();
-        for (var i = 0; i <= SqlRequests.RunningMax; i++)
+        for (var i = 0; i <= RunningRequests.CountMax; i++)
         {
             _host.Begin(async () => states.Add(StateOf(await _host.StoreOf(new(1))!.ExecuteSqlAsync(
                 SqlHost.Database, new(Endless, []), ReadBound.Strong, new(TimeSpan.FromSeconds(1)), default))));
         }
 
-        _host.RunUntil(() => states.Count > SqlRequests.RunningMax, 60_000, "the queries have not ended");
+        _host.RunUntil(() => states.Count > RunningRequests.CountMax, 60_000, "the queries have not ended");
         Assert.Equal(["53000", "57014"], states.Distinct());
         Assert.Equal("1", _host.Query(1, "SELECT 1").Text());
     }

@@ -53,7 +53,7 @@ public sealed class SqlParserTests
     [InlineData("EXPLAIN (§FORMAT json) SELECT 1", "0A000", "format")]
     [InlineData("§COPY t FROM STDIN", "0A000", "COPY")]
     [InlineData("SELECT 1; §create view v as table t", "0A000", "CREATE VIEW")]
-    [InlineData("§SET x = 1", "0A000", "SET")]
+    [InlineData("SET §ROLE x", "0A000", "SET ROLE")]
     [InlineData("DELETE FROM t §WHERE CURRENT OF c", "0A000", "CURRENT OF")]
     [InlineData("UPDATE t SET a§[1] = 1", "0A000", "subscript")]
     [InlineData("WITH w AS (SELECT 1) §MERGE INTO t", "0A000", "MERGE")]

@@ -21,8 +21,8 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
     {
         if (NearestStayingNode() is { } stays)
         {
-            return await AskPeerAsync(
-                scope, stays, peer => peer.BeginTransactionAsync(database, begin, new(scope.Remaining), scope.Cancellation));
+            return await PeerStore.AskAsync(
+                core, scope, stays, peer => peer.BeginTransactionAsync(database, begin, new(scope.Remaining), scope.Cancellation));
         }
 
         if ((CheckBegin(begin) ?? await steps.CheckAsync(scope, database, begin)) is { } error)
@@ -174,7 +174,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
                 : OpenTransactionErrors.Lost(name, "cannot be reached from here"));
         }
 
-        var result = await AskPeerAsync(scope, handle.Node, peer => peer.StepTransactionAsync(
+        var result = await PeerStore.AskAsync(core, scope, handle.Node, peer => peer.StepTransactionAsync(
             database, text, step, scope.Options with { Timeout = scope.Remaining }, scope.Cancellation));
         if (result.Value is TransactionAnswer.Committed committed)
         {
@@ -195,38 +195,6 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
         var staying = core.View.Nodes.Keys.Where(node => core.Host.IsLive(node) && !core.Host.IsDraining(node));
         return staying.OrderBy(node => core.Host.RttMicros(node) ?? long.MaxValue).ThenBy(static node => node).Cast<NodeId?>()
             .FirstOrDefault();
-    }
-
-    private async Task<GeoResult<T>> AskPeerAsync<T>(RequestState scope, NodeId node, Func<PeerStore, Task<GeoResult<T>>> ask)
-        where T : class
-    {
-        var peer = new PeerStore(core, scope, node);
-        var result = await ask(peer);
-        if (result.Error is not null && peer.Failure == CallFailure.NotSent)
-        {
-            return scope.Fail<T>(new(
-                GeoErrorKind.RegionUnavailable,
-                "region-unavailable",
-                $"only node {node} can execute this request, and it cannot be reached"));
-        }
-
-        if (result.Meta.ReadTimestamp is { } seen)
-        {
-            scope.AddTimestamp(seen);
-        }
-
-        var here = scope.Meta(result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs);
-        return result with
-        {
-            Meta = here with
-            {
-                ServedBy = result.Meta.ServedBy,
-                ServedByRegion = result.Meta.ServedByRegion,
-                Leaseholder = result.Meta.Leaseholder,
-                RoundTrips = here.RoundTrips + result.Meta.RoundTrips,
-                WanPath = [.. here.WanPath, .. result.Meta.WanPath],
-            },
-        };
     }
 
     private bool IsExpired(Entry entry) =>

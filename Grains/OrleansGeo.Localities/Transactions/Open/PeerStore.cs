@@ -8,6 +8,40 @@ internal sealed class PeerStore(GatewayServices core, RequestState scope, NodeId
     /// <summary>How the last call ended.</summary>
     public CallFailure Failure { get; private set; }
 
+    /// <summary>Sends a request to a node. The cost in its answer includes the way there.</summary>
+    public static async Task<GeoResult<T>> AskAsync<T>(
+        GatewayServices core, RequestState scope, NodeId node, Func<PeerStore, Task<GeoResult<T>>> ask)
+        where T : class
+    {
+        var peer = new PeerStore(core, scope, node);
+        var result = await ask(peer);
+        if (result.Error is not null && peer.Failure == CallFailure.NotSent)
+        {
+            return scope.Fail<T>(new(
+                GeoErrorKind.RegionUnavailable,
+                "region-unavailable",
+                $"only node {node} can execute this request, and it cannot be reached"));
+        }
+
+        if (result.Meta.ReadTimestamp is { } seen)
+        {
+            scope.AddTimestamp(seen);
+        }
+
+        var here = scope.Meta(result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs);
+        return result with
+        {
+            Meta = here with
+            {
+                ServedBy = result.Meta.ServedBy,
+                ServedByRegion = result.Meta.ServedByRegion,
+                Leaseholder = result.Meta.Leaseholder,
+                RoundTrips = here.RoundTrips + result.Meta.RoundTrips,
+                WanPath = [.. here.WanPath, .. result.Meta.WanPath],
+            },
+        };
+    }
+
     protected override async Task<byte[]> SendAsync(StoreArea area, string subject, byte[] request, CancellationToken cancellation)
     {
         var call = await core.Host.CallAsync(

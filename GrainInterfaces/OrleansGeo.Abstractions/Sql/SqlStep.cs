@@ -1,0 +1,60 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>The properties of a connection that a statement needs on any node.</summary>
+/// <param name="User">See <see cref="SqlSession.User"/>.</param>
+/// <param name="Settings">The settings that differ from their defaults.</param>
+/// <param name="NowUnixMs">The result of now().</param>
+/// <param name="ParameterTypes">See <see cref="SqlCommand.ParameterTypes"/>.</param>
+/// <param name="BinaryColumns">See <see cref="SqlCommand.BinaryColumns"/>.</param>
+[Encoded]
+internal sealed record SqlConnection(
+    string User, ImmutableSortedDictionary<string, string> Settings, long NowUnixMs, ImmutableArray<int> ParameterTypes,
+    ImmutableArray<bool> BinaryColumns);
+
+/// <summary>Identifies the open transaction of a block.</summary>
+/// <param name="Node">The id of the node that has it in memory.</param>
+/// <param name="Id">16 random bytes.</param>
+[Encoded]
+internal sealed record SqlBlockHandle(int Node, ImmutableArray<byte> Id);
+
+/// <summary>The action after the statements of a step.</summary>
+internal enum SqlStepEnd : byte
+{
+    None = 1,
+
+    /// <summary>Commits if all statements succeed.</summary>
+    Commit,
+
+    /// <summary>Ends the transaction without a commit if all statements succeed.</summary>
+    Discard,
+}
+
+/// <summary>One request to the open transaction of a block.</summary>
+/// <param name="Id">See <see cref="SqlBlockHandle.Id"/>.</param>
+/// <param name="Number">The number of steps that were sent before. The first one begins the transaction.</param>
+/// <param name="From">The id of the node of the connection. The transaction ends if that node is lost.</param>
+/// <param name="End">The action after the statements.</param>
+[Encoded]
+internal sealed record SqlStep(ImmutableArray<byte> Id, int Number, int From, SqlStepEnd End)
+{
+    /// <summary>See <see cref="SqlBlock.RollBackTo"/>.</summary>
+    public int? RollBackTo { get; init; }
+
+    /// <summary>The <see cref="SqlSavepoint.Steps"/> of all savepoints.</summary>
+    public ImmutableArray<int> Savepoints { get; init; } = [];
+
+    /// <summary>See <see cref="SqlSession.CatalogIndex"/>.</summary>
+    public long CatalogIndex { get; init; }
+
+    /// <summary>See <see cref="SqlBatch.Caller"/>.</summary>
+    public string? Caller { get; init; }
+
+    public int? CallerOpenMax { get; init; }
+}
+
+/// <summary>The answer to a step.</summary>
+/// <param name="Results">The results of the statements that have succeeded.</param>
+/// <param name="Error">The error of the next statement, or after all of them that of the commit.</param>
+/// <param name="IsOpen">False if the transaction has ended, or has not begun because the statements needed none.</param>
+[Encoded]
+internal sealed record SqlStepAnswer(ImmutableArray<SqlResult> Results, GeoError? Error, bool IsOpen);

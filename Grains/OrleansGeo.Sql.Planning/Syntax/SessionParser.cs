@@ -1,0 +1,111 @@
+using static OrleansGeo.Sql.Planning.Syntax.SessionStatement;
+
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses the statements about settings and savepoints, and those with which drivers reset a connection.</summary>
+internal static class SessionParser
+{
+    /// <summary>Returns null, and takes nothing, if another statement comes next.</summary>
+    public static SessionStatement? TryParse(TokenCursor tokens)
+    {
+        var start = tokens.Offset;
+        SessionStatement? statement = tokens.Current.Word switch
+        {
+            "set" => ParseSet(tokens),
+            "reset" => tokens.Accept("reset", "all") ? new ResetAll() : new Set("RESET", ParseNameAfter(tokens, "reset"), null, false),
+            "show" when !ShowsCatalog(tokens) => new Show(tokens.Accept("show", "all") ? null : ParseNameAfter(tokens, "show")),
+            "savepoint" when tokens.Accept("savepoint") => new Savepoint(tokens.TakeName().Text),
+            "release" when tokens.Accept("release") => new Release(ParseSavepoint(tokens)),
+            "rollback" when tokens.Accept("rollback", "to") || tokens.Accept("rollback", "work", "to")
+                || tokens.Accept("rollback", "transaction", "to") => new RollBackTo(ParseSavepoint(tokens)),
+            "discard" => ParseDiscard(tokens),
+            "deallocate" => ParseDeallocate(tokens),
+            "close" when tokens.Accept("close", "all") => new Cleanup("CLOSE CURSOR ALL"),
+            "unlisten" when tokens.Accept("unlisten", "*") => new Cleanup("UNLISTEN"),
+            _ => null,
+        };
+        return statement is null ? null : statement with { Offset = start, Length = tokens.TakenEnd - start };
+    }
+
+    private static bool ShowsCatalog(TokenCursor tokens) =>
+        tokens.Peek(1).Word is "create" or "tables" or "databases" or "regions" or "super" or "survival";
+
+    private static string ParseSavepoint(TokenCursor tokens)
+    {
+        _ = Keywords.IsName(tokens.Peek(1)) && tokens.Accept("savepoint");
+        return tokens.TakeName().Text;
+    }
+
+    private static SessionStatement ParseSet(TokenCursor tokens)
+    {
+        tokens.Expect("set");
+        if (tokens.Accept("session", "characteristics", "as", "transaction"))
+            return new SetModes(TransactionParser.ParseModes(tokens), IsDefault: true);
+
+        var isLocal = tokens.Accept("local");
+        _ = isLocal || tokens.At("session", "authorization") || tokens.Accept("session");
+        tokens.Refuse("SET TRANSACTION SNAPSHOT", "transaction", "snapshot");
+        tokens.Refuse("SET CONSTRAINTS", "constraints");
+        tokens.Refuse("SET ROLE", "role");
+        if (tokens.Accept("transaction"))
+            return new SetModes(TransactionParser.ParseModes(tokens), IsDefault: false);
+
+        var name = tokens.Accept("names") ? "client_encoding" : tokens.Accept("schema") ? "search_path" : TryParseKeywordName(tokens);
+        if (name is null)
+        {
+            name = ParseName(tokens);
+            if (!tokens.Accept("to"))
+                tokens.Expect("=");
+        }
+
+        var isDefault = tokens.Accept("default") || (name == "timezone" && tokens.Accept("local"));
+        return new Set("SET", name, isDefault ? null : string.Join(", ", tokens.TakeList(ParseValue)), isLocal);
+    }
+
+    private static string ParseNameAfter(TokenCursor tokens, string verb)
+    {
+        tokens.Expect(verb);
+        return TryParseKeywordName(tokens) ?? ParseName(tokens);
+    }
+
+    private static string? TryParseKeywordName(TokenCursor tokens) =>
+        tokens.Accept("time", "zone") ? "timezone"
+        : tokens.Accept("transaction", "isolation", "level") ? "transaction_isolation"
+        : tokens.Accept("session", "authorization") ? "session_authorization"
+        : null;
+
+    private static string ParseName(TokenCursor tokens)
+    {
+        List<string> parts = [tokens.TakeName().Text];
+        while (tokens.Accept("."))
+            parts.Add(tokens.TakeLabel().Text);
+        return string.Join('.', parts).ToLowerInvariant();
+    }
+
+    private static string ParseValue(TokenCursor tokens)
+    {
+        var sign = tokens.Accept("-") ? "-" : "";
+        var isSigned = sign == "-" || tokens.Accept("+");
+        return tokens.Current.Kind == TokenKind.Number
+            || (!isSigned && tokens.Current.Kind is TokenKind.String or TokenKind.Word or TokenKind.QuotedName)
+            ? sign + tokens.Take().Text
+            : throw tokens.Unexpected();
+    }
+
+    private static SessionStatement ParseDiscard(TokenCursor tokens)
+    {
+        tokens.Expect("discard");
+        return tokens.Accept("all") ? new DiscardAll()
+            : tokens.Accept("plans") ? new Cleanup("DISCARD PLANS")
+            : tokens.Accept("sequences") ? new Cleanup("DISCARD SEQUENCES")
+            : tokens.Accept("temp") || tokens.Accept("temporary") ? new Cleanup("DISCARD TEMP")
+            : throw tokens.Unexpected();
+    }
+
+    private static Cleanup ParseDeallocate(TokenCursor tokens)
+    {
+        tokens.Expect("deallocate");
+        tokens.Accept("prepare");
+        return tokens.Accept("all") ? new("DEALLOCATE ALL") : new("DEALLOCATE", tokens.TakeName().Text);
+    }
+}

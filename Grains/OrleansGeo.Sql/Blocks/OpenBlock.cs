@@ -1,0 +1,110 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>A step, as the node of its transaction executes it.</summary>
+/// <param name="Request">The step.</param>
+/// <param name="Parts">Its statements, if they are parsed already.</param>
+/// <param name="MayLeave">True if it may end with a <see cref="RowsElsewhereException"/>.</param>
+internal sealed record BlockStep(StepSqlBlock Request, ScriptPart[]? Parts, bool MayLeave);
+
+/// <summary>The transaction of a connection, from its first statement to its end. It executes one step at a time.</summary>
+/// <param name="sql">The parts of SQL.</param>
+/// <param name="database">The database of the connection.</param>
+/// <param name="began">Its age: of two transactions that need the same rows, the earlier one goes first.</param>
+internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp began)
+{
+    /// <summary>Test builds only: the writes after a savepoint stay when the block returns to it.</summary>
+    public const string BugKeepsWritesAfterSavepoint = "sql.keeps-writes-after-savepoint";
+
+    private readonly Dictionary<int, WriteBuffer> _savepoints = [];
+    private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
+
+    public string Database => database;
+
+    public HlcTimestamp Began => began;
+
+    public OpenTransaction State { get; private set; } = SqlTransaction.Begin(sql.Core, database, mayAssume: false);
+
+    /// <summary>True while no statement has used a table.</summary>
+    public bool IsEmpty => State.Tables.All.Count == 0;
+
+    public bool IsReadCommitted => SessionSettings.ValueOf(_settings, SessionSettings.Isolation) is "read committed" or "read uncommitted";
+
+    /// <summary>How long a statement may wait for a lock; null for no limit.</summary>
+    public TimeSpan? LockTimeout => SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout);
+
+    public TimeSpan IdleTimeout => SessionSettings.DurationOf(_settings, SessionSettings.IdleTimeout) is { } set
+        && set < GeoLimits.IdleTimeoutMax ? set : GeoLimits.IdleTimeoutMax;
+
+    /// <summary>The estimated memory. Savepoints count where they may hold writes that the transaction has replaced.</summary>
+    public long Bytes => State.Bytes + (_savepoints.Count == 0 ? 0 : _savepoints.Values.Max(static writes => writes.HeapBytes));
+
+    /// <summary>Executes the statements of a step until one fails, and then its end.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="step">The step.</param>
+    /// <param name="refusal">The error of its first statement if it must not be executed; else null.</param>
+    public async Task<SqlStepAnswer> StepAsync(RequestState scope, BlockStep step, GeoError? refusal)
+    {
+        var (request, results, bytes) = (step.Request, ImmutableArray.CreateBuilder<SqlResult>(), 0L);
+        scope.Began = began;
+        ApplySavepoints(request.Step);
+        var error = refusal ?? (request.Statements.IsEmpty ? null : await sql.Core.AwaitViewAsync(scope, new(request.Step.CatalogIndex)));
+        for (var i = 0; i < request.Statements.Length && error is null; i++)
+        {
+            _settings = request.Statements[i].Connection?.Settings ?? _settings;
+            var mayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global);
+            var statement = new BlockStatement(sql, this, scope, request.Statements[i]) { MayLeave = mayLeave, EarlierBytes = bytes };
+            (var result, error) = await statement.RunAsync(step.Parts?[i]);
+            bytes += statement.ResultBytes;
+            if (result is not null)
+            {
+                results.Add(result);
+            }
+        }
+
+        return error is not null || request.Step.End == SqlStepEnd.None
+            ? new(results.DrainToImmutable(), error, IsOpen: request.Step.Number > 0 || !IsEmpty)
+            : new(results.DrainToImmutable(), request.Step.End == SqlStepEnd.Commit ? await CommitAsync(scope) : null, IsOpen: false);
+    }
+
+    /// <summary>Forgets all reads and writes. The client must not have seen a result of any.</summary>
+    public void Restart() => State = SqlTransaction.Begin(sql.Core, database, mayAssume: false);
+
+    /// <summary>Called once, when the transaction has ended in any way and no step runs.</summary>
+    public void End()
+    {
+        State.Clear();
+        _savepoints.Clear();
+    }
+
+    // A savepoint that this node does not know yet is the state before this step: the steps since then have never arrived.
+    private void ApplySavepoints(SqlStep step)
+    {
+        if (step.RollBackTo is { } back && !PlantedBug.Is(BugKeepsWritesAfterSavepoint))
+        {
+            State.Writes = _savepoints.GetValueOrDefault(back) ?? State.Writes;
+        }
+
+        foreach (var released in _savepoints.Keys.Except(step.Savepoints).ToArray())
+        {
+            _savepoints.Remove(released);
+        }
+
+        foreach (var savepoint in step.Savepoints.Take(GeoLimits.SavepointsMax))
+        {
+            _savepoints.TryAdd(savepoint, State.Writes);
+        }
+    }
+
+    private async Task<GeoError?> CommitAsync(RequestState scope)
+    {
+        var (at, _, error) = await new SqlCommit(sql.Core, sql.Rows, scope, State).RunAsync(RequestName.None, anchor: null);
+        scope.AddTimestamp(at);
+        return error is null ? null
+            : error.Kind == GeoErrorKind.OutcomeUnknown ? BlockErrors.CommitUnknown
+            : GatewayServices.IsOutdated(error) ? BlockErrors.TableChanged
+            : SqlErrors.OfRefusal(error);
+    }
+}

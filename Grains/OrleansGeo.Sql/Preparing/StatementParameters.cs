@@ -1,0 +1,44 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>Gives parameters their types and values: those of a request have the values of rows, those of a connection have oids.</summary>
+internal static class StatementParameters
+{
+    /// <summary>Returns the types. A text of the type unknown gets one from its place.</summary>
+    /// <exception cref="SqlException">A type is not supported.</exception>
+    public static SqlType[] TypesOf(SqlText sql) => sql.Connection is not { ParameterTypes: var oids } ? [.. sql.Parameters.Select(TypeOf)]
+        : oids.Length == sql.Parameters.Length ? [.. oids.Select(TypeOf)]
+        : throw new SqlException(SqlStates.ProtocolViolation, $"{sql.Parameters.Length} parameters have {oids.Length} types");
+
+    /// <summary>Returns the values.</summary>
+    /// <exception cref="SqlException">A value does not have its type.</exception>
+    public static SqlValue[] ValuesOf(SqlText sql, SqlType[] types, EvaluationContext context) =>
+    [
+        .. sql.Parameters.Select((value, i) => sql.Connection is { } connection
+            ? Read(value, types[i], connection.ParameterTypes[i], context)
+            : StoredType.Of(value.Type).ToSql(value, context)),
+    ];
+
+    /// <summary>True if <see cref="ValuesOf"/> is little work for small values.</summary>
+    public static bool AreCheap(SqlText sql, SqlType[] types) =>
+        sql.Connection is null || sql.Parameters.Zip(types).All(static one => ParameterCasts.IsCheap(one.First, one.Second));
+
+    // As for a literal, a small number is an integer. Few functions take a bigint.
+    private static SqlType TypeOf(Datum value) => value.Type switch
+    {
+        DatumType.None or DatumType.String => SqlType.Unknown,
+        DatumType.Int64 when value.AsInt64() is >= int.MinValue and <= int.MaxValue => SqlType.Integer,
+        var type => StoredType.Of(type).Sql,
+    };
+
+    private static SqlType TypeOf(int oid) =>
+        oid == 0 ? SqlType.Unknown : WireTypes.TypeOf(oid) ?? throw SqlException.Unsupported($"a parameter of the type with the oid {oid}");
+
+    private static SqlValue Read(Datum value, SqlType type, int oid, EvaluationContext context) => value.Type switch
+    {
+        DatumType.None => SqlValue.Null,
+        DatumType.String when type.Kind == TypeKind.Unknown => SqlValue.Text(value.AsString()),
+        DatumType.String => context.EvaluateBounded((_, _) => type.Parse(value.AsString(), context), []),
+        DatumType.Bytes when oid != 0 => WireTypes.ReadParameter(oid, value.AsBytes(), context),
+        _ => throw new SqlException(SqlStates.IndeterminateDatatype, "a parameter in the binary format needs a type"),
+    };
+}

@@ -1,0 +1,81 @@
+using OrleansGeo.Sql.Execution;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Collects the rows of a result in the form that its caller reads.</summary>
+internal interface IResultRows
+{
+    int Count { get; }
+
+    /// <summary>Adds a row, and returns the memory that it takes.</summary>
+    long Add(SqlValue[] row);
+
+    SqlResult ToResult();
+}
+
+/// <summary>The rows for REST and C#.</summary>
+internal sealed class RequestRows((string Name, SqlType Type)[] columns, EvaluationContext context) : IResultRows
+{
+    private readonly Func<SqlValue, Datum>[] _converters = Array.ConvertAll(columns, one => ResultValues.ConverterOf(one.Type, context));
+    private readonly ImmutableArray<ImmutableArray<Datum>>.Builder _rows = ImmutableArray.CreateBuilder<ImmutableArray<Datum>>();
+
+    public int Count => _rows.Count;
+
+    public long Add(SqlValue[] row)
+    {
+        _rows.Add([.. row.Select((value, i) => value.IsNull ? Datum.Null : _converters[i](value))]);
+        return MemoryBudget.BytesOf(row);
+    }
+
+    public SqlResult ToResult() =>
+        new([.. columns.Select(static one => new SqlResultColumn(one.Name, one.Type.Name))], _rows.ToImmutable());
+}
+
+/// <summary>The rows for a connection of PostgreSQL's protocol.</summary>
+internal sealed class ConnectionRows((string Name, SqlType Type)[] columns, ImmutableArray<bool> binaryColumns, bool returnsRows)
+    : IResultRows
+{
+    private const int RowOverheadBytes = 32;
+
+    private readonly ImmutableArray<ImmutableArray<byte>>.Builder _rows = ImmutableArray.CreateBuilder<ImmutableArray<byte>>();
+
+    private readonly RowEncoder _encoder = binaryColumns.Length <= 1 || binaryColumns.Length == columns.Length
+        ? new(Array.ConvertAll(columns, static one => one.Type), binaryColumns)
+        : throw new SqlException(
+            SqlStates.ProtocolViolation, $"the statement has {columns.Length} columns, but {binaryColumns.Length} formats of results");
+
+    public int Count => _rows.Count;
+
+    public static SqlResultColumn ColumnOf(string name, SqlType type) =>
+        new(name, type.Name) { TypeOid = TypeNames.Oid(type), TypeModifier = WireTypes.ModifierOf(type) };
+
+    /// <summary>Converts the result of a statement about the catalog or the session.</summary>
+    public static SqlResult Of(SqlResult result, ImmutableArray<bool> binaryColumns)
+    {
+        if (result.Columns.IsEmpty)
+        {
+            return result;
+        }
+
+        var (texts, context) = (SqlType.Text.ToArray(), new EvaluationContext());
+        SqlType[] types = [.. result.Columns.Select(column => column.Type == texts.Name ? texts : SqlType.Named(column.Type))];
+        var rows = new ConnectionRows([.. result.Columns.Select((column, i) => (column.Name, types[i]))], binaryColumns, returnsRows: true);
+        foreach (var row in result.Rows)
+        {
+            rows.Add([.. row.Select((value, i) => StoredType.Declared(types[i]).ToSql(value, context))]);
+        }
+
+        return rows.ToResult() with { Command = result.Command, Notices = result.Notices };
+    }
+
+    public long Add(SqlValue[] row)
+    {
+        _rows.Add(_encoder.Encode(row));
+        return _rows[^1].Length + RowOverheadBytes;
+    }
+
+    public SqlResult ToResult() => new([.. columns.Select(static one => ColumnOf(one.Name, one.Type))], [])
+    {
+        Encoded = returnsRows ? new(_rows.ToImmutable(), Copy: null) : null,
+    };
+}

@@ -1,0 +1,265 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes one batch of a connection on the called node. Statements about the session need nothing else. Consecutive queries and writes
+/// are collected, and executed together with the commit that follows them, so they cost one round trip. See docs/adr/0045.
+/// </summary>
+internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBatch request)
+{
+    private readonly SqlBatch _batch = request.Batch;
+    private readonly SessionState _state = new(request.Batch.Session);
+    private readonly BatchResults _results = new(request.Batch);
+    private readonly List<SessionQuery> _queued = [];
+
+    private SessionTransaction Transaction => field ??= new(sql, scope, request, _state);
+
+    public async Task<GeoResult<SqlBatchAnswer>> RunAsync()
+    {
+        if (_batch.IsStart && await RefusalOfStartAsync() is { } refusal)
+        {
+            return scope.Fail<SqlBatchAnswer>(SqlErrors.WithState(refusal));
+        }
+
+        for (var i = 0; i < _batch.Commands.Length && !_results.HasEnded; i++)
+        {
+            await RunCommandAsync(i);
+        }
+
+        await EndBatchAsync();
+
+        // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
+        scope.RowsToRemove = null;
+        return scope.Ok(_results.ToAnswer(_state));
+    }
+
+    private async Task<GeoError?> RefusalOfStartAsync()
+    {
+        try
+        {
+            _state.Start();
+            return await sql.Preparer.RefusalOfDatabaseAsync(scope, request.Database);
+        }
+        catch (SqlException failure)
+        {
+            return SqlErrors.Of(failure, "");
+        }
+    }
+
+    private async Task RunCommandAsync(int index)
+    {
+        var command = _batch.Commands[index];
+        GeoError error;
+        try
+        {
+            var parsed = (await sql.Preparer.ParseAsync(command.Text, isPart: true))[0];
+            if (parsed.Statements.Length > 1 && !command.IsSimple)
+            {
+                throw SqlErrors.SeveralStatements();
+            }
+
+            _results.Reach(index);
+            for (var i = Math.Max(0, command.Skipped); i < parsed.Statements.Length && !_results.HasEnded; i++)
+            {
+                await RunStatementAsync(index, parsed, parsed.Statements[i]);
+            }
+
+            return;
+        }
+        catch (SqlException failure)
+        {
+            error = SqlErrors.Of(failure, command.Text);
+        }
+        catch (StoreFailedException failure)
+        {
+            error = failure.Error;
+        }
+
+        if (await RunQueuedAsync())
+        {
+            _results.Fail(index, error);
+        }
+    }
+
+    private async Task RunStatementAsync(int index, ScriptPart parsed, SqlStatement statement)
+    {
+        _state.Enter(statement, sql.Core.Host.WallTime.WallMillis);
+        switch (statement)
+        {
+            case SessionStatement session when await RunQueuedAsync():
+                _results.Add(index, ConnectionRows.Of(_state.Execute(session), _batch.Commands[index].BinaryColumns));
+                break;
+            case TransactionStatement control:
+                await ControlAsync(index, control);
+                break;
+            case DefinitionStatement definition:
+                await DefineAsync(index, parsed, definition);
+                break;
+            case QueryStatement or ExplainStatement:
+                await QueueAsync(index, parsed, statement);
+                break;
+        }
+    }
+
+    private async ValueTask QueueAsync(int index, ScriptPart parsed, SqlStatement statement)
+    {
+        var command = _batch.Commands[index];
+        var (start, text) = parsed.Statements.Length == 1 ? (0, command.Text)
+            : (statement.Offset, command.Text.Substring(statement.Offset, statement.Length));
+        var part = parsed.Statements.Length == 1 ? parsed : (await sql.Preparer.ParseAsync(text, isPart: true))[0];
+        var query = new SessionQuery(index, start, TextOf(command, text), _state.IsReadOnly ? part with { IsReadOnly = true } : part);
+        if (_results.IsFull)
+        {
+            throw RequestRun.ResultTooLarge();
+        }
+
+        if (query.Writes)
+        {
+            await CheckChangeAsync(statement, CallerStore.RefusalOfWrites(RequestOf(query.Sql)));
+        }
+
+        _queued.Add(query);
+    }
+
+    private async ValueTask CheckChangeAsync(SqlStatement statement, GeoError? refusal)
+    {
+        if (_state.IsReadOnly)
+        {
+            throw SqlErrors.ReadOnly(statement.Offset);
+        }
+
+        if ((refusal ?? await sql.RefusalOfVersionAsync(scope)) is { } error)
+        {
+            throw new StoreFailedException(error);
+        }
+    }
+
+    private async Task ControlAsync(int index, TransactionStatement control)
+    {
+        if (control.Command == TransactionCommand.Commit && !_state.Block.HasFailed)
+        {
+            if (await RunQueuedAsync(commitIn: index))
+            {
+                _results.Add(index, _state.End(isCommitted: true));
+            }
+        }
+        else if (await RunQueuedAsync())
+        {
+            _results.Add(index, control.Command == TransactionCommand.Begin ? _state.Begin(control) : await RollBackAsync());
+        }
+    }
+
+    private async Task DefineAsync(int index, ScriptPart parsed, DefinitionStatement definition)
+    {
+        if (definition.Changes)
+        {
+            await CheckChangeAsync(definition, refusal: null);
+            if (_state.Block.IsExplicit && _state[SessionSettings.CommitsBeforeDefinition] == "off")
+            {
+                throw new SqlException(
+                    SqlStates.ActiveTransaction, $"{definition.Command} is not transactional, and autocommit_before_ddl is off");
+            }
+        }
+
+        if (!await RunQueuedAsync() || (definition.Changes && !await CommitBeforeDefinitionAsync(index)))
+        {
+            return;
+        }
+
+        var command = _batch.Commands[index];
+        var result = await Transaction.LimitedAsync(part =>
+            sql.DefineAsync(new(part, RequestOf(TextOf(command, command.Text)), parsed, RequestName.None), definition));
+        if (definition.Changes)
+        {
+            _state.Block = _state.Block with { HasDefined = true };
+            _state.Session = _state.Session with { CatalogIndex = sql.Core.View.Applied.Value };
+        }
+
+        _results.Add(index, ConnectionRows.Of(result, command.BinaryColumns));
+    }
+
+    // A transaction cannot commit after its tables have changed. The block continues, so it must fail if this commit does.
+    private async Task<bool> CommitBeforeDefinitionAsync(int index)
+    {
+        var hasWritten = _state.Block.HasWritten;
+        var isCommitted = await RunQueuedAsync(commitIn: index, endsBlock: false);
+        if (isCommitted)
+        {
+            _state.ForgetTransaction();
+        }
+
+        _state.Block = isCommitted ? _state.Block with { HasDefined = _state.Block.HasDefined || hasWritten }
+            : _state.Block with { Savepoints = [] };
+        return isCommitted;
+    }
+
+    // Returns false after an error. The error of a commit belongs to the command with the given position.
+    private async ValueTask<bool> RunQueuedAsync(int? commitIn = null, bool endsBlock = true)
+    {
+        if (_results.HasEnded || (_queued.Count == 0 && (commitIn is null || _state.Block.Transaction is null)))
+        {
+            return !_results.HasEnded;
+        }
+
+        SessionQuery[] queries = [.. _queued];
+        _queued.Clear();
+        var (results, error) = await Transaction.RunAsync(queries, commits: commitIn is not null);
+        _results.Add(queries, results, error is null ? null : Reported(error), commitIn);
+        if (error is not null && commitIn is not null && endsBlock
+            && (results.Length == queries.Length || SqlErrors.State(error) == SqlStates.OutcomeUnknown))
+        {
+            await RollBackAsync();
+        }
+
+        return error is null;
+    }
+
+    // A client repeats the whole block after 40001 or 40P01, and would then write twice.
+    private GeoError Reported(GeoError error) => _state.Block.HasDefined && SqlErrors.IsRollback(error)
+        ? SqlErrors.WithState(
+            error with { Detail = $"{error.Detail}; but the statements up to the last change of the schema stay" },
+            SqlStates.OutcomeUnknown)
+        : error;
+
+    private async Task<SqlResult> RollBackAsync()
+    {
+        await Transaction.RollBackAsync();
+        return _state.End(isCommitted: false);
+    }
+
+    private async Task EndBatchAsync()
+    {
+        var endsBlock = _batch is { EndsImplicitBlock: true, EndsWithError: false } && _state.Session.Block is { IsExplicit: false };
+        if (await RunQueuedAsync(endsBlock ? BatchResults.AtEnd : null) && endsBlock)
+        {
+            _state.End(isCommitted: true);
+        }
+        else if ((_results.HasFailed || _batch.EndsWithError) && _state.Session.Block is { } block)
+        {
+            _state.Block = block with { HasFailed = true };
+
+            // Only a savepoint can continue a failed block. Otherwise its memory and its locks are released now.
+            if (block.Savepoints.IsEmpty)
+            {
+                await Transaction.RollBackAsync();
+            }
+
+            if (!block.IsExplicit)
+            {
+                _state.End(isCommitted: false);
+            }
+        }
+    }
+
+    private ExecuteSql RequestOf(SqlText text) => new(request.Database, text, ReadBound.Strong);
+
+    private SqlText TextOf(SqlCommand command, string text) => new(text, command.Parameters)
+    {
+        Rights = _batch.Rights,
+        GatewayRegion = sql.Core.Host.Self.Region,
+        Connection = new(_state.Session.User, _state.Changed, _state.Block.BeganUnixMs, command.ParameterTypes, command.BinaryColumns),
+    };
+}

@@ -1,0 +1,74 @@
+using System.Globalization;
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Tells the types of the parameters and of the result of a statement, without executing it.</summary>
+internal sealed class Descriptions(SqlServices sql)
+{
+    public async Task<GeoResult<SqlDescription>> DescribeAsync(RequestState scope, DescribeSql request)
+    {
+        try
+        {
+            return scope.Ok(await BindAsync(scope, request));
+        }
+        catch (SqlException failure)
+        {
+            return scope.Fail<SqlDescription>(SqlErrors.Of(failure, request.Text));
+        }
+        catch (StoreFailedException failure)
+        {
+            return scope.Fail<SqlDescription>(SqlErrors.WithState(failure.Error));
+        }
+    }
+
+    // The given types, and a zero for each further parameter of the text.
+    private static ImmutableArray<int> TypesOf(DescribeSql request)
+    {
+        var count = request.ParameterTypes.Length;
+        for (var piece = SqlPiece.Read(request.Text, 0); piece.Kind != SqlPieceKind.End; piece = SqlPiece.Read(request.Text, piece.End))
+        {
+            if (piece.Kind == SqlPieceKind.Parameter
+                && ushort.TryParse(request.Text.AsSpan((piece.Start + 1)..piece.End), CultureInfo.InvariantCulture, out var number))
+            {
+                count = Math.Max(count, number);
+            }
+        }
+
+        return [.. request.ParameterTypes, .. new int[count - request.ParameterTypes.Length]];
+    }
+
+    private async Task<SqlDescription> BindAsync(RequestState scope, DescribeSql request)
+    {
+        var part = (await sql.Preparer.ParseAsync(request.Text, isPart: true))[0];
+        if (part.Statements is not [var statement])
+        {
+            return part.Statements.IsEmpty ? Of(new([], [])) : throw SqlErrors.SeveralStatements();
+        }
+
+        new SessionState(request.Session).Enter(statement, nowUnixMs: 0);
+        return statement switch
+        {
+            SessionStatement.Show show => Of(SessionState.ColumnsOf(show)),
+
+            // The columns are the same for every database, and the caller may not read the others.
+            ShowStatement show => Of(await sql.DefineAsync(RequestOf([]), show with { Database = null })),
+            QueryStatement or ExplainStatement =>
+                await sql.Preparer.DescribeAsync(RequestOf(await sql.Core.Host.ScanBesideAsync(() => TypesOf(request)))),
+            _ => Of(new([], [])),
+        };
+
+        SqlDescription Of(SqlResult result) => new(request.ParameterTypes, ConnectionRows.Of(result, []).Columns, !result.Columns.IsEmpty);
+
+        PartRequest RequestOf(ImmutableArray<int> types)
+        {
+            var text = new SqlText(request.Text, [.. types.Select(static _ => Datum.Null)])
+            {
+                Connection = new(request.Session.User, request.Session.Settings, NowUnixMs: 0, types, BinaryColumns: []),
+            };
+            return new(scope, new(request.Database, text, ReadBound.Strong), part, RequestName.None);
+        }
+    }
+}

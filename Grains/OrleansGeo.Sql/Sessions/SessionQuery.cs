@@ -1,0 +1,16 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>A statement of a batch that reads or writes rows.</summary>
+/// <param name="Command">The position of its command in the batch.</param>
+/// <param name="Start">The index in the text of the command at which <paramref name="Sql"/> begins.</param>
+/// <param name="Sql">The statement alone, with its parameters.</param>
+/// <param name="Part">The parsed statement.</param>
+internal sealed record SessionQuery(int Command, int Start, SqlText Sql, ScriptPart Part)
+{
+    public bool Writes => Part.FirstWritten is not null;
+}
+
+/// <summary>The outcome of statements that were executed together.</summary>
+/// <param name="Results">The results of those that have succeeded.</param>
+/// <param name="Error">The error of the next one, or after all that of the commit. Its position counts in its own text.</param>
+internal readonly record struct QueryOutcomes(ImmutableArray<SqlResult> Results, GeoError? Error);

@@ -1,0 +1,214 @@
+using OrleansGeo.Sql.Planning.Syntax;
+using Settings = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The settings, the block and the savepoints of a connection, and the statements that change only these. Pure.</summary>
+/// <param name="session">The state before a batch.</param>
+internal sealed class SessionState(SqlSession session)
+{
+    private const string DefinitionsStay = "changes of the schema are not transactional: they stay, and so do the writes before them";
+
+    public SqlSession Session { get; set; } = session;
+
+    /// <summary>The block. Call <see cref="Enter"/> first.</summary>
+    public SqlBlock Block
+    {
+        get => Session.Block!;
+        set => Session = Session with { Block = value };
+    }
+
+    /// <summary>The settings that differ from their defaults.</summary>
+    public Settings Changed => Session.Settings.IsEmpty && Session.Block?.LocalSettings.IsEmpty != false ? Session.StartSettings
+        : Session.StartSettings.SetItems(Session.Settings).SetItems(Session.Block?.LocalSettings ?? SqlSession.NoSettings);
+
+    public bool IsReadOnly => this[SessionSettings.ReadOnly] == "on";
+
+    /// <summary>Returns the value of a setting; null if there is no such setting.</summary>
+    public string? this[string name] => name switch
+    {
+        SessionSettings.User => Session.User,
+        SessionSettings.RoundTrips => $"{Session.RoundTrips}",
+        _ => SessionSettings.ValueOf(Changed, name),
+    };
+
+    /// <summary>Returns a result of SHOW without rows.</summary>
+    public static SqlResult ColumnsOf(SessionStatement.Show show)
+    {
+        string[] names = show.Name is { } name ? [SessionSettings.DisplayName(name)] : ["name", "setting"];
+        return new([.. names.Select(static one => new SqlResultColumn(one, SqlType.Text.Name))], []) { Command = show.Tag };
+    }
+
+    /// <summary>Checks the settings with which the connection begins, and gives them their usual form.</summary>
+    /// <exception cref="SqlException">A setting is wrong.</exception>
+    public void Start() => Session = Session with
+    {
+        StartSettings = Session.StartSettings.Aggregate(
+            SqlSession.NoSettings, static (all, one) => With(all, one.Key, SessionSettings.Read(one.Key, one.Value))),
+    };
+
+    /// <summary>Prepares for a statement. Without BEGIN, the statements of a batch are an implicit block.</summary>
+    /// <exception cref="SqlException">The block has failed, and the statement does not end it.</exception>
+    public void Enter(SqlStatement statement, long nowUnixMs)
+    {
+        Block = Session.Block ?? new(nowUnixMs, Session.Settings);
+        if (Block.HasFailed
+            && statement is not (SessionStatement.RollBackTo or TransactionStatement { Command: not TransactionCommand.Begin }))
+        {
+            throw new SqlException(
+                SqlStates.InFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block");
+        }
+    }
+
+    public SqlResult Begin(TransactionStatement begin)
+    {
+        var wasExplicit = Block.IsExplicit;
+        Block = Block with { IsExplicit = true };
+
+        // The defaults that hold now decide, also if they change within the block.
+        SetLocal(SessionSettings.Isolation, begin.Modes.Isolation ?? this[SessionSettings.Isolation]);
+        SetLocal(SessionSettings.ReadOnly, FlagOf(begin.Modes.IsReadOnly) ?? this[SessionSettings.ReadOnly]);
+        return Done(begin.Tag, wasExplicit ? "there is already a transaction in progress" : null);
+    }
+
+    /// <summary>Ends the block, after its transaction has ended. Returns the result of the statement that has ended it.</summary>
+    public SqlResult End(bool isCommitted)
+    {
+        var block = Block;
+        Session = Session with { Block = null, Settings = isCommitted ? Session.Settings : block.SettingsBefore };
+        return Done(
+            isCommitted ? "COMMIT" : "ROLLBACK",
+            !block.IsExplicit ? "there is no transaction in progress" : !isCommitted && block.HasDefined ? DefinitionsStay : null);
+    }
+
+    /// <summary>Continues the block with a new transaction, because a change of the schema has committed the earlier one.</summary>
+    public void ForgetTransaction() => Block = Block with
+    {
+        Transaction = null, Steps = 0, RollBackTo = null, HasWritten = false,
+        Savepoints = [.. Block.Savepoints.Select(static one => one with { Steps = 0, IsBeforeDefinition = true })],
+    };
+
+    /// <summary>Executes a statement.</summary>
+    /// <exception cref="SqlException">It is wrong, or not allowed now.</exception>
+    public SqlResult Execute(SessionStatement statement)
+    {
+        switch (statement)
+        {
+            case SessionStatement.Show show:
+                return Show(show);
+            case SessionStatement.Set set:
+                return Set(set.Tag, set.IsLocal, (set.Name, set.Value));
+            case SessionStatement.SetModes { Modes: var (level, isReadOnly), IsDefault: var isDefault }:
+                (string Name, string? Value)[] modes =
+                [
+                    (isDefault ? SessionSettings.DefaultIsolation : SessionSettings.Isolation, level),
+                    (isDefault ? SessionSettings.DefaultReadOnly : SessionSettings.ReadOnly, FlagOf(isReadOnly)),
+                ];
+                return Set(statement.Tag, isLocal: false, [.. modes.Where(static mode => mode.Value is not null)]);
+            case SessionStatement.DiscardAll when Block.IsExplicit:
+                throw new SqlException(SqlStates.ActiveTransaction, "DISCARD ALL cannot run inside a transaction block");
+            case SessionStatement.ResetAll or SessionStatement.DiscardAll:
+                Session = Session with { Settings = SqlSession.NoSettings };
+                Block = Block with
+                {
+                    LocalSettings = Block.LocalSettings.RemoveRange(Block.LocalSettings.Keys.Where(static name => !IsMode(name))),
+                };
+                return Done(statement.Tag);
+            case SessionStatement.Cleanup cleanup:
+                return Done(statement.Tag) with { Subject = cleanup.Subject };
+            default:
+                return ChangeSavepoints(statement);
+        }
+    }
+
+    private static SqlResult Done(string tag, string? notice = null) =>
+        new([], []) { Command = tag, Notices = notice is null ? [] : [notice] };
+
+    private static string? FlagOf(bool? flag) => flag switch { true => "on", false => "off", null => null };
+
+    private static bool IsMode(string name) => name is SessionSettings.Isolation or SessionSettings.ReadOnly;
+
+    private static Settings With(Settings settings, string name, string? value) => value is null ? settings.Remove(name)
+        : settings.SetItem(name, value) is { Count: <= SessionSettings.CountMax } more ? more
+        : throw new SqlException(SqlStates.LimitExceeded, $"a connection can change {SessionSettings.CountMax} settings");
+
+    private SqlResult Show(SessionStatement.Show show) => ColumnsOf(show) with
+    {
+        Rows = show.Name is { } name ? [[Datum.FromString(this[name] ?? throw SessionSettings.Unknown(name))]]
+            : [.. SessionSettings.All.Select(one => ImmutableArray.Create(
+                Datum.FromString(one.Name), Datum.FromString(this[one.Name.ToLowerInvariant()]!)))],
+    };
+
+    private SqlResult Set(string tag, bool isLocal, params (string Name, string? Value)[] changes)
+    {
+        foreach (var (name, given) in changes)
+        {
+            var value = SessionSettings.Read(name, given);
+            if (isLocal || IsMode(name))
+            {
+                SetLocal(name, value ?? SessionSettings.ValueOf(IsMode(name) ? Changed.Remove(name) : Session.StartSettings, name));
+            }
+            else
+            {
+                Session = Session with { Settings = With(Session.Settings, name, value) };
+                Block = Block with { LocalSettings = Block.LocalSettings.Remove(name) };
+            }
+        }
+
+        return Done(tag);
+    }
+
+    private void SetLocal(string name, string? value)
+    {
+        if (Block.HasQueried && value != this[name]
+            && (name == SessionSettings.Isolation || (name, value) is (SessionSettings.ReadOnly, "off")))
+        {
+            throw new SqlException(SqlStates.ActiveTransaction, $"{name} must be set before any query of the transaction");
+        }
+
+        Block = Block with { LocalSettings = With(Block.LocalSettings, name, value) };
+    }
+
+    // The open transaction learns of savepoints with its next step, so these statements cost no round trip.
+    private SqlResult ChangeSavepoints(SessionStatement statement)
+    {
+        if (!Block.IsExplicit)
+        {
+            throw new SqlException(SqlStates.NoActiveTransaction, "savepoints can only be used in transaction blocks");
+        }
+
+        var all = Block.Savepoints;
+        if (statement is SessionStatement.Savepoint added)
+        {
+            Block = all.Length < GeoLimits.SavepointsMax
+                ? Block with
+                {
+                    Savepoints = all.Add(new(added.Name, Block.RollBackTo ?? Block.Steps, Session.Settings, Block.LocalSettings)),
+                }
+                : throw new SqlException(
+                    SqlStates.LimitExceeded,
+                    $"a transaction can have {GeoLimits.SavepointsMax} savepoints; release those that it does not need");
+            return Done(statement.Tag);
+        }
+
+        var name = (statement as SessionStatement.Release)?.Name ?? ((SessionStatement.RollBackTo)statement).Name;
+        var (position, found) = all.Index().LastOrDefault(one => one.Item.Name == name);
+        if (found is null)
+        {
+            throw new SqlException(SqlStates.UndefinedSavepoint, $"savepoint \"{name}\" does not exist");
+        }
+
+        if (statement is SessionStatement.Release)
+        {
+            Block = Block with { Savepoints = all[..position] };
+            return Done(statement.Tag);
+        }
+
+        Session = Session with { Settings = found.Settings };
+        Block = Block with
+        {
+            Savepoints = all[..(position + 1)], RollBackTo = found.Steps, LocalSettings = found.LocalSettings, HasFailed = false,
+        };
+        return Done(statement.Tag, found.IsBeforeDefinition && Block.HasDefined ? DefinitionsStay : null);
+    }
+}

@@ -1,0 +1,169 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Executes the queries and writes of a connection. A statement that is a whole transaction runs like a request of REST. Others are steps
+/// of an <see cref="OpenBlock"/>, which begins on the node where its first rows are, and stays there.
+/// <para>
+/// <b>Unknown outcomes.</b> A commit is sent once, and to one node. Without an answer it is 40003. Any other step without an answer has
+/// committed nothing, so it is 40001.
+/// </para>
+/// </summary>
+internal sealed class SessionTransaction(SqlServices sql, RequestState scope, ExecuteSqlBatch request, SessionState state)
+{
+    /// <summary>Test builds only: a commit without an answer is reported as rolled back.</summary>
+    public const string BugLostCommitIsRollback = "sql.lost-commit-is-rollback";
+
+    // The node of the transaction ends this much before its answer must leave, so that its error arrives in time.
+    private static readonly TimeSpan s_margin = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_rollbackTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly GatewayServices _core = sql.Core;
+
+    /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
+    public async Task<QueryOutcomes> RunAsync(SessionQuery[] queries, bool commits)
+    {
+        var isWhole = commits && state.Block.Transaction is null;
+        var outcomes = await LimitedAsync(part =>
+            !isWhole ? StepAsync(part, queries, commits)
+            : queries is [var only] ? RunAloneAsync(part, only)
+            : RepeatAsync(part, queries));
+        state.Block = state.Block with { HasQueried = true };
+        state.Session = state.Session with { RoundTrips = CausalPath.RoundTrips(scope.Path) };
+        return outcomes;
+    }
+
+    /// <summary>Ends the open transaction, if there is one. If its node does not answer, the transaction ends there by itself.</summary>
+    public async Task RollBackAsync()
+    {
+        if (state.Block.Transaction is { } handle)
+        {
+            // The batch may have been cancelled, or have used all its time.
+            var own =
+                new RequestState(_core.Host, scope.Options with { Timeout = s_rollbackTimeout }, scope.Session, CancellationToken.None);
+            await SendAsync(own, new(handle.Node), StepOf(handle, [], SqlStepEnd.Discard), []);
+            scope.AddHops(own.Path);
+            state.Block = state.Block with { Transaction = null };
+        }
+    }
+
+    /// <summary>Runs work as a request of its own, within the setting statement_timeout.</summary>
+    public async Task<T> LimitedAsync<T>(Func<RequestState, Task<T>> work)
+    {
+        var part = scope.Fork(SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout) ?? scope.Remaining);
+        part.RestartAge();
+        try
+        {
+            return await work(part);
+        }
+        finally
+        {
+            scope.Join([part]);
+        }
+    }
+
+    private async Task<QueryOutcomes> RunAloneAsync(RequestState part, SessionQuery query)
+    {
+        var done =
+            await sql.Transactions.RunAsync(new(part, new(request.Database, query.Sql, ReadBound.Strong), query.Part, RequestName.None));
+        return done.IsOk ? new(done.Value.Items, null) : new([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
+    }
+
+    // The client has seen nothing of this transaction, so it need not see its conflicts.
+    private async Task<QueryOutcomes> RepeatAsync(RequestState part, SessionQuery[] queries)
+    {
+        for (var round = 0; ; round++)
+        {
+            var outcomes = await StepAsync(part, queries, commits: true);
+            if (outcomes.Error is not { } error || !SqlErrors.IsRollback(error) || part.IsOver)
+            {
+                return outcomes;
+            }
+
+            await RollBackAsync();
+            state.ForgetTransaction();
+            _core.Host.Metrics?.Retried("transaction");
+            await _core.BackOffAsync(part, round);
+        }
+    }
+
+    private async Task<QueryOutcomes> StepAsync(RequestState part, SessionQuery[] queries, bool commits)
+    {
+        var writes = state.Block.HasWritten || Array.Exists(queries, static query => query.Writes);
+        var end = !commits ? SqlStepEnd.None : writes ? SqlStepEnd.Commit : SqlStepEnd.Discard;
+        var (answer, handle) = state.Block.Transaction is { } open
+            ? (await SendAsync(part, new(open.Node), StepOf(open, queries, end), queries), open)
+            : await BeginAsync(part, queries, end);
+        state.Block = state.Block with
+        {
+            Transaction = answer.IsOpen ? handle : null,
+            Steps = answer.IsOpen ? state.Block.Steps + 1 : 0,
+            HasWritten = writes,
+            RollBackTo = null,
+        };
+        return new(answer.Results, answer.Error);
+    }
+
+    private async Task<(SqlStepAnswer Answer, SqlBlockHandle Handle)> BeginAsync(RequestState part, SessionQuery[] queries, SqlStepEnd end)
+    {
+        var handle = new SqlBlockHandle(_core.Host.Self.Id.Value, _core.RandomId());
+        RequestHome home;
+        try
+        {
+            return (await sql.Blocks.StepAsync(part, StepOf(handle, queries, end), PartsOf(queries), mayLeave: true), handle);
+        }
+        catch (RowsElsewhereException elsewhere)
+        {
+            home = elsewhere.Home;
+        }
+
+        var there = new SqlBlockHandle(home.Node.Value, _core.RandomId());
+        var sent = await AskAsync(part, home.Node, StepOf(there, queries, end));
+        if (sent.IsOk || part.IsOver || sent.Error.Kind == GeoErrorKind.OutcomeUnknown)
+        {
+            return (AnswerOf(part, home.Node, sent), there);
+        }
+
+        // The other node may still execute the step, but it cannot commit it. It ends the transaction with this message, or when idle.
+        _core.Router.Forget(home.Range, home.Node);
+        _ = AskAsync(part.Fork(s_rollbackTimeout), home.Node, StepOf(there, [], SqlStepEnd.Discard));
+        handle = handle with { Id = _core.RandomId() };
+        return (await sql.Blocks.StepAsync(part, StepOf(handle, queries, end), PartsOf(queries), mayLeave: false), handle);
+    }
+
+    private static ScriptPart[] PartsOf(SessionQuery[] queries) => Array.ConvertAll(queries, static query => query.Part);
+
+    private StepSqlBlock StepOf(SqlBlockHandle handle, SessionQuery[] queries, SqlStepEnd end) => new(
+        request.Database, [.. queries.Select(static query => query.Sql)],
+        new(handle.Id, state.Block.Steps, _core.Host.Self.Id.Value, end)
+        {
+            RollBackTo = state.Block.RollBackTo,
+            Savepoints = [.. state.Block.Savepoints.Select(static one => one.Steps)],
+            CatalogIndex = state.Session.CatalogIndex,
+            Caller = request.Batch.Caller,
+            CallerOpenMax = request.Batch.CallerOpenMax,
+        });
+
+    private async Task<SqlStepAnswer> SendAsync(RequestState part, NodeId node, StepSqlBlock step, SessionQuery[] queries) =>
+        node == _core.Host.Self.Id ? await sql.Blocks.StepAsync(part, step, PartsOf(queries), mayLeave: false)
+        : AnswerOf(part, node, await AskAsync(part, node, step));
+
+    private Task<GeoResult<SqlStepAnswer>> AskAsync(RequestState part, NodeId node, StepSqlBlock step)
+    {
+        var timeout = part.Remaining - TimeSpan.FromMicroseconds(_core.RttMicros(node)) - s_margin;
+        return !_core.Host.IsLive(node) || timeout <= TimeSpan.Zero || part.IsOver
+            ? Task.FromResult(step.Unanswered("the step was not sent", isSent: false))
+            : PeerStore.AskAsync(
+                _core, part, node, peer => step.CallAsync(peer, part.Options with { Timeout = timeout }, part.Cancellation));
+    }
+
+    // Without an answer the transaction may still be open, so its handle is kept.
+    private SqlStepAnswer AnswerOf(RequestState part, NodeId node, GeoResult<SqlStepAnswer> sent) => sent.Value ?? new(
+        [],
+        sent.Error!.Kind == GeoErrorKind.OutcomeUnknown && !PlantedBug.Is(BugLostCommitIsRollback) ? BlockErrors.CommitUnknown
+        : part.IsOver ? SqlErrors.OutOfTime
+        : BlockErrors.Lost($"its node {_core.View.NameOf(node)} cannot be reached"),
+        IsOpen: true);
+}

@@ -1,0 +1,64 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The parts of SQL in one gateway, which requests and connections share.</summary>
+internal sealed class SqlServices
+{
+    private readonly IGeoStore _gateway;
+    private readonly Func<IRequestLog?> _log;
+    private readonly DefinitionRunner _definitions;
+
+    /// <summary>Creates the parts.</summary>
+    /// <param name="core">The services of the gateway.</param>
+    /// <param name="rows">Its parts for rows.</param>
+    /// <param name="gateway">Executes changes of the schema.</param>
+    /// <param name="log">Returns the audit log, or null.</param>
+    public SqlServices(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
+    {
+        (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
+        (Preparer, _definitions) = (new(core, rows.Catalog), new(core));
+        (Transactions, Blocks) = (new(core, rows, Preparer, Memory), new(this));
+    }
+
+    public GatewayServices Core { get; }
+
+    public RowServices Rows { get; }
+
+    public Preparer Preparer { get; }
+
+    public SharedMemory Memory { get; } = new();
+
+    public RunningRequests Running { get; } = new();
+
+    public TransactionRunner Transactions { get; }
+
+    public OpenBlocks Blocks { get; }
+
+    public void AddTo(RequestHandlers handlers)
+    {
+        handlers.Add<ExecuteSql, SqlResults>("sql", new SqlRequests(this).ExecuteAsync);
+        handlers.Add("sql-batch", (RequestState scope, ExecuteSqlBatch request) => Running.RunAsync(
+            scope, new BatchRun(this, scope, request).RunAsync, isAdmitted: request.Batch.Session.Block?.Transaction is not null));
+        handlers.Add("sql-step", (RequestState scope, StepSqlBlock request) =>
+            Running.RunAsync(scope, () => Blocks.AnswerAsync(scope, request), isAdmitted: request.Step.Number > 0));
+        handlers.Add("sql-describe", (RequestState scope, DescribeSql request) =>
+            Running.RunAsync(scope, () => new Descriptions(this).DescribeAsync(scope, request)));
+    }
+
+    /// <summary>
+    /// Executes a statement about the catalog with the rights of its caller. See <see cref="DefinitionRunner.RunAsync"/>.
+    /// </summary>
+    public Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
+    {
+        var store = new CallerStore(_gateway, request.Whole, request.Scope.Options.Source, _log());
+        var key = request.Name.IsSome ? Convert.ToHexStringLower(request.Name.Id.AsSpan()) : null;
+        return _definitions.RunAsync(new(store, request.Scope, request.Whole.Database, key), statement);
+    }
+
+    /// <summary>Returns null if all nodes understand the writes of SQL. A node that has just joined may not know that yet.</summary>
+    public async ValueTask<GeoError?> RefusalOfVersionAsync(RequestState scope) => Core.View.Version >= ClusterVersion.TaggedFields ? null
+        : await Core.RefreshSystemAsync(scope) ?? (Core.View.Version >= ClusterVersion.TaggedFields ? null
+            : ClusterVersions.Refusal("a statement of SQL writes", Core.Host.OlderNodes(), "sql"));
+}

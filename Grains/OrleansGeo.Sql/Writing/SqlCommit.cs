@@ -1,0 +1,29 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Commits the transaction of a request or of a block.</summary>
+internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestState scope, OpenTransaction state)
+{
+    // The plan of a larger commit is made beside the node's thread.
+    private const int KeysOnThreadMax = 256;
+
+    /// <summary>Commits. If an attempt of the request has committed before, the result has its timestamp and its recorded answer.</summary>
+    /// <param name="name">The name of the request, with its answer; or none.</param>
+    /// <param name="anchor">The key beside which a named request is recorded.</param>
+    public async Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> RunAsync(RequestName name, Key? anchor)
+    {
+        (scope.Tables, scope.ReliesOnSchema) = (state.Tables, true);
+        var body = state.Writes.Count + state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await core.Host.ScanBesideAsync(MakeBody);
+        if (body.Plan.Writes.IsEmpty)
+        {
+            return (state.ReadAt ?? core.Host.Clock, [], null);
+        }
+
+        var named = name.IsSome ? name : RowWrites.Unnamed(core);
+        var made = await new TransactionCoordinator(core, rows.Resolver, rows.TransactionReads, scope, body, named, name.IsSome).RunAsync();
+        return (made.Value?.CommitTimestamp ?? default, body.EarlierAnswer, made.Error);
+
+        RequestBody MakeBody() => new(new(core, new(core, rows.TransactionReads), state, anchor));
+    }
+}

@@ -1,0 +1,65 @@
+using System.Buffers.Binary;
+using System.Text;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Simulation.Cluster;
+
+/// <summary>The answer to a batch, with the text of its rows.</summary>
+internal sealed record SimSqlAnswer(SqlBatchAnswer Batch)
+{
+    /// <summary>The SQLSTATE of the error; null after success.</summary>
+    public string? State => Batch.Error?.Facts?[SqlFacts.State];
+
+    public IEnumerable<SqlResult> Results => Batch.Commands.SelectMany(static command => command.Items);
+
+    /// <summary>The rows of all statements.</summary>
+    public IEnumerable<string?[]> Rows => Results.SelectMany(RowsOf);
+
+    /// <summary>
+    /// Returns the rows of each query, the tag of each other statement, and the SQLSTATE, as in "1 a, 2 b; UPDATE 1; 23505".
+    /// </summary>
+    public override string ToString() => string.Join("; ", Results
+        .Select(static result => result.Encoded is null ? $"{result.Command} {result.RowCount}".TrimEnd()
+            : string.Join(", ", RowsOf(result).Select(static row => string.Join(' ', row.Select(static value => value ?? "null")))))
+        .Concat(State is { } state ? [state] : []));
+
+    private static IEnumerable<string?[]> RowsOf(SqlResult result) => result.Encoded?.Messages.Select(Decode) ?? [];
+
+    private static string?[] Decode(ImmutableArray<byte> message)
+    {
+        var rest = message.AsSpan(sizeof(short)..);
+        var values = new string?[BinaryPrimitives.ReadInt16BigEndian(message.AsSpan())];
+        for (var i = 0; i < values.Length; i++)
+        {
+            var length = BinaryPrimitives.ReadInt32BigEndian(rest);
+            values[i] = length < 0 ? null : Encoding.UTF8.GetString(rest.Slice(sizeof(int), length));
+            rest = rest[(sizeof(int) + Math.Max(0, length))..];
+        }
+
+        return values;
+    }
+}
+
+/// <summary>A connection of SQL without the protocol: it keeps the session, and sends batches to the store of one node.</summary>
+internal sealed class SimSqlConnection(IGeoStore store, string database)
+{
+    public SqlSession Session { get; private set; } = new("tester", SqlSession.NoSettings);
+
+    public RequestOptions Options { get; init; } = new(TimeSpan.FromSeconds(30));
+
+    /// <summary>Returns a statement with parameters in the text format, whose types are inferred.</summary>
+    public static SqlCommand Command(string text, params string?[] values) =>
+        new(text, [.. values.Select(static value => value is null ? Datum.Null : Datum.FromString(value))], [.. new int[values.Length]]);
+
+    /// <summary>Sends a simple query.</summary>
+    public Task<SimSqlAnswer> QueryAsync(string text, CancellationToken cancellation = default) =>
+        SendAsync(new(Session, [Command(text) with { IsSimple = true }]), cancellation);
+
+    /// <summary>Sends a batch. If the request itself fails, its error is that of the answer, and the session stays as it is.</summary>
+    public async Task<SimSqlAnswer> SendAsync(SqlBatch batch, CancellationToken cancellation = default)
+    {
+        var sent = await store.ExecuteSqlBatchAsync(database, batch, Options, cancellation);
+        Session = sent.Value?.Session ?? Session;
+        return new(sent.Value ?? new(Session, []) { Error = SqlErrors.WithState(sent.Error!) });
+    }
+}
