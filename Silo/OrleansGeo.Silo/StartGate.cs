@@ -25,7 +25,8 @@ internal static class StartGate
             services.Remove(hosted);
             services.AddSingleton<IHostedService>(provider => new LateService((IHostedService)(hosted.ImplementationInstance
                 ?? hosted.ImplementationFactory?.Invoke(provider)
-                ?? ActivatorUtilities.CreateInstance(provider, hosted.ImplementationType!))));
+                ?? ActivatorUtilities.CreateInstance(provider, hosted.ImplementationType!)),
+                isOwner: hosted.ImplementationInstance is null));
         }
     }
 
@@ -45,7 +46,8 @@ internal static class StartGate
             RetryAfterMs = 1_000,
         });
 
-    private sealed class LateService(IHostedService service) : IHostedLifecycleService
+    // The container disposes the services that it creates, but no instance that it was given. This does the same.
+    private sealed class LateService(IHostedService service, bool isOwner) : IHostedLifecycleService, IDisposable, IAsyncDisposable
     {
         public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -58,5 +60,24 @@ internal static class StartGate
         public Task StopAsync(CancellationToken cancellationToken) => service.StopAsync(cancellationToken);
 
         public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public void Dispose()
+        {
+            if (isOwner && service is IDisposable disposable)
+            {
+                disposable.Dispose();
+            }
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            if (isOwner && service is IAsyncDisposable disposable)
+            {
+                return disposable.DisposeAsync();
+            }
+
+            Dispose();
+            return ValueTask.CompletedTask;
+        }
     }
 }
