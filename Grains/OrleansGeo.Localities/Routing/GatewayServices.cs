@@ -3,6 +3,9 @@ namespace OrleansGeo.Localities;
 /// <summary>The services that all parts of a gateway share: the node, the router, and calls to ranges.</summary>
 internal sealed class GatewayServices
 {
+    /// <summary>Test builds only: a node acts on the old cluster version in its view, although the cluster may have a newer one.</summary>
+    public const string BugTrustsOldVersion = "gateway.trusts-old-version";
+
     private const int AgesBeforeMax = 1_024;
     private const long UnknownRttMicros = 200_000;
     private uint _agesBefore;
@@ -120,6 +123,21 @@ internal sealed class GatewayServices
 
         return Deadline("the catalog could not be refreshed in time");
     }
+
+    /// <summary>Returns null if the cluster has <see cref="ClusterVersion.TaggedFields"/>, or else the error of a request.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="need">The reason why the request needs that version, for the message.</param>
+    /// <param name="field">The field of the request that causes it, or null.</param>
+    public async ValueTask<GeoError?> RequireVersionAsync(RequestState scope, string need, string? field) =>
+        await RefreshOldVersionAsync(scope)
+        ?? (View.Version >= ClusterVersion.TaggedFields ? null : ClusterVersions.Refusal(need, Host.OlderNodes(), field));
+
+    /// <summary>
+    /// Refreshes the view if it has an old cluster version: a node that has just joined, or was cut off, may have missed the upgrade.
+    /// Returns null, or the error that prevents it.
+    /// </summary>
+    public ValueTask<GeoError?> RefreshOldVersionAsync(RequestState scope) =>
+        View.Version >= ClusterVersion.TaggedFields || PlantedBug.Is(BugTrustsOldVersion) ? default : new(RefreshSystemAsync(scope));
 
     /// <summary>
     /// Returns true when a request has to start again: a range rejected its outdated schema version, and this node now has the newer one.

@@ -13,9 +13,6 @@ namespace OrleansGeo.Localities;
 internal sealed class RowImport(
     GatewayServices core, CatalogReader catalog, GroupedWrites groups, RowWrites singles, ImportRows request, string idempotencyKey)
 {
-    /// <summary>Test builds only: a node that has not learned of an upgrade writes a repeated batch row by row.</summary>
-    public const string BugTrustsOldVersion = "runs.trusts-old-version";
-
     /// <summary>Test builds only: rows are written one by one without a look at the records of runs.</summary>
     public const string BugSkipsRecords = "runs.skips-records";
 
@@ -78,8 +75,7 @@ internal sealed class RowImport(
         }
 
         // Another node may know the new version already, and have written an earlier attempt as runs.
-        if (core.View.Version < ClusterVersion.TaggedFields && !PlantedBug.Is(BugTrustsOldVersion)
-            && await core.RefreshSystemAsync(scope) is { } unknown)
+        if (await core.RefreshOldVersionAsync(scope) is { } unknown)
         {
             Array.Fill(_errors, unknown);
             return;

@@ -104,7 +104,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         var anchor = SystemKeys.Table(name.Database, name.Table);
         var added = change.AddColumns.IsDefault ? [] : change.AddColumns;
         var body = RequestIds.Hash($"change table {name.Database} {name.Table} {string.Join(';', added.Select(Describe))}");
-        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor], found =>
+        var end = await commit.RunAsync(scope, new(name.Database, anchor, scope.IdempotencyKey, body), [anchor], async found =>
         {
             if (found[0].Value is not { } bytes)
             {
@@ -113,7 +113,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
 
             var table = SystemRecords.DecodeTable(bytes, found[0].Version);
             var changed = table.Info;
-            return (UnfinishedTables.Check(name) ?? TryChange(scope, change, ref changed)) is { } invalid
+            return (UnfinishedTables.Check(name) ?? TryChange(scope, change, ref changed)
+                ?? await DefinitionErrors.CheckVersionAsync(core, scope, changed.Spec)) is { } invalid
                 ? (null, invalid)
                 : (new([IndexRequests.Write(table, changed)]), null);
         });
@@ -211,8 +212,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         }
 
         var owner = SystemRecords.DecodeDatabase(bytes, found[1].Version).Spec;
-        if ((CatalogRules.Check(spec, owner, out var normal) ?? KeepVersionsRules.Check(core, spec.KeepVersions)
-            ?? DefinitionErrors.CheckVersion(core, normal)) is { } invalid)
+        if ((CatalogRules.Check(spec, owner, out var normal) ?? await KeepVersionsRules.CheckAsync(core, scope, spec.KeepVersions)
+            ?? await DefinitionErrors.CheckVersionAsync(core, scope, normal)) is { } invalid)
         {
             return (null, invalid);
         }
@@ -295,7 +296,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             ColumnIds = table.ColumnIds.AddRange(Enumerable.Range(firstId, added.Length)),
             AddedDefaults = defaults,
         };
-        return ConstraintRules.Check(table) ?? DefinitionErrors.CheckVersion(core, table.Spec);
+        return ConstraintRules.Check(table);
     }
 
     private SortedSet<string> Regions() => new(core.View.Nodes.Values.Select(node => node.Region), StringComparer.Ordinal);

@@ -14,6 +14,7 @@ internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries clu
     // The first reading of the metrics lets the node collect its statistics, which it does within this time.
     private static readonly TimeSpan s_statisticsDelay = TimeSpan.FromSeconds(1);
 
+    // The list must work without a quorum, so it does not refresh the view.
     private bool MayAskOthers => core.View.Version >= ClusterVersion.TaggedFields;
 
     private INodeReporter Reporter => core.Host.Reporter;
@@ -38,10 +39,9 @@ internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries clu
             return scope.Fail<NodeDiagnostics>(NodeLifecycleChanges.NotFound(name, core.View.NewestNodeOf(name)));
         }
 
-        if (!MayAskOthers)
+        if (await core.RequireVersionAsync(scope, $"{core.Host.Self.Name} must ask {name}", "node") is { } tooOld)
         {
-            return scope.Fail<NodeDiagnostics>(
-                ClusterVersions.Refusal($"{core.Host.Self.Name} must ask {name}", core.Host.OlderNodes(), "node"));
+            return scope.Fail<NodeDiagnostics>(tooOld);
         }
 
         IGeoStore peer = new PeerStore(core, scope, other.Id);

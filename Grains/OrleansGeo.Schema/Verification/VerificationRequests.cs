@@ -23,9 +23,9 @@ internal sealed class VerificationRequests(GatewayServices core, CatalogReader c
 
     public async Task<GeoResult<ReplicaVerification>> RunAsync(RequestState scope, VerifyReplicas request)
     {
-        if (core.View.Version < ClusterVersion.TaggedFields)
+        if (await core.RequireVersionAsync(scope, "replicas must compute digests", null) is { } tooOld)
         {
-            return scope.Fail<ReplicaVerification>(ClusterVersions.Refusal("replicas must compute digests", core.Host.OlderNodes(), null));
+            return scope.Fail<ReplicaVerification>(tooOld);
         }
 
         if (Decode(request.Resume) is not { } from)

@@ -162,8 +162,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         if ((RestoredTables.Check(original, name, database, plan.Regions, plan.RegionsBefore)
-            ?? KeepVersionsRules.Check(core, original.Spec.KeepVersions)
-            ?? DefinitionErrors.CheckVersion(core, original.Spec with { Name = name })) is { } refused)
+            ?? await KeepVersionsRules.CheckAsync(core, scope, original.Spec.KeepVersions)
+            ?? await DefinitionErrors.CheckVersionAsync(core, scope, original.Spec with { Name = name })) is { } refused)
         {
             return refused;
         }

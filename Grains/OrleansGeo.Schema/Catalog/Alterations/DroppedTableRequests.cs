@@ -73,7 +73,7 @@ internal sealed class DroppedTableRequests(
         }
 
         if ((TableNames.CheckFree(target, found.Values[0], found.Values[1])
-            ?? DefinitionErrors.CheckVersion(core, kept.Info.Spec with { Name = target.Table })) is { } taken)
+            ?? await DefinitionErrors.CheckVersionAsync(core, scope, kept.Info.Spec with { Name = target.Table })) is { } taken)
         {
             return (null, taken);
         }

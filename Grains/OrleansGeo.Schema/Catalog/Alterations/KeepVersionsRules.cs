@@ -6,14 +6,13 @@ internal static class KeepVersionsRules
     private const string Field = "keepVersions";
 
     /// <summary>Returns null if a table may have this setting in the cluster as it is now.</summary>
-    public static GeoError? Check(GatewayServices core, TimeSpan? time) => time is not { } kept ? null
+    public static async ValueTask<GeoError?> CheckAsync(GatewayServices core, RequestState scope, TimeSpan? time) =>
+        time is not { } kept ? null
         : kept < GeoLimits.KeepVersionsMin ? Invalid(
             kept, $"at least {DurationText.Of(GeoLimits.KeepVersionsMin)}, because retried requests and open transactions need them")
         : kept > GeoLimits.KeepVersionsMax ? Invalid(kept, $"at most {DurationText.Of(GeoLimits.KeepVersionsMax)}")
         : kept.Ticks % TimeSpan.TicksPerSecond != 0 ? Invalid(kept, "whole seconds")
-        : core.View.Version < ClusterVersion.TaggedFields
-            ? ClusterVersions.Refusal("the table sets how long its versions are kept", core.Host.OlderNodes(), Field)
-        : null;
+        : await core.RequireVersionAsync(scope, "the table sets how long its versions are kept", Field);
 
     /// <summary>Returns a setting as text for the hash of a request; empty for none.</summary>
     public static string Describe(TimeSpan? time) => time is { } kept ? $" keep versions {kept.Ticks}" : string.Empty;

@@ -38,7 +38,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
             // No request depends on the setting, so the ranges need not reject the earlier definition.
             var changed = table.Info.Spec.KeepVersions == time ? table.Info
                 : table.Info with { Spec = table.Info.Spec with { KeepVersions = time }, SchemaVersion = table.Info.SchemaVersion + 1 };
-            return KeepVersionsRules.Check(core, time) is { } invalid
+            return await KeepVersionsRules.CheckAsync(core, scope, time) is { } invalid
                 ? (null, invalid)
                 : (new([IndexRequests.Write(table, changed)]), null);
         }
@@ -65,7 +65,7 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
         }
 
         altered = isRename ? altered : ColumnChanges.Apply(table.Info, alteration);
-        return (ConstraintRules.Check(altered) ?? DefinitionErrors.CheckVersion(core, altered.Spec)) is { } unfit
+        return (ConstraintRules.Check(altered) ?? await DefinitionErrors.CheckVersionAsync(core, scope, altered.Spec)) is { } unfit
             ? (null, unfit)
             : (new([IndexRequests.Write(table, altered)]), null);
     }
@@ -85,7 +85,8 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
 
         // The view shows the open operations, so it must be as new as the read.
         if ((error ?? TableNames.CheckFree(target, found[2], found[3], table!.Info.Id) ?? await core.RefreshSystemAsync(scope)
-            ?? CheckIdle(name) ?? DefinitionErrors.CheckVersion(core, table!.Info.Spec with { Name = newName })) is { } refused)
+            ?? CheckIdle(name) ?? await DefinitionErrors.CheckVersionAsync(core, scope, table!.Info.Spec with { Name = newName }))
+            is { } refused)
         {
             return (null, refused);
         }

@@ -12,8 +12,9 @@ internal static class DefinitionErrors
     public static GeoError Unsupported(string code, string detail, string field) => Of(SqlStates.FeatureNotSupported, code, detail, field);
 
     /// <summary>Returns null unless a valid table needs a newer version than the cluster has.</summary>
-    public static GeoError? CheckVersion(GatewayServices core, TableSpec table) =>
-        core.View.Version < ClusterVersion.TaggedFields && NewerDefinitions.FindIn(table) is { } need
-            ? ClusterVersions.Refusal(need, core.Host.OlderNodes(), null).WithState(SqlStates.WrongObjectState)
-            : null;
+    public static async ValueTask<GeoError?> CheckVersionAsync(GatewayServices core, RequestState scope, TableSpec table)
+    {
+        var error = NewerDefinitions.FindIn(table) is { } need ? await core.RequireVersionAsync(scope, need, null) : null;
+        return error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
+    }
 }

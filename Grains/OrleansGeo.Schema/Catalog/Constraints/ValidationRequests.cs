@@ -39,30 +39,30 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
         var isNeeded = table.Spec.Columns[position].Nullable;
         return (new(
             ValidationKinds.ForbidNull, $"make the column {column} not nullable", table.ColumnIds[position],
-            isNeeded ? ColumnChanges.BeginNullCheck(table, position, operation) : null, IsDone: !isNeeded), null);
+            isNeeded ? ColumnChanges.BeginNullCheck(table, position, operation) : null, IsDone: !isNeeded, table.Spec), null);
     }
 
-    private (Beginning?, GeoError?) PlanCheck(TableInfo table, CheckSpec check, string operation)
+    private static (Beginning?, GeoError?) PlanCheck(TableInfo table, CheckSpec check, string operation)
     {
         var all = ConstraintRules.WithPending(table);
-        if ((ConstraintRules.Check(all with { Checks = all.Checks.Add(check) }, out var normal) ?? Busy(table.PendingType?.Operation)
-            ?? DefinitionErrors.CheckVersion(core, normal)) is { } refused)
+        if ((ConstraintRules.Check(all with { Checks = all.Checks.Add(check) }, out var normal) ?? Busy(table.PendingType?.Operation))
+            is { } refused)
         {
             return (null, refused);
         }
 
         var next = IndexSteps.Newer(table) with { PendingChecks = table.PendingChecks.Add(new(operation, normal.Checks[^1])) };
         return (new(
-            ValidationKinds.AddCheck, $"add the check {check.Name}", 0, TableHistory.KeepColumns(table, next), IsDone: false), null);
+            ValidationKinds.AddCheck, $"add the check {check.Name}", 0, TableHistory.KeepColumns(table, next), IsDone: false, normal),
+            null);
     }
 
     // A check must hold under both types, so a table has either a new type or new checks.
-    private (Beginning?, GeoError?) PlanType(TableInfo table, string column, string sqlType, string operation)
+    private static (Beginning?, GeoError?) PlanType(TableInfo table, string column, string sqlType, string operation)
     {
         var (position, changed) = (table.IndexOf(column), table);
         if ((ColumnRules.CheckExists(table, column) ?? Busy(table.PendingType?.Operation ?? table.PendingChecks.FirstOrDefault()?.Operation)
-            ?? TypeChanges.TryApply(table, position, sqlType, out changed) ?? DefinitionErrors.CheckVersion(core, changed.Spec))
-            is { } refused)
+            ?? TypeChanges.TryApply(table, position, sqlType, out changed)) is { } refused)
         {
             return (null, refused);
         }
@@ -72,7 +72,7 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
         var next = isNeeded ? IndexSteps.Newer(table) with { PendingType = new(operation, id, type) } : changed;
         return (new(
             ValidationKinds.SetType, $"give the column {column} the type {type}", id, TableHistory.KeepColumns(table, next),
-            IsDone: !isNeeded), null);
+            IsDone: !isNeeded, changed.Spec), null);
     }
 
     private static GeoError? Busy(string? operation) => operation is null ? null : DefinitionErrors.Of(
@@ -84,7 +84,8 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
         {
             var (table, _, error) = await catalog.ReadTableAsync(scope, name);
             (var plan, error) = table is null ? (null, error) : planner(table.Info, id);
-            if ((error ?? OperationRecords.TooMany(core)) is { } refused)
+            if ((error ?? await DefinitionErrors.CheckVersionAsync(core, scope, plan!.Result) ?? OperationRecords.TooMany(core))
+                is { } refused)
             {
                 return (null, refused);
             }
@@ -138,5 +139,6 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
     /// <param name="ColumnId">The column; zero for a check.</param>
     /// <param name="Table">The next record of the table; null if it stays.</param>
     /// <param name="IsDone">True if no row has to be tested.</param>
-    private sealed record Beginning(string Kind, string What, int ColumnId, TableInfo? Table, bool IsDone);
+    /// <param name="Result">A definition with the new check or type, which the version of the cluster must allow.</param>
+    private sealed record Beginning(string Kind, string What, int ColumnId, TableInfo? Table, bool IsDone, TableSpec Result);
 }

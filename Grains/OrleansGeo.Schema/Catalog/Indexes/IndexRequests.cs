@@ -36,8 +36,8 @@ internal sealed class IndexRequests(GatewayServices core, CatalogReader catalog,
         var index = table.Info.Spec.Indexes.IndexOf(table.Info.Spec.Indexes.FirstOrDefault(one => one.Name == work.Name)!);
         index = index >= 0 && CatalogChanges.MayDrop(scope, table.Info.IndexStates[index].Id) ? index : -1;
         var spec = table.Info.Spec with { Indexes = work is IndexWork.Add { Index: var added } ? [added] : [] };
-        if ((IndexRules.Check(table.Info, work, index) ?? DefinitionErrors.CheckVersion(core, spec) ?? OperationRecords.TooMany(core))
-            is { } refused)
+        if ((IndexRules.Check(table.Info, work, index) ?? await DefinitionErrors.CheckVersionAsync(core, scope, spec)
+            ?? OperationRecords.TooMany(core)) is { } refused)
         {
             return (null, refused);
         }

@@ -190,7 +190,7 @@ internal sealed class PlacementChanges(GatewayServices core, CatalogReader catal
 
         var plan = new Plan(found[2]);
         if ((TableLocalityChanges.Check(table.Info, move, database, ref plan.NextId, out var moved)
-            ?? DefinitionErrors.CheckVersion(core, moved.Spec)) is { } refused)
+            ?? await DefinitionErrors.CheckVersionAsync(core, scope, moved.Spec)) is { } refused)
         {
             return (null, refused);
         }

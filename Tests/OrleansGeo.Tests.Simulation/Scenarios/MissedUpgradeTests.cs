@@ -1,0 +1,42 @@
+using OrleansGeo.Localities;
+using OrleansGeo.Protocol;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+
+namespace OrleansGeo.Tests.Simulation.Scenarios;
+
+/// <summary>Tests requests to a node whose view does not have the new version of the cluster yet.</summary>
+[Long]
+public sealed class MissedUpgradeTests
+{
+    private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(30));
+
+    [Theory]
+    [InlineData("verify")]
+    [InlineData("diagnose")]
+    [InlineData("create")]
+    [InlineData("keep versions")]
+    [ShowsPlantedBug(GatewayServices.BugTrustsOldVersion, "upgrade-needed", "verify")]
+    public void A_request_is_not_refused_for_an_upgrade_that_is_done(string request)
+    {
+        var (host, behind) = (new ScenarioHost(64, syncMicros: 200), new NodeId(9));
+        OlderBuild.StopForwarding(host);
+        host.Cluster.Net.Loses = null;
+        host.Cluster.Net.Delays = message =>
+            message is Consensus.Message sent && sent.To == behind && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
+        host.RunUntil(() => host.NodeOf(new(4)).System.Version == ClusterVersions.Newest, 10_000, "the version does not rise");
+        Assert.Equal(ClusterVersion.Initial, host.NodeOf(behind).System.Version);
+        host.Cluster.Net.Delays = null;
+
+        var table = new TableSpec("Upper", [new("k", DatumType.String)], ["k"], new TableLocality.Regional());
+        var keep = new TableAlteration.KeepVersions(TimeSpan.FromHours(2));
+        var error = request switch
+        {
+            "verify" => host.Ask(behind.Value, store => store.VerifyReplicasAsync(ScenarioHost.Zonal, null, s_patient, default)).Error,
+            "diagnose" => host.Ask(behind.Value, store => store.GetNodeDiagnosticsAsync("n4", s_patient, default)).Error,
+            "create" => host.Ask(behind.Value, store => store.CreateTableAsync("geo", table, s_patient, default)).Error,
+            _ => host.Ask(behind.Value, store => store.AlterTableAsync(ScenarioHost.Zonal, keep, s_patient, default)).Error,
+        };
+        Assert.True(error is null, error?.Code);
+    }
+}
