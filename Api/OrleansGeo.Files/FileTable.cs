@@ -28,6 +28,9 @@ internal sealed record FileColumn(string Name, DatumType Type, bool IsNullable =
 {
     /// <summary>The names that the column had before it was renamed. Files can still use them.</summary>
     public ImmutableArray<string> FormerNames { get; init; } = [];
+
+    /// <summary>Whether the column has a declared type of SQL, and so takes long decimals and infinities.</summary>
+    public bool HasSqlType { get; init; }
 }
 
 /// <summary>The table that a file is read for.</summary>

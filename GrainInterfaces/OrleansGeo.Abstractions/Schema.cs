@@ -82,8 +82,11 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     [Since(2)]
     public bool Hidden { get; init; }
 
-    /// <summary>Grows whenever the column gets a new sequence, which must not continue the counter of an earlier one.</summary>
+    /// <summary>Grows whenever the column gets a new or restarted sequence, which must not continue an earlier counter.</summary>
     internal int SequenceGeneration { get; init; }
+
+    /// <summary>The first value of this generation, if it comes from a restart; null for the start of the sequence.</summary>
+    internal long? SequenceRestart { get; init; }
 
     /// <summary>Whether the default is a random UUID, which follows from the request id and which no other row has.</summary>
     internal bool HasRandomUuid => Type == DatumType.Uuid && DefaultFunction == RandomUuid;

@@ -81,6 +81,10 @@ public abstract record TableAlteration
     /// <summary>Sets <see cref="ColumnSpec.Hidden"/>.</summary>
     [Encoded(16)]
     internal sealed record SetHidden(string Column, bool IsHidden) : TableAlteration;
+
+    /// <summary>Makes the sequence of a column continue at a value. Its start stays, and all nodes drop their cached values.</summary>
+    [Encoded(17)]
+    internal sealed record RestartSequence(string Column, long Value) : TableAlteration;
 }
 
 /// <summary>The effects of earlier and running changes of a column.</summary>

@@ -15,7 +15,10 @@ public enum DatumType : byte
     /// <summary>A finite IEEE 754 double; minus zero is zero.</summary>
     Float64 = 3,
 
-    /// <summary>A decimal of at most 96 bits and 28 digits after the point. Trailing zeros are kept but do not affect equality.</summary>
+    /// <summary>
+    /// A decimal of at most 96 bits and 28 digits after the point, unless it is <see cref="Datum.IsLongDecimal">long</see>. Trailing zeros
+    /// are kept but do not affect equality.
+    /// </summary>
     Decimal = 4,
 
     /// <summary>True or false.</summary>
@@ -55,10 +58,11 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
 
     private const byte NegativeFlag = 0x80;
 
-    // A string, bytes, JSON text, or a boxed Guid. All other types are stored in the numbers below, so most columns need no allocation.
+    // A string, bytes, JSON text, a boxed Guid, or the text of a long decimal. All other values are stored in the numbers below, so most
+    // columns need no allocation.
     private readonly object? _object;
 
-    // Int64, double bits, low 64 bits of a decimal, seconds, days since year 1, 0 or 1.
+    // Int64, double bits, low 64 bits of a decimal, seconds, days since year 1, 0 or 1. An infinity is one beyond the range of its type.
     private readonly long _number;
 
     // Nanoseconds; the high 32 bits of a decimal.
@@ -85,6 +89,22 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
 
     /// <summary>The type of the value; <see cref="DatumType.None"/> for null.</summary>
     public DatumType Type => _type;
+
+    /// <summary>True for a decimal that does not fit a <see cref="decimal"/>. It has up to 400 digits, which its text shows.</summary>
+    public bool IsLongDecimal => _type == DatumType.Decimal && _object is not null;
+
+    /// <summary>1 for the date or time <c>infinity</c>, -1 for <c>-infinity</c>, and 0 for all other values.</summary>
+    public int InfinitySign => _type switch
+    {
+        DatumType.Timestamp or DatumType.DateTime => _number < UnixSecondsMin ? -1 : _number > UnixSecondsMax ? 1 : 0,
+        DatumType.Date => _number < 0 ? -1 : _number > DateOnly.MaxValue.DayNumber ? 1 : 0,
+        _ => 0,
+    };
+
+    /// <summary>
+    /// True for a long decimal or an infinity. Only a column with a declared type of SQL can hold these, because 0.1.0 cannot read them.
+    /// </summary>
+    public bool NeedsDeclaredType => IsLongDecimal || InfinitySign != 0;
 
     /// <summary>Creates a string value. An unpaired surrogate causes an <see cref="ArgumentException"/>.</summary>
     public static Datum FromString(string value) => DatumText.IsWellFormed(value)
@@ -130,6 +150,17 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>Creates a date.</summary>
     public static Datum FromDate(DateOnly value) => new(DatumType.Date, null, value.DayNumber);
 
+    /// <summary>Creates the timestamp, datetime or date that is after all others, or before them if the sign is negative.</summary>
+    public static Datum FromInfinity(DatumType type, int sign) => new(type, null, type switch
+    {
+        DatumType.Timestamp or DatumType.DateTime => sign < 0 ? UnixSecondsMin - 1 : UnixSecondsMax + 1,
+        DatumType.Date => sign < 0 ? -1 : DateOnly.MaxValue.DayNumber + 1,
+        _ => throw new ArgumentOutOfRangeException(nameof(type), type, "only dates and times can be infinite"),
+    });
+
+    /// <summary>Creates a decimal from the text, without an exponent, of a number that no <see cref="decimal"/> equals.</summary>
+    internal static Datum FromLongDecimal(string text) => new(DatumType.Decimal, text, 0);
+
     /// <summary>Creates a timestamp or a datetime.</summary>
     internal static Datum FromTime(DatumType type, long unixSeconds, int nanos)
     {
@@ -161,15 +192,22 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>The double.</summary>
     public double AsFloat64() => BitConverter.Int64BitsToDouble(Of(DatumType.Float64)._number);
 
-    /// <summary>The decimal.</summary>
-    public decimal AsDecimal() => new(
+    /// <summary>The decimal. A <see cref="IsLongDecimal">long</see> one causes an <see cref="OverflowException"/>.</summary>
+    public decimal AsDecimal() => IsLongDecimal ? throw new OverflowException("the number has too many digits for a decimal") : new(
         (int)Of(DatumType.Decimal)._number, (int)(_number >> 32), _more, (_scale & NegativeFlag) != 0, (byte)(_scale & ~NegativeFlag));
 
     /// <summary>True for a decimal that ends in a zero after the point.</summary>
-    public bool HasTrailingZeros => _type == DatumType.Decimal && (_scale & ~NegativeFlag) > 0 && Mantissa % 10 == 0;
+    public bool HasTrailingZeros => _type == DatumType.Decimal
+        && (_object is string text ? text[^1] == '0' && text.Contains('.') : (_scale & ~NegativeFlag) > 0 && Mantissa % 10 == 0);
+
+    /// <summary>The text of a long decimal; null for all other values.</summary>
+    internal string? LongDecimalText => _type == DatumType.Decimal ? (string?)_object : null;
 
     /// <summary>The value of a type that is one number, or seconds with nanoseconds.</summary>
     internal (long Number, int More) Numbers => (_number, _more);
+
+    private (long Seconds, int Nanos) FiniteTime =>
+        _number > UnixSecondsMax ? (UnixSecondsMax, 999_999_999) : (Math.Max(_number, UnixSecondsMin), _more);
 
     private UInt128 Mantissa => new((uint)_more, (ulong)_number);
 
@@ -179,6 +217,11 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
         if (!HasTrailingZeros)
         {
             return this;
+        }
+
+        if (_object is string text)
+        {
+            return FromLongDecimal(text.TrimEnd('0').TrimEnd('.'));
         }
 
         var (mantissa, scale) = (Mantissa, _scale & ~NegativeFlag);
@@ -198,14 +241,17 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>The UUID.</summary>
     public Guid AsUuid() => (Guid)Of(DatumType.Uuid)._object!;
 
-    /// <summary>The time: seconds since 1970 UTC, and nanoseconds after that second.</summary>
-    public (long UnixSeconds, int Nanos) AsTimestamp() => (Of(DatumType.Timestamp)._number, _more);
+    /// <summary>The time: seconds since 1970 UTC, and nanoseconds after that second. An infinity gives the first or last time.</summary>
+    public (long UnixSeconds, int Nanos) AsTimestamp() => Of(DatumType.Timestamp).FiniteTime;
 
-    /// <summary>The date with its time of day: seconds since 1970-01-01T00:00:00, and nanoseconds after that second.</summary>
-    public (long Seconds, int Nanos) AsDateTime() => (Of(DatumType.DateTime)._number, _more);
+    /// <summary>
+    /// The date with its time of day: seconds since 1970-01-01T00:00:00, and nanoseconds after that second. An infinity gives the first or
+    /// last time.
+    /// </summary>
+    public (long Seconds, int Nanos) AsDateTime() => Of(DatumType.DateTime).FiniteTime;
 
-    /// <summary>The date.</summary>
-    public DateOnly AsDate() => DateOnly.FromDayNumber((int)Of(DatumType.Date)._number);
+    /// <summary>The date. An infinity gives the first or last date.</summary>
+    public DateOnly AsDate() => DateOnly.FromDayNumber((int)Of(DatumType.Date)._number - InfinitySign);
 
     /// <summary>The bytes, which must not be changed.</summary>
     public byte[] AsBytes() => (byte[])Of(DatumType.Bytes)._object!;
@@ -226,7 +272,7 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     {
         if (_type == DatumType.Decimal && other._type == DatumType.Decimal)
         {
-            return AsDecimal() == other.AsDecimal();
+            return CompareTo(other) == 0;
         }
 
         if (_type != other._type || _number != other._number || _more != other._more)
@@ -251,7 +297,7 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     {
         if (_type == DatumType.Decimal)
         {
-            return AsDecimal().GetHashCode();
+            return IsLongDecimal ? WithoutTrailingZeros()._object!.GetHashCode() : AsDecimal().GetHashCode();
         }
 
         var hash = new HashCode();

@@ -20,6 +20,11 @@ public static class DatumText
     /// <summary>Describes the expected text of a type, for error messages.</summary>
     public static string Expected(DatumType type) => ColumnType.Of(type).Expected;
 
+    /// <summary>Says why a column without a declared type refuses a value that <see cref="Datum.NeedsDeclaredType"/>.</summary>
+    public static string WhyUndeclaredRefuses(Datum value) => value.IsLongDecimal
+        ? "a decimal without a declared type has at most 28 digits; round the value, or give the column the SQL type numeric"
+        : $"a {ColumnType.NameOf(value.Type)} without a declared type cannot be {value}; give the column a SQL type";
+
     /// <summary>Returns text in quotes, shortened, for error messages.</summary>
     public static string Quote(ReadOnlySpan<char> text)
     {

@@ -72,6 +72,15 @@ public static class DatumTime
         return read;
     }
 
+    /// <summary>Returns the text of an infinity; null for other values.</summary>
+    internal static string? FormatInfinity(Datum value) => value.InfinitySign switch { > 0 => "infinity", < 0 => "-infinity", _ => null };
+
+    internal static bool TryParseInfinity(DatumType type, ReadOnlySpan<char> text, out Datum value)
+    {
+        value = text is "infinity" or "-infinity" ? Datum.FromInfinity(type, text[0] == '-' ? -1 : 1) : default;
+        return !value.IsNull;
+    }
+
     private static bool TryTakeDate(ref ReadOnlySpan<char> text, out DateOnly date)
     {
         date = default;

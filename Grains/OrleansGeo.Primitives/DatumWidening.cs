@@ -14,7 +14,8 @@ public static class DatumWidening
 
     /// <summary>Returns a value in a narrower type if widening it again gives the same digits. Otherwise returns it unchanged.</summary>
     public static Datum Back(DatumType type, Datum value) =>
-        Widens(type, value.Type) && value.AsDecimal() is { Scale: 0 } and >= long.MinValue and <= long.MaxValue and var number
+        Widens(type, value.Type) && !value.IsLongDecimal
+            && value.AsDecimal() is { Scale: 0 } and >= long.MinValue and <= long.MaxValue and var number
             ? Datum.FromInt64((long)number) : value;
 
     /// <summary>Compares two values in the wider one of their types.</summary>

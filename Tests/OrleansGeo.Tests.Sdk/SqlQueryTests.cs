@@ -71,6 +71,26 @@ public sealed class SqlQueryTests(EmbeddedFixture cluster) : IClassFixture<Embed
         Assert.Equal([100m], await Away.QueryAsync<decimal>($"SELECT 100::numeric(40,30)", cancellation: Cancellation));
 
     [Fact]
+    public async Task Long_number_becomes_a_string_or_a_double_but_is_never_rounded_to_a_decimal()
+    {
+        Assert.Equal([$"1{new string('0', 30)}"], await Away.QueryAsync<string>($"SELECT 1e30", cancellation: Cancellation));
+        Assert.Equal([1e30], await Away.QueryAsync<double>($"SELECT 1e30", cancellation: Cancellation));
+        await AssertUnfitAsync<decimal>($"SELECT 1 + 1e-30", "too many digits");
+    }
+
+    [Fact]
+    public async Task Infinities_become_the_first_and_the_last_value()
+    {
+        Assert.Equal(
+            [DateTimeOffset.MinValue, DateTimeOffset.MaxValue],
+            await Away.QueryAsync<DateTimeOffset>($"VALUES (timestamptz '-infinity'), ('infinity')", cancellation: Cancellation));
+        Assert.Equal(
+            [DateOnly.MinValue, DateOnly.MaxValue],
+            await Away.QueryAsync<DateOnly>($"VALUES (date '-infinity'), ('infinity')", cancellation: Cancellation));
+        Assert.Equal([DateTime.MaxValue], await Away.QueryAsync<DateTime>($"SELECT date 'infinity'", cancellation: Cancellation));
+    }
+
+    [Fact]
     public async Task Times_are_computed_as_intervals()
     {
         var hour = TimeSpan.FromHours(1);

@@ -88,6 +88,7 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
                     || column.Name == (table.Spec.Locality as TableLocality.RegionalByRow)?.Column)
             {
                 FormerNames = table.HistoryOf(at)?.FormerNames ?? [],
+                HasSqlType = column.SqlType is not null,
             }),
         ],
         [.. table.Spec.PrimaryKey.Select(table.IndexOf)]);

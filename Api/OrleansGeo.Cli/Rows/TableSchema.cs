@@ -25,6 +25,7 @@ internal sealed class TableSchema
                 column.Text("name"), ColumnText.TypeOf(column.Text("type")) ?? DatumType.Json, column.IsTrue("nullable"),
                 column.Has("default") || column.Text("name") == region)
             {
+                HasSqlType = column.Has("sqlType"),
                 FormerNames = [.. column.Items("formerNames").Select(static former => former.GetString()!)],
             }),
         ];

@@ -109,6 +109,18 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
     /// <summary>Converts a cell. An empty cell is null. Quotes make it an empty text, as in PostgreSQL.</summary>
     public bool TryRead(Cell cell, out Datum value, out string why)
     {
+        var isRead = TryConvert(cell, out value, out why);
+        if (isRead && value.NeedsDeclaredType && !column.HasSqlType)
+        {
+            (value, why) = (Datum.Null, DatumText.WhyUndeclaredRefuses(value));
+            return false;
+        }
+
+        return isRead;
+    }
+
+    private bool TryConvert(Cell cell, out Datum value, out string why)
+    {
         if (cell.Kind == CellKind.Json && (cell.Text is null || column.Type == DatumType.Json))
         {
             return DatumJson.TryRead(column.Type, cell.Json, out value, out why);
@@ -151,7 +163,7 @@ internal sealed class ColumnReader(FileColumn column, ImportOptions options, boo
     private string? ToPlain(string text, ref string why) => column.Type switch
     {
         _ when IsNumber => Choose(NumberText.Read(text)),
-        _ when IsTime => IsRfc3339(text) ? text
+        _ when IsTime => IsRfc3339(text) || text is "infinity" or "-infinity" ? text
             : TimeText.Read(text) is { } parts && Choose(parts.Date) is { } date ? Join(text, date, parts, ref why)
             : null,
         DatumType.Bytes when text.Length > 0 => Choose(BytesText.Read(text)),

@@ -76,7 +76,8 @@ internal sealed partial class TypeGuess
 
     private static bool Has(int types, DatumType type) => (types & Bit(type)) != 0;
 
-    private static int Fits(DatumType type, string text) => DatumText.TryParse(type, text, out _, out _) ? Bit(type) : 0;
+    private static int Fits(DatumType type, string text) =>
+        DatumText.TryParse(type, text, out var value, out _) && !value.NeedsDeclaredType ? Bit(type) : 0;
 
     private static int TypesOf(JsonElement value)
     {

@@ -110,6 +110,7 @@ internal sealed partial record AlterTable(TableRef Table, TableAlteration Altera
         TableAlteration.AllowNull allow => new("changeColumn", $"{Subject}/{allow.Column}"),
         TableAlteration.WidenColumn widen => new("changeColumn", $"{Subject}/{widen.Column}"),
         TableAlteration.SetSequence set => new("changeColumn", $"{Subject}/{set.Column}"),
+        TableAlteration.RestartSequence restart => new("changeColumn", $"{Subject}/{restart.Column}"),
         TableAlteration.SetHidden set => new("changeColumn", $"{Subject}/{set.Column}"),
         TableAlteration.RenameIndex rename => new("renameIndex", $"{Subject}/{rename.Index}"),
         TableAlteration.RenameCheck rename => new("renameCheck", $"{Subject}/{rename.Check}"),

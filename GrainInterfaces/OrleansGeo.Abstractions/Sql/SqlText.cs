@@ -55,6 +55,7 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
     // SQL would round the nanoseconds of a text, but sees stored times without theirs.
     private static string TextOf(Datum value) => value.Type switch
     {
+        _ when value.InfinitySign != 0 => value.ToString(),
         DatumType.Bytes => $"\\x{Convert.ToHexStringLower(value.AsBytes())}",
         DatumType.Timestamp => $"{Datum.FromTimestamp(value.AsTimestamp().UnixSeconds, value.AsTimestamp().Nanos / 1_000 * 1_000)}",
         DatumType.DateTime => $"{Datum.FromDateTime(value.AsDateTime().Seconds, value.AsDateTime().Nanos / 1_000 * 1_000)}",

@@ -47,18 +47,19 @@ internal sealed class SqlResultValues(ColumnMap property, SqlResultColumn column
         };
     }
 
-    // A number arrives as text if a decimal has no room for its trailing zeros.
-    private Datum? DecimalOf(Datum text) => column.Type == "numeric" && text.AsString().Contains('.', StringComparison.Ordinal)
-        && DatumText.TryParse(DatumType.Decimal, text.AsString().TrimEnd('0').TrimEnd('.'), out var number, out _)
-        ? number : default(Datum?);
+    // A number arrives as text if a decimal has no room for its digits or its trailing zeros.
+    private Datum? DecimalOf(Datum text) =>
+        column.Type == "numeric" && DatumText.TryParse(DatumType.Decimal, text.AsString(), out var number, out _)
+            ? number.WithoutTrailingZeros() : default(Datum?);
 
     private Datum Convert(Datum value) => (value.Type, property.Type) switch
     {
         (DatumType.Decimal, DatumType.Int64) => DatumWidening.Back(DatumType.Int64, value.WithoutTrailingZeros()),
-        (DatumType.Decimal, DatumType.Float64) => Datum.FromFloat64((double)value.AsDecimal()),
+        (DatumType.Decimal, DatumType.Float64) => Datum.FromFloat64(double.Parse(value.ToString(), CultureInfo.InvariantCulture)),
         (DatumType.String, DatumType.Decimal or DatumType.Int64 or DatumType.Float64) when DecimalOf(value) is { } number =>
             Convert(number),
         (DatumType.Int64, DatumType.Float64) => Datum.FromFloat64(value.AsInt64()),
+        (DatumType.Date, DatumType.Timestamp) when value.InfinitySign != 0 => Datum.FromInfinity(DatumType.Timestamp, value.InfinitySign),
 
         // The time zone of SQL is UTC.
         (DatumType.DateTime, DatumType.Timestamp) => Datum.FromTimestamp(value.AsDateTime().Seconds, value.AsDateTime().Nanos),

@@ -19,7 +19,7 @@ internal static class StoredAssignments
     /// <exception cref="SqlException">The value does not fit.</exception>
     public static Datum Assign(this StoredType type, Datum value, EvaluationContext context)
     {
-        if (value.IsNull || !type.HasLimits())
+        if (value.IsNull || !type.HasLimits() || value.InfinitySign != 0)
         {
             return value;
         }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 
 namespace OrleansGeo.Expressions;
 
@@ -17,8 +16,17 @@ internal static class StoredScalars
         return SqlValue.Uuid(BinaryPrimitives.ReadUInt128BigEndian(bytes));
     }
 
-    public static SqlValue ToSql((long Seconds, int Nanos) time) =>
-        SqlValue.Int64((time.Seconds * Calendar.Second) + (time.Nanos / NanosPerMicro));
+    /// <summary>Converts a timestamp, a datetime or a date.</summary>
+    public static SqlValue TimeToSql(Datum time) => SqlValue.Int64(time switch
+    {
+        { InfinitySign: > 0 } => Calendar.Infinity,
+        { InfinitySign: < 0 } => Calendar.MinusInfinity,
+        { Type: DatumType.Date } => time.AsDate().DayNumber - s_epochDay,
+        _ => MicrosOf(time.Type == DatumType.Timestamp ? time.AsTimestamp() : time.AsDateTime()),
+    });
+
+    public static Numeric NumericOf(Datum number) =>
+        number.IsLongDecimal ? Numeric.Parse(number.ToString()) : Numeric.Of(number.AsDecimal());
 
     /// <summary>Converts a number without an allocation; null if it has too many digits for that.</summary>
     public static SqlValue? ToSmall(decimal number)
@@ -31,15 +39,18 @@ internal static class StoredScalars
             : null;
     }
 
-    public static SqlValue ToSql(DateOnly date) => SqlValue.Int64(date.DayNumber - s_epochDay);
-
     public static Datum? TextOf(string text) => DatumText.IsWellFormed(text) ? Datum.FromString(text) : null;
 
-    public static Datum? DateOf(long days) =>
-        Calendar.IsInfinite(days) ? null : Datum.FromDate(DateOnly.FromDayNumber((int)days + s_epochDay));
+    public static Datum DateOf(long days) => Calendar.IsInfinite(days)
+        ? Datum.FromInfinity(DatumType.Date, Math.Sign(days)) : Datum.FromDate(DateOnly.FromDayNumber((int)days + s_epochDay));
 
     public static Datum? TimeOf(long micros, DatumType type)
     {
+        if (Calendar.IsInfinite(micros))
+        {
+            return Datum.FromInfinity(type, Math.Sign(micros));
+        }
+
         var seconds = Calendar.FloorDivide(micros, Calendar.Second);
         if (seconds is < Datum.UnixSecondsMin or > Datum.UnixSecondsMax)
         {
@@ -62,10 +73,7 @@ internal static class StoredScalars
             return Datum.FromDecimal(new((int)digits, (int)(digits >> 32), 0, value.AsInt64 < 0, (byte)scale));
         }
 
-        // The parser of .NET rounds digits that do not fit.
-        var number = value.AsNumeric;
-        return decimal.TryParse(number.ToString(), NumberStyles.Number, CultureInfo.InvariantCulture, out var parsed)
-            && Numeric.Of(parsed).CompareTo(number) == 0 ? Datum.FromDecimal(parsed) : null;
+        return DatumText.TryParse(DatumType.Decimal, value.AsNumeric.ToString(), out var number, out _) ? number : null;
     }
 
     public static Datum UuidOf(UInt128 value)
@@ -74,4 +82,6 @@ internal static class StoredScalars
         BinaryPrimitives.WriteUInt128BigEndian(bytes, value);
         return Datum.FromUuid(new(bytes, bigEndian: true));
     }
+
+    private static long MicrosOf((long Seconds, int Nanos) time) => (time.Seconds * Calendar.Second) + (time.Nanos / NanosPerMicro);
 }

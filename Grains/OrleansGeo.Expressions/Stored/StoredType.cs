@@ -31,12 +31,10 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
         TypeKind.Char => SqlValue.Text(Padded(value.AsString())),
         TypeKind.Real => SqlValue.Double((float)value.AsFloat64()),
         TypeKind.Double => SqlValue.Double(value.AsFloat64()),
-        TypeKind.Numeric => NumericOf(DatumWidening.To(Storage, value).AsDecimal()),
+        TypeKind.Numeric => NumericOf(DatumWidening.To(Storage, value)),
         TypeKind.Boolean => SqlValue.Boolean(value.AsBool()),
         TypeKind.Uuid => StoredScalars.ToSql(value.AsUuid()),
-        TypeKind.TimestampTz => StoredScalars.ToSql(value.AsTimestamp()),
-        TypeKind.Timestamp => StoredScalars.ToSql(value.AsDateTime()),
-        TypeKind.Date => StoredScalars.ToSql(value.AsDate()),
+        TypeKind.TimestampTz or TypeKind.Timestamp or TypeKind.Date => StoredScalars.TimeToSql(value),
         TypeKind.Bytea => SqlValue.Bytea(value.AsBytes()),
         TypeKind.Jsonb => Sql.Parse(value.AsJson(), context),
         TypeKind.Array => StoredJson.ToArray(value.AsJson(), Declared(Sql.Element!), context),
@@ -44,37 +42,22 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     };
 
     /// <summary>Returns the least stored value that SQL sees as equal to this one, or null. It applies no modifiers.</summary>
-    public Datum? TryStore(SqlValue value) => value.IsNull ? Datum.Null : Sql.Kind switch
-    {
-        TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => Datum.FromInt64(value.AsInt64),
-        TypeKind.Text or TypeKind.VarChar => StoredScalars.TextOf(value.AsText),
-        TypeKind.Char => StoredScalars.TextOf(value.AsText.TrimEnd(' ')),
-        TypeKind.Real or TypeKind.Double when !double.IsFinite(value.AsDouble) => null,
+    public Datum? TryStore(SqlValue value) => DatumOf(value) is { } stored && Allows(stored) ? stored : null;
 
-        // The shortest digits of a real are not those of the same number as a double.
-        TypeKind.Real => Datum.FromFloat64(double.Parse(Sql.Format(value), CultureInfo.InvariantCulture)),
-        TypeKind.Double => Datum.FromFloat64(value.AsDouble),
-        TypeKind.Numeric => StoredScalars.DecimalOf(value),
-        TypeKind.Boolean => Datum.FromBool(value.IsTrue),
-        TypeKind.Uuid => StoredScalars.UuidOf(value.AsUuid),
-        TypeKind.TimestampTz or TypeKind.Timestamp => StoredScalars.TimeOf(value.AsInt64, Storage),
-        TypeKind.Date => StoredScalars.DateOf(value.AsInt64),
-        TypeKind.Bytea => Datum.FromBytes(value.AsBytes),
-        TypeKind.Jsonb => StoredJson.Of(Sql.Format(value)),
-        TypeKind.Array => StoredJson.OfArray(value.AsArray, Declared(Sql.Element!)),
-        _ => Datum.FromString(Sql.Format(value)),
-    };
+    /// <summary>False for a long decimal or an infinity, unless the type is declared.</summary>
+    public bool Allows(Datum value) => IsDeclared || !value.NeedsDeclaredType;
 
     /// <summary>Returns the stored form of a value that has the type and its modifiers.</summary>
     /// <exception cref="SqlException">PostgreSQL could store the value, but a column here cannot.</exception>
     public Datum Store(SqlValue value) => TryStore(value) ?? throw (Sql.Element ?? Sql).Kind switch
     {
-        TypeKind.Numeric => new SqlException(
-            SqlStates.NumericOutOfRange, "a column holds only finite numbers of at most 28 significant digits; round the value"),
+        _ when DatumOf(value) is { } refused => new SqlException(
+            refused.IsLongDecimal ? SqlStates.NumericOutOfRange : SqlStates.DatetimeOverflow, DatumText.WhyUndeclaredRefuses(refused)),
+        TypeKind.Numeric => new(SqlStates.NumericOutOfRange, "a column holds only finite numbers of at most 400 digits"),
         TypeKind.Real or TypeKind.Double => SqlException.Unsupported("NaN or an infinity in a column"),
         TypeKind.Jsonb => new(SqlStates.LimitExceeded, $"stored JSON has at most {DatumJson.DepthMax} levels, and no very long numbers"),
         TypeKind.Text or TypeKind.VarChar or TypeKind.Char => new(SqlStates.InvalidCharacter, "the text has an unpaired surrogate"),
-        _ => SqlException.Unsupported("an infinite date or time in a column"),
+        _ => Calendar.OutOfRange("timestamp"),
     };
 
     /// <summary>Returns the greatest stored value that SQL sees as equal to a result of <see cref="TryStore"/>.</summary>
@@ -117,11 +100,33 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
         _ => throw SqlException.Unsupported($"a column of the type {type.Name}"),
     };
 
+    private Datum? DatumOf(SqlValue value) => value.IsNull ? Datum.Null : Sql.Kind switch
+    {
+        TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => Datum.FromInt64(value.AsInt64),
+        TypeKind.Text or TypeKind.VarChar => StoredScalars.TextOf(value.AsText),
+        TypeKind.Char => StoredScalars.TextOf(value.AsText.TrimEnd(' ')),
+        TypeKind.Real or TypeKind.Double when !double.IsFinite(value.AsDouble) => null,
+
+        // The shortest digits of a real are not those of the same number as a double.
+        TypeKind.Real => Datum.FromFloat64(double.Parse(Sql.Format(value), CultureInfo.InvariantCulture)),
+        TypeKind.Double => Datum.FromFloat64(value.AsDouble),
+        TypeKind.Numeric => StoredScalars.DecimalOf(value),
+        TypeKind.Boolean => Datum.FromBool(value.IsTrue),
+        TypeKind.Uuid => StoredScalars.UuidOf(value.AsUuid),
+        TypeKind.TimestampTz or TypeKind.Timestamp => StoredScalars.TimeOf(value.AsInt64, Storage),
+        TypeKind.Date => StoredScalars.DateOf(value.AsInt64),
+        TypeKind.Bytea => Datum.FromBytes(value.AsBytes),
+        TypeKind.Jsonb => StoredJson.Of(Sql.Format(value)),
+        TypeKind.Array => StoredJson.OfArray(value.AsArray, Declared(Sql.Element!)),
+        _ => Datum.FromString(Sql.Format(value)),
+    };
+
     private string Padded(string text) =>
         Sql.Length is { } length ? text.PadRight(length + text.Count(char.IsLowSurrogate)) : text;
 
-    private SqlValue NumericOf(decimal number) =>
-        ((Sql.Scale ?? number.Scale) == number.Scale ? StoredScalars.ToSmall(number) : null) ?? Padded(Numeric.Of(number)).ToValue();
+    private SqlValue NumericOf(Datum value) =>
+        !value.IsLongDecimal && value.AsDecimal() is var number && (Sql.Scale ?? number.Scale) == number.Scale
+            && StoredScalars.ToSmall(number) is { } small ? small : Padded(StoredScalars.NumericOf(value)).ToValue();
 
     // Keys do not keep trailing zeros, and a value that was stored before its type was declared may have too many.
     private Numeric Padded(Numeric number) =>

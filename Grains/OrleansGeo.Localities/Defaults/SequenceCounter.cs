@@ -31,16 +31,25 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     /// <summary>The greatest value of the column's type.</summary>
     public long Max { get; } = MaxOf(RowLayout.Of(table).Types[position].Sql);
 
+    private long First => table.Spec.Columns[position].SequenceRestart ?? Sequence.Start;
+
     private string Column => table.Spec.Columns[position].Name;
 
     /// <summary>Returns the greatest value of a type of whole numbers.</summary>
     public static long MaxOf(SqlType type) =>
         type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
 
+    /// <summary>Returns the least and the greatest value to which the sequence of a column can be set.</summary>
+    public static (long Min, long Max) BoundsOf(ColumnSpec column)
+    {
+        var (sequence, max) = (column.Sequence!, MaxOf(RowLayout.TypeOf(column).Sql));
+        return sequence.Increment > 0 ? (Math.Min(1, sequence.Start), max) : (~max, Math.Max(-1, sequence.Start));
+    }
+
     /// <summary>Returns the error for a value that the sequence cannot be set to; null for other values.</summary>
     public GeoError? CheckBounds(long value)
     {
-        var (min, max) = Sequence.Increment > 0 ? (Math.Min(1, Sequence.Start), Max) : (~Max, Math.Max(-1, Sequence.Start));
+        var (min, max) = BoundsOf(table.Spec.Columns[position]);
         return value >= min && value <= max ? null : new GeoError(
             GeoErrorKind.Unprocessable, "out-of-range",
             FormattableString.Invariant($"{value} is out of the bounds of the sequence of {Column}, which are {min} and {max}"), Column)
@@ -83,10 +92,10 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
                 return (0, ErrorOf(end));
             }
 
-            end = await WriteAsync(scope, WriteKind.Insert, Encode(Sequence.Start + distance));
+            end = await WriteAsync(scope, WriteKind.Insert, Encode(First + distance));
             if (end.Outcome is not RangeOutcome.Refused { Reason: RefusalReason.Exists })
             {
-                return end.Outcome is RangeOutcome.Written ? (Sequence.Start, null) : (0, ErrorOf(end));
+                return end.Outcome is RangeOutcome.Written ? (First, null) : (0, ErrorOf(end));
             }
         }
     }
@@ -99,7 +108,7 @@ internal sealed class SequenceCounter(GatewayServices core, TableInfo table, int
     /// <summary>Returns the next value now, or at a timestamp.</summary>
     public async Task<(decimal Next, GeoError? Error)> ReadAsync(RequestState scope, HlcTimestamp? at) =>
         await core.AskAsync(scope, Key, new RangeOperation.Get([Key], at)) is var end && end.Outcome is RangeOutcome.Found found
-            ? (found.Values[0].Value is { } row ? Decode(row) : Sequence.Start, null)
+            ? (found.Values[0].Value is { } row ? Decode(row) : First, null)
             : (0, ErrorOf(end));
 
     public static byte[] Encode(decimal next) => RowCodec.Encode([new ColumnValue(ValueId, Datum.FromDecimal(next))]);

@@ -31,8 +31,8 @@ internal sealed class ConditionTest
     // A widened column has integers beside decimals.
     private static DatumType Widened(DatumType type) => type == DatumType.Int64 ? DatumType.Decimal : type;
 
-    private static SqlValue NanosOf((long Seconds, int Nanos) time) =>
-        ((Int128)time.Seconds * NanosPerSecond) + time.Nanos is var nanos && nanos == (long)nanos
+    private static SqlValue NanosOf((long Seconds, int Nanos) time, int infinitySign) =>
+        ((Int128)time.Seconds * NanosPerSecond) + time.Nanos + infinitySign is var nanos && nanos == (long)nanos
             ? Numeric.Small((long)nanos, 0)
             : new Numeric(nanos, 0).ToValue();
 
@@ -87,8 +87,8 @@ internal sealed class ConditionTest
     private SqlValue ValueOf(Datum value, StoredType type) => Widened(value.Type) != type.Storage ? SqlValue.Null : value.Type switch
     {
         DatumType.Int64 => Numeric.Small(value.AsInt64(), 0),
-        DatumType.Timestamp => NanosOf(value.AsTimestamp()),
-        DatumType.DateTime => NanosOf(value.AsDateTime()),
+        DatumType.Timestamp => NanosOf(value.AsTimestamp(), value.InfinitySign),
+        DatumType.DateTime => NanosOf(value.AsDateTime(), value.InfinitySign),
         _ => type.ToSql(value, _context),
     };
 }

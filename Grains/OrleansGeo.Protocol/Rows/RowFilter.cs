@@ -92,7 +92,7 @@ internal sealed class RowFilter
             ? literal.IsNull ? null : $"the test of {name} for null must not have a value"
             : layout.Accepts(position, literal.Type) ? null : $"the column {name} must be compared with {DatumText.Expected(type)}";
         wrong ??= condition.Path.IsEmpty ? null : CheckPath(condition, type);
-        return wrong is null ? null : new(GeoErrorKind.Unprocessable, "wrong-type", wrong, name);
+        return wrong is null ? layout.CheckDeclared(position, literal, name) : new(GeoErrorKind.Unprocessable, "wrong-type", wrong, name);
     }
 
     private static string? CheckPath(ScanCondition condition, DatumType type)

@@ -215,6 +215,11 @@ internal sealed class RowIndex
                 return new(
                     GeoErrorKind.Unprocessable, "wrong-type", $"the column {column.Name} holds {DatumText.Expected(column.Type)}", field);
             }
+
+            if (_layout.CheckDeclared(_columns[i], values[i], field) is { } undeclared)
+            {
+                return undeclared;
+            }
         }
 
         var widened = values.Select((value, i) => DatumWidening.To(_layout.Column(_columns[i]).Type, value));

@@ -97,6 +97,10 @@ internal sealed class RowLayout
     /// <summary>True when a request may give values of a type for a column: of its own type, or of that before it was widened.</summary>
     public bool Accepts(int position, DatumType type) => type == Column(position).Type || type == _histories[position]?.FormerType;
 
+    /// <summary>Returns the error for a long decimal or an infinity in a request, unless its column has a declared type.</summary>
+    public GeoError? CheckDeclared(int position, Datum value, string field) => Types[position].Allows(value) ? null : new(
+        GeoErrorKind.Unprocessable, "wrong-type", $"the value for {Column(position).Name}: {DatumText.WhyUndeclaredRefuses(value)}", field);
+
     /// <summary>True when a null may be written to a column.</summary>
     public bool AcceptsNull(int position) => Column(position).Nullable && _histories[position]?.NullCheck is null;
 

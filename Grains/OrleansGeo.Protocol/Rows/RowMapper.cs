@@ -179,6 +179,11 @@ internal static class RowMapper
                     ? ConstraintFacts.NullIn(table, column.Name, "null-in-key", $"the key column {column.Name} has no value")
                     : WrongType(column, key[i]);
             }
+
+            if (layout.CheckDeclared(layout.KeyPositions[i], key[i], column.Name) is { } undeclared)
+            {
+                return undeclared;
+            }
         }
 
         return null;
@@ -246,6 +251,11 @@ internal static class RowMapper
             if (value.IsNull ? !layout.AcceptsNull(position) : !layout.Accepts(position, value.Type))
             {
                 return value.IsNull ? NullError(layout.Table, name) : WrongType(column, value);
+            }
+
+            if (layout.CheckDeclared(position, value, name) is { } undeclared)
+            {
+                return undeclared;
             }
 
             if (write.Kind == WriteKind.Delete && inKey < 0)

@@ -36,6 +36,9 @@ internal readonly record struct ColumnPatch(int ColumnId, PatchAction Action, Da
 {
     /// <summary>The bound of the sum of <see cref="PatchAction.Add"/>, from <see cref="SumBounds"/>; null if it has none.</summary>
     public Datum SumMax { get; init; }
+
+    /// <summary>Whether the sum of <see cref="PatchAction.Add"/> may be a long decimal, because its column has a declared type.</summary>
+    public bool AllowsLongSum { get; init; }
 }
 
 /// <summary>
@@ -52,6 +55,9 @@ internal static class RowPatch
     // Adds the bounds of sums. Only declared types have them, and these need a cluster whose nodes all read this version.
     private const byte WithBounds = 3;
 
+    // Adds whether a sum may be a long decimal. It needs a declared type too.
+    private const byte WithLongSums = 4;
+
     /// <summary>Encodes a patch. The column ids must be strictly ascending.</summary>
     public static byte[] Encode(ReadOnlySpan<ColumnPatch> columns)
     {
@@ -59,7 +65,8 @@ internal static class RowPatch
         foreach (var column in columns)
         {
             var isNew = column.Action == PatchAction.StoreNull || (column.Action == PatchAction.MergeJson && !column.Missing.IsNull);
-            version = Math.Max(version, !column.SumMax.IsNull ? WithBounds : isNew ? WithAddedDefaults : Version);
+            version = Math.Max(
+                version, column.AllowsLongSum ? WithLongSums : !column.SumMax.IsNull ? WithBounds : isNew ? WithAddedDefaults : Version);
         }
 
         var output = new CodecWriter(64);
@@ -86,6 +93,11 @@ internal static class RowPatch
                 {
                     output.WriteDatum(column.SumMax);
                 }
+
+                if (version >= WithLongSums)
+                {
+                    output.WriteBool(column.AllowsLongSum);
+                }
             }
             else if (action == PatchAction.MergeJson && version >= WithAddedDefaults)
             {
@@ -100,7 +112,7 @@ internal static class RowPatch
     public static ColumnPatch[] Decode(ReadOnlySpan<byte> patch)
     {
         var input = new CodecReader(patch);
-        var version = input.ReadVersion("a row patch", WithBounds);
+        var version = input.ReadVersion("a row patch", WithLongSums);
         var columns = new ColumnPatch[input.ReadCount()];
         var previous = -1;
         for (var i = 0; i < columns.Length; i++)
@@ -126,7 +138,11 @@ internal static class RowPatch
             }
 
             var hasBound = action == PatchAction.Add && version >= WithBounds && input.ReadBool();
-            columns[i] = new(id, action, value, missing) { SumMax = hasBound ? RowCodec.ReadValue(ref input) : Datum.Null };
+            columns[i] = new(id, action, value, missing)
+            {
+                SumMax = hasBound ? RowCodec.ReadValue(ref input) : Datum.Null,
+                AllowsLongSum = action == PatchAction.Add && version >= WithLongSums && input.ReadBool(),
+            };
             previous = id;
         }
 
@@ -180,15 +196,16 @@ internal static class RowPatch
     };
 
     /// <summary>Adds two numbers of one type; false when the sum does not fit that type. A decimal loses only trailing zeros.</summary>
-    public static bool TryAdd(Datum a, Datum b, out Datum sum)
+    public static bool TryAdd(Datum a, Datum b, out Datum sum, bool allowsLong = false)
     {
         sum = a.Type switch
         {
             DatumType.Int64 => (Int128)a.AsInt64() + b.AsInt64() is var all && all == (long)all ? Datum.FromInt64((long)all) : default,
             DatumType.Float64 => a.AsFloat64() + b.AsFloat64() is var real && double.IsFinite(real) ? Datum.FromFloat64(real) : default,
-            _ => StoredScalars.DecimalOf(NumericArithmetic.Add(Numeric.Of(a.AsDecimal()), Numeric.Of(b.AsDecimal())).ToValue()) ?? default,
+            _ => StoredScalars.DecimalOf(NumericArithmetic.Add(StoredScalars.NumericOf(a), StoredScalars.NumericOf(b)).ToValue())
+                ?? default,
         };
-        return !sum.IsNull;
+        return !sum.IsNull && (allowsLong || !sum.IsLongDecimal);
     }
 
     private static bool TryChange(ColumnPatch change, Datum before, out Datum after)
@@ -208,7 +225,7 @@ internal static class RowPatch
                 var number = DatumWidening.To(change.Value.Type, OrZero(before, change.Value.Type));
                 var summand = DatumWidening.To(number.Type, change.Value);
                 return number.Type == summand.Type
-                    ? TryAdd(number, summand, out after) && SumBounds.Holds(after, change.SumMax)
+                    ? TryAdd(number, summand, out after, change.AllowsLongSum) && SumBounds.Holds(after, change.SumMax)
                     : throw new CodecException("a row patch adds to a column of another type");
         }
     }

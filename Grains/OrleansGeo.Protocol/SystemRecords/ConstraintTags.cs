@@ -25,6 +25,7 @@ internal static class ConstraintTags
         new(
             35, static table => table.PendingType is not null, static (writer, table) => StoreCodec.Write(writer, table.PendingType!),
             static (ref reader, table) => table with { PendingType = StoreCodec.ReadPendingType(ref reader) }),
+        new(36, static table => table.Spec.Columns.Any(static one => one.SequenceRestart is not null), WriteRestarts, ReadRestarts),
     ];
 
     private static void WriteColumns(CodecWriter writer, TableInfo table)
@@ -50,6 +51,27 @@ internal static class ConstraintTags
                 SequenceGeneration = reader.ReadInt32(),
                 Hidden = reader.ReadBool(),
             };
+        }
+
+        return table with { Spec = table.Spec with { Columns = [.. columns] } };
+    }
+
+    private static void WriteRestarts(CodecWriter writer, TableInfo table)
+    {
+        foreach (var column in table.Spec.Columns)
+        {
+            writer.WriteBool(column.SequenceRestart is not null);
+            writer.WriteInt64(column.SequenceRestart ?? 0);
+        }
+    }
+
+    private static TableInfo ReadRestarts(ref CodecReader reader, TableInfo table)
+    {
+        var columns = table.Spec.Columns.ToArray();
+        for (var i = 0; i < columns.Length; i++)
+        {
+            var (isRestarted, value) = (reader.ReadBool(), reader.ReadInt64());
+            columns[i] = columns[i] with { SequenceRestart = isRestarted ? value : null };
         }
 
         return table with { Spec = table.Spec with { Columns = [.. columns] } };

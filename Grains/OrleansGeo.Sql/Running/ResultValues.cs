@@ -24,9 +24,9 @@ internal static class ResultValues
         return value => stored?.TryStore(value) is { } datum && HasAllDigits(datum, value) ? datum : Datum.FromString(type.Format(value));
     }
 
-    // A decimal drops the trailing zeros for which it has no room.
-    private static bool HasAllDigits(Datum datum, SqlValue value) =>
-        datum.Type != DatumType.Decimal || Numeric.ScaleIfSmall(value) >= 0 || datum.AsDecimal().Scale == value.AsNumeric.Scale;
+    // A decimal drops the trailing zeros for which it has no room. A long one is returned as text, which a string property can take.
+    private static bool HasAllDigits(Datum datum, SqlValue value) => datum.Type != DatumType.Decimal || Numeric.ScaleIfSmall(value) >= 0
+        || (!datum.IsLongDecimal && datum.AsDecimal().Scale == value.AsNumeric.Scale);
 
     // PostgreSQL's text without its spaces; null if it is too deep for clients. The stored form would drop the last zero of 1.50.
     private static Datum? JsonOf(SqlValue value)

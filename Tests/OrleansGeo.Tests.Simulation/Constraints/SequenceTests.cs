@@ -157,6 +157,29 @@ public sealed class SequenceTests
 
     [Fact]
     [Long]
+    [ShowsPlantedBug(Schema.ColumnChanges.BugKeepsCounter, "Values differ")]
+    public void A_restart_drops_all_caches_happens_once_and_is_restored()
+    {
+        var table = _story.Create(s_spec with { Locality = new TableLocality.RegionalByRow("region") });
+        Assert.Equal(1, Insert(table, 7));
+        Restart(1, "a", 1_000);
+        Assert.Equal(1_000, Insert(table, 7));
+        Restart(4, "a", 1_000);
+        Assert.Equal(1_001, Insert(table, 7));
+
+        // No value is taken before the backup, so the new counter does not exist yet.
+        Restart(1, "b", 5_000);
+        _story.Cluster.BackUp(BackupStory.Spec("b"));
+        _story.Cluster.End(_story.Cluster.BeginRestore("b", "restored"));
+        Assert.Equal(5_000, Insert(table with { Database = "restored" }, 1));
+
+        void Restart(int node, string key, int value) => Ok(_story.Host.Ask(node, store => store.ExecuteSqlAsync(
+            table.Database, new($"ALTER TABLE orders ALTER id RESTART {value}", []), ReadBound.Strong,
+            SqlHost.Patient with { IdempotencyKey = key }, default)));
+    }
+
+    [Fact]
+    [Long]
     public void A_key_that_has_expired_gets_new_values()
     {
         var table = _story.Create(s_spec);

@@ -32,6 +32,12 @@ internal sealed class DatumSource(ulong seed)
         7.9228162514264337593543950335m, 0.1234567890123456789012345678m, 12.5m, 12.50m, 9.99m, 0.099m, 1e20m,
     ];
 
+    private static readonly string[] s_longDecimals =
+    [
+        "79228162514264337593543950336", "79228162514264337593543950336.00", "1e30", "1e399", "1e-29", "1e-400", new string('9', 400),
+        "1.00000000000000000000000000001", "1.000000000000000000000000000010", "0.12345678901234567890123456781",
+    ];
+
     private static readonly string[] s_jsonNumbers =
     [
         "0", "-0", "0.0", "1", "1.0", "1e0", "10E-1", "-1", "100", "1e2", "0.1", "9007199254740993", "9007199254740992", "1e308", "1e-308",
@@ -44,6 +50,9 @@ internal sealed class DatumSource(ulong seed)
 
     public Datum Next(DatumType type) => type switch
     {
+        DatumType.Decimal when Chance.Chance(0.2) && DatumText.TryParse(type, LongDecimal(), out var number, out _) => number,
+        DatumType.Timestamp or DatumType.DateTime or DatumType.Date when Chance.Chance(0.1) =>
+            Datum.FromInfinity(type, Chance.Chance(0.5) ? -1 : 1),
         DatumType.String => Datum.FromString(Text()),
         DatumType.Int64 => Datum.FromInt64(Integer()),
         DatumType.Float64 => Datum.FromFloat64(Double()),
@@ -86,6 +95,8 @@ internal sealed class DatumSource(ulong seed)
         7 => $"[ {string.Join(" , ", Items(depth))} ]",
         _ => $"{{{string.Join(",", Members(depth))}}}",
     };
+
+    private string LongDecimal() => (Chance.Chance(0.5) ? "-" : "") + s_longDecimals[Chance.Below(s_longDecimals.Length)];
 
     private string CanonicalJson()
     {

@@ -34,9 +34,12 @@ internal static class DumbOrder
             DatumType.String => CompareTexts(a.AsString(), b.AsString()),
             DatumType.Int64 => new BigInteger(a.AsInt64()).CompareTo(new BigInteger(b.AsInt64())),
             DatumType.Float64 => (a.AsFloat64() > b.AsFloat64() ? 1 : 0) - (a.AsFloat64() < b.AsFloat64() ? 1 : 0),
-            DatumType.Decimal => decimal.Compare(a.AsDecimal(), b.AsDecimal()),
+            DatumType.Decimal => Scaled(a.ToString()).CompareTo(Scaled(b.ToString())),
             DatumType.Bool => (a.AsBool() ? 1 : 0) - (b.AsBool() ? 1 : 0),
             DatumType.Uuid => string.CompareOrdinal(a.AsUuid().ToString("N"), b.AsUuid().ToString("N")),
+
+            // The texts -infinity and infinity are before and after those that begin with a digit.
+            DatumType.Timestamp when a.InfinitySign != 0 || b.InfinitySign != 0 => string.CompareOrdinal(a.ToString(), b.ToString()),
             DatumType.Timestamp => TotalNanos(a).CompareTo(TotalNanos(b)),
             DatumType.Date or DatumType.DateTime => string.CompareOrdinal(a.ToString(), b.ToString()),
             DatumType.Bytes => string.CompareOrdinal(Convert.ToHexString(a.AsBytes()), Convert.ToHexString(b.AsBytes())),

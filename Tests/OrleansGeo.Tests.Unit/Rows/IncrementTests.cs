@@ -156,6 +156,11 @@ public sealed class IncrementTests
         for (var i = 0; i < 5_000; i++)
         {
             var (a, b) = (source.Next(DatumType.Decimal), source.Next(DatumType.Decimal));
+            if (a.IsLongDecimal || b.IsLongDecimal)
+            {
+                continue;
+            }
+
             var exact = Units(a.AsDecimal()) + Units(b.AsDecimal());
             if (RowPatch.TryAdd(a, b, out var sum))
             {

@@ -139,7 +139,8 @@ internal sealed class RowConstraints
 
     /// <summary>Returns the addition to a column with the bound of its type, if a range can then keep the sum within that type.</summary>
     public ColumnPatch Bound(int position, ColumnPatch addition) => BoundedSummand(position, addition.Value) is { } summand
-        ? addition with { Value = summand, SumMax = _sumsMax[position] } : addition;
+        ? addition with { Value = summand, SumMax = _sumsMax[position] }
+        : addition with { AllowsLongSum = _layout.Types[position] is { IsDeclared: true, Storage: DatumType.Decimal } };
 
     /// <summary>True if it depends on the stored row whether a write is allowed, or what it stores.</summary>
     public bool NeedsStoredRow(RowWrite write) =>

@@ -24,7 +24,7 @@ internal static class SumBounds
     /// <summary>Returns a number with the scale of a type; null if a sum with it may need rounding, or the type has no bound.</summary>
     public static Datum? TryFit(Datum summand, Datum max)
     {
-        if (max.IsNull || DatumWidening.To(max.Type, summand) is var number && number.Type != max.Type)
+        if (max.IsNull || summand.IsLongDecimal || DatumWidening.To(max.Type, summand) is var number && number.Type != max.Type)
         {
             return null;
         }
@@ -43,7 +43,7 @@ internal static class SumBounds
     public static bool Holds(Datum sum, Datum max) => sum.Type != max.Type || sum.Type switch
     {
         DatumType.Int64 => sum.AsInt64() <= max.AsInt64() && sum.AsInt64() >= ~max.AsInt64(),
-        DatumType.Decimal => Math.Abs(sum.AsDecimal()) <= max.AsDecimal(),
+        DatumType.Decimal => !sum.IsLongDecimal && Math.Abs(sum.AsDecimal()) <= max.AsDecimal(),
         _ => true,
     };
 }

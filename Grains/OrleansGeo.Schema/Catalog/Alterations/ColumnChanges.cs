@@ -9,6 +9,9 @@ internal static class ColumnChanges
     /// <summary>Test builds only: a new column gets the id of a dropped one.</summary>
     public const string BugReusesId = "columns.reuses-id";
 
+    /// <summary>Test builds only: a restarted sequence continues with its earlier counter.</summary>
+    public const string BugKeepsCounter = "sequences.restart-keeps-counter";
+
     /// <summary>Returns the table after an alteration that <see cref="ColumnRules"/> allows.</summary>
     public static TableInfo Apply(TableInfo table, TableAlteration alteration)
     {
@@ -23,6 +26,8 @@ internal static class ColumnChanges
                 : Rename(ConstraintRules.Rename(next, column.Name, rename.Name), position, rename.Name),
             TableAlteration.SetDefault set => TableHistory.KeepColumns(table, WithColumn(next, position, Normal(WithDefault(column, set)))),
             TableAlteration.SetSequence set => TableHistory.KeepColumns(table, WithColumn(next, position, WithSequence(column, set))),
+            TableAlteration.RestartSequence restart =>
+                TableHistory.KeepColumns(table, WithColumn(next, position, Restarted(column, restart.Value))),
             TableAlteration.SetHidden set => WithColumn(next, position, column with { Hidden = set.IsHidden }),
             TableAlteration.WidenColumn widen => widen.Type == column.Type ? next : Widen(next, position, widen.Type),
             TableAlteration.DropFormerType => WithHistory(next, position, static history => history with { ReturnsFormerType = false }),
@@ -39,6 +44,7 @@ internal static class ColumnChanges
     {
         Sequence = set.Sequence,
         SequenceGeneration = column.SequenceGeneration + (column.Sequence is null && set.Sequence is not null ? 1 : 0),
+        SequenceRestart = set.Sequence is null ? null : column.SequenceRestart,
     };
 
     /// <summary>Returns a table in whose column no null can be written, while an operation checks the existing rows.</summary>
@@ -50,6 +56,13 @@ internal static class ColumnChanges
         WithHistory(IndexSteps.Newer(table), position, static history => history with { NullCheck = null }),
         position,
         table.Spec.Columns[position] with { Nullable = isNullable });
+
+    // A new counter makes the restart one write of the catalog, which a repeated request cannot execute twice.
+    private static ColumnSpec Restarted(ColumnSpec column, long value) => column with
+    {
+        SequenceGeneration = column.SequenceGeneration + (PlantedBug.Is(BugKeepsCounter) ? 0 : 1),
+        SequenceRestart = value,
+    };
 
     private static ColumnSpec Normal(ColumnSpec valid) => ColumnDefinitions.Check(valid, out var normal) is null ? normal : valid;
 

@@ -13,6 +13,7 @@ internal static class ColumnRules
         TableAlteration.DropFormerColumnName drop => drop.Name,
         TableAlteration.SetDefault set => set.Column,
         TableAlteration.SetSequence set => set.Column,
+        TableAlteration.RestartSequence restart => restart.Column,
         TableAlteration.SetHidden set => set.Column,
         TableAlteration.AllowNull allow => allow.Column,
         TableAlteration.DropFormerType drop => drop.Column,
@@ -46,6 +47,7 @@ internal static class ColumnRules
             TableAlteration.SetDefault set => InUse(name, "get another default", KeyUse(table, name) ?? RegionUse(table, name))
                 ?? ColumnDefinitions.Check(ColumnChanges.WithDefault(column, set), out _),
             TableAlteration.SetHidden => null,
+            TableAlteration.RestartSequence restart => ColumnDefinitions.CheckRestart(column, restart.Value),
             TableAlteration.SetSequence set => ColumnDefinitions.Check(ColumnChanges.WithSequence(column, set), out _),
             TableAlteration.WidenColumn widen => widen.Type == column.Type ? null : CheckWider(column, widen.Type)
                 ?? CheckStorageChange(table, name) ?? InUse(name, "be widened in this way", ConstraintUse(table, name)),

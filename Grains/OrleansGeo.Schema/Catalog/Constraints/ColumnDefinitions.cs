@@ -95,12 +95,31 @@ internal static class ColumnDefinitions
             $"the column {column.Name} is not nullable, so it needs a default that is the same for all existing rows", column.Name);
     }
 
+    /// <summary>Returns null if a valid column has a sequence that can begin again at a value.</summary>
+    public static GeoError? CheckRestart(ColumnSpec column, long value)
+    {
+        if (column.Sequence is null)
+        {
+            return DefinitionErrors.Of(SqlStates.WrongObjectState, "bad-sequence", $"{column.Name} has no sequence", column.Name);
+        }
+
+        var (min, max) = SequenceCounter.BoundsOf(column);
+        return value >= min && value <= max ? null : DefinitionErrors.Of(
+            SqlStates.InvalidParameterValue, "bad-sequence",
+            FormattableString.Invariant($"RESTART value ({value}) must be between {min} and {max}"), column.Name);
+    }
+
     private static GeoError? CheckValue(StoredType type, ref ColumnSpec column)
     {
         var value = column.Default!.Value;
         if (value.Type != column.Type)
         {
             return WrongType(column, $"the default of {column.Name} is not {DatumText.Expected(column.Type)}");
+        }
+
+        if (!type.Allows(value))
+        {
+            return WrongType(column, $"the default of {column.Name} is invalid: {DatumText.WhyUndeclaredRefuses(value)}");
         }
 
         try

@@ -127,7 +127,8 @@ internal static class LocalityRules
                 place, "region-in-key", $"{column} is part of the key, which never changes: it cannot be computed from {test.Column}");
         }
 
-        if (tested.Type == DatumType.Json || test.Among.IsDefaultOrEmpty || test.Among.Any(value => value.Type != tested.Type))
+        if (tested.Type == DatumType.Json || test.Among.IsDefaultOrEmpty
+            || test.Among.Any(value => value.Type != tested.Type || (value.NeedsDeclaredType && tested.SqlType is null)))
         {
             return Error(place, "wrong-type", tested.Type == DatumType.Json
                 ? $"the column {test.Column} holds JSON, which cannot be compared"

@@ -78,11 +78,8 @@ internal static class AlterTableParser
             var (type, collation) = (TypeParser.Parse(tokens), ColumnParser.TryParseCollation(tokens));
             return new TableAction.SetType(column, type, collation, tokens.Accept("using") ? ExpressionParser.Parse(tokens) : null);
         }
-        if (tokens.At("restart"))
-        {
-            throw new SqlException(
-                SqlStates.FeatureNotSupported, "RESTART is not supported; use setval with pg_get_serial_sequence", tokens.Offset);
-        }
+        if (tokens.At("restart") || tokens.At("set", "generated"))
+            return ParseIdentityChange(tokens, column);
         return tokens.Accept("set", "default")
                 ? new TableAction.SetDefault(column, ColumnParser.ParseWritten(tokens, ExpressionParser.Parse))
             : tokens.Accept("drop", "default") ? new TableAction.SetDefault(column, null)
@@ -91,10 +88,26 @@ internal static class AlterTableParser
             : tokens.Accept("set", "not", "visible") ? new TableAction.SetHidden(column, IsHidden: true)
             : tokens.Accept("set", "visible") ? new TableAction.SetHidden(column, IsHidden: false)
             : tokens.Accept("add") ? new TableAction.AddIdentity(column, ColumnParser.ParseIdentity(tokens))
-            : tokens.Accept("set", "generated") ? new TableAction.SetGenerated(column, ColumnParser.ParseAlways(tokens))
             : tokens.Accept("drop", "identity") ? new TableAction.DropIdentity(column, tokens.Accept("if", "exists"))
             : throw (tokens.At("drop", "expression") || (tokens.Current.Word is "set" or "reset" or "options" && !tokens.At("set", "not"))
                 ? Unsupported("ALTER COLUMN", tokens) : tokens.Unexpected());
+    }
+
+    private static TableAction ParseIdentityChange(TokenCursor tokens, Identifier column)
+    {
+        TableAction action;
+        if (tokens.Accept("restart"))
+        {
+            var hasValue = tokens.Accept("with") || tokens.Current.Kind == TokenKind.Number || tokens.At("-") || tokens.At("+");
+            action = new TableAction.RestartIdentity(column, hasValue ? ColumnParser.ParseInteger(tokens) : null);
+        }
+        else
+        {
+            tokens.Expect("set", "generated");
+            action = new TableAction.SetGenerated(column, ColumnParser.ParseAlways(tokens));
+        }
+        return tokens.Current.Word is "set" or "restart"
+            ? throw SqlException.Unsupported("more than one change of an identity in one ALTER COLUMN", tokens.Offset) : action;
     }
 
     private static SqlException Unsupported(string statement, TokenCursor tokens) =>

@@ -116,7 +116,7 @@ internal static class ColumnParser
             : throw tokens.Unexpected();
     }
 
-    private static long ParseInteger(TokenCursor tokens)
+    public static long ParseInteger(TokenCursor tokens)
     {
         var offset = tokens.Offset;
         var sign = !tokens.Accept("+") && tokens.Accept("-") ? "-" : "";

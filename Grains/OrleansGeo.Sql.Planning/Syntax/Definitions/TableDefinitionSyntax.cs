@@ -106,6 +106,8 @@ internal abstract record TableAction
 
     public sealed record SetGenerated(Identifier Column, bool IsAlways) : TableAction;
 
+    public sealed record RestartIdentity(Identifier Column, long? Value) : TableAction;
+
     public sealed record DropIdentity(Identifier Column, bool IfExists) : TableAction;
 
     public sealed record AddConstraint(ConstraintSyntax Constraint) : TableAction;

@@ -19,6 +19,9 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         AddIndex,
         Other,
         Placement,
+
+        // A restart cannot be reverted.
+        Restart,
     }
 
     public void Add(ImmutableArray<TableAction> actions)
@@ -57,6 +60,7 @@ internal sealed class AlterTablePlanner(TableSteps steps)
         TableAction.SetNullable => Pass.NotNull,
         TableAction.AddConstraint { Constraint: IndexSyntax } => Pass.AddIndex,
         TableAction.SetLocality or TableAction.SetSurvival => Pass.Placement,
+        TableAction.RestartIdentity => Pass.Restart,
         _ => Pass.Other,
     };
 

@@ -1,3 +1,4 @@
+using OrleansGeo.Schema;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Syntax;
 
@@ -152,6 +153,9 @@ internal sealed class ColumnPlanner(TableSteps steps)
                     ? identity.Sequence! with { Kind = set.IsAlways ? SequenceKind.Always : SequenceKind.ByDefault }
                     : throw Wrong(set.Column, "is not an identity column"));
                 break;
+            case TableAction.RestartIdentity restart:
+                Restart(IsIdentity(_table.ColumnOf(restart.Column)) ? restart : throw Wrong(restart.Column, "is not an identity column"));
+                break;
             case TableAction.DropIdentity drop when IsIdentity(_table.ColumnOf(drop.Column)):
                 steps.SetSequence(drop.Column.Text, null);
                 break;
@@ -159,6 +163,16 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 steps.Plan.Skip(drop.IfExists, Wrong(drop.Column, "is not an identity column"));
                 break;
         }
+    }
+
+    // The store tests the value too, but only after the earlier steps of the statement.
+    private void Restart(TableAction.RestartIdentity restart)
+    {
+        var column = _table.ColumnOf(restart.Column);
+        var value = restart.Value ?? column.Sequence!.Start;
+        steps.Alter(ColumnDefinitions.CheckRestart(column, value) is { } invalid
+            ? throw new SqlException(SqlStates.InvalidParameterValue, invalid.Detail, restart.Offset)
+            : new TableAlteration.RestartSequence(column.Name, value));
     }
 
     private ColumnSpec WithoutIdentity(Identifier name) => _table.ColumnOf(name) is var column && !IsIdentity(column) ? column

@@ -319,14 +319,12 @@ update totals set amount = amount * 1.0000000001 / 7 where account = 3 returning
 > amount: numeric
 > 9.52380952476190476666666667
 > UPDATE 1
--- refused: 22003
 insert into totals values (99, '2024-01-01', 123456789012345678901234567890.12, 0) returning amount;
 > amount: numeric
 > 123456789012345678901234567890.12
 > INSERT 0 1
 insert into rates values ('2024-01-01', 1.1, 'a'), ('2024-01-02', 1.10, 'b'), ('2024-01-01', 100, 'c');
 > INSERT 0 3
--- refused: 0A000
 insert into rates values ('infinity', 0, 'd');
 > INSERT 0 1
 select * from rates where rate >= 1.1 order by rate desc, day;
