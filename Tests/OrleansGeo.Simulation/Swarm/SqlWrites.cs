@@ -69,8 +69,7 @@ internal sealed class SqlWrites : SwarmFeature
         Run.World.Count(Committed, _expected.Count);
     }
 
-    private Task<GeoResult<SqlResults>> ExecuteAsync(string text, params Datum[] values) =>
-        AskAsync((store, options) => store.ExecuteSqlAsync(Database, new(text, [.. values]), ReadBound.Strong, options, default));
+    private Task<GeoResult<SqlResults>> ExecuteAsync(string text, params Datum[] values) => AskSqlAsync(Database, new(text, [.. values]));
 
     private async Task WriteAsync()
     {

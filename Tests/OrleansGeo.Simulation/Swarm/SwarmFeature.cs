@@ -1,5 +1,6 @@
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
+using OrleansGeo.Sql;
 
 namespace OrleansGeo.Simulation.Swarm;
 
@@ -86,11 +87,14 @@ internal abstract class SwarmFeature
         }
     }
 
+    /// <summary>Returns an idempotency key that no request has had.</summary>
+    protected string NewKey() => $"{Name}-{++_requests}";
+
     /// <summary>Sends a request to random nodes, always with the same idempotency key, until it is executed or refused.</summary>
-    protected async Task<GeoResult<T>> AskAsync<T>(Func<IGeoStore, RequestOptions, Task<GeoResult<T>>> ask)
+    protected async Task<GeoResult<T>> AskAsync<T>(Func<IGeoStore, RequestOptions, Task<GeoResult<T>>> ask, string? key = null)
         where T : class
     {
-        var options = new RequestOptions(TimeSpan.FromSeconds(3), $"{Name}-{++_requests}");
+        var options = new RequestOptions(TimeSpan.FromSeconds(3), key ?? NewKey());
         for (var until = Run.World.NowMicros + PatienceMicros; ; await DelayAsync(20, 200))
         {
             var result = Pick([.. Cluster.Cluster.Nodes.Values]).Store is { } store ? await ask(store, options) : null;
@@ -104,6 +108,21 @@ internal abstract class SwarmFeature
                 Fail($"a request for a {typeof(T).Name} is not executed within two minutes: {result.Error}\n{Cluster.DescribeReplicas()}");
             }
         }
+    }
+
+    /// <summary>Does the same for statements of SQL. With the key of an earlier request, it repeats that one.</summary>
+    protected Task<GeoResult<SqlResults>> AskSqlAsync(string database, SqlText sql, string? key = null) =>
+        AskAsync((store, options) => store.ExecuteSqlAsync(database, sql, ReadBound.Strong, options, default), key);
+
+    /// <summary>True after success. Any error that a full disk or collected versions do not explain fails the run.</summary>
+    protected bool IsSqlDone(GeoResult<SqlResults> answer, string request)
+    {
+        if (answer.Error is { Kind: not (GeoErrorKind.StorageFull or GeoErrorKind.TooOld) })
+        {
+            Fail($"{request} was refused: {answer.Error}");
+        }
+
+        return answer.IsOk;
     }
 
     /// <summary>As <see cref="AskAsync"/>, but a refusal fails the run.</summary>
