@@ -13,6 +13,9 @@ namespace OrleansGeo.Localities;
 internal sealed class RowImport(
     GatewayServices core, CatalogReader catalog, GroupedWrites groups, RowWrites singles, ImportRows request, string idempotencyKey)
 {
+    /// <summary>Test builds only: a node that has not learned of an upgrade writes a repeated batch row by row.</summary>
+    public const string BugTrustsOldVersion = "runs.trusts-old-version";
+
     /// <summary>Test builds only: rows are written one by one without a look at the records of runs.</summary>
     public const string BugSkipsRecords = "runs.skips-records";
 
@@ -75,7 +78,7 @@ internal sealed class RowImport(
         }
 
         // Another node may know the new version already, and have written an earlier attempt as runs.
-        if (await core.RefreshOldVersionAsync(scope) is { } unknown)
+        if (!PlantedBug.Is(BugTrustsOldVersion) && await core.RefreshOldVersionAsync(scope) is { } unknown)
         {
             Array.Fill(_errors, unknown);
             return;

@@ -157,7 +157,7 @@ public sealed class SequenceTests
 
     [Fact]
     [Long]
-    [ShowsPlantedBug(Schema.ColumnChanges.BugKeepsCounter, "Values differ")]
+    [ShowsPlantedBug(Schema.ColumnChanges.BugKeepsCounter, "Expected: 1000")]
     public void A_restart_drops_all_caches_happens_once_and_is_restored()
     {
         var table = _story.Create(s_spec with { Locality = new TableLocality.RegionalByRow("region") });

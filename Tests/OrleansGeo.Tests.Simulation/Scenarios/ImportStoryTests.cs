@@ -162,7 +162,7 @@ public sealed class ImportStoryTests
     }
 
     [Fact]
-    [ShowsPlantedBug(GatewayServices.BugTrustsOldVersion, Twice)]
+    [ShowsPlantedBug(RowImport.BugTrustsOldVersion, Twice)]
     public void Node_that_has_missed_the_upgrade_does_not_repeat_an_import()
     {
         var behind = new NodeId(9);

@@ -26,8 +26,7 @@ internal static class ColumnChanges
                 : Rename(ConstraintRules.Rename(next, column.Name, rename.Name), position, rename.Name),
             TableAlteration.SetDefault set => TableHistory.KeepColumns(table, WithColumn(next, position, Normal(WithDefault(column, set)))),
             TableAlteration.SetSequence set => TableHistory.KeepColumns(table, WithColumn(next, position, WithSequence(column, set))),
-            TableAlteration.RestartSequence restart =>
-                TableHistory.KeepColumns(table, WithColumn(next, position, Restarted(column, restart.Value))),
+            TableAlteration.RestartSequence restart => WithColumn(next, position, Restarted(column, restart.Value)),
             TableAlteration.SetHidden set => WithColumn(next, position, column with { Hidden = set.IsHidden }),
             TableAlteration.WidenColumn widen => widen.Type == column.Type ? next : Widen(next, position, widen.Type),
             TableAlteration.DropFormerType => WithHistory(next, position, static history => history with { ReturnsFormerType = false }),
