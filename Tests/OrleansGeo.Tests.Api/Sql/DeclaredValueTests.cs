@@ -23,7 +23,8 @@ public sealed class DeclaredValueTests(EngineApi engine) : IClassFixture<EngineA
         const string Row = $$"""{"day":"-infinity","at":"infinity","n":"{{Long}}"}""";
         const string Csv = $"day,at,n\n-infinity,infinity,{Long}\n";
         Assert.Contains(Row, (await SendAsync("GET", "spans/rows/-infinity")).Is(200).Text, StringComparison.Ordinal);
-        Assert.Contains(Row, (await SendAsync("GET", "spans/changes?start=rows&until=now")).Is(200).Text, StringComparison.Ordinal);
+        var feed = await SendAsync("GET", "spans/changes?start=rows&until=now", null, ("Accept", "application/x-ndjson"));
+        Assert.Contains(Row, feed.Is(200).Text, StringComparison.Ordinal);
         foreach (var condition in (string[])["at=infinity", "at%3E9999-12-31T23:59:59.999999999Z", "day%3C0001-01-01", "n%3E1e33"])
         {
             Assert.Equal(Csv, await ExportAsync("spans", $"&where={condition}"));
@@ -38,7 +39,11 @@ public sealed class DeclaredValueTests(EngineApi engine) : IClassFixture<EngineA
     {
         (await SqlAsync("CREATE TABLE sums (k int PRIMARY KEY, free numeric, wide numeric(31,1), small numeric(8,2)); "
             + $"INSERT INTO sums VALUES (1, {Largest}, {Largest}, 1)")).Is(200);
-        (await IncrementAsync("sums", "k,free,wide,small\n1,1,0.25,1e-40\n")).Is(200);
+        foreach (var csv in (string[])["k,free\n1,1\n", "k,wide\n1,0.25\n", "k,small\n1,1e-40\n"])
+        {
+            Assert.Equal(1, (await IncrementAsync("sums", csv)).Is(200).Json.GetProperty("written").GetInt32());
+        }
+
         Assert.Equal($"k,free,wide,small\n1,79228162514264337593543950336,{Largest}.3,1.00\n", await ExportAsync("sums"));
         Assert.Contains("overflow", (await IncrementAsync("sums", "k,wide\n1,1e30\n")).Text, StringComparison.Ordinal);
     }
@@ -55,7 +60,8 @@ public sealed class DeclaredValueTests(EngineApi engine) : IClassFixture<EngineA
         (await SendAsync("PUT", "plain/rows/2024-01-02", $$"""{"n":"{{Long}}"}""")).IsProblem(422, "wrong-type", "n");
         (await SendAsync("GET", "plain/rows?where=n%3E1e33")).IsProblem(422, "wrong-type", "n");
         (await SendAsync("PATCH", "plain/columns/n", """{"default":"1e33"}""")).IsProblem(422, "wrong-type", "n");
-        Assert.Contains("declared type", (await SendAsync("POST", "plain/rows:import", "k\n2024-01-03\ninfinity\n", s_csv)).Is(422).Text);
+        var import = await SendAsync("POST", "plain/rows:import", "k\ninfinity\n", s_csv);
+        Assert.Contains("unreadable-row", import.Text, StringComparison.Ordinal);
         Assert.Contains("out-of-range", (await IncrementAsync("plain", "k,n\n2024-01-01,1\n")).Text, StringComparison.Ordinal);
         Assert.Contains("22003", (await SqlAsync("UPDATE plain SET n = n + 1")).Is(422).Text, StringComparison.Ordinal);
         Assert.Contains("22008", (await SqlAsync("INSERT INTO plain VALUES ('infinity')")).Is(422).Text, StringComparison.Ordinal);
