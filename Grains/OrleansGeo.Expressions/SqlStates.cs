@@ -81,6 +81,7 @@ internal static class SqlStates
     public const string WrongObjectState = "55000";
     public const string ObjectInUse = "55006";
     public const string FixedSetting = "55P02";
+    public const string LockNotAvailable = "55P03";
     public const string QueryCanceled = "57014";
     public const string CannotConnectNow = "57P03";
     public const string SnapshotTooOld = "72000";

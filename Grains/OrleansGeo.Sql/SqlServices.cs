@@ -19,7 +19,7 @@ internal sealed class SqlServices
     {
         (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
         (Preparer, _definitions) = (new(core, rows.Catalog), new(core));
-        (Transactions, Blocks) = (new(core, rows, Preparer, Memory), new(this));
+        (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
     }
 
     public GatewayServices Core { get; }
@@ -36,11 +36,14 @@ internal sealed class SqlServices
 
     public OpenBlocks Blocks { get; }
 
+    public TableLocks TableLocks { get; }
+
     public void AddTo(RequestHandlers handlers)
     {
         handlers.Add<ExecuteSql, SqlResults>("sql", new SqlRequests(this).ExecuteAsync);
         handlers.Add("sql-batch", (RequestState scope, ExecuteSqlBatch request) => Running.RunAsync(
-            scope, new BatchRun(this, scope, request).RunAsync, isAdmitted: request.Batch.Session.Block?.Transaction is not null));
+            scope, new BatchRun(this, scope, request).RunAsync,
+            isAdmitted: request.Batch.Session.Block is { Transaction: not null } or { TableLocks: not null }));
         handlers.Add("sql-step", (RequestState scope, StepSqlBlock request) =>
             Running.RunAsync(scope, () => Blocks.AnswerAsync(scope, request), isAdmitted: request.Step.Number > 0));
         handlers.Add("sql-describe", (RequestState scope, DescribeSql request) =>

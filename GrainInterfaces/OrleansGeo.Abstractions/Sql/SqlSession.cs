@@ -76,7 +76,17 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
 
     /// <summary>The savepoints, the oldest first.</summary>
     public ImmutableArray<SqlSavepoint> Savepoints { get; init; } = [];
+
+    /// <summary>Null unless it has executed LOCK TABLE.</summary>
+    public SqlTableLocks? TableLocks { get; init; }
 }
+
+/// <summary>The locks of tables of a block.</summary>
+/// <param name="Owner">A random id of the block.</param>
+/// <param name="Asked">The ids of the tables whose locks it may have, and releases at its end.</param>
+/// <param name="Held">Those of them whose locks it has got.</param>
+[Encoded]
+internal sealed record SqlTableLocks(ImmutableArray<byte> Owner, ImmutableArray<long> Asked, ImmutableArray<long> Held);
 
 /// <summary>A savepoint of a block.</summary>
 /// <param name="Name">The name, which need not be unique.</param>

@@ -149,7 +149,8 @@ internal sealed record SystemView(
 /// 'l' the highest node id assigned by a join · 'x' id of a lost range: its recovery · 'y' id of a lost range, node id: the writes that the
 /// node still has of it · 'z' table id: a dropped table · 'v' the last recovery of the system range.
 /// 'a' database name 0x00 former name of a table: the id of the table · 'b' name: a schedule of backups · 'e' the cluster version ·
-/// 'u' the instance id · 'g' table id: the trace of a removed table · 'p' the restart permit · 's' the latest DDL of SQL.
+/// 'u' the instance id · 'g' table id: the trace of a removed table · 'p' the restart permit · 's' the latest DDL of SQL ·
+/// 'k' table id: the holder of LOCK TABLE.
 /// </summary>
 internal static class SystemKeys
 {
@@ -194,6 +195,9 @@ internal static class SystemKeys
 
     /// <summary>The region in which DDL with an idempotency key last began. Only the request records of its writes are read.</summary>
     public static Key Definition { get; } = new([0x10, (byte)'s']);
+
+    /// <summary>The lock of a table.</summary>
+    public static Key TableLock(long table) => WithNumber('k', table);
 
     /// <summary>The highest node id ever assigned by a join. Ids are never reused.</summary>
     public static Key LastNode { get; } = new([0x10, (byte)'l']);

@@ -2,7 +2,9 @@ using static OrleansGeo.Sql.Planning.Syntax.SessionStatement;
 
 namespace OrleansGeo.Sql.Planning.Syntax;
 
-/// <summary>Parses the statements about settings and savepoints, and those with which drivers reset a connection.</summary>
+/// <summary>
+/// Parses the statements about settings, savepoints and locks of tables, and those with which drivers reset a connection.
+/// </summary>
 internal static class SessionParser
 {
     /// <summary>Returns null, and takes nothing, if another statement comes next.</summary>
@@ -18,6 +20,7 @@ internal static class SessionParser
             "release" when tokens.Accept("release") => new Release(ParseSavepoint(tokens)),
             "rollback" when tokens.Accept("rollback", "to") || tokens.Accept("rollback", "work", "to")
                 || tokens.Accept("rollback", "transaction", "to") => new RollBackTo(ParseSavepoint(tokens)),
+            "lock" => ParseLock(tokens),
             "discard" => ParseDiscard(tokens),
             "deallocate" => ParseDeallocate(tokens),
             "close" when tokens.Accept("close", "all") => new Cleanup("CLOSE CURSOR ALL"),
@@ -90,6 +93,17 @@ internal static class SessionParser
             || (!isSigned && tokens.Current.Kind is TokenKind.String or TokenKind.Word or TokenKind.QuotedName)
             ? sign + tokens.Take().Text
             : throw tokens.Unexpected();
+    }
+
+    // The other modes let several transactions have the lock.
+    private static LockTable ParseLock(TokenCursor tokens)
+    {
+        tokens.Expect("lock");
+        tokens.Accept("table");
+        var tables = tokens.TakeList(DefinitionParser.ParseName);
+        if (tokens.Accept("in") && !(tokens.Accept("access", "exclusive", "mode") || tokens.Accept("exclusive", "mode")))
+            throw SqlException.Unsupported("LOCK TABLE in another mode than EXCLUSIVE or ACCESS EXCLUSIVE", tokens.Offset);
+        return new(tables, tokens.Accept("nowait"));
     }
 
     private static SessionStatement ParseDiscard(TokenCursor tokens)

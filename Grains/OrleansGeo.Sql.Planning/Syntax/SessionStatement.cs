@@ -25,6 +25,8 @@ internal abstract record SessionStatement(string Tag) : SqlStatement(0, 0)
 
     public sealed record RollBackTo(string Name) : SessionStatement("ROLLBACK");
 
+    public sealed record LockTable(ImmutableArray<TableSyntax> Tables, bool NoWait) : SessionStatement("LOCK TABLE");
+
     /// <summary>Removes prepared statements or portals, which the connection has, or objects that cannot exist.</summary>
     /// <param name="Subject">The name of the prepared statement of a DEALLOCATE.</param>
     public sealed record Cleanup(string Tag, string? Subject = null) : SessionStatement(Tag);

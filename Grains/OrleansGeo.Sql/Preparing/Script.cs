@@ -75,11 +75,11 @@ internal sealed class Script
 
     private void Add(SqlStatement statement)
     {
-        if (statement is SessionStatement)
+        if (statement is SessionStatement session)
         {
             throw new SqlException(
                 SqlStates.FeatureNotSupported,
-                "settings and savepoints are not supported in a request; they need a connection to the port of SQL", statement.Offset);
+                $"{session.Tag} is not supported in a request; it needs a connection to the port of SQL", statement.Offset);
         }
 
         var definition = statement is DefinitionStatement { Changes: true } change ? change : null;

@@ -89,6 +89,10 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         _state.Enter(statement, sql.Core.Host.WallTime.WallMillis);
         switch (statement)
         {
+            case SessionStatement.LockTable locking when await RunQueuedAsync():
+                var run = new LockTableRun(sql, _state, RequestOf(TextOf(_batch.Commands[index], "")));
+                _results.Add(index, await Transaction.LimitedAsync(part => run.RunAsync(part, locking)));
+                break;
             case SessionStatement session when await RunQueuedAsync():
                 _results.Add(index, ConnectionRows.Of(_state.Execute(session), _batch.Commands[index].BinaryColumns));
                 break;
@@ -143,12 +147,13 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         {
             if (await RunQueuedAsync(commitIn: index))
             {
-                _results.Add(index, _state.End(isCommitted: true));
+                _results.Add(index, await EndBlockAsync(isCommitted: true));
             }
         }
         else if (await RunQueuedAsync())
         {
-            _results.Add(index, control.Command == TransactionCommand.Begin ? _state.Begin(control) : await RollBackAsync());
+            _results.Add(
+                index, control.Command == TransactionCommand.Begin ? _state.Begin(control) : await EndBlockAsync(isCommitted: false));
         }
     }
 
@@ -199,7 +204,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     // Returns false after an error. The error of a commit belongs to the command with the given position.
     private async ValueTask<bool> RunQueuedAsync(int? commitIn = null, bool endsBlock = true)
     {
-        if (_results.HasEnded || (_queued.Count == 0 && (commitIn is null || _state.Block.Transaction is null)))
+        if (_results.HasEnded || (_queued.Count == 0 && (commitIn is null || _state.Block is { Transaction: null, TableLocks: null })))
         {
             return !_results.HasEnded;
         }
@@ -211,7 +216,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         if (error is not null && commitIn is not null && endsBlock
             && (results.Length == queries.Length || SqlErrors.State(error) == SqlStates.OutcomeUnknown))
         {
-            await RollBackAsync();
+            await EndBlockAsync(isCommitted: false);
         }
 
         return error is null;
@@ -224,10 +229,15 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             SqlStates.OutcomeUnknown)
         : error;
 
-    private async Task<SqlResult> RollBackAsync()
+    private async Task<SqlResult> EndBlockAsync(bool isCommitted)
     {
         await Transaction.RollBackAsync();
-        return _state.End(isCommitted: false);
+        if (_state.Block.TableLocks is { } locks)
+        {
+            await sql.TableLocks.ReleaseAsync(locks);
+        }
+
+        return _state.End(isCommitted);
     }
 
     private async Task EndBatchAsync()

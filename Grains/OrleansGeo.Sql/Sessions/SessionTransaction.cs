@@ -25,12 +25,18 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
     public async Task<QueryOutcomes> RunAsync(SessionQuery[] queries, bool commits)
     {
+        if (commits && state.Block.TableLocks is { Held.IsEmpty: false } locks
+            && await sql.TableLocks.ConfirmAsync(scope, locks) is { } lost)
+        {
+            return new([], lost);
+        }
+
         var isWhole = commits && state.Block.Transaction is null;
         var outcomes = await LimitedAsync(part =>
             !isWhole ? StepAsync(part, queries, commits)
             : queries is [var only] ? RunAloneAsync(part, only)
             : RepeatAsync(part, queries));
-        state.Block = state.Block with { HasQueried = true };
+        state.Block = state.Block with { HasQueried = state.Block.HasQueried || queries.Length > 0 };
         state.Session = state.Session with { RoundTrips = CausalPath.RoundTrips(scope.Path) };
         return outcomes;
     }

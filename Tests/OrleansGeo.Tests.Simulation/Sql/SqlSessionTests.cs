@@ -1,3 +1,4 @@
+using OrleansGeo.Hosting;
 using OrleansGeo.Rights;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
@@ -141,6 +142,27 @@ public sealed class SqlSessionTests
         _far.Run($"BEGIN; SET LOCAL idle_in_transaction_session_timeout = '1s'; {Insert(1)}");
         _host.RunFor(2_000);
         Assert.Equal(("40001", ""), (_far.Run("COMMIT"), Stored()));
+    }
+
+    [Fact]
+    [Long]
+    [ShowsPlantedBug(TableLocks.BugTrustsTableLock, "a block has committed after its lock was taken")]
+    public void A_lock_of_a_table_outlasts_changes_of_the_schema_but_not_its_node()
+    {
+        var other = new SqlClientSession(_host, 1);
+        Assert.Equal(("25P01", "BEGIN; 42P01"), (_far.Run("LOCK items"), _far.Run("BEGIN; LOCK TABLE nothing")));
+        _far.Run($"ROLLBACK; BEGIN; LOCK TABLE items IN ACCESS EXCLUSIVE MODE; {Insert(1)}; ALTER TABLE items ADD extra int");
+        Assert.Equal(("BEGIN; 55P03", "ROLLBACK"), (other.Run("BEGIN; LOCK items NOWAIT"), other.Run("END")));
+        Assert.Equal(("COMMIT", "BEGIN; LOCK TABLE; COMMIT"), (_far.Run("END"), other.Run("BEGIN; LOCK items NOWAIT; END")));
+
+        Assert.Equal("BEGIN; LOCK TABLE", _far.Run("BEGIN; LOCK items"));
+        _host.Cluster.Network.Partition(WanSide.Regions("europe-west1"), CutDirection.Both);
+        var (taken, ms) = _host.Measure(() => other.Run("BEGIN; LOCK items"));
+        Assert.Equal(("BEGIN; LOCK TABLE", true), (taken, ms > 10_000));
+        _host.Cluster.Network.HealAll();
+        _host.RunFor(3_000);
+        Assert.True(_far.Run($"{Insert(2)}; COMMIT") == "40001", "a block has committed after its lock was taken");
+        Assert.Equal(("ROLLBACK", "BEGIN; 55P03"), (_far.Run("END"), _far.Run("BEGIN; LOCK items NOWAIT")));
     }
 
     private static string Insert(int id) => $"INSERT INTO items (id) VALUES ({id})";

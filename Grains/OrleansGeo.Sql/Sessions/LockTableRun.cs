@@ -1,0 +1,47 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Executes one LOCK TABLE, and notes its tables in the block. See <see cref="TableLocks"/>.</summary>
+internal sealed class LockTableRun(SqlServices sql, SessionState state, ExecuteSql request)
+{
+    private const int TablesMax = 100;
+
+    /// <summary>Returns when the block has the locks.</summary>
+    /// <exception cref="SqlException">The statement is wrong, or may not wait any longer.</exception>
+    /// <exception cref="StoreFailedException">The caller lacks the right, or the store has failed.</exception>
+    public async Task<SqlResult> RunAsync(RequestState scope, SessionStatement.LockTable statement)
+    {
+        if (!state.Block.IsExplicit)
+        {
+            throw new SqlException(SqlStates.NoActiveTransaction, "LOCK TABLE can only be used in transaction blocks");
+        }
+
+        if ((CallerStore.RefusalOfWrites(request) ?? await sql.Core.RefreshSystemAsync(scope)) is { } error)
+        {
+            throw new StoreFailedException(error);
+        }
+
+        var catalog = new StoreCatalog(sql.Core.View, request.Database, HlcTimestamp.Max, sql.Core.Host.Self.Region);
+        var waitMax = statement.NoWait ? TimeSpan.Zero : SessionSettings.DurationOf(state.Changed, SessionSettings.LockTimeout);
+        foreach (var name in statement.Tables)
+        {
+            var table = StoreCatalog.InfoOf(TableResolution.Find(name, catalog));
+            var locks = state.Block.TableLocks ?? new(sql.Core.RandomId(), [], []);
+            locks = locks.Asked.Contains(table.Id) ? locks
+                : locks.Asked.Length < TablesMax ? locks with { Asked = locks.Asked.Add(table.Id) }
+                : throw new SqlException(SqlStates.LimitExceeded, $"a transaction can lock {TablesMax} tables", name.Offset);
+            state.Block = state.Block with { TableLocks = locks };
+            if (!locks.Held.Contains(table.Id))
+            {
+                state.Block = await sql.TableLocks.TryTakeAsync(scope, table.Id, locks.Owner, waitMax)
+                    ? state.Block with { TableLocks = locks with { Held = locks.Held.Add(table.Id) } }
+                    : throw new SqlException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{table.Spec.Name}\"");
+            }
+        }
+
+        return new([], []) { Command = statement.Tag };
+    }
+}
