@@ -71,6 +71,8 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     Task<byte[]> INodeGateway.AnswerPeerAsync(ImmutableArray<byte> request) =>
         StoreWire.ReadRequest(null, request.AsSpan(), CancellationToken.None).AnswerAsync(this);
 
+    RangeOutcome INodeGateway.FindLockOwners(RangeOperation.FindLockOwners find) => _core.Locks.Find(find);
+
     Task<byte[]> INodeGateway.WorkOnBackupAsync(ImmutableArray<byte> task) => _operations.Backups.Worker.AnswerAsync(task);
 
     BackupStatistics INodeGateway.MeasureBackups() => _operations.Backups.Measure();
@@ -116,6 +118,7 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     private GeoResult<T> Answered<T>(string operation, RequestState scope, GeoResult<T> result)
         where T : class
     {
+        scope.EndTurns();
         var outcome = NodeMetrics.OutcomeOf(result.Error);
         _host.Metrics?.Answered(operation, outcome, result.Meta);
         if (Log is { } log && result.Meta.ElapsedMs >= log.SlowMs)

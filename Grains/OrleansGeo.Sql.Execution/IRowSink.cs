@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Execution;
 
@@ -14,6 +15,9 @@ internal interface IRowSink
     /// </summary>
     /// <exception cref="SqlException">A constraint is violated.</exception>
     ValueTask WriteAsync(IReadOnlyList<RowChange> changes);
+
+    /// <summary>Locks stored rows that the statement has read, by their handles. Returns for each whether it was not skipped.</summary>
+    ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking);
 
     /// <summary>Applies NOT NULL and the checks to a row of INSERT that is not written, because it conflicts.</summary>
     /// <exception cref="SqlException">A constraint is violated.</exception>

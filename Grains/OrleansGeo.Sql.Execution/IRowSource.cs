@@ -1,5 +1,6 @@
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Execution;
 
@@ -48,6 +49,9 @@ internal sealed record TableRead(SqlTable Table, SqlIndex? Index, IReadOnlyList<
 
     /// <summary>Work that the source may do for any of the rows. The ids of its columns are indexes into <see cref="Columns"/>.</summary>
     public Fragment? Fragment { get; init; }
+
+    /// <inheritdoc cref="ScanNode.Locking"/>
+    public RowLocking Locking { get; init; }
 }
 
 /// <summary>

@@ -75,7 +75,7 @@ internal sealed class PreparedQuery
     /// <summary>Whether the statement calls setval.</summary>
     public bool SetsSequences { get; }
 
-    /// <summary>Whether the statement has FOR UPDATE or FOR SHARE. The plan takes no locks, so it must read the newest rows.</summary>
+    /// <summary>Whether the statement has FOR UPDATE or FOR SHARE.</summary>
     public bool LocksRows { get; }
 
     /// <summary>The words of PostgreSQL's command tag.</summary>

@@ -27,6 +27,9 @@ internal enum SqlStepEnd : byte
 
     /// <summary>Ends the transaction without a commit if all statements succeed.</summary>
     Discard,
+
+    /// <summary>Ends a transaction without writes if all statements succeed, and checks that its locked rows are unchanged.</summary>
+    Confirm,
 }
 
 /// <summary>One request to the open transaction of a block.</summary>

@@ -46,7 +46,10 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         }
 
         // A dropped table can be read, but never changes.
-        return await RemoveExpiredAsync(scope, rows.Where(one => !core.View.Dropped.ContainsKey(one.Table.Id))) is { } error
+        scope.PassesLocks = core.View.Version >= ClusterVersion.TaggedFields;
+        var error = await RemoveExpiredAsync(scope, rows.Where(one => !core.View.Dropped.ContainsKey(one.Table.Id)));
+        scope.PassesLocks = false;
+        return error is not null
             ? scope.Fail<T>(error)
             : result with { Meta = scope.Meta(result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs) };
     }

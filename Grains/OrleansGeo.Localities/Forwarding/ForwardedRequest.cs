@@ -33,8 +33,9 @@ internal sealed class ForwardedRequest(
         }
 
         var answer = await request.AnswerAsync(this);
+        _scope!.EndTurns();
         return new RangeOutcome.Executed(
-            [.. answer], _scope!.Seen, _scope.ServedBy, _scope.Leaseholder, core.LeaseholderHint(home), _scope.Path);
+            [.. answer], _scope.Seen, _scope.ServedBy, _scope.Leaseholder, core.LeaseholderHint(home), _scope.Path);
     }
 
     async Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation)

@@ -15,7 +15,7 @@ internal sealed class GatewayServices
         Host = host;
         Availability = new(host);
         ReadReplicas = new(this);
-        Distances = new(this);
+        (Distances, Locks) = (new(this), new(this));
         (Homes, Forwarder) = (new(this), new(this));
         (Sequences, Defaults) = (new(this), new(this));
     }
@@ -35,6 +35,8 @@ internal sealed class GatewayServices
     public RegionalReadReplicas ReadReplicas { get; }
 
     public MeasuredDistances Distances { get; }
+
+    public LockHolders Locks { get; }
 
     public RequestHomes Homes { get; }
 

@@ -17,8 +17,8 @@ namespace OrleansGeo.Localities;
 /// <item>Outdated: the range accepts only newer schema versions and has no record of the request. It rejects an open attempt too.</item>
 /// </list>
 /// <para>
-/// Every other answer (not the leaseholder, no replica, moved, overloaded, expired) says that <i>that</i> attempt was not executed, and
-/// nothing about open ones. So at the deadline, an open attempt makes the outcome unknown (504). Without one, no attempt was or will be
+/// Every other answer (not the leaseholder, no replica, moved, overloaded, locked, expired) says that <i>that</i> attempt was not executed,
+/// and nothing about open ones. So at the deadline, an open attempt makes the outcome unknown (504). Without one, no attempt was or will be
 /// executed, and the request was certainly not applied (503). MayRepeat is set as soon as any attempt may have reached a node, answered or
 /// not, because the network may deliver an attempt twice. A client that sends an idempotency key may have sent the same request through
 /// another node before. So with such a key every attempt sets MayRepeat, and a refusal is recorded like any other answer.
@@ -84,14 +84,14 @@ internal sealed class RangeRequestSender
             var range = _core.Router.Find(_core.View, _route, _before);
             if (_scope.IsOver || (_isOnce && _hasOpenAttempt))
             {
-                return _scope.Ended(AtDeadline(range));
+                return End(AtDeadline(range));
             }
 
             if (range is null)
             {
                 if (await FindRangeAsync() is { } error)
                 {
-                    return _scope.Ended(new(null, error));
+                    return End(new(null, error));
                 }
 
                 continue;
@@ -99,7 +99,7 @@ internal sealed class RangeRequestSender
 
             if (!_hasOpenAttempt && _isWrite && _core.Availability.KnownLoss(range) is { } loss)
             {
-                return _scope.Ended(new(null, WithEffect(loss)));
+                return End(new(null, WithEffect(loss)));
             }
 
             var target = NextTarget(range);
@@ -107,7 +107,7 @@ internal sealed class RangeRequestSender
             {
                 if (await EndRoundAsync(range) is { } end)
                 {
-                    return _scope.Ended(end);
+                    return End(end);
                 }
 
                 continue;
@@ -121,9 +121,23 @@ internal sealed class RangeRequestSender
             }
             else if (HandleAnswer(range, target, result) is { } end)
             {
-                return _scope.Ended(end);
+                if (end.Outcome is not RangeOutcome.RowsLocked locked || _operation is not RangeOperation.Write write)
+                {
+                    return End(end);
+                }
+
+                if (await WriteTurn.AwaitAsync(_core, _scope, write.Writes, locked) is { } error)
+                {
+                    return End(_hasOpenAttempt ? AtDeadline(range) : new(null, error));
+                }
             }
         }
+    }
+
+    private CallEnd End(CallEnd end)
+    {
+        (_operation is RangeOperation.Write ? _scope.Turn : null)?.End(end.Outcome is RangeOutcome.Written or RangeOutcome.RunDecided);
+        return _scope.Ended(end);
     }
 
     private Task<CallResult> SendAsync(RangeDescriptor range, NodeId target)
@@ -142,7 +156,8 @@ internal sealed class RangeRequestSender
         using var timer = _scope.TimeCall(_operation, range.Id, target);
         try
         {
-            return await _scope.CallAsync(target, range, _operation.RoutedTo(range), AttemptTimeout(range, target), isStale: false);
+            var operation = _scope.WithLocks(_operation.RoutedTo(range));
+            return await _scope.CallAsync(target, range, operation, AttemptTimeout(range, target), isStale: false);
         }
         catch (OperationCanceledException)
         {
@@ -310,6 +325,7 @@ internal sealed class RangeRequestSender
         RangeOperation.Write write => write.Writes is not [var one] || write.Checks.Any(check => check.Key != one.Key),
         RangeOperation.WriteIntents intents => intents.Writes.Length > 1,
         RangeOperation.TransactionalGet get => get.Keys.Length > 1,
+        RangeOperation.LockRows rows => rows.Keys.Length > 1,
         RangeOperation.Refresh refresh => refresh.Keys.Length > 1 || !refresh.Spans.IsEmpty,
         RangeOperation.LatestTimestamp or RangeOperation.Fence => true,
         RangeOperation.EstimateRows => true,

@@ -21,6 +21,7 @@ internal sealed class RequestState
     private TableInfo? _firstTable;
     private TableInfo? _shortestKept;
     private List<(TableInfo Table, Key Row)>? _rowsToRemove;
+    private List<WriteTurn>? _turns;
     private CallTimer _slowestCall;
     private TimeSpan _slowestCallTime;
     private TimeSpan _pauses;
@@ -41,6 +42,7 @@ internal sealed class RequestState
         (_host, Options, _timeout, _started, _whole) = (whole._host, whole.Options, timeout, whole._started, whole._whole);
         (Session, Seen, Cancellation) = (whole.Session, whole.Session, whole.Cancellation);
         (Span, Began, Tables, ReliesOnSchema) = (whole.Span, whole.Began, whole.Tables, whole.ReliesOnSchema);
+        (Holder, PassesLocks) = (whole.Holder, whole.PassesLocks);
     }
 
     /// <summary>The trace span of the request; null when it is not traced. All parts share it.</summary>
@@ -80,6 +82,19 @@ internal sealed class RequestState
     /// not say otherwise is therefore returned as an unknown outcome.
     /// </summary>
     public bool HasOpenWrite { get; set; }
+
+    /// <summary>The row locks with which the request writes; null for none. A fork shares those that were set before it.</summary>
+    public LockHolder? Holder { get; set; }
+
+    /// <summary>Its writes ignore row locks, because a read waits for them.</summary>
+    public bool PassesLocks { get; set; }
+
+    /// <summary>The turn to which <see cref="Holder"/> belongs, if a write of this part has waited for one.</summary>
+    public WriteTurn? Turn
+    {
+        get;
+        set => (_whole._turns ??= []).Add(field = value!);
+    }
 
     /// <summary>Expired rows to remove before the request is answered; see <see cref="ExpiredRows"/>. All parts share them.</summary>
     public List<(TableInfo Table, Key Row)>? RowsToRemove
@@ -132,6 +147,7 @@ internal sealed class RequestState
     {
         var fork = Fork();
         fork.RestartAge();
+        fork.Holder = Turn is null ? Holder : null;
         return fork;
     }
 
@@ -170,6 +186,16 @@ internal sealed class RequestState
             _whole._shortestKept = table;
         }
     }
+
+    /// <summary>Releases the locks that the writes of all parts have kept for another attempt. Call it when the request ends.</summary>
+    public void EndTurns() => _whole._turns?.ForEach(static turn => turn.End(isDone: true));
+
+    /// <summary>Returns a write with the owner of the request's row locks, if it has any. Other operations stay as they are.</summary>
+    public RangeOperation WithLocks(RangeOperation operation) =>
+        (PassesLocks ? RangeOperation.Holding.AnyOwner : Holder?.Owner?.Id) is { } owner
+        && operation.Unwrapped is RangeOperation.Write or RangeOperation.WriteIntents
+            ? new RangeOperation.Holding(owner, operation)
+            : operation;
 
     /// <summary>Records the time at which this part ended, for <see cref="Join"/>.</summary>
     public void Finish() => _finished = _host.Time.GetTimestamp();

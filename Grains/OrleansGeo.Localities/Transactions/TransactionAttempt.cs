@@ -114,7 +114,8 @@ internal sealed class TransactionAttempt(
                 Error ??= end.Error;
                 break;
             default:
-                RequestOutcome ??= end;
+                // An outcome of the whole request makes it needless to wait for a lock.
+                RequestOutcome = RequestOutcome is null or { Outcome: RangeOutcome.RowsLocked } ? end : RequestOutcome;
                 break;
         }
     }

@@ -64,6 +64,7 @@ internal sealed class TransactionCoordinator(
         {
             if (await AttemptAsync() is { } ended)
             {
+                scope.Turn?.End(ended.IsOk);
                 return ended;
             }
 
@@ -71,6 +72,7 @@ internal sealed class TransactionCoordinator(
             await core.BackOffAsync(scope, round);
         }
 
+        scope.Turn?.End(isDone: true);
         return Fail(GatewayServices.Deadline("the transaction conflicted with other transactions until its deadline; nothing was written"));
     }
 
@@ -352,6 +354,9 @@ internal sealed class TransactionCoordinator(
                 return Refused(refused);
             case RangeOutcome.Moved or RangeOutcome.TooHeavy:
                 return null;
+            case RangeOutcome.RowsLocked locked:
+                // The attempt has given up its intents, so no reader waits meanwhile.
+                return await WriteTurn.AwaitAsync(core, scope, body.Plan.Writes, locked) is { } error ? Fail(error) : null;
             default:
                 return Fail(end.Error ?? CatalogReader.Unexpected(end.Outcome));
         }
@@ -403,7 +408,9 @@ internal sealed class TransactionCoordinator(
         return scope.Ok(result, "strong", result.CommitTimestamp);
     }
 
-    private GeoResult<TransactionResult> Fail(GeoError error) => scope.Fail<TransactionResult>(error);
+    // An error of a lock says that nothing was written, which is not known while an earlier write may still be executed.
+    private GeoResult<TransactionResult> Fail(GeoError error) => scope.Fail<TransactionResult>(
+        scope.HasOpenWrite && (LockErrors.IsDeadlock(error) || LockErrors.IsUnavailable(error)) ? Unknown() : error);
 
     // The caller may make a new body from the current rows, and run it with the same age.
     private GeoResult<TransactionResult> Refused(RangeOutcome.Refused refusal)

@@ -23,6 +23,9 @@ internal interface INodeGateway : IGeoStore
     /// <exception cref="CodecException">The bytes are no request, or one of a newer build.</exception>
     Task<byte[]> AnswerPeerAsync(ImmutableArray<byte> request);
 
+    /// <inheritdoc cref="RangeOperation.FindLockOwners"/>
+    RangeOutcome FindLockOwners(RangeOperation.FindLockOwners find);
+
     /// <summary>Executes a task of a backup or restore, and returns the encoded result.</summary>
     Task<byte[]> WorkOnBackupAsync(ImmutableArray<byte> task);
 

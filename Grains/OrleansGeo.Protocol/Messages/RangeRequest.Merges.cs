@@ -3,10 +3,11 @@ namespace OrleansGeo.Protocol;
 // The operations and outcomes of merges.
 internal abstract partial record RangeOperation
 {
-    /// <summary>The operation without the schema version and the generation that its caller has added.</summary>
+    /// <summary>The operation without the schema version, the lock owner and the generation that its caller has added.</summary>
     internal RangeOperation Unwrapped => this switch
     {
         Versioned versioned => versioned.Operation.Unwrapped,
+        Holding holding => holding.Operation.Unwrapped,
         Routed routed => routed.Operation.Unwrapped,
         _ => this,
     };

@@ -90,6 +90,9 @@ internal static class NodeTraces
         RangeOperation.TransactionalScan => "scan",
         RangeOperation.LatestTimestamp or RangeOperation.LatestTimestamps => "latest-timestamp",
         RangeOperation.AskGateway => "ask-gateway",
+        RangeOperation.LockRows => "lock-rows",
+        RangeOperation.UnlockRows => "unlock-rows",
+        RangeOperation.FindLockOwners => "find-lock-owners",
         RangeOperation.Refresh => "refresh",
         RangeOperation.FindIntents => "find-intents",
         RangeOperation.UpdateTransactionRecord => "conclude",
@@ -111,9 +114,10 @@ internal static class NodeTraces
         RangeOutcome.Found or RangeOutcome.Scanned or RangeOutcome.Written or RangeOutcome.Fresh or RangeOutcome.Described
             or RangeOutcome.RowsEstimated or RangeOutcome.Executed
             or RangeOutcome.Rtts or RangeOutcome.TransactionalRows or RangeOutcome.GatewayAnswered or RangeOutcome.IntentsWritten
-            or RangeOutcome.CurrentRecord or RangeOutcome.Frozen
+            or RangeOutcome.CurrentRecord or RangeOutcome.Frozen or RangeOutcome.LockOwnersFound
             or RangeOutcome.ConditionChecked or RangeOutcome.Finished or RangeOutcome.Survivors => ("ok", false),
         RangeOutcome.Claimed => ("claimed", false),
+        RangeOutcome.RowsLocked => ("rows_locked", false),
         RangeOutcome.Refused => ("refused", false),
         RangeOutcome.RequestMismatch => ("request_mismatch", false),
         RangeOutcome.NotLeaseholder => ("not_leaseholder", false),

@@ -43,7 +43,7 @@ internal sealed class IntentEvaluator(
 
         var refused = recorded.IsTooOldToTell(operation.Transaction)
             ? new RangeOutcome.TooOld(data.Threshold)
-            : schema.OutdatedWriter(pending.Caller) ?? view.RefuseForSpace(operation.Writes);
+            : schema.OutdatedWriter(pending.Caller) ?? view.RefuseForSpace(operation.Writes) ?? view.RefuseForRowLocks(pending);
         if (refused is not null && !HasOwnIntent(operation))
         {
             return new NextStep.Answer(MadeBy(operation) ?? refused);

@@ -21,6 +21,9 @@ internal interface IRangeView
     /// <inheritdoc cref="DiskSpace.Refuse"/>
     RangeOutcome? RefuseForSpace(ImmutableArray<KeyWrite> writes);
 
+    /// <inheritdoc cref="RowLocks.Against"/>
+    RangeOutcome? RefuseForRowLocks(PendingChange request);
+
     /// <summary>The first key that the request must wait for; null if there is none.</summary>
     Key? LockAgainst(PendingChange request);
 
@@ -52,6 +55,8 @@ internal sealed class ReplicaView(Node node, RangeReplica replica) : IRangeView
     public RangeOutcome.Moved MovedFrom(Key key) => node.Overlaps.MovedFrom(replica, key);
 
     public RangeOutcome? RefuseForSpace(ImmutableArray<KeyWrite> writes) => node.Space.Refuse(replica, writes);
+
+    public RangeOutcome? RefuseForRowLocks(PendingChange request) => node.IncomingRequests.RowLocks.Against(request.Caller, request.Writes);
 
     public Key? LockAgainst(PendingChange request) => replica.Sequencer.LockAgainst(request);
 

@@ -23,7 +23,8 @@ internal sealed class WriteEvaluator(
             return redirect;
         }
 
-        if ((recorded.OutcomeOf(write) ?? schema.OutdatedWriter(pending.Caller) ?? view.RefuseForSpace(write.Writes)) is { } outcome)
+        if ((recorded.OutcomeOf(write) ?? schema.OutdatedWriter(pending.Caller) ?? view.RefuseForSpace(write.Writes)
+            ?? view.RefuseForRowLocks(pending)) is { } outcome)
         {
             return new NextStep.Answer(outcome);
         }

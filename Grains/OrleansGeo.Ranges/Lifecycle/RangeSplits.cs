@@ -221,6 +221,7 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
             {
                 RangeOperation.Get get => Around(get.Keys),
                 RangeOperation.TransactionalGet get => Around(get.Keys),
+                RangeOperation.LockRows rows => Around(rows.Keys),
                 RangeOperation.Write write => Around(
                     [.. write.Writes.Select(static one => one.Key), .. write.Checks.Select(static one => one.Key)]),
                 RangeOperation.WriteIntents { Writes: { Length: > 0 } writes } => KeySpan.Of(writes[pick % writes.Length].Key),

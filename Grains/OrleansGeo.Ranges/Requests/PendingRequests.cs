@@ -15,6 +15,9 @@ namespace OrleansGeo.Ranges;
 internal readonly record struct Caller(
     NodeId From, long CallId, WanPath? Path, MonoTime Deadline, Activity? Span = null, int SchemaVersion = 0, long Generation = 0)
 {
+    /// <summary>The transaction whose row locks the caller has; zero for none.</summary>
+    public TransactionId LockOwner { get; init; }
+
     /// <summary>The time until the deadline; zero after it.</summary>
     public long MicrosLeft(MonoTime now) => Deadline > now ? Deadline.MicrosSince(now) : 0;
 }

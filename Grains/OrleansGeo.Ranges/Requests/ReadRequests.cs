@@ -78,6 +78,40 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
         replica.Sequencer.Acquire(pending);
     }
 
+    public void LatestTimestamp(Caller caller, RangeOperation operation)
+    {
+        if (!replica.Requests.MustGoElsewhere(caller, operation))
+        {
+            replica.Sequencer.Acquire(new PendingRead(caller, operation));
+        }
+    }
+
+    // The read waits for the writes that were evaluated before the lock, and for their intents. No others can follow.
+    public void Lock(Caller caller, RangeOperation.LockRows request)
+    {
+        if (replica.Requests.MustGoElsewhere(caller, request))
+        {
+            return;
+        }
+
+        var get = new RangeOperation.TransactionalGet(request.Keys, request.ReadAt ?? HlcTimestamp.Zero, HlcTimestamp.Max);
+        if (replica.Evaluators.Reads.OutOfRange(get) is { } moved)
+        {
+            node.Reply(caller, moved);
+        }
+        else if (node.IncomingRequests.RowLocks.TryLock(replica.Id, caller, request))
+        {
+            if (request.ReadAt is null)
+            {
+                node.Reply(caller, new RangeOutcome.ConditionChecked(true));
+            }
+            else
+            {
+                ReadForTransaction(caller, get);
+            }
+        }
+    }
+
     // An estimate takes no latch and ignores intents.
     public void Estimate(Caller caller, RangeOperation.EstimateRows estimate)
     {

@@ -53,15 +53,14 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
                 _writes.WriteIntents(caller, intents);
                 break;
             case RangeOperation.LatestTimestamp:
-                if (!MustGoElsewhere(caller, operation))
-                {
-                    replica.Sequencer.Acquire(new PendingRead(caller, operation));
-                }
-
+                _reads.LatestTimestamp(caller, operation);
                 break;
             case RangeOperation.TransactionalGet or RangeOperation.TransactionalScan or RangeOperation.Refresh
                 or RangeOperation.FindIntents:
                 _reads.ReadForTransaction(caller, operation);
+                break;
+            case RangeOperation.LockRows rows:
+                _reads.Lock(caller, rows);
                 break;
             case RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.RefuseRequest:
                 _writes.Decide(caller, operation);

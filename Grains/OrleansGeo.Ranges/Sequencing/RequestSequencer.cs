@@ -114,9 +114,10 @@ internal sealed class RequestSequencer
         var self = (request as PendingIntentWrite)?.Operation.Transaction.Id;
         foreach (var write in request.Writes)
         {
-            // A transaction that already has the key has sent its request again, and waits behind no other request.
+            // A transaction that already has the key has sent its request again, and waits behind no other request. Nor does one with
+            // row locks, because the requests before it may be waiting for these.
             if (_data.Intents.Against(write.Key, self, write.IsSharedLock) is not null
-                || (_locks.IsBehind(write.Key, request.Position, write.IsSharedLock)
+                || (_locks.IsBehind(write.Key, request.Position, write.IsSharedLock) && request.Caller.LockOwner == default
                     && (self is not { } id || _data.Intents.Find(write.Key, id) is null)))
             {
                 return write.Key;

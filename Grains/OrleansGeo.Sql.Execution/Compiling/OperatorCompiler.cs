@@ -46,6 +46,7 @@ internal sealed class OperatorCompiler
             LimitNode limit => new LimitOperator(
                 Compile(limit.Input, outer, isBounded: true),
                 Calculate([limit.Offset ?? Constant.Null, limit.Count ?? Constant.Null], [], outer)),
+            LockNode rows => new LockOperator(Compile(rows.Input, outer), rows, Calculate([rows.Row], rows.Columns, outer)),
             DistinctNode distinct => CompileDistinct(distinct, outer),
             JoinNode join => CompileJoin(join, outer),
             LookupJoinNode join => new LookupJoinOperator(

@@ -47,6 +47,7 @@ internal sealed class ReadBuilder(ScanNode scan, KeyValues[] prefix, KeyValues[]
             Order = scan.Access.Order,
             LimitHint = goal == Operator.AllRows ? null : goal,
             Hints = others,
+            Locking = scan.Locking,
         };
     }
 

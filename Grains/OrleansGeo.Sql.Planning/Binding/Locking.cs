@@ -1,13 +1,62 @@
+using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Binding;
 
-/// <summary>
-/// Checks FOR UPDATE and FOR SHARE. They add nothing to the plan: a request is one serializable transaction, and its locks would end with
-/// it. So no row is ever locked for NOWAIT or SKIP LOCKED; of two requests that take the same row, the store repeats one.
-/// </summary>
+/// <summary>Binds FOR UPDATE and FOR SHARE, which take the same lock. Rows are locked after ORDER BY and before LIMIT.</summary>
 internal static class Locking
 {
+    /// <summary>Passes the clauses of a query on to the subqueries in its FROM, which lock their own rows.</summary>
+    public static FromSyntax Inherit(FromSyntax from, ImmutableArray<LockSyntax> clauses)
+    {
+        PlanTraversal.CheckStack();
+        return clauses.IsEmpty ? from : from switch
+        {
+            JoinSyntax join => join with { Left = Inherit(join.Left, clauses), Right = Inherit(join.Right, clauses) },
+            DerivedTableSyntax { Query: SelectSyntax or SetOperationSyntax } derived => derived with
+            {
+                Query = derived.Query with
+                {
+                    Locks = derived.Query.Locks.AddRange(Of(derived.Alias?.Name.Text, clauses).Select(one => one with { Tables = [] })),
+                },
+            },
+            _ => from,
+        };
+    }
+
+    /// <summary>Adds the handles of the locked rows to the scans of FROM, and collects these scans.</summary>
+    public static PlanNode Mark(PlanNode from, ImmutableArray<LockSyntax> clauses, Scope scope, List<ScanNode> locked)
+    {
+        return clauses.IsEmpty ? from : Visit(from, isNullable: false);
+
+        PlanNode Visit(PlanNode node, bool isNullable)
+        {
+            switch (node)
+            {
+                case JoinNode join:
+                    return join with
+                    {
+                        Left = Visit(join.Left, isNullable || join.Kind is JoinKind.Right or JoinKind.Full),
+                        Right = Visit(join.Right, isNullable || join.Kind is JoinKind.Left or JoinKind.Full),
+                    };
+                case ApplyNode apply:
+                    return apply with
+                    {
+                        Left = Visit(apply.Left, isNullable),
+                        Right = Visit(apply.Right, isNullable || apply.Kind == JoinKind.Left),
+                    };
+                case ScanNode scan when Of(scan.Alias, clauses).MaxBy(one => one.Locking) is { } clause:
+                    if (isNullable)
+                        throw SqlException.Unsupported($"{clause.Name} on the nullable side of an outer join", clause.Offset);
+                    var handle = scope.AddColumn("row", SqlType.Bytea);
+                    locked.Add(new(scan.Table, scan.Alias, scan.Output.Add(handle)) { Locking = clause.Locking });
+                    return locked[^1];
+                default:
+                    return node;
+            }
+        }
+    }
+
     /// <summary>Checks the clauses of a query whose other clauses are bound.</summary>
     public static void Check(QuerySyntax query, Scope scope)
     {
@@ -25,6 +74,9 @@ internal static class Locking
             }
         }
     }
+
+    private static IEnumerable<LockSyntax> Of(string? name, ImmutableArray<LockSyntax> clauses) =>
+        clauses.Where(clause => clause.Tables.IsEmpty || clause.Tables.Any(table => table.Text == name));
 
     private static string? FindObstacle(QuerySyntax query, QueryLevel level) => query switch
     {

@@ -13,10 +13,11 @@ internal static class SelectBinder
         if (select.AsOfSystemTime is { } time && !ReferenceEquals(time, scope.Statement.AsOfSystemTime))
             throw SqlException.Unsupported("AS OF SYSTEM TIME anywhere but in the first SELECT of the main query", time.Offset);
         PlanNode plan = ValuesNode.OneRow;
+        var locked = new List<ScanNode>();
         if (select.From is not null)
         {
-            var from = FromBinder.Bind(select.From, scope);
-            (plan, scope) = (from.Plan, scope with { Relations = from.Relations });
+            var from = FromBinder.Bind(Locking.Inherit(select.From, select.Locks), scope);
+            (plan, scope) = (Locking.Mark(from.Plan, select.Locks, scope, locked), scope with { Relations = from.Relations });
         }
         WindowBinder.Define(select.Windows, scope);
         var targets = TargetList.Bind(select.Items, scope);
@@ -34,12 +35,13 @@ internal static class SelectBinder
             throw SqlException.Unsupported("a set-returning function in a query with DISTINCT ON", select.DistinctOn[0].Offset);
         Locking.Check(select, scope);
         var grouping = new Grouping(scope, select.GroupBy.IsEmpty && having is null ? null : keys);
-        return Finish(plan, grouping, having, targets, ordering, limit);
+        return Finish(plan, grouping, having, targets, ordering, limit, locked);
     }
 
     /// <summary>Builds the plan from the filtered rows of FROM to the result.</summary>
+    /// <param name="locked">The scans whose rows are locked. The last column of each is the handle.</param>
     public static BoundRows Finish(
-        PlanNode plan, Grouping grouping, Expression? having, TargetList targets, Ordering ordering, RowLimit limit)
+        PlanNode plan, Grouping grouping, Expression? having, TargetList targets, Ordering ordering, RowLimit limit, List<ScanNode> locked)
     {
         // All expressions are lifted first, because lifting can add keys to the grouping.
         var scope = targets.Scope;
@@ -52,9 +54,10 @@ internal static class SelectBinder
         plan = having is null ? plan : new FilterNode(plan, having);
         plan = windows.Aggregate(plan, (input, window) => window with { Input = input });
         plan = Grouping.Expand(plan, setFunctions);
-        var items = Project(targets, values);
+        var items = Project(targets, values).AddRange(locked.Select(scan => Projection.Keep(scan.Output[^1])));
         ImmutableArray<PlanColumn> columns = [.. items.Select(item => item.Column)];
         plan = ordering.Apply(new ProjectNode(plan, items));
+        plan = locked.Aggregate(plan, (input, scan) => new LockNode(input, scan.Table, scan.Output[^1].Reference, scan.Locking));
         if (limit is not { Count: null, Skip: null })
             plan = new LimitNode(plan, limit.Count, limit.Skip);
         var visible = columns[..targets.VisibleCount];

@@ -1,5 +1,6 @@
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Explaining;
 
@@ -73,6 +74,8 @@ internal sealed class PlanPrinter
         WindowNode => "Window",
         SortNode => "Sort",
         LimitNode => "Limit",
+        LockNode rows => $"Lock rows of {rows.Table.Name}"
+            + rows.Locking switch { RowLocking.NoWait => " (nowait)", RowLocking.SkipLocked => " (skip locked)", _ => "" },
         DistinctNode => "Distinct",
         JoinNode join => $"{(join.Keys.IsEmpty ? "Nested loop" : "Hash")} join ({Lower(join.Kind)})",
         LookupJoinNode join => $"Look-up join ({Lower(join.Kind)})",

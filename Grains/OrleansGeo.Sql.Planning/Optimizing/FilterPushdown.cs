@@ -36,7 +36,7 @@ internal static class FilterPushdown
                 AggregateNode { Keys.IsEmpty: false } aggregate => SinkThrough(aggregate, aggregate.Keys, conjuncts, mergesRows: true),
                 DistinctNode distinct => SinkThrough(distinct, PlainColumns(distinct, distinct.Keys), conjuncts, mergesRows: true),
                 WindowNode window => SinkThrough(window, PlainColumns(window, window.Partition), conjuncts, mergesRows: true),
-                SortNode sort => sort with { Input = Sink(sort.Input, conjuncts) },
+                SortNode or LockNode => (UnaryNode)node with { Input = Sink(node.Inputs[0], conjuncts) },
                 WithNode with => with with { Body = Sink(with.Body, conjuncts) },
                 SetOperationNode set => SinkIntoBoth(set, conjuncts),
                 JoinNode join => JoinPushdown.Sink(join, conjuncts),

@@ -1,4 +1,5 @@
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql.Planning.Plans;
 
@@ -12,6 +13,9 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
 
     /// <summary>The part of the table that is read. The scan may return more rows, so a filter above it repeats the conditions.</summary>
     public AccessPath Access { get; init; } = AccessPath.WholeTable;
+
+    /// <summary>How the statement locks those of the rows that it keeps or changes.</summary>
+    public RowLocking Locking { get; init; }
 
     public override ImmutableArray<PlanColumn> Columns => Output;
 

@@ -180,9 +180,10 @@ internal static class QueryParser
                 : tokens.Accept("share") ? "SHARE"
                 : tokens.Accept("key", "share") ? "KEY SHARE"
                 : throw tokens.Unexpected();
-            locks.Add(new($"FOR {strength}", tokens.Accept("of") ? tokens.TakeList(static t => t.TakeName()) : [], offset));
-            if (!tokens.Accept("nowait"))
-                tokens.Accept("skip", "locked");
+            var tables = tokens.Accept("of") ? tokens.TakeList(static t => t.TakeName()) : [];
+            var locking = tokens.Accept("nowait") ? RowLocking.NoWait
+                : tokens.Accept("skip", "locked") ? RowLocking.SkipLocked : RowLocking.Wait;
+            locks.Add(new($"FOR {strength}", tables, locking, offset));
         }
 
         return locks.DrainToImmutable();

@@ -16,7 +16,16 @@ internal abstract record QuerySyntax(int Offset)
 }
 
 /// <summary>FOR UPDATE, FOR SHARE or one of their weaker forms, with the tables after OF.</summary>
-internal sealed record LockSyntax(string Name, ImmutableArray<Identifier> Tables, int Offset);
+internal sealed record LockSyntax(string Name, ImmutableArray<Identifier> Tables, RowLocking Locking, int Offset);
+
+/// <summary>Whether rows are locked, and the reaction to the lock of another transaction. The highest value applies.</summary>
+internal enum RowLocking
+{
+    None,
+    Wait,
+    SkipLocked,
+    NoWait,
+}
 
 internal sealed record SelectSyntax(ImmutableArray<SelectItemSyntax> Items, int Offset) : QuerySyntax(Offset)
 {

@@ -3,9 +3,12 @@ using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
 
-/// <summary>Executes one statement of an <see cref="OpenBlock"/>. A statement that fails leaves none of its writes.</summary>
+/// <summary>Executes one statement of an <see cref="OpenBlock"/>. A statement that fails leaves no writes and no locks.</summary>
 internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestState scope, SqlText text)
 {
+    // The statement keeps its locks, and others wait while it pauses.
+    private const int RoundsWithoutPause = 4;
+
     /// <summary>True if it may end with a <see cref="RowsElsewhereException"/>.</summary>
     public bool MayLeave { get; init; }
 
@@ -22,7 +25,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         try
         {
             var part = parsed ?? (await sql.Preparer.ParseAsync(text.Text, isPart: true))[0];
-            return (await RepeatAsync(Check(part)), null);
+            return (await RunWithLocksAsync(Check(part)), null);
         }
         catch (SqlException failure)
         {
@@ -49,40 +52,49 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             : request;
     }
 
-    // The first statement of a block can always begin again. A later one can if only tables that it has added were outdated.
+    private async Task<SqlResult> RunWithLocksAsync(PartRequest request)
+    {
+        SqlResult? result = null;
+        block.Locks.Transaction.BeginStatement(block.IsReadCommitted);
+        try
+        {
+            return result = await RepeatAsync(request);
+        }
+        finally
+        {
+            block.Locks.Transaction.EndStatement(hasFailed: result is null);
+        }
+    }
+
+    // A statement can begin again as long as the reads and the tables of the earlier ones are unchanged.
     private async Task<SqlResult> RepeatAsync(PartRequest request)
     {
-        var (writes, tables) = (block.State.Writes, block.State.Tables.All.Count);
+        var tables = block.State.Tables.All.Count;
         for (var round = 0; ; round++)
         {
-            GeoError error;
+            GeoError? error;
             try
             {
                 return await AttemptAsync(request);
             }
             catch (StoreFailedException failure)
             {
-                (error, block.State.Writes) = (failure.Error, writes);
-            }
-            catch (SqlException)
-            {
-                block.State.Writes = writes;
-                throw;
+                error = failure.Error;
             }
 
-            var isRepeated = SqlTransaction.IsConflict(error) ? tables == 0 && !scope.IsOver
-                : await sql.Core.FollowSchemaAsync(scope, error) && block.State.Tables.All.Take(tables).All(IsCurrent);
-            if (!isRepeated)
+            if (SqlTransaction.IsConflict(error) ? !scope.IsOver
+                : await sql.Core.FollowSchemaAsync(scope, error) && block.State.Tables.All.Take(tables).All(IsCurrent))
+            {
+                block.State.Tables.KeepFirst(tables);
+                await RemoveExpiredAsync();
+                await (round < RoundsWithoutPause ? Task.CompletedTask : sql.Core.BackOffAsync(scope, round - RoundsWithoutPause));
+                (scope.Tables, scope.ReliesOnSchema) = (block.State.Tables, true);
+                error = await block.Locks.Transaction.RestartStatementAsync(scope);
+            }
+
+            if (error is not null)
             {
                 throw new StoreFailedException(GatewayServices.IsOutdated(error) ? BlockErrors.TableChanged : error);
-            }
-
-            block.State.Tables.KeepFirst(tables);
-            if (tables == 0)
-            {
-                block.Restart();
-                await RemoveExpiredAsync();
-                await sql.Core.BackOffAsync(scope, round);
             }
         }
     }
@@ -98,7 +110,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             throw SqlException.Unsupported("AS OF SYSTEM TIME in a transaction of several statements", request.Part.Offset);
         }
 
-        if (plan.UsesSequences && TransactionRunner.RefusalOfSequences(request) is { } refusal)
+        if (TransactionRunner.RefusalOf(request, plan) is { } refusal)
         {
             throw new StoreFailedException(refusal);
         }
@@ -114,7 +126,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         {
             MayLeave = mayLeave && !plan.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional),
         };
-        var statement = new RequestRun(run, new SqlTransaction(run, block.State));
+        var statement = new RequestRun(run, new SqlTransaction(run, block.State) { Locks = block.Locks });
         var results = await statement.RunAsync();
         ResultBytes = statement.ResultBytes;
         await RemoveExpiredAsync();

@@ -18,28 +18,26 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Test builds only: the writes after a savepoint stay when the block returns to it.</summary>
     public const string BugKeepsWritesAfterSavepoint = "sql.keeps-writes-after-savepoint";
 
-    private readonly Dictionary<int, WriteBuffer> _savepoints = [];
+    private readonly SortedDictionary<int, (WriteBuffer Writes, int Locks)> _savepoints = [];
+    private readonly LockHolder _holder = new(sql.Core, began);
     private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
 
     public string Database => database;
 
-    public HlcTimestamp Began => began;
+    public OpenTransaction State { get; } = SqlTransaction.Begin(sql.Core, database, mayAssume: false);
 
-    public OpenTransaction State { get; private set; } = SqlTransaction.Begin(sql.Core, database, mayAssume: false);
+    public StatementLocks Locks => field ??= new(sql.Core, sql.Rows, State, _holder);
 
     /// <summary>True while no statement has used a table.</summary>
     public bool IsEmpty => State.Tables.All.Count == 0;
 
     public bool IsReadCommitted => SessionSettings.ValueOf(_settings, SessionSettings.Isolation) is "read committed" or "read uncommitted";
 
-    /// <summary>How long a statement may wait for a lock; null for no limit.</summary>
-    public TimeSpan? LockTimeout => SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout);
-
     public TimeSpan IdleTimeout => SessionSettings.DurationOf(_settings, SessionSettings.IdleTimeout) is { } set
         && set < GeoLimits.IdleTimeoutMax ? set : GeoLimits.IdleTimeoutMax;
 
     /// <summary>The estimated memory. Savepoints count where they may hold writes that the transaction has replaced.</summary>
-    public long Bytes => State.Bytes + (_savepoints.Count == 0 ? 0 : _savepoints.Values.Max(static writes => writes.HeapBytes));
+    public long Bytes => State.Bytes + (_savepoints.Count == 0 ? 0 : _savepoints.Values.Max(static one => one.Writes.HeapBytes));
 
     /// <summary>Executes the statements of a step until one fails, and then its end.</summary>
     /// <param name="scope">The state of the request.</param>
@@ -48,12 +46,13 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     public async Task<SqlStepAnswer> StepAsync(RequestState scope, BlockStep step, GeoError? refusal)
     {
         var (request, results, bytes) = (step.Request, ImmutableArray.CreateBuilder<SqlResult>(), 0L);
-        scope.Began = began;
+        (scope.Began, _holder.IsRepeatable) = (began, request.Step is { Number: 0, End: not SqlStepEnd.None });
         ApplySavepoints(request.Step);
         var error = refusal ?? (request.Statements.IsEmpty ? null : await sql.Core.AwaitViewAsync(scope, new(request.Step.CatalogIndex)));
         for (var i = 0; i < request.Statements.Length && error is null; i++)
         {
             _settings = request.Statements[i].Connection?.Settings ?? _settings;
+            _holder.Timeout = SessionSettings.DurationOf(_settings, SessionSettings.LockTimeout);
             var mayLeave = step.MayLeave && State.Tables.All.All(static table => table.Spec.Locality is TableLocality.Global);
             var statement = new BlockStatement(sql, this, scope, request.Statements[i]) { MayLeave = mayLeave, EarlierBytes = bytes };
             (var result, error) = await statement.RunAsync(step.Parts?[i]);
@@ -64,17 +63,21 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
             }
         }
 
+        // The block can continue only at a savepoint, so other transactions need not wait for its client.
+        if (error is not null && _savepoints.Count > 0)
+        {
+            ReturnTo(_savepoints.Last().Value);
+        }
+
         return error is not null || request.Step.End == SqlStepEnd.None
             ? new(results.DrainToImmutable(), error, IsOpen: request.Step.Number > 0 || !IsEmpty)
-            : new(results.DrainToImmutable(), request.Step.End == SqlStepEnd.Commit ? await CommitAsync(scope) : null, IsOpen: false);
+            : new(results.DrainToImmutable(), request.Step.End == SqlStepEnd.Discard ? null : await CommitAsync(scope), IsOpen: false);
     }
-
-    /// <summary>Forgets all reads and writes. The client must not have seen a result of any.</summary>
-    public void Restart() => State = SqlTransaction.Begin(sql.Core, database, mayAssume: false);
 
     /// <summary>Called once, when the transaction has ended in any way and no step runs.</summary>
     public void End()
     {
+        _holder.ReleaseAll();
         State.Clear();
         _savepoints.Clear();
     }
@@ -82,9 +85,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     // A savepoint that this node does not know yet is the state before this step: the steps since then have never arrived.
     private void ApplySavepoints(SqlStep step)
     {
-        if (step.RollBackTo is { } back && !PlantedBug.Is(BugKeepsWritesAfterSavepoint))
+        if (step.RollBackTo is { } back && _savepoints.TryGetValue(back, out var saved))
         {
-            State.Writes = _savepoints.GetValueOrDefault(back) ?? State.Writes;
+            ReturnTo(saved);
         }
 
         foreach (var released in _savepoints.Keys.Except(step.Savepoints).ToArray())
@@ -94,13 +97,24 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
         foreach (var savepoint in step.Savepoints.Take(GeoLimits.SavepointsMax))
         {
-            _savepoints.TryAdd(savepoint, State.Writes);
+            _savepoints.TryAdd(savepoint, (State.Writes, Locks.Transaction.Count));
+        }
+    }
+
+    private void ReturnTo((WriteBuffer Writes, int Locks) savepoint)
+    {
+        if (!PlantedBug.Is(BugKeepsWritesAfterSavepoint))
+        {
+            State.Writes = savepoint.Writes;
+            Locks.Transaction.ReleaseAfter(savepoint.Locks);
         }
     }
 
     private async Task<GeoError?> CommitAsync(RequestState scope)
     {
-        var (at, _, error) = await new SqlCommit(sql.Core, sql.Rows, scope, State).RunAsync(RequestName.None, anchor: null);
+        scope.Holder = _holder;
+        var commit = new SqlCommit(sql.Core, sql.Rows, scope, State) { Locks = Locks.Transaction };
+        var (at, _, error) = await commit.RunAsync(RequestName.None, anchor: null);
         scope.AddTimestamp(at);
         return error is null ? null
             : error.Kind == GeoErrorKind.OutcomeUnknown ? BlockErrors.CommitUnknown

@@ -25,7 +25,8 @@ internal sealed class PartPlan
         ReadsAtMostOnce = Queries.Where(static query => !query.Tables.IsEmpty).ToArray() is [] or [{ ReadsAtMostOnce: true }];
         UsesSequences = Queries.Any(static query => query.UsesSequences);
         SetsSequences = Queries.Any(static query => query.SetsSequences);
-        NeedsPresent = FirstWritten is not null || UsesSequences || Queries.Any(static query => query.LocksRows);
+        LocksRows = Queries.Any(static query => query.LocksRows);
+        NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
         IsLight = PlanWeight.AreLight(Queries);
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries);
     }
@@ -52,6 +53,9 @@ internal sealed class PartPlan
 
     /// <summary>True if a statement calls setval.</summary>
     public bool SetsSequences { get; }
+
+    /// <summary>True if a statement has FOR UPDATE or FOR SHARE.</summary>
+    public bool LocksRows { get; }
 
     /// <summary>True if the statements cannot run on stale rows.</summary>
     public bool NeedsPresent { get; }

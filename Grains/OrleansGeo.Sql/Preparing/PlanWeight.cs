@@ -32,7 +32,7 @@ internal static class PlanWeight
     {
         ScanNode { Access: { Index: null, Prefix: var key }, Table.PrimaryKey.Length: > 0 and var length } scan =>
             key.Length == length && key.All(static one => one.IsSingleValue) && scan.Output.All(static column => IsPlain(column.Type)),
-        _ => node is ValuesNode or FilterNode or ProjectNode or LimitNode or WriteNode,
+        _ => node is ValuesNode or FilterNode or ProjectNode or LimitNode or LockNode or WriteNode,
     };
 
     private static bool IsLight(Expression part) => IsPlain(part.Type) && part switch

@@ -41,7 +41,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     });
 
     IRowCursor IRowSource.Open(TableRead read) => new StoreCursor(
-        PlantedBug.Is(WithoutPushdown) ? read with { Hints = [], Fragment = null } : read, IsOnlyRead, _thread, reads, _context);
+        PlantedBug.Is(WithoutPushdown) ? read with { Hints = [], Fragment = null } : read, IsOnlyRead, _thread,
+        _transaction?.ReadsOf(read) ?? reads, _context);
 
     async ValueTask IQueryHost.YieldAsync(long heldBytes)
     {

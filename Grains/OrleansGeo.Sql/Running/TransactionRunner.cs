@@ -32,10 +32,13 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         return result;
     }
 
-    /// <summary>Returns null if the statements may change sequences.</summary>
-    public static GeoError? RefusalOfSequences(PartRequest request) => CallerStore.RefusalOfWrites(request.Whole)
+    /// <summary>Returns null if the statements may change the sequences that they use, and lock the rows that they select.</summary>
+    public static GeoError? RefusalOf(PartRequest request, PartPlan plan) =>
+        plan.UsesSequences ? RefusalOf(request, "change a sequence") : plan.LocksRows ? RefusalOf(request, "lock rows") : null;
+
+    private static GeoError? RefusalOf(PartRequest request, string action) => CallerStore.RefusalOfWrites(request.Whole)
         ?? (!request.Part.IsReadOnly ? null
-            : request.ErrorOf(new(SqlStates.ReadOnlyTransaction, "a read-only transaction cannot change a sequence", request.Part.Offset)));
+            : request.ErrorOf(new(SqlStates.ReadOnlyTransaction, $"a read-only transaction cannot {action}", request.Part.Offset)));
 
     private async Task<GeoResult<SqlResults>> AttemptAsync(PartRequest request)
     {
@@ -54,7 +57,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
             return request.Scope.Fail<SqlResults>(failure.Error);
         }
 
-        if (part.Plan.UsesSequences && RefusalOfSequences(request) is { } refusal)
+        if (RefusalOf(request, part.Plan) is { } refusal)
         {
             return request.Scope.Fail<SqlResults>(refusal);
         }
@@ -100,7 +103,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
         try
         {
-            return request.Part.FirstWritten is null
+            return request.Part.FirstWritten is null && !part.Plan.LocksRows
                 ? await new QueryAttempts(run).RunAsync()
                 : await new WriteAttempts(run, _records).RunAsync();
         }

@@ -98,7 +98,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private async Task<QueryOutcomes> StepAsync(RequestState part, SessionQuery[] queries, bool commits)
     {
         var writes = state.Block.HasWritten || Array.Exists(queries, static query => query.Writes);
-        var end = !commits ? SqlStepEnd.None : writes ? SqlStepEnd.Commit : SqlStepEnd.Discard;
+        var end = !commits ? SqlStepEnd.None : writes ? SqlStepEnd.Commit : SqlStepEnd.Confirm;
         var (answer, handle) = state.Block.Transaction is { } open
             ? (await SendAsync(part, new(open.Node), StepOf(open, queries, end), queries), open)
             : await BeginAsync(part, queries, end);

@@ -8,12 +8,20 @@ internal sealed class SqlCommit(GatewayServices core, RowServices rows, RequestS
     // The plan of a larger commit is made beside the node's thread.
     private const int KeysOnThreadMax = 256;
 
+    /// <summary>The locks of the transaction; null if it takes none.</summary>
+    public LockingTransaction? Locks { get; init; }
+
     /// <summary>Commits. If an attempt of the request has committed before, the result has its timestamp and its recorded answer.</summary>
     /// <param name="name">The name of the request, with its answer; or none.</param>
     /// <param name="anchor">The key beside which a named request is recorded.</param>
     public async Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> RunAsync(RequestName name, Key? anchor)
     {
         (scope.Tables, scope.ReliesOnSchema) = (state.Tables, true);
+        if (Locks is not null && await Locks.PrepareCommitAsync(scope) is { } lost)
+        {
+            return (default, [], lost);
+        }
+
         var body = state.Writes.Count + state.Rows.Count <= KeysOnThreadMax ? MakeBody() : await core.Host.ScanBesideAsync(MakeBody);
         if (body.Plan.Writes.IsEmpty)
         {

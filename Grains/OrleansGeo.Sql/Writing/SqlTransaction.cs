@@ -1,3 +1,5 @@
+using OrleansGeo.Sql.Execution;
+using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -43,6 +45,9 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>The transaction ends as if with a conflict when it has read more rows.</summary>
     public long RowsReadMax { get; init; } = long.MaxValue;
 
+    /// <summary>The locks of the transaction, whose statement has begun; null if it takes none.</summary>
+    public StatementLocks? Locks { get; init; }
+
     /// <summary>True if it executes a <see cref="BlindUpdate"/>, and so reads nothing.</summary>
     public bool IsBlind { get; }
 
@@ -68,6 +73,23 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>The error for a row that a scan has shown, but whose key was taken as free.</summary>
     public static StoreFailedException WrongAssumption() => new(OpenTransactionErrors.Conflict("a key that seemed free has a row"));
 
+    /// <summary>Returns the calls for one read of a plan.</summary>
+    public IStoreReads ReadsOf(TableRead read) =>
+        Locks is null ? this : new LockingReads(this, Locks, read.Locking, read.Spans.Count == 1);
+
+    /// <summary>Locks rows that the statement has seen, if it takes locks. Returns for each whether it was not skipped.</summary>
+    public async Task<bool[]> LockAsync(TableInfo table, ImmutableArray<Datum>[] keys, RowLocking locking)
+    {
+        if (Locks is null)
+        {
+            return Array.ConvertAll(keys, static _ => true);
+        }
+
+        var (isTaken, error) = await Locks.LockAsync(_scope, Array.ConvertAll(keys, key => LocationsOf(table, key)!), locking);
+        Check(error);
+        return isTaken;
+    }
+
     public async Task<ImmutableArray<VersionedRow>> ReadAsync(
         TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
         [.. (await FindAsync(table, keys)).OfType<VersionedRow>()];
@@ -75,13 +97,7 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>Returns the row of each key, or null.</summary>
     public async Task<VersionedRow?[]> FindAsync(TableInfo table, IEnumerable<ImmutableArray<Datum>> keys)
     {
-        // A key that names a wrong region has no row.
-        var regions = RowLayout.Of(table).Regions;
-        RowLocations?[] rows =
-        [
-            .. keys.Select(key => (RowMapper.TryKey(table, key, out var name) ?? regions?.PartitionOf(key.AsSpan()).Error) is null
-                ? new RowLocations(table, key, name) : null),
-        ];
+        RowLocations?[] rows = [.. keys.Select(key => LocationsOf(table, key))];
         if (IsBlind)
         {
             return Array.ConvertAll(rows, static row => row is null ? null : BlindUpdate.Assume(row));
@@ -89,6 +105,7 @@ internal sealed class SqlTransaction : IStoreReads
 
         RowLocations[] possible = [.. rows.OfType<RowLocations>()];
         LeaveIfElsewhere(table, possible.SelectMany(static row => row.Places));
+        Check(Locks is { LocksWhileReading: true } ? await Locks.LockCandidatesAsync(_scope, possible) : null);
         var (found, error) = await new TransactionRowLocator(_core, _reads).FindAsync(_scope, _state, possible);
         Check(error);
         return Array.ConvertAll(rows, row =>
@@ -124,8 +141,10 @@ internal sealed class SqlTransaction : IStoreReads
     {
         LeaveIfElsewhere(writes[0].Row.Table, writes.SelectMany(write =>
             write.Write.Kind == WriteKind.Insert ? [write.NewPlace(_caller)] : write.Row.Places));
-        var error = await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller)
-            ?? _state.Limits.Check(_state.Writes);
+        var error = (Locks is null ? null : await Locks.LockRowsAsync(_scope, writes, _caller))
+            ?? await new OpenWriter(_core, _reads, _rows.Reads).WriteAsync(_scope, _state, writes, _caller)
+            ?? _state.Limits.Check(_state.Writes)
+            ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
         return error is null ? true
             : error.Kind == GeoErrorKind.NotFound && HasAssumed ? throw WrongAssumption()
             : throw new StoreFailedException(
@@ -152,7 +171,12 @@ internal sealed class SqlTransaction : IStoreReads
 
     /// <summary>See <see cref="SqlCommit.RunAsync"/>.</summary>
     public Task<(HlcTimestamp At, ImmutableArray<byte> Answer, GeoError? Error)> CommitAsync(RequestName name, Key? anchor) =>
-        new SqlCommit(_core, _rows, _scope, _state).RunAsync(name, anchor);
+        new SqlCommit(_core, _rows, _scope, _state) { Locks = Locks?.Transaction }.RunAsync(name, anchor);
+
+    // A key that names a wrong region has no row.
+    private static RowLocations? LocationsOf(TableInfo table, ImmutableArray<Datum> key) =>
+        (RowMapper.TryKey(table, key, out var name) ?? RowLayout.Of(table).Regions?.PartitionOf(key.AsSpan()).Error) is null
+            ? new(table, key, name) : null;
 
     private (ScanPageBuilder Page, KeySpan Span) Plan(TableInfo table, ScanRequest scan)
     {
@@ -164,7 +188,9 @@ internal sealed class SqlTransaction : IStoreReads
 
     private async Task<ScanPage[]> FillAsync((ScanPageBuilder Page, KeySpan Span)[] scans)
     {
-        var (left, error) = await new OpenScans(_core, _reads).ScanAsync(_scope, _state, scans);
+        var locks = Locks is { LocksWhileReading: true } && Array.TrueForAll(scans, static one => one.Page.IsOfOneRow) ? Locks : null;
+        var open = new OpenScans(_core, _reads) { BeforeLookUp = locks is null ? null : rows => locks.LockCandidatesAsync(_scope, rows) };
+        var (left, error) = await open.ScanAsync(_scope, _state, scans);
         Check(error ?? (_scope.IsOver ? SqlErrors.OutOfTime : null));
         return [.. scans.Zip(left, (scan, rest) => scan.Page.End(rest, _state.ReadAt ?? HlcTimestamp.Zero))];
     }

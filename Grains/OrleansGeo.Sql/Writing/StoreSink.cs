@@ -1,5 +1,6 @@
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Sql;
 
@@ -37,8 +38,7 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
             {
                 var keys = some.OfType<RowChange.Update>().Select(static update => RowHandles.KeyOf(update.Row)).ToArray();
                 var stored = keys.Length == 0 && !writes.IsDivided ? []
-                    : await OnNodeAsync(() =>
-                        keys.Length == 0 ? Task.FromResult<VersionedRow?[]>([]) : transaction.FindAsync(writes.Table, keys));
+                    : await OnNodeAsync(() => FindToUpdateAsync(writes.Table, keys));
                 writes.Add(some, stored);
             }
 
@@ -49,6 +49,12 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
         }
     }
 
+    public async ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking)
+    {
+        ImmutableArray<Datum>[] keys = [.. rows.Select(RowHandles.KeyOf)];
+        return await OnNodeAsync(() => transaction!.LockAsync(StoreCatalog.InfoOf(table), keys, locking));
+    }
+
     public void Check(SqlTable table, SqlValue[] row) =>
         new TableWrites(table, run.Prepared.Plan.CallerRegion, isDivided: false).Check(row);
 
@@ -57,6 +63,17 @@ internal sealed class StoreSink(PartRun run, QueryThread thread, SqlTransaction?
 
     public async ValueTask SetSequenceAsync(SqlTable table, int column, long? value, bool isCalled) =>
         await OnNodeAsync(() => _sequences.SetAsync(StoreCatalog.InfoOf(table), column, value, isCalled));
+
+    private async Task<VersionedRow?[]> FindToUpdateAsync(TableInfo table, ImmutableArray<Datum>[] keys)
+    {
+        if (keys.Length == 0)
+        {
+            return [];
+        }
+
+        await transaction!.LockAsync(table, keys, RowLocking.Wait);
+        return await transaction.FindAsync(table, keys);
+    }
 
     private Task<T> OnNodeAsync<T>(Func<Task<T>> work) =>
         thread.OnNodeAsync(() => obstacle() is { } error ? throw new StoreFailedException(error) : work());

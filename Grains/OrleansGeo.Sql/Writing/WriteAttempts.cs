@@ -3,8 +3,9 @@ using OrleansGeo.Transactions;
 namespace OrleansGeo.Sql;
 
 /// <summary>
-/// Executes statements that write, again and again until they commit without a conflict, fail, or the deadline passes. The attempts keep
-/// the age of the request, so the oldest of several writers of a row goes first.
+/// Executes statements that write or lock, again and again until they commit without a conflict, fail, or the deadline passes. The attempts
+/// keep the age of the request, so the oldest of several writers of a row goes first. An attempt locks its rows if the text asks for that,
+/// if a commit has met the locks of others, or if two attempts have lost. The locks then stay from one attempt to the next.
 /// <para>
 /// <b>Exactly once.</b> The commit of a named request also records its results, beside a key that follows from the name and the text
 /// (<see cref="RequestRecords"/>). A repetition runs the statements again, but its commit finds that record instead of writing. It may
@@ -20,6 +21,18 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     // A conflict gives the request a position in the queue of the row, and others wait while it pauses.
     private const int RoundsWithoutPause = 2;
 
+    private const int RoundsWithoutLocks = 2;
+
+    private readonly LockHolder _holder = new(run.Core, run.Scope.Began)
+    {
+        IsRepeatable = true,
+        Timeout = run.Request.Whole.Sql.Connection is { } connection
+            ? SessionSettings.DurationOf(connection.Settings, SessionSettings.LockTimeout) : null,
+    };
+
+    // Statements that write nothing have nothing to record.
+    private readonly RequestName _name = run.Prepared.Plan.FirstWritten is null ? RequestName.None : run.Request.Name;
+
     // Only a commit shows that an assumption was right.
     private bool _mayAssume = !run.Request.Part.IsRolledBack;
 
@@ -29,16 +42,31 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     {
         // A setval takes effect before the commit finds a record.
         var plan = run.Prepared.Plan;
-        if (run.Request.Name.IsSome && await (plan.SetsSequences
+        if (_name.IsSome && await (plan.SetsSequences
                 ? records.FindAsync(run.Request, plan.FirstWritten!)
                 : records.FindEarlierAsync(run.Request, plan.FirstWritten!)) is { } known)
         {
             return known;
         }
 
+        run.Scope.Holder = _holder;
+        try
+        {
+            return await RepeatAsync();
+        }
+        finally
+        {
+            run.Scope.Holder = null;
+            _holder.ReleaseAll();
+        }
+    }
+
+    private async Task<GeoResult<SqlResults>> RepeatAsync()
+    {
         for (var round = 0; !run.Scope.IsOver; round++)
         {
-            if (await AttemptAsync() is { } ended)
+            var takesLocks = run.Prepared.Plan.LocksRows || round >= RoundsWithoutLocks || _holder.Count > 0;
+            if (await AttemptAsync(takesLocks) is { } ended)
             {
                 return ended;
             }
@@ -61,14 +89,24 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     }
 
     // Null if another attempt is needed.
-    private async Task<GeoResult<SqlResults>?> AttemptAsync()
+    private async Task<GeoResult<SqlResults>?> AttemptAsync(bool takesLocks)
     {
-        var transaction = new SqlTransaction(run, _mayAssume);
+        var state = SqlTransaction.Begin(run.Core, run.Request.Whole.Database, _mayAssume);
+        var transaction = new SqlTransaction(run, state) { Locks = takesLocks ? new(run.Core, run.Rows, state, _holder) : null };
+        var locking = transaction.Locks?.Transaction;
+        locking?.BeginStatement(isReadCommitted: false);
+        locking?.AdoptLocks();
         var statements = new RequestRun(run, transaction);
         SqlResults results;
         try
         {
             results = await statements.RunAsync();
+            locking?.EndStatement(hasFailed: false);
+        }
+        catch (StoreFailedException failure) when (LockErrors.IsDeadlock(failure.Error))
+        {
+            _holder.ReleaseAll();
+            return null;
         }
         catch (SqlException failure)
         {
@@ -87,8 +125,11 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
     private async Task<GeoResult<SqlResults>?> FailAsync(SqlTransaction failed, GeoError error) =>
         failed.HasAssumed && error.Kind != GeoErrorKind.TooLarge ? null
         : await HasValidationEndedAsync() ? run.Scope.Fail<SqlResults>(GatewayServices.Outdated)
-        : !run.Request.Name.IsSome || PlantedBug.Is(BugFailsUnrecorded) ? run.Scope.Fail<SqlResults>(error)
-        : await CommitAsync(new(run, mayAssume: false), new(null, SqlErrors.AsRecorded(error), []), resultBytes: 0);
+        : !_name.IsSome || PlantedBug.Is(BugFailsUnrecorded) ? run.Scope.Fail<SqlResults>(error)
+        : await RecordAsync(error);
+
+    private Task<GeoResult<SqlResults>?> RecordAsync(GeoError error) =>
+        CommitAsync(new(run, mayAssume: false), new(null, SqlErrors.AsRecorded(error), []), resultBytes: 0);
 
     // A constraint whose validation fails is removed again, and the caller may have learned that from another node.
     private async Task<bool> HasValidationEndedAsync() => run.Prepared.Plan.Tables.Any(static table => table.IsBeingValidated)
@@ -97,7 +138,7 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
     private async Task<GeoResult<SqlResults>?> CommitAsync(SqlTransaction transaction, SqlOutcome outcome, long resultBytes)
     {
-        var (name, anchor) = (run.Request.Name, default(Key?));
+        var (name, anchor) = (_name, default(Key?));
         if (name.IsSome)
         {
             anchor = RequestRecords.AnchorOf(run.Request, run.Prepared.Plan.FirstWritten!);
@@ -108,6 +149,11 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
         }
 
         var (at, answer, error) = await transaction.CommitAsync(name, anchor);
+        if (LockErrors.IsUnavailable(error) && name.IsSome && outcome.Error is null)
+        {
+            return await RecordAsync(SqlErrors.OfRefusal(error!));
+        }
+
         if (error is not null)
         {
             return SqlTransaction.IsConflict(error) ? null : run.Scope.Fail<SqlResults>(SqlErrors.OfRefusal(error));

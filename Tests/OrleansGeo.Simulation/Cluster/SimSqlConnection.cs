@@ -10,6 +10,11 @@ internal sealed record SimSqlAnswer(SqlBatchAnswer Batch)
     /// <summary>The SQLSTATE of the error; null after success.</summary>
     public string? State => Batch.Error?.Facts?[SqlFacts.State];
 
+    public GeoError? Error => Batch.Error;
+
+    /// <summary>The SQLSTATE after an error, else the rows of all statements, as in "1 a; 2 b".</summary>
+    public string Text => State ?? string.Join("; ", Rows.Select(static row => string.Join(' ', row)));
+
     public IEnumerable<SqlResult> Results => Batch.Commands.SelectMany(static command => command.Items);
 
     /// <summary>The rows of all statements.</summary>

@@ -17,7 +17,7 @@ internal static class SwarmFeatures
         new LostDisk(), new DroppingTables(), new ComputedRegions(), new RaisedRetention(), new LongScansAndCounts(), new SlowedWriters(),
         new PastReads(), new Imports(), new DividedTransactions(), new HeavyRows(), new HalvedLogs(), new Floods(),
         new RestartPermitRaces(), new ComparedReplicas(), new SqlQueries(), new SqlWrites(), new CheckedRows(), new SqlDefinitions(),
-        new SqlSequences(), new Settling(),
+        new SqlSequences(), new SqlTransfers(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>

@@ -1,6 +1,7 @@
 using OrleansGeo.Sql.Execution;
 using OrleansGeo.Sql.Planning.Binding;
 using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
 
 namespace OrleansGeo.Tests.Sql.Execution;
 
@@ -24,6 +25,9 @@ internal sealed class MemorySink(MemoryTables tables) : IRowSink
         var condition = SchemaExpressions.BindCheck(SchemaExpressions.Parse(text), table.Name, table.Columns, new EvaluationContext());
         _checks.Add((table.Name, ExpressionCompiler.Compile(condition, position => position)));
     }
+
+    public ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking) =>
+        new([.. rows.Select(static row => !row.IsNull)]);
 
     public void SetLastValue(SqlTable table, int column, long value) => _lastValues[(table.Name, column)] = value;
 

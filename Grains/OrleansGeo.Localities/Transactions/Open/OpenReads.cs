@@ -45,6 +45,7 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
                 key, new(rows[key].Table, rows[key].Key, found.Version) { IsExpired = transaction.NoteExpiry(found) }, found.Value);
         }
 
+        transaction.NoteUsed(kept.Values);
         return (transaction.Tables.HasExpiry ? kept.Keys.Order().ToDictionary(static key => key, key => Visible(kept[key])) : kept, null);
 
         FoundValue Visible(FoundValue found)
@@ -121,7 +122,8 @@ internal sealed class OpenReads(GatewayServices core, TransactionReads transacti
         .FirstOrDefault(table =>
             table is not null && at.AddMillis(VersionRetention.OfTable(table, core.Host.VersionRetentionMs)) < core.Host.Clock);
 
-    private async Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadStoredAsync(
+    /// <summary>Reads stored rows at the transaction's timestamp, without adding them to its reads.</summary>
+    public async Task<(Dictionary<Key, FoundValue>? Found, GeoError? Error)> ReadStoredAsync(
         RequestState scope, OpenTransaction transaction, Key[] keys)
     {
         for (var round = 0; round < RoundsMax && !scope.IsOver; round++)

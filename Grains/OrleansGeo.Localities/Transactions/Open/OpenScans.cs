@@ -8,6 +8,9 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
 {
     private const int OwnWritesMax = 1_024;
 
+    /// <summary>Runs before the rows behind index entries are read, and may lock them. It returns null, or an error.</summary>
+    public Func<Dictionary<Key, (string Table, ImmutableArray<Datum> Key)>, Task<GeoError?>>? BeforeLookUp { get; init; }
+
     /// <summary>
     /// Fills pages with the rows of their spans as the transaction sees them, and adds what it has read to the transaction's reads.
     /// Returns the part of each span that is left.
@@ -73,6 +76,11 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
             {
                 behind[place] = (page.Table.Spec.Name, key);
             }
+        }
+
+        if (BeforeLookUp is not null && await BeforeLookUp(behind) is { } refused)
+        {
+            return (null, refused);
         }
 
         var (there, unread) = await reads.ReadAsync(scope, transaction, behind);

@@ -17,8 +17,8 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
 }
 
 /// <summary>
-/// The reads and the pending writes of an open transaction. It locks nothing in any range. Its reads are checked again at the commit, and
-/// no other request has to wait for it before. Pure.
+/// The reads and the pending writes of an open transaction. Its reads are checked again at the commit. No other request has to wait for it
+/// before, unless a <see cref="LockingTransaction"/> takes locks for it. Pure.
 /// </summary>
 internal sealed class OpenTransaction(TransactionHandle handle, string database, TransactionBegin begin)
 {
@@ -34,6 +34,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     private readonly Dictionary<Key, ReadRow> _rows = [];
     private readonly List<(KeySpan Span, HlcTimestamp UpTo)> _spansRead = [];
     private readonly Dictionary<Key, HlcTimestamp> _keysRead = [];
+    private readonly HashSet<Key> _locked = [];
     private long _readBytes;
     private long _keptBytes;
 
@@ -70,16 +71,25 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public HlcTimestamp? ReadAt { get; set; }
 
     /// <summary>The time at which the first of the rows that it has seen expires. Its reads are valid only below that.</summary>
-    public HlcTimestamp ExpiresAt { get; private set; } = HlcTimestamp.Max;
+    public HlcTimestamp ExpiresAt { get; set; } = HlcTimestamp.Max;
 
     /// <summary>The key that expires at <see cref="ExpiresAt"/>.</summary>
-    public Key? FirstToExpire { get; private set; }
+    public Key? FirstToExpire { get; set; }
 
     /// <summary>The expired rows that the current step has met, if that step writes; else null.</summary>
     public SortedDictionary<Key, FoundValue>? ExpiredInStep { get; set; }
 
     /// <summary>The rows that it has read, whether they exist or not.</summary>
     public IReadOnlyDictionary<Key, ReadRow> Rows => _rows;
+
+    /// <summary>The rows among them that are locked. They are not refreshed, so the commit must compare their versions.</summary>
+    public IReadOnlySet<Key> LockedRows => _locked;
+
+    /// <summary>True if a move of its timestamp needs a refresh.</summary>
+    public bool HasReadsToRefresh => _rows.Count > _locked.Count || Spans.All.Count > 0;
+
+    /// <summary>The reads of the running statement, if they may be taken back; else null.</summary>
+    public StatementReads? Statement { get; set; }
 
     /// <summary>The spans of which it has read every row; <see cref="AddSpan"/> adds one.</summary>
     public ScannedSpans Spans { get; private set; } = new();
@@ -113,8 +123,55 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         {
             _keptBytes += kept?.Length ?? 0;
             _readBytes += HeapSize.EntryBytes + HeapSize.Of(key) + HeapSize.Of(row.Key) + HeapSize.Of(kept);
+            Statement?.NoteAdded(key);
         }
     }
+
+    /// <summary>Notes that rows were used for the present purpose of the statement, also those that were read before.</summary>
+    public void NoteUsed(IEnumerable<FoundValue> rows)
+    {
+        foreach (var found in Statement is null ? [] : rows)
+        {
+            Statement!.NoteUsed(found.Key);
+            if (Tables.HasExpiry && !_rows[found.Key].IsExpired)
+            {
+                NoteExpiry(found);
+            }
+        }
+    }
+
+    /// <summary>Removes a row from the reads.</summary>
+    public void ForgetRow(Key key)
+    {
+        if (_rows.Remove(key, out var row))
+        {
+            _locked.Remove(key);
+            _keptBytes -= row.Value?.Length ?? 0;
+            _readBytes -= HeapSize.EntryBytes + HeapSize.Of(key) + HeapSize.Of(row.Key) + HeapSize.Of(row.Value);
+        }
+    }
+
+    /// <summary>Removes spans from the reads, so that only some others remain.</summary>
+    public void ForgetSpans(List<KeySpan> spans, ScannedSpans remaining)
+    {
+        (Spans, Scans) = (remaining, Scans - spans.Count);
+        _readBytes -= spans.Sum(BytesOf);
+    }
+
+    /// <summary>Lets its next read of every range see all that is committed there; see <see cref="IgnoredAbove(KeySpan)"/>.</summary>
+    public void ForgetFirstReads()
+    {
+        _readBytes -= _spansRead.Sum(static one => BytesOf(one.Span))
+            + _keysRead.Keys.Sum(static key => HeapSize.EntryBytes + HeapSize.Of(key));
+        _spansRead.Clear();
+        _keysRead.Clear();
+    }
+
+    /// <summary>Adds a row that was read to <see cref="LockedRows"/>, or removes it.</summary>
+    public void SetLocked(Key key, bool isLocked) => _ = isLocked && _rows.ContainsKey(key) ? _locked.Add(key) : _locked.Remove(key);
+
+    /// <summary>True if the commit writes a key, and so compares its version with the one that was read.</summary>
+    public bool IsCheckedByWrite(Key key) => Writes.Find(key) is { } row && WriteOf(key, row) is not null;
 
     /// <summary>Returns what is stored under a key, if the transaction knows that without reading again; else null.</summary>
     public FoundValue? Kept(Key key) =>
@@ -123,13 +180,19 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
             : null;
 
     /// <summary>Takes a key that is about to be written as free, if the transaction may do so and has not seen the key.</summary>
-    public void AssumeAbsent(Key key, TableInfo table, ImmutableArray<Datum> row)
+    public void AssumeAbsent(Key key, TableInfo table, ImmutableArray<Datum> row) =>
+        HasAssumed |= MayAssume && AssumeRandom(key, table, row);
+
+    /// <summary>Takes a key as free if the transaction has not seen it. Every transaction may do so with a random key.</summary>
+    public bool AssumeRandom(Key key, TableInfo table, ImmutableArray<Datum> row)
     {
-        if (MayAssume && !_rows.ContainsKey(key) && !Writes.ContainsKey(key) && !Spans.Contains(key))
+        var isUnseen = !_rows.ContainsKey(key) && !Writes.ContainsKey(key) && !Spans.Contains(key);
+        if (isUnseen)
         {
             AddRow(key, new(table.Spec.Name, row, HlcTimestamp.Zero) { IsAssumed = true });
-            HasAssumed = true;
         }
+
+        return isUnseen;
     }
 
     /// <summary>Returns true if a stored row is expired. Otherwise the transaction now depends on the row being alive.</summary>
@@ -141,6 +204,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
             return true;
         }
 
+        Statement?.NoteExpiry(found.Key, expiresAt);
         if (expiresAt < ExpiresAt)
         {
             (ExpiresAt, FirstToExpire) = (expiresAt, found.Key);
@@ -152,9 +216,10 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>Adds a span of which every row was read.</summary>
     public void AddSpan(KeySpan span, int rows)
     {
+        Statement?.NoteAdding(span);
         Spans.Add(span);
         (Scans, ScannedRows) = (Scans + 1, ScannedRows + rows);
-        _readBytes += HeapSize.EntryBytes + HeapSize.Of(span.Start) + HeapSize.Of(span.End);
+        _readBytes += BytesOf(span);
     }
 
     /// <summary>
@@ -191,7 +256,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         if (!span.IsEmpty && IgnoredAbove(span) == HlcTimestamp.Max)
         {
             _spansRead.Add((span, upTo));
-            _readBytes += HeapSize.EntryBytes + HeapSize.Of(span.Start) + HeapSize.Of(span.End);
+            _readBytes += BytesOf(span);
         }
     }
 
@@ -268,7 +333,10 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <param name="anchor">A key without a row, beside which the record of the request is stored; null for the first written key.</param>
     public WritePlan Plan(Key? anchor = null)
     {
-        var writes = Writes.OrderBy(static pair => pair.Value.Order).Select(pair => WriteOf(pair.Key, pair.Value)).OfType<KeyWrite>();
+        // Intents beside the first key are resolved one round earlier. The locked row that was changed last probably has the most waiters.
+        Key? busiest = _locked.Count == 0 ? null : _locked.MaxBy(key => (_rows[key].Version, Writes.Find(key)?.Order, key));
+        var writes = Writes.OrderBy(pair => pair.Key == busiest ? -1 : pair.Value.Order)
+            .Select(pair => WriteOf(pair.Key, pair.Value)).OfType<KeyWrite>();
         var checks = Rows.OrderBy(static pair => pair.Key).Select(static pair => KeyCheck.AsFound(pair.Key, pair.Value.Version));
         if (Patch is { } patch)
         {
@@ -280,7 +348,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     /// <summary>Returns all reads, to check them at a later timestamp.</summary>
     public ReadSet AllReads() => new(
-        [.. Rows.Where(static row => !row.Value.IsAssumed).Select(static row => row.Key).Order()],
+        [.. Rows.Where(row => !row.Value.IsAssumed && !_locked.Contains(row.Key)).Select(static row => row.Key).Order()],
         ScannedSpans.Cover(Spans.All, Limits.RefreshedSpansMax),
         null);
 
@@ -319,8 +387,11 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         _keysRead.TrimExcess();
         (Spans, Writes) = (new(), WriteBuffer.Empty);
         _savepoints.Clear();
+        _locked.Clear();
         _readBytes = 0;
     }
+
+    private static long BytesOf(KeySpan span) => HeapSize.EntryBytes + HeapSize.Of(span.Start) + HeapSize.Of(span.End);
 
     // Null for the deletion of a key that had no row. An assumed key is always written, because only its write checks it.
     private KeyWrite? WriteOf(Key key, WrittenRow row) => (row, Rows.GetValueOrDefault(key)) switch

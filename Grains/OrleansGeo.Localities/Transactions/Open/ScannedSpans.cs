@@ -36,6 +36,13 @@ internal sealed class ScannedSpans
         return cover.DrainToImmutable();
     }
 
+    public ScannedSpans Copy()
+    {
+        var copy = new ScannedSpans();
+        copy._spans.AddRange(_spans);
+        return copy;
+    }
+
     public void Add(KeySpan span)
     {
         if (span.IsEmpty)

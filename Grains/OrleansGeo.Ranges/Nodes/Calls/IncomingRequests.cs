@@ -12,6 +12,8 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
 
     public OperationAdmission Operations { get; } = new(node, scheduler);
 
+    public RowLocks RowLocks { get; } = new(node, scheduler);
+
     public void Receive(NodeId from, RangeRequest request)
     {
         if (!TryAccept(from, request))
@@ -46,16 +48,7 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
 
     public void Handle(RangeId range, Caller caller, RangeOperation operation)
     {
-        if (operation is RangeOperation.Versioned versioned)
-        {
-            (caller, operation) = (caller with { SchemaVersion = versioned.SchemaVersion }, versioned.Operation);
-        }
-
-        if (operation is RangeOperation.Routed routed)
-        {
-            (caller, operation) = (caller with { Generation = routed.Generation }, routed.Operation);
-        }
-
+        (caller, operation) = Unwrap(caller, operation);
         if (node.Admission.IsPending)
         {
             Reply(caller, new RangeOutcome.NoReplica());
@@ -76,6 +69,15 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         else if (operation is RangeOperation.LatestTimestamps latest)
         {
             _ = NodeTimestamps.AnswerAsync(node, caller, latest.Parts);
+        }
+        else if (operation is RangeOperation.UnlockRows unlock)
+        {
+            RowLocks.Unlock(unlock.Owner, unlock.Keys);
+            Reply(caller, new RangeOutcome.ConditionChecked(true));
+        }
+        else if (operation is RangeOperation.FindLockOwners owners)
+        {
+            Reply(caller, node.Gateway?.FindLockOwners(owners) ?? new RangeOutcome.NoReplica());
         }
         else if (operation is RangeOperation.AskGateway ask)
         {
@@ -142,6 +144,14 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         Clock = node.Clock.Peek(),
         Outcome = outcome,
         Path = path,
+    };
+
+    private static (Caller Caller, RangeOperation Operation) Unwrap(Caller caller, RangeOperation operation) => operation switch
+    {
+        RangeOperation.Versioned versioned => Unwrap(caller with { SchemaVersion = versioned.SchemaVersion }, versioned.Operation),
+        RangeOperation.Holding holding => Unwrap(caller with { LockOwner = holding.Owner }, holding.Operation),
+        RangeOperation.Routed routed => Unwrap(caller with { Generation = routed.Generation }, routed.Operation),
+        _ => (caller, operation),
     };
 
     // After an exception the request may have been executed, so it gets no answer. The scheduler reports the exception.

@@ -47,7 +47,7 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
         scope.Budget.Spend(Table.Columns.Length, syntax.Offset);
         ImmutableArray<PlanColumn> columns = [.. Table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
         var handle = scope.AddColumn("row", SqlType.Bytea);
-        var scan = new ScanNode(Table, syntax.Alias?.Name.Text ?? Table.Name, columns.Add(handle));
+        var scan = new ScanNode(Table, syntax.Alias?.Name.Text ?? Table.Name, columns.Add(handle)) { Locking = RowLocking.Wait };
         return new(scan, [.. columns.Select(column => column.Reference)], handle.Reference);
     }
 

@@ -1,0 +1,39 @@
+using OrleansGeo.Expressions;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>Errors of transactions that could not get a row lock.</summary>
+internal static class LockErrors
+{
+    private const string DeadlockCode = "deadlock";
+    private const string UnavailableCode = "lock-not-available";
+
+    public static bool IsDeadlock(GeoError? error) => error is { Code: DeadlockCode };
+
+    public static bool IsUnavailable(GeoError? error) => error is { Code: UnavailableCode };
+
+    public static GeoError Deadlock(SystemView view, Key key) => Make(
+        GeoErrorKind.Conflict, DeadlockCode, SqlStates.Deadlock, view, key,
+        row => $"deadlock detected while waiting for {row}; roll the transaction back, and begin it again");
+
+    public static GeoError NotFree(SystemView view, Key key) => Make(
+        GeoErrorKind.Unprocessable, UnavailableCode, SqlStates.LockNotAvailable, view, key, row => $"could not obtain lock on {row}");
+
+    public static GeoError TimedOut(SystemView view, Key key) => Make(
+        GeoErrorKind.Unprocessable, UnavailableCode, SqlStates.LockNotAvailable, view, key,
+        row => $"canceling statement due to lock timeout while waiting for {row}");
+
+    public static GeoError Deadline(SystemView view, Key key) => GatewayServices.Deadline(
+        $"the request ended while it waited for the lock on {Describe(TableOf(view, key))}; nothing was written");
+
+    private static GeoError Make(GeoErrorKind kind, string code, string state, SystemView view, Key key, Func<string, string> message)
+    {
+        var (table, facts) = (TableOf(view, key), ImmutableSortedDictionary<string, string>.Empty.Add(SqlFacts.State, state));
+        return new(kind, code, message(Describe(table)), Facts: table is null ? facts : facts.Add(SqlFacts.Table, table));
+    }
+
+    private static string? TableOf(SystemView view, Key key) => view.TableOf(TableKeys.TableOf(key.Span))?.Info.Spec.Name;
+
+    private static string Describe(string? table) => table is null ? "a row" : $"row in relation \"{table}\"";
+}

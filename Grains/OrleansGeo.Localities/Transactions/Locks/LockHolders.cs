@@ -1,0 +1,89 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// The transactions of this node that have row locks. Ranges ask here whether a transaction is alive, and waiters ask what it waits for.
+/// <para>
+/// <b>Deadlocks.</b> Each transaction waits for one lock at most, so a waiter follows a chain of holders, node by node. If the chain
+/// returns to it, it compares all members of the cycle, and gives up if it is the victim. Every member searches and finds the same victim:
+/// one that the store can repeat if there is any, and among these the youngest. Clocks only choose the victim.
+/// </para>
+/// </summary>
+internal sealed class LockHolders(GatewayServices core)
+{
+    /// <summary>Test builds only: no deadlock is found.</summary>
+    public const string BugFindsNoDeadlock = "locks.finds-no-deadlock";
+
+    /// <summary>Test builds only: every member of a deadlock gives up.</summary>
+    public const string BugAllAreVictims = "locks.all-are-victims";
+
+    private const int ChainMax = 1_000;
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<TransactionId, LockHolder> _holders = [];
+
+    public int Count => _holders.Count;
+
+    /// <summary>Adds a transaction under a new name.</summary>
+    public LockOwner Add(LockHolder holder)
+    {
+        var owner = new LockOwner(TransactionId.Draw(core.Host.Prng), core.Host.Self.Id);
+        _holders.Add(owner.Id, holder);
+        return owner;
+    }
+
+    public void Remove(TransactionId id) => _holders.Remove(id);
+
+    /// <inheritdoc cref="RangeOperation.FindLockOwners"/>
+    public RangeOutcome.LockOwnersFound Find(RangeOperation.FindLockOwners find) => new(
+    [
+        .. find.Owners.Select(id => _holders.GetValueOrDefault(id)).OfType<LockHolder>()
+            .Where(holder => find.Key is not { } key || holder.Needs(key)).Select(static holder => holder.State),
+    ]);
+
+    /// <summary>True if a transaction must give up to end a deadlock. It also releases a lock that its holder no longer needs.</summary>
+    /// <param name="waiter">The transaction.</param>
+    /// <param name="awaited">The lock for which it waits.</param>
+    /// <param name="grantor">The node that keeps this lock.</param>
+    public async Task<bool> IsVictimAsync(LockHolder waiter, RowLock awaited, NodeId grantor)
+    {
+        if (waiter.Owner is null)
+        {
+            return false;
+        }
+
+        var (self, next, isVictim, seen) = (waiter.State, awaited, true, new HashSet<TransactionId>());
+        while (next.Owner.Id != self.Id)
+        {
+            if (seen.Count == ChainMax || !seen.Add(next.Owner.Id)
+                || (await CallAsync(next.Owner.Node, new RangeOperation.FindLockOwners([next.Owner.Id], next.Key))).Outcome
+                    is not RangeOutcome.LockOwnersFound found)
+            {
+                return false;
+            }
+
+            if (found.Owners.IsEmpty && next == awaited)
+            {
+                await CallAsync(grantor, new RangeOperation.UnlockRows(next.Owner.Id, [next.Key]));
+            }
+
+            // A transaction that seems to wait for its own lock has just got it.
+            if (found.Owners is not [{ WaitsFor: { } further } member] || further.Key == next.Key)
+            {
+                return false;
+            }
+
+            isVictim &= RankOf(self).CompareTo(RankOf(member)) > 0 || PlantedBug.Is(BugAllAreVictims);
+            next = further;
+        }
+
+        return isVictim && waiter.Needs(next.Key) && next.Key != awaited.Key && !PlantedBug.Is(BugFindsNoDeadlock);
+    }
+
+    private static (bool, HlcTimestamp, TransactionId) RankOf(LockOwnerState member) => (member.IsRepeatable, member.Began, member.Id);
+
+    private Task<CallResult> CallAsync(NodeId node, RangeOperation operation) =>
+        core.Host.CallAsync(node, SystemKeys.RangeId, operation, s_timeout, CancellationToken.None);
+}

@@ -1,0 +1,225 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// Divides an open transaction into statements that lock rows. A statement that meets a newer version begins again, at a later timestamp
+/// and with its locks. When it ends, it releases those that it has not needed.
+/// <para>
+/// Nothing relies on a lock. A locked row is left out when the timestamp moves, but the commit checks its version: with its write, or by
+/// reading it again. So a lost lock costs a conflict.
+/// </para>
+/// </summary>
+internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, OpenTransaction transaction, LockHolder holder)
+{
+    /// <summary>Test builds only: the commit does not check the rows that are locked.</summary>
+    public const string BugTrustsLocks = "locks.commit-trusts-locks";
+
+    /// <summary>Test builds only: a statement of READ COMMITTED ignores what was committed since its transaction first read.</summary>
+    public const string BugKeepsSnapshot = "locks.statement-keeps-snapshot";
+
+    /// <summary>Test builds only: a statement begins again at a later timestamp without a check of the earlier statements' reads.</summary>
+    public const string BugRestartsUnchecked = "locks.restarts-unchecked";
+
+    private const int KeysMax = 10_000;
+
+    // The keys that the statement has asked for in any of its runs, and those that this run needs.
+    private readonly HashSet<Key> _asked = [];
+    private readonly HashSet<Key> _needed = [];
+
+    // A run skips a row always or never, so a subquery that is evaluated twice has the same rows.
+    private readonly HashSet<Key> _skipped = [];
+
+    // In the order of the statements. READ COMMITTED may forget a row again that it had not read before it locked it.
+    private readonly List<(Key Key, bool MayForget)> _kept = [];
+    private GeoError? _lost;
+    private WriteBuffer _writesBefore = WriteBuffer.Empty;
+    private bool _isReadCommitted;
+
+    /// <summary>The number of locks that its statements have kept. A savepoint can return to it.</summary>
+    public int Count => _kept.Count;
+
+    /// <summary>True if the statement may lock more keys.</summary>
+    public bool HasRoom => _asked.Count < LockHolder.KeysAtOnceMax && holder.Count < KeysMax
+        && core.View.Version >= ClusterVersion.TaggedFields;
+
+    /// <summary>Begins a statement.</summary>
+    /// <param name="isReadCommitted">It sees all that is committed now, and its plain reads are forgotten afterwards.</param>
+    public void BeginStatement(bool isReadCommitted)
+    {
+        (_isReadCommitted, _writesBefore, _lost) = (isReadCommitted, transaction.Writes, null);
+        transaction.Statement = new(transaction, isReadCommitted);
+        if (isReadCommitted && !PlantedBug.Is(BugKeepsSnapshot))
+        {
+            transaction.ForgetFirstReads();
+            var now = HlcTimestamp.Earlier(core.Host.WallTime, core.Host.Clock);
+            if (!transaction.HasReadsToRefresh && transaction.ReadAt < now && now < transaction.ExpiresAt)
+            {
+                transaction.ReadAt = now;
+            }
+        }
+    }
+
+    /// <summary>Locks rows and adds their newest versions to the reads. Above the limits of locks, it only reads them.</summary>
+    /// <param name="scope">The request.</param>
+    /// <param name="rows">The stored keys.</param>
+    /// <param name="waiting">The reaction to a locked row.</param>
+    /// <param name="isNeeded">False for rows that may not match. They stay locked only if a later call needs them.</param>
+    /// <returns>The keys that were skipped; or an error, which is a conflict if the statement has seen an older version.</returns>
+    public async Task<(IReadOnlySet<Key> Skipped, GeoError? Error)> LockAsync(
+        RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, LockWaiting waiting, bool isNeeded)
+    {
+        var skipped = waiting == LockWaiting.Skip ? _skipped : [];
+        Key[] keys = [.. rows.Keys.Order().Where(key => !skipped.Contains(key) && MustAskFor(key))];
+        if (keys.Length > 0)
+        {
+            var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
+            var (answers, locked, error) = await holder.LockAsync(scope, keys, at, waiting);
+            _asked.ExceptWith(locked);
+            skipped.UnionWith(locked);
+            if ((error ?? await AddAsync(scope, rows, answers)) is { } failed)
+            {
+                return (skipped, failed);
+            }
+        }
+
+        var taken = skipped.Count == 0 ? rows : rows.Where(row => !skipped.Contains(row.Key)).ToDictionary();
+        _needed.UnionWith(isNeeded ? taken.Keys.Where(_asked.Contains) : []);
+
+        // This read shows no row. If it removed an expired one, the write that replaces this row would conflict.
+        transaction.ExpiredInStep = transaction.Tables.HasExpiry ? [] : null;
+        var (_, unread) = await reads.ReadAsync(scope, transaction, taken);
+        transaction.ExpiredInStep = null;
+        return (skipped, unread);
+    }
+
+    /// <summary>Takes back the reads and writes of a statement after a conflict. Returns null if it can run again.</summary>
+    public async Task<GeoError?> RestartStatementAsync(RequestState scope)
+    {
+        transaction.Statement!.ForgetAll();
+        (transaction.Writes, transaction.Statement) = (_writesBefore, new(transaction, _isReadCommitted));
+        _needed.Clear();
+        _skipped.Clear();
+        foreach (var key in _asked)
+        {
+            holder.Doubt(key);
+        }
+
+        // The clock is above all that the statement has met.
+        var now = HlcTimestamp.Later(core.Host.Clock, transaction.ReadAt ?? HlcTimestamp.Zero);
+        transaction.ReadAt = PlantedBug.Is(BugRestartsUnchecked) ? now : transaction.ReadAt;
+        return _lost ?? await reads.MoveTimestampAsync(scope, transaction, now);
+    }
+
+    /// <summary>Ends a statement. One that has failed leaves no writes and no locks.</summary>
+    public void EndStatement(bool hasFailed)
+    {
+        var statement = transaction.Statement!;
+        if (hasFailed && _isReadCommitted)
+        {
+            statement.ForgetAll();
+        }
+        else
+        {
+            statement.ForgetPlain();
+        }
+
+        (transaction.Writes, transaction.Statement) = (hasFailed ? _writesBefore : transaction.Writes, null);
+        var isKept = _asked.Order().ToLookup(key => !hasFailed && _needed.Contains(key));
+        foreach (var key in isKept[true])
+        {
+            transaction.SetLocked(key, true);
+            _kept.Add((key, _isReadCommitted && statement.HasAdded(key)));
+        }
+
+        holder.Release([.. isKept[false]]);
+        _asked.Clear();
+        _needed.Clear();
+        _skipped.Clear();
+    }
+
+    /// <summary>Releases the locks after the first so many. The writes of their statements must be undone.</summary>
+    public void ReleaseAfter(int count)
+    {
+        var released = _kept[Math.Min(count, _kept.Count)..];
+        _kept.RemoveRange(_kept.Count - released.Count, released.Count);
+        released.FindAll(static one => one.MayForget).ForEach(one => transaction.ForgetRow(one.Key));
+        holder.Release([.. released.Select(static one => one.Key)]);
+    }
+
+    /// <summary>
+    /// Makes the locked rows that are not written valid at the transaction's timestamp, so that the commit can check them like other
+    /// reads. Returns null, or the error that ends the transaction.
+    /// </summary>
+    public async Task<GeoError?> PrepareCommitAsync(RequestState scope)
+    {
+        Key[] keys = [.. transaction.LockedRows.Where(key => !transaction.IsCheckedByWrite(key)).Order()];
+        if (PlantedBug.Is(BugTrustsLocks))
+        {
+            Array.ForEach([.. transaction.LockedRows], transaction.ForgetRow);
+            return null;
+        }
+
+        var (found, error) = keys.Length == 0 ? ([], null) : await reads.ReadStoredAsync(scope, transaction, keys);
+        foreach (var key in found is null ? [] : keys)
+        {
+            if (found![key].Version != transaction.Rows[key].Version)
+            {
+                return OpenTransactionErrors.RowChanged(core.View, transaction, key);
+            }
+
+            transaction.SetLocked(key, false);
+        }
+
+        return error;
+    }
+
+    /// <summary>Counts the locks of an earlier attempt as those of the first statement, which releases them unless it needs them.</summary>
+    public void AdoptLocks()
+    {
+        _asked.UnionWith(holder.Keys);
+        foreach (var key in _asked)
+        {
+            holder.Doubt(key);
+        }
+    }
+
+    // A key that is taken as free is random, or belongs to an attempt that its commit checks.
+    private bool MustAskFor(Key key) => transaction.Rows.GetValueOrDefault(key) is var read
+        && read is not { IsAssumed: true } && (read is null || !holder.Has(key))
+        && (_asked.Contains(key) || (HasRoom && _asked.Add(key)));
+
+    // A row that was answered at an earlier timestamp than another, or that may have expired, is left to a plain read.
+    private async Task<GeoError?> AddAsync(
+        RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows, List<RangeOutcome.TransactionalRows> answers)
+    {
+        if (answers.Count == 0)
+        {
+            return null;
+        }
+
+        var latest = answers.Max(static answer => answer.ReadAt);
+        core.Host.TryObserve(latest);
+        if (answers.SelectMany(static answer => answer.Rows).FirstOrDefault(
+            found => transaction.Rows.TryGetValue(found.Key, out var read) && read.Version != found.Version) is { } changed)
+        {
+            // No restart can help if an earlier statement had locked the row.
+            var conflict = OpenTransactionErrors.RowChanged(core.View, transaction, changed.Key);
+            _lost = transaction.LockedRows.Contains(changed.Key) ? conflict : null;
+            return conflict;
+        }
+
+        if (await reads.MoveTimestampAsync(scope, transaction, latest) is { } error)
+        {
+            return error;
+        }
+
+        foreach (var found in answers.Where(answer => answer.ReadAt == latest).SelectMany(static answer => answer.Rows))
+        {
+            if (transaction.Tables.ExpiringTableOf(found.Key) is null && transaction.Rows.Count < transaction.Limits.ReadsMax)
+            {
+                transaction.AddRow(found.Key, new(rows[found.Key].Table, rows[found.Key].Key, found.Version), found.Value);
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,87 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>The reason for a read. It decides whether the commit must check the read.</summary>
+internal enum ReadPurpose
+{
+    /// <summary>A write or a constraint depends on the read, so the commit checks it.</summary>
+    Write,
+
+    /// <summary>A plain read of a statement. READ COMMITTED forgets it.</summary>
+    Query,
+
+    /// <summary>A search for rows that are not locked. Its result is no consistent state, so every isolation level forgets it.</summary>
+    Queue,
+}
+
+/// <summary>The reads that the running statement has added to an open transaction, so that they can be taken back. Pure.</summary>
+/// <param name="transaction">The transaction.</param>
+/// <param name="forgetsQueries">True for READ COMMITTED.</param>
+internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQueries)
+{
+    /// <summary>Test builds only: READ COMMITTED also forgets the reads on which writes depend.</summary>
+    public const string BugForgetsAll = "locks.forgets-all-reads";
+
+    private readonly (HlcTimestamp At, Key? Key) _expiryBefore = (transaction.ExpiresAt, transaction.FirstToExpire);
+    private readonly Dictionary<Key, bool> _staysByRow = [];
+    private readonly List<(KeySpan Span, bool Stays)> _spans = [];
+    private (HlcTimestamp At, Key? Key) _stayingExpiry = (transaction.ExpiresAt, transaction.FirstToExpire);
+    private ScannedSpans? _spansBefore;
+
+    public ReadPurpose Purpose { get; set; }
+
+    private bool Stays => !(forgetsQueries && PlantedBug.Is(BugForgetsAll))
+        && (Purpose == ReadPurpose.Write || (Purpose == ReadPurpose.Query && !forgetsQueries));
+
+    /// <summary>Notes a row that is new among the reads of the transaction.</summary>
+    public void NoteAdded(Key key) => _staysByRow[key] = Stays;
+
+    /// <summary>Notes that a row was used again, maybe for another purpose.</summary>
+    public void NoteUsed(Key key)
+    {
+        if (Stays && _staysByRow.ContainsKey(key))
+        {
+            _staysByRow[key] = true;
+        }
+    }
+
+    /// <summary>Notes a span before it is added to the transaction.</summary>
+    public void NoteAdding(KeySpan span)
+    {
+        _spansBefore ??= transaction.Spans.Copy();
+        _spans.Add((span, Stays));
+    }
+
+    public void NoteExpiry(Key key, HlcTimestamp expiresAt) =>
+        _stayingExpiry = Stays && expiresAt < _stayingExpiry.At ? (expiresAt, key) : _stayingExpiry;
+
+    /// <summary>Returns the rows that the statement has read for the first time.</summary>
+    public IEnumerable<Key> Rows => _staysByRow.Keys;
+
+    public bool HasAdded(Key key) => _staysByRow.ContainsKey(key);
+
+    /// <summary>Takes back the reads that the commit need not check.</summary>
+    public void ForgetPlain() => Forget(keepsStaying: true, _stayingExpiry);
+
+    /// <summary>Takes back all reads.</summary>
+    public void ForgetAll() => Forget(keepsStaying: false, _expiryBefore);
+
+    private void Forget(bool keepsStaying, (HlcTimestamp At, Key? Key) expiry)
+    {
+        foreach (var (key, stays) in _staysByRow)
+        {
+            if (!(keepsStaying && stays))
+            {
+                transaction.ForgetRow(key);
+            }
+        }
+
+        var forgotten = _spans.FindAll(one => !(keepsStaying && one.Stays)).ConvertAll(static one => one.Span);
+        if (forgotten.Count > 0)
+        {
+            _spans.FindAll(one => keepsStaying && one.Stays).ForEach(one => _spansBefore!.Add(one.Span));
+            transaction.ForgetSpans(forgotten, _spansBefore!);
+        }
+
+        (transaction.ExpiresAt, transaction.FirstToExpire) = expiry;
+    }
+}

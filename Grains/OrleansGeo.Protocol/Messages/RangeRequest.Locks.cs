@@ -1,0 +1,64 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>A transaction that takes row locks, and the node that executes it.</summary>
+[Encoded]
+internal sealed record LockOwner(TransactionId Id, NodeId Node);
+
+/// <summary>A key and the transaction that has locked it.</summary>
+[Encoded]
+internal sealed record RowLock(Key Key, LockOwner Owner);
+
+/// <summary>A transaction with row locks, as its own node knows it.</summary>
+/// <param name="Id">The transaction.</param>
+/// <param name="Began">Its age.</param>
+/// <param name="IsRepeatable">The store can repeat it without its client.</param>
+/// <param name="WaitsFor">The lock for which it waits; null for none.</param>
+[Encoded]
+internal sealed record LockOwnerState(TransactionId Id, HlcTimestamp Began, bool IsRepeatable, RowLock? WaitsFor);
+
+// The operations and outcomes of row locks, all from ClusterVersion.TaggedFields. See docs/adr/0042.
+internal abstract partial record RangeOperation
+{
+    /// <summary>
+    /// Locks keys of the range in the memory of the leaseholder's node. Until all are locked, the answer is
+    /// <see cref="RangeOutcome.RowsLocked"/>. The owner then keeps its position in the queue, and asks again.
+    /// </summary>
+    /// <param name="Owner">The transaction.</param>
+    /// <param name="Keys">The keys, in the order in which they are locked.</param>
+    /// <param name="WaitMs">How long the answer may wait for a lock. With zero, all keys are locked at once, or none.</param>
+    /// <param name="ReadAt">
+    /// If set, the locked keys are read like those of a <see cref="TransactionalGet"/> with this lowest timestamp. Otherwise the answer is
+    /// a <see cref="RangeOutcome.ConditionChecked"/>.
+    /// </param>
+    [Encoded(160)]
+    public sealed record LockRows(LockOwner Owner, ImmutableArray<Key> Keys, int WaitMs, HlcTimestamp? ReadAt) : RangeOperation;
+
+    /// <summary>Releases some locks of a transaction on the receiving node, or all of them if no key is given.</summary>
+    [Encoded(161)]
+    public sealed record UnlockRows(TransactionId Owner, ImmutableArray<Key> Keys) : RangeOperation;
+
+    /// <summary>A write of a transaction with row locks. Only the locks of other transactions stop it.</summary>
+    [Encoded(162)]
+    public sealed record Holding(TransactionId Owner, RangeOperation Operation) : RangeOperation
+    {
+        /// <summary>The owner of a write that no lock stops.</summary>
+        public static TransactionId AnyOwner { get; } = new(0, 1);
+    }
+
+    /// <summary>Asks the gateway of the receiving node which of some transactions still need their locks, or the lock on one key.</summary>
+    [Encoded(163)]
+    public sealed record FindLockOwners(ImmutableArray<TransactionId> Owners, Key? Key) : RangeOperation;
+}
+
+internal abstract partial record RangeOutcome
+{
+    /// <summary>Other transactions have locked these keys. This copy of the operation has read and written nothing.</summary>
+    [Encoded(160)]
+    public sealed record RowsLocked(ImmutableArray<RowLock> Locks) : RangeOutcome;
+
+    /// <summary>The answer to <see cref="RangeOperation.FindLockOwners"/>. It leaves out the others.</summary>
+    [Encoded(161)]
+    public sealed record LockOwnersFound(ImmutableArray<LockOwnerState> Owners) : RangeOutcome;
+}

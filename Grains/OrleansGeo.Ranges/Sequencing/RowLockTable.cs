@@ -1,0 +1,149 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// The row locks of a node, and the transactions that wait for them in the order of their arrival. A transaction waits for one key at a
+/// time. A released lock goes directly to the first waiter, so no other request can take it in between. Pure.
+/// </summary>
+/// <param name="bytesMax">Above this estimate of its memory, free keys count as locked without being recorded.</param>
+internal sealed class RowLockTable(long bytesMax)
+{
+    /// <summary>Test builds only: a released lock goes to the waiter that came last.</summary>
+    public const string BugServesLast = "locks.serves-last-waiter";
+
+    private const int EntryBytes = 200;
+
+    private readonly Dictionary<Key, Entry> _locks = [];
+    private readonly SortedDictionary<TransactionId, Holder> _holders = [];
+    private long _bytes;
+
+    public int Count => _locks.Count;
+
+    /// <summary>The transactions that hold locks or wait for one, in the order of their ids.</summary>
+    public IReadOnlyCollection<Holder> Holders => _holders.Values;
+
+    public Holder? Find(TransactionId id) => _holders.GetValueOrDefault(id);
+
+    /// <summary>Returns the locks that other transactions have on some keys.</summary>
+    public ImmutableArray<RowLock> Against(IEnumerable<Key> keys, TransactionId self) =>
+    [
+        .. keys.Select(key => _locks.TryGetValue(key, out var entry) && entry.Holder.Owner.Id != self
+            ? new RowLock(key, entry.Holder.Owner) : null).OfType<RowLock>(),
+    ];
+
+    /// <summary>Locks keys in their order. It stops at the first that another transaction has locked, and joins its queue.</summary>
+    /// <returns>The transaction. It has all keys unless it <see cref="Holder.WaitsFor"/> one.</returns>
+    public Holder Lock(LockOwner owner, ImmutableArray<Key> keys)
+    {
+        if (!_holders.TryGetValue(owner.Id, out var holder))
+        {
+            _holders.Add(owner.Id, holder = new(owner));
+        }
+
+        foreach (var key in keys)
+        {
+            if (!_locks.TryGetValue(key, out var entry))
+            {
+                Add(holder, key);
+            }
+            else if (entry.Holder != holder)
+            {
+                if (holder.WaitsFor != key)
+                {
+                    StopWaiting(holder);
+                    (entry.Waiters ??= []).Add(holder);
+                    holder.WaitsFor = key;
+                }
+
+                break;
+            }
+        }
+
+        return holder;
+    }
+
+    /// <summary>Releases keys of a transaction, or with none all of them. It also leaves their queues.</summary>
+    /// <returns>The waiters that have got a lock.</returns>
+    public List<Holder> Unlock(Holder holder, ImmutableArray<Key> keys)
+    {
+        if (holder.WaitsFor is { } awaited && (keys.IsEmpty || keys.Contains(awaited)))
+        {
+            StopWaiting(holder);
+        }
+
+        var granted = new List<Holder>();
+        foreach (var key in keys.IsEmpty ? [.. holder.Keys] : keys)
+        {
+            if (holder.Keys.Remove(key) && PassOn(key) is { } next)
+            {
+                granted.Add(next);
+            }
+        }
+
+        if (holder is { Keys.Count: 0, WaitsFor: null })
+        {
+            _holders.Remove(holder.Owner.Id);
+        }
+
+        return granted;
+    }
+
+    private void Add(Holder holder, Key key)
+    {
+        if (_bytes < bytesMax)
+        {
+            _locks.Add(key, new() { Holder = holder });
+            holder.Keys.Add(key);
+            _bytes += EntryBytes + key.Length;
+        }
+    }
+
+    private Holder? PassOn(Key key)
+    {
+        var entry = _locks[key];
+        if (entry.Waiters is not { Count: > 0 } waiters)
+        {
+            _locks.Remove(key);
+            _bytes -= EntryBytes + key.Length;
+            return null;
+        }
+
+        entry.Holder = PlantedBug.Is(BugServesLast) ? waiters[^1] : waiters[0];
+        StopWaiting(entry.Holder);
+        entry.Holder.Keys.Add(key);
+        return entry.Holder;
+    }
+
+    private void StopWaiting(Holder holder)
+    {
+        if (holder.WaitsFor is { } key)
+        {
+            _locks[key].Waiters!.Remove(holder);
+            holder.WaitsFor = null;
+        }
+    }
+
+    /// <summary>A transaction with its locks on this node.</summary>
+    internal sealed class Holder(LockOwner owner)
+    {
+        public LockOwner Owner => owner;
+
+        public SortedSet<Key> Keys { get; } = [];
+
+        public Key? WaitsFor { get; set; }
+
+        /// <summary>Its request that waits for an answer; null between two requests.</summary>
+        public PostponedOperation? Request { get; set; }
+
+        /// <summary>The number of checks since its node last showed that it is alive.</summary>
+        public int SilentChecks { get; set; }
+    }
+
+    private sealed class Entry
+    {
+        public required Holder Holder { get; set; }
+
+        public List<Holder>? Waiters { get; set; }
+    }
+}

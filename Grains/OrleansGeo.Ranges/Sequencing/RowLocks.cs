@@ -1,0 +1,164 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Ranges;
+
+/// <summary>
+/// Grants the row locks of the ranges that this node leads. They only order the work of transactions, whose commits still check all that
+/// they have read. So they are kept in memory, and any of them may be lost. They belong to the node, and so outlast splits and merges.
+/// <para>
+/// A short transaction sends no message to keep its locks. When one has been silent for a second, this node asks its gateway, and drops
+/// its locks if it has ended or if no answer comes.
+/// </para>
+/// </summary>
+internal sealed class RowLocks(Node node, NodeScheduler scheduler)
+{
+    /// <summary>Test builds only: writes ignore row locks.</summary>
+    public const string BugWritesPass = "locks.writes-pass";
+
+    /// <summary>Test builds only: the locks of a transaction stay although its node does not answer.</summary>
+    public const string BugNeverExpire = "locks.never-expire";
+
+    /// <summary>Test builds only: locks expire although their transaction is alive.</summary>
+    public const string BugNeverConfirmed = "locks.never-confirmed";
+
+    private const long BytesMax = 64 << 20;
+    private const int HoldersMax = 20_000;
+    private const int ReportedMax = 1_000;
+    private const long CheckMs = 500;
+    private const int ChecksBeforeAsking = 2;
+    private const int SilentChecksMax = 6;
+
+    private readonly RowLockTable _table = new(BytesMax);
+    private bool _isCheckScheduled;
+
+    public int Count => _table.Count;
+
+    /// <summary>The answer to writes of keys that other transactions have locked; null if there are none. Shared locks only read.</summary>
+    public RangeOutcome.RowsLocked? Against(in Caller caller, ImmutableArray<KeyWrite> writes) =>
+        _table.Count > 0 && caller.LockOwner != RangeOperation.Holding.AnyOwner && !PlantedBug.Is(BugWritesPass)
+        && _table.Against(writes.Where(static write => !write.IsSharedLock).Select(static write => write.Key), caller.LockOwner)
+            is { IsEmpty: false } locks
+            ? new([.. locks.Take(ReportedMax)])
+            : null;
+
+    /// <summary>True if the owner now has all keys. Otherwise the request is answered, or enters its range again later.</summary>
+    public bool TryLock(RangeId range, Caller caller, RangeOperation.LockRows request)
+    {
+        if (request.WaitMs == 0 && _table.Against(request.Keys, request.Owner.Id) is { IsEmpty: false } locks)
+        {
+            node.Reply(caller, new RangeOutcome.RowsLocked(locks));
+            return false;
+        }
+
+        if (_table.Holders.Count >= HoldersMax && _table.Find(request.Owner.Id) is null)
+        {
+            node.Reply(caller, new RangeOutcome.Overloaded("transactions with row locks"));
+            return false;
+        }
+
+        var holder = _table.Lock(request.Owner, request.Keys);
+        holder.SilentChecks = 0;
+        ScheduleCheck();
+        if (holder.WaitsFor is not { } awaited || !request.Keys.Contains(awaited))
+        {
+            return true;
+        }
+
+        var (earlier, waiting) = (holder.Request, new PostponedOperation(caller.From, range, caller, request));
+        holder.Request = waiting;
+        node.Timers.At(node.Clock.Mono().AddMicros(request.WaitMs * 1_000L), () => EndWait(holder, waiting));
+        if (earlier is not null)
+        {
+            node.Reply(earlier.Caller, OutcomeOfWait(holder));
+        }
+
+        return false;
+    }
+
+    /// <inheritdoc cref="RangeOperation.UnlockRows"/>
+    public void Unlock(TransactionId owner, ImmutableArray<Key> keys)
+    {
+        if (_table.Find(owner) is not { } holder)
+        {
+            return;
+        }
+
+        // An answer may release the next lock at once, so a long queue would nest too deeply.
+        foreach (var next in _table.Unlock(holder, keys))
+        {
+            if (next.Request is { } request)
+            {
+                next.Request = null;
+                scheduler.Post(_ => node.Guard(request, static (node, request) => request.Enter(node)), null);
+            }
+        }
+    }
+
+    private void EndWait(RowLockTable.Holder holder, PostponedOperation request)
+    {
+        if (ReferenceEquals(holder.Request, request))
+        {
+            holder.Request = null;
+            node.Reply(request.Caller, OutcomeOfWait(holder));
+        }
+    }
+
+    private RangeOutcome OutcomeOfWait(RowLockTable.Holder holder) => holder.WaitsFor is { } key
+        ? new RangeOutcome.RowsLocked(_table.Against([key], holder.Owner.Id))
+        : new RangeOutcome.Expired(false);
+
+    private void ScheduleCheck()
+    {
+        if (!_isCheckScheduled && _table.Holders.Count > 0)
+        {
+            _isCheckScheduled = true;
+            node.Timers.At(node.Clock.Mono().AddMicros(CheckMs * 1_000), Check);
+        }
+    }
+
+    // It counts checks instead of time, so a pause of this node costs no lock.
+    private void Check()
+    {
+        _isCheckScheduled = false;
+        var silent = new List<LockOwner>();
+        foreach (var holder in _table.Holders.ToArray())
+        {
+            if (++holder.SilentChecks > SilentChecksMax && !PlantedBug.Is(BugNeverExpire))
+            {
+                Unlock(holder.Owner.Id, []);
+            }
+            else if (holder.SilentChecks >= ChecksBeforeAsking && !PlantedBug.Is(BugNeverConfirmed))
+            {
+                silent.Add(holder.Owner);
+            }
+        }
+
+        foreach (var owners in silent.GroupBy(static owner => owner.Node, static owner => owner.Id))
+        {
+            _ = ConfirmAsync(owners.Key, [.. owners]);
+        }
+
+        ScheduleCheck();
+    }
+
+    private async Task ConfirmAsync(NodeId gateway, ImmutableArray<TransactionId> owners)
+    {
+        var timeout = TimeSpan.FromMilliseconds(CheckMs * SilentChecksMax);
+        var answer = await node.CallAsync(
+            gateway, SystemKeys.RangeId, new RangeOperation.FindLockOwners(owners, null), timeout, CancellationToken.None);
+        if (answer.Outcome is not RangeOutcome.LockOwnersFound found)
+        {
+            return;
+        }
+
+        foreach (var alive in found.Owners)
+        {
+            _table.Find(alive.Id)?.SilentChecks = 0;
+        }
+
+        foreach (var ended in owners.Except(found.Owners.Select(static alive => alive.Id)))
+        {
+            Unlock(ended, []);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Chooses the keys that the statements of a <see cref="SqlTransaction"/> lock: those of the rows that they change or select FOR UPDATE,
+/// and those of new rows and new unique values. Each method returns the error that ends the statement, or null.
+/// </summary>
+internal sealed class StatementLocks(GatewayServices core, RowServices services, OpenTransaction state, LockHolder holder)
+{
+    private readonly TransactionRowLocator _locator = new(core, new(core, services.TransactionReads));
+
+    public LockingTransaction Transaction { get; } = new(core, new(core, services.TransactionReads), state, holder);
+
+    /// <summary>True while a read runs that locks the rows which it finds by a unique key, because the statement will need them.</summary>
+    public bool LocksWhileReading { get; private set; }
+
+    /// <summary>Runs a read of a plan. Its purpose decides whether the commit checks it.</summary>
+    public async Task<T> ReadAsync<T>(RowLocking locking, bool isOneSpan, Func<Task<T>> read)
+    {
+        var statement = state.Statement!;
+        (statement.Purpose, LocksWhileReading) =
+            (locking == RowLocking.SkipLocked ? ReadPurpose.Queue : ReadPurpose.Query, locking == RowLocking.Wait && isOneSpan);
+        try
+        {
+            return await read();
+        }
+        finally
+        {
+            (statement.Purpose, LocksWhileReading) = (ReadPurpose.Write, false);
+        }
+    }
+
+    /// <summary>Locks and reads keys in one call, before it is known whether their rows match.</summary>
+    public async Task<GeoError?> LockCandidatesAsync(RequestState scope, Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> rows) =>
+        (await Transaction.LockAsync(scope, rows, LockWaiting.Wait, isNeeded: false)).Error;
+
+    /// <summary>Does the same for rows. It leaves out those with several places, whose absent keys would cause deadlocks.</summary>
+    public Task<GeoError?> LockCandidatesAsync(RequestState scope, IEnumerable<RowLocations> rows) =>
+        LockCandidatesAsync(scope, Named(rows.Where(static row => row.Places.Length == 1).Select(static row => (row, row.Places[0]))));
+
+    /// <summary>Locks rows that the statement has seen. Returns for each whether it was not skipped.</summary>
+    public async Task<(bool[] IsTaken, GeoError? Error)> LockAsync(RequestState scope, RowLocations[] rows, RowLocking locking)
+    {
+        RowLocations[] unplaced = [.. rows.Where(static row => row.HasSeveralPlaces)];
+        var (found, unread) = unplaced.Length == 0 ? ([], null)
+            : await ReadAsync(RowLocking.SkipLocked, isOneSpan: false, () => _locator.FindAsync(scope, state, unplaced));
+        if (found is null)
+        {
+            return ([], unread);
+        }
+
+        var places = Array.ConvertAll(rows, row => row.Places is [var only] ? only : TransactionRowLocator.Seen(state, row, found)?.Key);
+        var waiting = locking == RowLocking.NoWait ? LockWaiting.Fail
+            : locking == RowLocking.SkipLocked ? LockWaiting.Skip : LockWaiting.Wait;
+        var (skipped, error) = await Transaction.LockAsync(
+            scope, Named(rows.Zip(places).Where(static one => one.Second is not null).Select(static one => (one.First, one.Second!.Value))),
+            waiting, isNeeded: true);
+        return (Array.ConvertAll(places, place => place is not { } key || !skipped.Contains(key)), error);
+    }
+
+    /// <summary>Locks the rows of writes before these are applied. A random key is taken as free instead.</summary>
+    public async Task<GeoError?> LockRowsAsync(RequestState scope, StepWrite[] writes, string caller)
+    {
+        var inserts = new List<(RowLocations Row, Key Place)>();
+        foreach (var insert in writes.Where(static write => write.Write.Kind == WriteKind.Insert && !write.IsNewEverywhere))
+        {
+            if (RowLayout.Of(insert.Row.Table).KeyPositions.Any(insert.RandomColumns.Contains))
+            {
+                state.AssumeRandom(insert.NewPlace(caller), insert.Row.Table, insert.Row.Key);
+            }
+            else
+            {
+                inserts.Add((insert.Row, insert.NewPlace(caller)));
+            }
+        }
+
+        RowLocations[] changed = [.. writes.Where(static write => write.Write.Kind != WriteKind.Insert).Select(static write => write.Row)];
+        return (changed.Length == 0 ? null : (await LockAsync(scope, changed, RowLocking.Wait)).Error)
+            ?? (inserts.Count == 0 ? null : (await Transaction.LockAsync(scope, Named(inserts), LockWaiting.Wait, isNeeded: true)).Error);
+    }
+
+    /// <summary>Locks the other keys that the applied writes have read and changed, such as new unique values.</summary>
+    public async Task<GeoError?> LockEntriesAsync(RequestState scope)
+    {
+        var keys = !Transaction.HasRoom ? [] : state.Statement!.Rows.Where(key => state.Writes.ContainsKey(key) && !holder.Has(key))
+            .ToDictionary(static key => key, key => (state.Rows[key].Table, state.Rows[key].Key));
+        return keys.Count == 0 ? null : (await Transaction.LockAsync(scope, keys, LockWaiting.Wait, isNeeded: true)).Error;
+    }
+
+    private static Dictionary<Key, (string Table, ImmutableArray<Datum> Key)> Named(IEnumerable<(RowLocations Row, Key Place)> rows) =>
+        rows.DistinctBy(static one => one.Place)
+            .ToDictionary(static one => one.Place, static one => (one.Row.Table.Spec.Name, one.Row.Key));
+}
+
+/// <summary>The calls of one read of a plan, in a transaction that takes locks.</summary>
+internal sealed class LockingReads(IStoreReads reads, StatementLocks locks, RowLocking locking, bool isOneSpan) : IStoreReads
+{
+    public Task<ImmutableArray<VersionedRow>> ReadAsync(TableInfo table, ImmutableArray<ImmutableArray<Datum>> keys, bool isOnlyCall) =>
+        locks.ReadAsync(locking, isOneSpan, () => reads.ReadAsync(table, keys, isOnlyCall));
+
+    public Task<ScanPage[]> ScanAsync(TableInfo table, IReadOnlyList<ScanRequest> scans, bool isOnlyCall) =>
+        locks.ReadAsync(locking, isOneSpan, () => reads.ScanAsync(table, scans, isOnlyCall));
+}

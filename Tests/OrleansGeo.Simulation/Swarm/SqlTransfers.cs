@@ -1,0 +1,183 @@
+using System.Globalization;
+using OrleansGeo.Expressions;
+using OrleansGeo.Simulation.Cluster;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Simulation.Swarm;
+
+/// <summary>
+/// Connections transfer money in transactions of several requests, at both isolation levels, beside transfers in one request. They lock
+/// the accounts in any order, and write balances that they have computed. Each balance is the sum of its entries in the ledger, a
+/// committed transfer is in the ledger, and a failed one is not, unless its error was 40003. No lock stays behind.
+/// </summary>
+internal sealed class SqlTransfers : SwarmFeature
+{
+    private const string Committed = "transfers with row locks";
+    private const string Database = "sqltransfers";
+    private const int Accounts = 5;
+    private const int Clients = 4;
+
+    private const string WrongBalances = """
+        SELECT id, v FROM accounts a
+        WHERE v <> (SELECT coalesce(sum(l.v * ((target = a.id)::int - (source = a.id)::int)), 0) FROM ledger l)
+        """;
+
+    private readonly SortedDictionary<long, (bool IsCommitted, string Answer)> _outcomes = [];
+    private long _transfers;
+
+    public override IEnumerable<string> Events => [Committed];
+
+    public override async Task SetUpAsync()
+    {
+        await MustAsync((store, options) => store.CreateDatabaseAsync(new(Database, Run.Regions[0], [.. Run.Regions]), options, default));
+        TableLocality[] localities =
+        [
+            new TableLocality.Regional(), new TableLocality.Regional(), new TableLocality.Regional(Run.Regions[^1]),
+            new TableLocality.RegionalByRow("region"), new TableLocality.Global(),
+        ];
+        var (number, region) = (DatumType.Int64, new ColumnSpec("region", DatumType.String));
+        TableSpec[] specs =
+        [
+            new("accounts", [new("id", number), new("u", number), new("v", number), region], ["id"], Pick(localities))
+            {
+                Indexes = [new("byU", ["u"], Unique: true)],
+            },
+            new("ledger", [new("id", number), new("source", number), new("target", number), new("v", number), region], ["id"],
+                Pick(localities)),
+        ];
+        foreach (var spec in specs)
+        {
+            await MustAsync((store, options) => store.CreateTableAsync(Database, spec, options, default));
+        }
+
+        await ExecuteAsync($"INSERT INTO accounts (id, u, v) SELECT n, n, 0 FROM generate_series(1, {Accounts}) n");
+    }
+
+    public override Task RunAsync() => Task.WhenAll(
+    [
+        .. Enumerable.Range(0, Clients).Select(_ => RepeatAsync(400, TransferAsync)), RepeatAsync(1_500, TransferAtOnceAsync),
+        RepeatAsync(900, AuditAsync),
+    ]);
+
+    public override string? FirstUnsettled() =>
+        Running.FirstOrDefault(static node => node.IncomingRequests.RowLocks.Count > 0) is { } locked ? $"{locked.Id} has row locks" : null;
+
+    public override async Task CheckAsync()
+    {
+        if ((await ExecuteAsync(WrongBalances)).Items[0].Rows is [var wrong, ..])
+        {
+            Fail($"an update was lost: account {wrong[0]} has {wrong[1]}, which is not the sum of its entries in the ledger");
+        }
+
+        var stored = (await ExecuteAsync("SELECT id FROM ledger")).Items[0].Rows.Select(static row => row[0].AsInt64()).ToHashSet();
+        foreach (var (id, (isCommitted, answer)) in _outcomes.Where(one => one.Value.IsCommitted != stored.Contains(one.Key)))
+        {
+            Fail($"transfer {id} was answered with {answer}, but is {(isCommitted ? "not " : "")}in the ledger");
+        }
+
+        Run.World.Count(Committed, _outcomes.Count(static one => one.Value.IsCommitted));
+    }
+
+    private Task<SqlResults> ExecuteAsync(string text) =>
+        MustAsync((store, options) => store.ExecuteSqlAsync(Database, new(text, []), ReadBound.Strong, options, default));
+
+    private SimSqlConnection? Connect() =>
+        Pick([.. Cluster.Cluster.Nodes.Values]).Store is { } store ? new(store, Database) { Options = new(TimeSpan.FromSeconds(4)) } : null;
+
+    private (long Id, long Source, long Target, long Amount, string Entry) Draw()
+    {
+        var (id, source, target, amount) = (++_transfers, Prng.Between(1, Accounts), Prng.Between(1, Accounts), Prng.Between(1, 9));
+        return (id, source, target, amount, $"INSERT INTO ledger (id, source, target, v) VALUES ({id}, {source}, {target}, {amount})");
+    }
+
+    private async Task TransferAtOnceAsync()
+    {
+        var (id, source, target, amount, entry) = Draw();
+        if (Connect() is { } connection)
+        {
+            Note(id, await connection.QueryAsync($"UPDATE accounts SET v = v - {amount} WHERE id = {source}; "
+                + $"UPDATE accounts SET v = v + {amount} WHERE u = {target}; {entry}"));
+        }
+    }
+
+    private async Task TransferAsync()
+    {
+        if (Connect() is not { } connection)
+        {
+            return;
+        }
+
+        var ((id, source, target, amount, entry), isSerializable) = (Draw(), Prng.Chance(0.5));
+        string[] locks = ["FOR UPDATE", "FOR SHARE", "FOR UPDATE NOWAIT", "FOR UPDATE SKIP LOCKED", isSerializable ? "" : "FOR UPDATE"];
+        string Row(long account) => Pick([$"id = {account}", $"u = {account}", $"id + 0 = {account}"]);
+        var reply = await connection.QueryAsync($"BEGIN ISOLATION LEVEL {(isSerializable ? "SERIALIZABLE" : "READ COMMITTED")}; "
+            + $"SELECT v FROM accounts WHERE {Row(source)} {Pick(locks)}");
+        var isFound = long.TryParse(reply.Rows.FirstOrDefault()?[0], CultureInfo.InvariantCulture, out var balance);
+        string[] steps = !isFound ? [] :
+        [
+            $"UPDATE accounts SET v = {balance - amount} WHERE {Row(source)}",
+            $"UPDATE accounts SET v = v + {amount} WHERE {Row(target)}", entry,
+        ];
+        foreach (var step in steps)
+        {
+            await DelayAsync(1, Prng.Chance(0.05) ? 1_500 : 30);
+            reply = reply.Error is null ? await connection.QueryAsync(step) : reply;
+        }
+
+        if (isFound && reply.Error is null && Prng.Chance(0.9))
+        {
+            Note(id, await connection.QueryAsync("COMMIT"));
+            return;
+        }
+
+        RequireExpected(id, reply);
+        _outcomes[id] = (false, reply.State ?? "ROLLBACK");
+        await connection.QueryAsync("ROLLBACK");
+    }
+
+    private void Note(long id, SimSqlAnswer commit)
+    {
+        RequireExpected(id, commit);
+        if (commit.State != SqlStates.OutcomeUnknown)
+        {
+            _outcomes[id] = (commit.Error is null, commit.Error?.ToString() ?? "COMMIT");
+        }
+    }
+
+    private void RequireExpected(long id, SimSqlAnswer reply)
+    {
+        if (reply.State is not (null or ['4', '0', ..] or ['5', '3' or '7', ..] or SqlStates.LockNotAvailable or SqlStates.SnapshotTooOld))
+        {
+            Fail($"transfer {id} was refused: {reply.Error}");
+        }
+    }
+
+    // READ COMMITTED shows one state within a statement, and SERIALIZABLE within a transaction that commits.
+    private async Task AuditAsync()
+    {
+        if (Connect() is not { } connection)
+        {
+            return;
+        }
+
+        string[] steps = Prng.Chance(0.5) ? ["BEGIN ISOLATION LEVEL READ COMMITTED", "SELECT v FROM accounts", "COMMIT"]
+            : ["BEGIN", $"SELECT v FROM accounts WHERE id = 1 {Pick(["", "FOR UPDATE"])}", "SELECT v FROM accounts WHERE u > 1", "COMMIT"];
+        var balances = new List<long>();
+        foreach (var step in steps)
+        {
+            var reply = await connection.QueryAsync(step);
+            if (reply.Error is not null)
+            {
+                await connection.QueryAsync("ROLLBACK");
+                return;
+            }
+
+            balances.AddRange(reply.Rows.Select(static row => long.Parse(row[0]!, CultureInfo.InvariantCulture)));
+        }
+
+        if (balances.Count != Accounts || balances.Sum() != 0)
+        {
+            Fail($"the accounts do not add up after {steps[0]}: {string.Join(' ', balances)}");
+        }
+    }
+}
