@@ -99,6 +99,7 @@ public static class AllowedReferences
         ],
         ["Samples.Client"] = ["Abstractions", "Tables", "Client"],
         ["Samples.Shop"] = ["Primitives", "Abstractions", "Tables", "Client"],
+        ["Samples.EfCore"] = [],
         ["Samples.Walks"] = ["Tables", "Sdk"],
         ["Samples.AppHost"] = ["Aspire", "Samples.Walks"],
         ["Samples.OwnSilo"] = ["Abstractions", "Tables", "Sdk", "Grains", "Clustering", "Api", "WebConsole"],
