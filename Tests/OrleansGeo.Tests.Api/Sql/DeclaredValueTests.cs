@@ -45,7 +45,7 @@ public sealed class DeclaredValueTests(EngineApi engine) : IClassFixture<EngineA
         }
 
         Assert.Equal($"k,free,wide,small\n1,79228162514264337593543950336,{Largest}.3,1.00\n", await ExportAsync("sums"));
-        Assert.Contains("overflow", (await IncrementAsync("sums", "k,wide\n1,1e30\n")).Text, StringComparison.Ordinal);
+        Assert.Contains("value-does-not-fit", (await IncrementAsync("sums", "k,wide\n1,1e30\n")).Text, StringComparison.Ordinal);
     }
 
     [Fact]
