@@ -86,16 +86,13 @@ internal sealed class Pushdown
         {
             var project = node as ProjectNode;
             var filter = (project?.Input ?? node) as FilterNode;
-            return (filter?.Input ?? project?.Input ?? node) is ScanNode scan && !found.ContainsKey(scan) && !IsByKey(scan) && accepts(scan)
+            return (filter?.Input ?? project?.Input ?? node) is ScanNode scan && !found.ContainsKey(scan) && !scan.IsByKey && accepts(scan)
                 ? new(scan, filter?.Condition, project?.Items ?? [])
                 : null;
         }
     }
 
     private static PlanNode Unprojected(PlanNode node) => node is ProjectNode project ? project.Input : node;
-
-    private static bool IsByKey(ScanNode scan) =>
-        scan.Access is { Index: null, Prefix.IsEmpty: false } && scan.Access.Prefix.Length == scan.Table.PrimaryKey.Length;
 
     private PushedWork? Aggregate(AggregateNode node) =>
         node.Aggregates.All(static one => one is { Distinct: false, Order.IsEmpty: true, Call.CanMerge: true })

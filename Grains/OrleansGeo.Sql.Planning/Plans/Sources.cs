@@ -17,6 +17,9 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
     /// <summary>How the statement locks those of the rows that it keeps or changes.</summary>
     public RowLocking Locking { get; init; }
 
+    /// <summary>Whether each span is a whole primary key, and so has at most one row.</summary>
+    public bool IsByKey => Access is { Index: null, Prefix.IsEmpty: false } && Access.Prefix.Length == Table.PrimaryKey.Length;
+
     public override ImmutableArray<PlanColumn> Columns => Output;
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>

@@ -62,8 +62,7 @@ internal sealed class StatementAccess
     }
 
     private PlannedRead ReadOf(ScanNode scan, bool isRepeated) => new(
-        StoreCatalog.InfoOf(scan.Table), PlacesOf(ScanRegions.Of(scan, _context)),
-        scan.Access is { Index: null, Prefix.IsEmpty: false } && scan.Access.Prefix.Length == scan.Table.PrimaryKey.Length,
+        StoreCatalog.InfoOf(scan.Table), PlacesOf(ScanRegions.Of(scan, _context)), scan.IsByKey,
         !StoreFragments.AreTakenBy(scan), isRepeated)
     {
         IsByIndex = scan.Access.Index is not null,

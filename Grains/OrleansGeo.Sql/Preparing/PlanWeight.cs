@@ -30,8 +30,8 @@ internal static class PlanWeight
 
     private static bool IsLight(PlanNode node) => node switch
     {
-        ScanNode { Access: { Index: null, Prefix: var key }, Table.PrimaryKey.Length: > 0 and var length } scan =>
-            key.Length == length && key.All(static one => one.IsSingleValue) && scan.Output.All(static column => IsPlain(column.Type)),
+        ScanNode { IsByKey: true } scan =>
+            scan.Access.Prefix.All(static one => one.IsSingleValue) && scan.Output.All(static column => IsPlain(column.Type)),
         _ => node is ValuesNode or FilterNode or ProjectNode or LimitNode or LockNode or WriteNode,
     };
 
