@@ -202,14 +202,21 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
     private RangeOutcome Get(RangeOperation.Get get, HlcTimestamp at, bool strong, bool record)
     {
         var values = ImmutableArray.CreateBuilder<FoundValue>(get.Keys.Length);
-        var work = 0;
+
+        // A read that cannot end here does not begin here: one cursor for all keys is cheaper than one for each.
+        var workLeft = data.Rows.Limits.KeysWork;
+        workLeft = (get.Keys.Length - 1L) * MvccReader.SeekWork < workLeft ? workLeft : 0;
         foreach (var key in get.Keys)
         {
-            Record(record, KeySpan.Of(key), at);
-            if (work < data.Rows.Limits.KeysWork)
+            if (record)
+            {
+                data.Reads.Record(key, at);
+            }
+
+            if (workLeft > 0)
             {
                 values.Add(data.Rows.Find(key, at));
-                work += LongLookup.WorkOf(values[^1]);
+                workLeft -= LongLookup.WorkOf(values[^1]);
             }
         }
 

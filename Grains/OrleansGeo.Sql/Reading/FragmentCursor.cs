@@ -84,7 +84,8 @@ internal sealed class FragmentCursor
         Key[] sorted = [.. keys.Distinct().Order()];
         var found = await _thread.OnNodeAsync(() => _reads.LookUpAsync(_scan, sorted));
         var bytes = found.Values.Sum(static row => (long)(row.Value?.Length ?? 0));
-        _lookups = (int)Math.Clamp(keys.Count * BatchBytes / (bytes + 1), 1, Math.Min(4 * _lookups, BatchRows));
+        var lookupsMax = _scan.ReadsAll ? BatchRows : Math.Min(4 * _lookups, BatchRows);
+        _lookups = (int)Math.Clamp(keys.Count * BatchBytes / (bytes + 1), 1, lookupsMax);
         return
         [
             .. entries.Select((entry, i) => (entry.Partition, Row: found[keys[i]]))

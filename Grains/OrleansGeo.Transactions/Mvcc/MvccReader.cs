@@ -13,6 +13,10 @@ internal sealed class MvccReader
     public const int BytesPerWork = 256;
 
     private const int VersionsBeforeSeek = 4;
+
+    // Near keys differ only in their last byte, which two bytes of the escaping follow.
+    private const int NearSuffixBytes = 3;
+
     private readonly CodecWriter _start = new();
     private readonly CodecWriter _end = new();
     private readonly MvccScan _scan = new();
@@ -31,7 +35,8 @@ internal sealed class MvccReader
     {
         MvccKey.Encode(_start, key, at);
         MvccKey.EncodeEnd(_end, key);
-        var found = cursor.SeekAtOrAfter(_start.Written) && cursor.Key.SequenceCompareTo(_end.Written) < 0;
+        var found = (TryStepToStart(cursor) ? cursor.IsValid : cursor.SeekAtOrAfter(_start.Written))
+            && cursor.Key.SequenceCompareTo(_end.Written) < 0;
         value = found ? MvccValue.Decode(MvccKey.TimestampOf(cursor.Key), cursor.Value) : default;
         return found;
     }
@@ -161,6 +166,11 @@ internal sealed class MvccReader
     /// </summary>
     public Key? VisitRows(IOrderedCursor cursor, HlcTimestamp? since, HlcTimestamp at, MvccScanLimits limits, MvccRowVisitor visit) =>
         _scan.VisitRows(cursor, since, at, limits, visit);
+
+    // Keys that are read together are often consecutive. A step towards a far key could pass many entries that the engine has deleted.
+    private bool TryStepToStart(IOrderedCursor cursor) => cursor.IsValid
+        && cursor.Key.StartsWith(_end.Written[..^NearSuffixBytes]) && cursor.Key.SequenceCompareTo(_start.Written) < 0
+        && (!cursor.MoveNext() || cursor.Key.SequenceCompareTo(_start.Written) >= 0);
 
     private bool SeekVersion(IOrderedCursor cursor, HlcTimestamp at)
     {

@@ -26,6 +26,23 @@ public sealed class MvccReaderTests
     }
 
     [Fact]
+    public void One_cursor_finds_the_versions_of_keys_in_any_order()
+    {
+        var chance = new Prng(11);
+        for (var round = 0; round < 300; round++)
+        {
+            var (model, bounds) = (VersionModel.Random(chance, 40), MvccKey.SpanBounds(s_all));
+            var keys = Enumerable.Range(0, 40).Select(_ => Draw.Key(chance, 2)).Where(key => s_all.Contains(key)).ToList();
+            using var cursor = model.Storage.OpenCursor(bounds.Start, bounds.End);
+            foreach (var key in keys.Concat(keys.Order()))
+            {
+                var at = Draw.Timestamp(chance, 13);
+                AssertSame(model.NewestAt(key, at), _reader.TrySeek(cursor, key, at, out var value), value);
+            }
+        }
+    }
+
+    [Fact]
     public void Visits_together_show_the_rows_at_a_timestamp_or_those_that_changed()
     {
         var chance = new Prng(21);
