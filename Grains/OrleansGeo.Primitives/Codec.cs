@@ -137,6 +137,18 @@ public ref struct CodecReader(ReadOnlySpan<byte> source)
     /// <summary>Reads an unsigned integer.</summary>
     public ulong ReadUInt64()
     {
+        // Most counts, lengths and ids have one byte. This part is small enough to be inlined.
+        if (_rest is not [< 0x80 and var first, ..])
+        {
+            return ReadLongUInt64();
+        }
+
+        _rest = _rest[1..];
+        return first;
+    }
+
+    private ulong ReadLongUInt64()
+    {
         ulong value = 0;
         var rest = _rest;
         for (var (i, shift) = (0, 0); shift < 64; i++, shift += 7)

@@ -63,7 +63,17 @@ internal sealed class StoredColumns
         : _sources[slot].Missing;
 
     /// <summary>Returns the function that gives the value of a source as SQL sees it.</summary>
-    public Evaluator ReaderOf(int slot, StoredType type) => (_, context) => type.ToSql(Read(slot), context);
+    public Evaluator ReaderOf(int slot, StoredType type) => type.Sql switch
+    {
+        // The most frequent types are read without a Datum.
+        { IsInteger: true } => (_, context) => FieldOf(slot) is [(byte)DatumType.Int64, .. var number]
+            ? SqlValue.Int64(new CodecReader(number).ReadInt64())
+            : type.ToSql(Read(slot), context),
+        { Kind: TypeKind.Text or TypeKind.VarChar } => (_, context) => FieldOf(slot) is [(byte)DatumType.String, ..] field
+            ? SqlValue.Text(TextOf(field))
+            : type.ToSql(Read(slot), context),
+        _ => (_, context) => type.ToSql(Read(slot), context),
+    };
 
     /// <summary>Returns the row with only the columns of the sources. The bytes are in <paramref name="buffer"/>.</summary>
     public ReadOnlySpan<byte> Project(CodecWriter buffer)
@@ -81,16 +91,22 @@ internal sealed class StoredColumns
         return buffer.Written;
     }
 
-    private Datum ValueOf(ReadOnlySpan<byte> field)
+    private Datum ValueOf(ReadOnlySpan<byte> field) =>
+        RowCodec.TextOfField(field) is { Length: > 0 and <= CachedTextBytesMax } utf8 ? Cached(field, utf8) : RowCodec.ReadField(field);
+
+    private string TextOf(ReadOnlySpan<byte> field) => RowCodec.TextOfField(field) is { Length: > 0 and <= CachedTextBytesMax } utf8
+        ? Cached(field, utf8).AsString()
+        : RowCodec.ReadField(field).AsString();
+
+    private ref readonly Datum Cached(ReadOnlySpan<byte> field, ReadOnlySpan<byte> utf8)
     {
-        var utf8 = RowCodec.TextOfField(field);
-        if (utf8.Length is 0 or > CachedTextBytesMax)
+        ref var cached = ref (_texts ??= new Datum[CachedTexts])[((7 * utf8.Length) + (3 * utf8[0]) + utf8[^1]) % CachedTexts];
+        if (cached.IsNull || !Ascii.Equals(utf8, cached.AsString()))
         {
-            return RowCodec.ReadField(field);
+            cached = RowCodec.ReadField(field);
         }
 
-        ref var cached = ref (_texts ??= new Datum[CachedTexts])[((7 * utf8.Length) + (3 * utf8[0]) + utf8[^1]) % CachedTexts];
-        return !cached.IsNull && Ascii.Equals(utf8, cached.AsString()) ? cached : cached = RowCodec.ReadField(field);
+        return ref cached;
     }
 
     private Range[] Fields()

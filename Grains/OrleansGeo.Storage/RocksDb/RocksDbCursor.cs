@@ -15,6 +15,10 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
     private readonly NativeHandle _iterator;
     private bool _isValid;
 
+    // Readers ask for the key of a position several times.
+    private byte* _key;
+    private int _keyLength;
+
     internal RocksDbCursor(
         RocksDbEngine engine, NativeHandle db, nint snapshot, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isBulk,
         HandleCount count)
@@ -49,9 +53,7 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
         get
         {
             ThrowIfNotPositioned();
-            nuint length;
-            var bytes = RocksDbNative.IteratorKey(_iterator.Value, &length);
-            return new(bytes, (int)length);
+            return new(_key, _keyLength);
         }
     }
 
@@ -136,7 +138,13 @@ internal sealed unsafe class RocksDbCursor : IOrderedCursor
     private bool UpdateIsValid()
     {
         _isValid = RocksDbNative.IteratorValid(_iterator.Value) != 0;
-        if (!_isValid)
+        if (_isValid)
+        {
+            nuint length;
+            _key = RocksDbNative.IteratorKey(_iterator.Value, &length);
+            _keyLength = (int)length;
+        }
+        else
         {
             byte* error = null;
             RocksDbNative.IteratorError(_iterator.Value, &error);
