@@ -58,6 +58,9 @@ internal sealed class Gateway : INodeGateway, IForwardingStore
     /// <summary>Returns a table that this node knows, or null. Can be called from any thread, because the view is immutable.</summary>
     public TableInfo? FindTable(TableRef table) => _host.System.FindTable(table)?.Info;
 
+    /// <summary>True if a request that may be bulk work has been small on this node. Can be called from any thread.</summary>
+    public bool IsKnownAsSmall(object request) => request is ExecuteSql sql && _core.SmallStatements.Contains(sql);
+
     public void RunJobs() => _operations.Runner.RunOnLeader();
 
     public void RunLocalJobs() => _operations.Runner.RunOnEveryNode();

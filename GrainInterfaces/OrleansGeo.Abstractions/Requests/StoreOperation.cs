@@ -56,6 +56,8 @@ internal sealed class StoreOperation<T>(
         StoreRequest<T> request, StoreOperation<T> operation, byte version, RequestOptions options, CancellationToken cancellation)
         : ReceivedRequest
     {
+        public override object Request => request;
+
         public override bool IsBulk => request.IsBulk;
 
         public override async Task<byte[]> AnswerAsync(IGeoStore store, Func<Func<byte[]>, Task<byte[]>>? runEncoding = null)

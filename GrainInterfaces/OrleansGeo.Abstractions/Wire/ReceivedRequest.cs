@@ -3,6 +3,9 @@ namespace OrleansGeo.Wire;
 /// <summary>A request that was read from bytes, and is answered with bytes.</summary>
 internal abstract class ReceivedRequest
 {
+    /// <summary>The <see cref="Requests.StoreRequest{T}"/>.</summary>
+    public abstract object Request { get; }
+
     /// <inheritdoc cref="Requests.StoreRequest{T}.IsBulk"/>
     public abstract bool IsBulk { get; }
 

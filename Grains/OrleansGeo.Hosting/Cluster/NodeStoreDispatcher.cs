@@ -59,12 +59,24 @@ internal sealed class NodeStoreDispatcher(Gateway gateway, NodeScheduler schedul
     /// whether the request was executed. If the node stops before, there is no answer.
     /// </summary>
     public void Answer(ReceivedRequest request, StreamCaller caller, Action<byte[]?> answered) =>
-        TryPost(new EncodedRequest(this, request, caller, answered) { Caller = caller, IsBulk = request.IsBulk });
+        TryPost(new EncodedRequest(this, request, caller, answered)
+        {
+            Caller = caller,
+            IsBulk = request.IsBulk && !gateway.IsKnownAsSmall(request.Request),
+        });
+
+    /// <summary>Tells if a request would be queued as bulk work now.</summary>
+    public bool IsBulk<T>(StoreRequest<T> request)
+        where T : class => request.IsBulk && !gateway.IsKnownAsSmall(request);
 
     TableInfo? ILocalCatalog.FindTable(TableRef table) => gateway.FindTable(table);
 
     Task<GeoResult<T>> IForwardingStore.AskAsync<T>(StoreRequest<T> request, RequestOptions options, CancellationToken cancellation) =>
-        PostAsync(new PendingRequest<T>(this, request, options, cancellation) { Caller = options.Source?.Caller, IsBulk = request.IsBulk });
+        PostAsync(new PendingRequest<T>(this, request, options, cancellation)
+        {
+            Caller = options.Source?.Caller,
+            IsBulk = IsBulk(request),
+        });
 
     private Task<GeoResult<T>> PostAsync<T>(Pending<T> pending)
         where T : class

@@ -46,6 +46,8 @@ internal sealed class GatewayServices
 
     public GeneratedDefaults Defaults { get; }
 
+    public SmallStatements SmallStatements { get; } = new();
+
     public SystemView View => Host.System;
 
     /// <summary>Draws the id of a request or of an open transaction.</summary>

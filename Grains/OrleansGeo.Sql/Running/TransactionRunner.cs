@@ -57,6 +57,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
             return request.Scope.Fail<SqlResults>(failure.Error);
         }
 
+        core.SmallStatements.Note(request.Whole, part.IsLight && request.IsWholeText);
         if (RefusalOf(request, part.Plan) is { } refusal)
         {
             return request.Scope.Fail<SqlResults>(refusal);

@@ -1,4 +1,5 @@
 using OrleansGeo.Localities;
+using OrleansGeo.Requests;
 using OrleansGeo.Rights;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
@@ -13,6 +14,27 @@ public sealed class SqlWriteTests
     private const int Europe = 7;
 
     private readonly ScenarioHost _host = new(880_003, syncMicros: 200);
+
+    [Fact]
+    public void A_text_is_bulk_work_unless_its_last_plan_was_by_key()
+    {
+        const string ByKey = "UPDATE items SET n = 1 WHERE id = $1;";
+        const string AllRows = "UPDATE items SET n = 1 WHERE n = $1";
+        const string TwoParts = $"{ByKey} DROP TABLE IF EXISTS other";
+        _host.CreateItems("regional");
+        var (dispatcher, key) = (_host.Cluster.Cluster.Nodes[new(1)].Dispatcher!, Datum.FromInt64(1));
+        Assert.True(IsBulk(ByKey, key));
+
+        Assert.All([ByKey, AllRows, TwoParts], text => Ok(_host.Query(1, text, null, key)));
+        Assert.False(IsBulk(ByKey, Datum.FromInt64(2)));
+        Assert.Equal((true, true, true), (IsBulk(AllRows, key), IsBulk(TwoParts, key), IsBulk(ByKey, Datum.FromFloat64(1))));
+
+        Ok(_host.Query(1, "DROP TABLE items; CREATE TABLE items (id bigint, n bigint, k bigint PRIMARY KEY)"));
+        Ok(_host.Query(1, ByKey, null, key));
+        Assert.True(IsBulk(ByKey, key));
+
+        bool IsBulk(string text, Datum value) => dispatcher.IsBulk(new ExecuteSql(SqlHost.Database, new(text, [value]), ReadBound.Strong));
+    }
 
     [Fact]
     public void The_statements_of_a_request_are_one_transaction_in_one_round_trip()
