@@ -28,6 +28,10 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
     // The silos compile code for a long time after their start.
     private const int WarmupFactor = 3;
 
+    // Servers are at rest when they use less than this part of one core.
+    private const double RestingCores = 0.2;
+    private const int RestWaitSecondsMax = 60;
+
     private static readonly string[] s_statuses = ["new", "paid", "sent", "returned"];
 
     private static readonly (string Load, string Text)[] s_queries =
@@ -49,7 +53,7 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
         {
             await using var source = NpgsqlDataSource.Create($"{addresses[0]};Command Timeout=0;Max Auto Prepare=10");
             await FillAsync(source, cancellation);
-            await MeasureQueriesAsync(one.System, cpu, (text, value) => QueryAsync(source, text, value), cancellation);
+            await MeasureAsync(await QueriesAsync(one.System, (text, value) => QueryAsync(source, text, value)), cpu, cancellation);
             return;
         }
 
@@ -63,15 +67,15 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
                 sender.SendAsync<JsonElement>(HttpMethod.Put, RowUrl(client, id), new { name = NameOf(id) })),
             ("update by key", Sql, (client, id) => PostAsync(client, "UPDATE customers SET name = $2 WHERE id = $1", id, NameOf(id))),
         ];
-        await MeasureQueriesAsync(Sql, cpu, async (text, value) => RowsOf(await PostAsync(0, text, value)), cancellation);
+        var loads = await QueriesAsync(Sql, async (text, value) => RowsOf(await PostAsync(0, text, value)));
         var clients = Math.Min(ClientsMax, bench.Clients.Max());
         foreach (var (load, through, send) in byKey)
         {
             // Each client has rows of its own.
-            var result = await RunAsync(
-                clients, cpu, (client, prng) => send(client, client + (prng.Below(_customers / clients) * clients)), cancellation);
-            _results.Add((load, through, clients, result));
+            loads.Add(new(load, through, clients, (client, prng) => send(client, client + (prng.Below(_customers / clients) * clients))));
         }
+
+        await MeasureAsync(loads, cpu, cancellation);
 
         string Url(int client, string path) => $"{addresses[client % addresses.Length]}/v1/databases/{BenchCluster.Database}/{path}";
 
@@ -129,9 +133,30 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
         return string.Join(' ', values);
     }
 
-    private async Task MeasureQueriesAsync(
-        string through, ProcessTimes cpu, Func<string, long, Task<string>> query, CancellationToken cancellation)
+    private static async Task WaitForRestAsync(ProcessTimes cpu, CancellationToken cancellation)
     {
+        for (var second = 0; second < RestWaitSecondsMax; second++)
+        {
+            var before = cpu.Total();
+            await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
+            if ((cpu.Total() - before).TotalSeconds < RestingCores)
+            {
+                return;
+            }
+        }
+
+        await Console.Error.WriteLineAsync($"the servers are still busy after {RestWaitSecondsMax} s; the next figure may be too low");
+    }
+
+    private static Task<LoadResult> RunAsync(
+        SqlLoad load, double warmupSeconds, double seconds, ProcessTimes cpu, CancellationToken cancellation) =>
+        new ClosedLoop(load.Clients, TimeSpan.FromSeconds(warmupSeconds), TimeSpan.FromSeconds(seconds), cpu.Total).RunAsync(
+            (client, prng) => cancellation.IsCancellationRequested ? Task.FromCanceled(cancellation) : load.Send(client, prng));
+
+    // Checks the result of each query, and returns their loads.
+    private async Task<List<SqlLoad>> QueriesAsync(string through, Func<string, long, Task<string>> query)
+    {
+        var loads = new List<SqlLoad>();
         foreach (var (load, text) in s_queries)
         {
             var answer = await query(text, 0);
@@ -142,13 +167,27 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
 
             // The aggregate reads all rows, and should find about the same number each time.
             var values = load == s_queries[0].Load ? JoinedCustomers : _customers - JoinedCustomers + 1;
-            _results.Add((load, through, 1, await RunAsync(1, cpu, (_, prng) => query(text, prng.Below(values)), cancellation)));
+            loads.Add(new(load, through, 1, (_, prng) => query(text, prng.Below(values))));
         }
+
+        return loads;
     }
 
-    private Task<LoadResult> RunAsync(int clients, ProcessTimes cpu, Func<int, Prng, Task> request, CancellationToken cancellation) =>
-        new ClosedLoop(clients, TimeSpan.FromSeconds(bench.WarmupSeconds * WarmupFactor), TimeSpan.FromSeconds(bench.Seconds), cpu.Total)
-            .RunAsync((client, prng) => cancellation.IsCancellationRequested ? Task.FromCanceled(cancellation) : request(client, prng));
+    // No measurement shares the cores with the compiler of the silos, or with the work that an import or another load has left.
+    private async Task MeasureAsync(List<SqlLoad> loads, ProcessTimes cpu, CancellationToken cancellation)
+    {
+        foreach (var load in loads)
+        {
+            await RunAsync(load, bench.WarmupSeconds * WarmupFactor, seconds: 0, cpu, cancellation);
+        }
+
+        foreach (var load in loads)
+        {
+            await WaitForRestAsync(cpu, cancellation);
+            var result = await RunAsync(load, bench.WarmupSeconds, bench.Seconds, cpu, cancellation);
+            _results.Add((load.Name, load.Through, load.Clients, result));
+        }
+    }
 
     private (string Table, byte[] Csv)[] CreateFiles()
     {
@@ -211,4 +250,6 @@ internal sealed class SqlBench(BenchOptions bench, int orders)
             await command.ExecuteNonQueryAsync(cancellation);
         }
     }
+
+    private sealed record SqlLoad(string Name, string Through, int Clients, Func<int, Prng, Task> Send);
 }
