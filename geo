@@ -36,6 +36,7 @@ usage: ./geo <command>
 
   demo [options]           an Orleans cluster of nine silos in three regions in one process, with REST on port 7100
        --http-port P         first port: the load balancer listens on P, node k on P+k
+       --sql-port P          the same for psql and drivers of PostgreSQL (default 7500, or free ports if these are taken)
        --gateway-port G      node k accepts Orleans clients on G+k
        --data DIR            keep the data in RocksDB in DIR; the default is in memory
        --backups DIR         keep backups in DIR; by default they end with the demo

@@ -4,6 +4,7 @@ using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Observability;
 using OrleansGeo.Api.OpenApi;
+using OrleansGeo.Api.Postgres;
 using OrleansGeo.Api.Problems;
 using OrleansGeo.Api.Requests;
 using OrleansGeo.Api.Resources;
@@ -39,6 +40,8 @@ public static class GeoApi
         services.TryAddSingleton(new CallerLimits());
         services.TryAddSingleton<CallerUsage>();
         services.TryAddSingleton<EndpointGuard>();
+        services.TryAddSingleton(new PostgresLimits());
+        services.TryAddSingleton<PostgresServer>();
         services.TryAddSingleton<ClusterSource>();
         services.TryAddSingleton<ClusterWatch>();
         services.TryAddSingleton<TrafficMeter>();

@@ -20,6 +20,11 @@ public partial interface IGeoStore
         string database, ImmutableArray<SqlText> statements, SqlStep step, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(new StepSqlBlock(database, statements, step), options, cancellation);
 
+    /// <summary>Cancels the running batch of the connection with a cancel key, on the node with an id.</summary>
+    internal sealed Task<GeoResult<SqlCancelAnswer>> CancelSqlAsync(
+        int node, long key, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new CancelSql(node, key), options, cancellation);
+
     /// <summary>Binds one statement. The types of parameters that are zero or missing are inferred.</summary>
     internal sealed Task<GeoResult<SqlDescription>> DescribeSqlAsync(
         string database, SqlSession session, string text, ImmutableArray<int> parameterTypes, RequestOptions options,

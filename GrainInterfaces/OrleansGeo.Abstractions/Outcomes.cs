@@ -166,6 +166,9 @@ public sealed record RequestOptions(TimeSpan Timeout, string? IdempotencyKey = n
     /// </summary>
     internal long? DroppedId { get; init; }
 
+    /// <summary>The connection that has sent a batch of SQL, or null. This value is not sent to other processes.</summary>
+    internal Sql.SqlCancelTarget? CancelTarget { get; init; }
+
     /// <summary>A timeout of five seconds and no other options.</summary>
     public static RequestOptions Default { get; } = new(TimeSpan.FromSeconds(5));
 }

@@ -41,8 +41,10 @@ internal sealed class SqlServices
     public void AddTo(RequestHandlers handlers)
     {
         handlers.Add<ExecuteSql, SqlResults>("sql", new SqlRequests(this).ExecuteAsync);
+        var batches = new CancelableBatches(Core);
+        handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", batches.CancelAsync);
         handlers.Add("sql-batch", (RequestState scope, ExecuteSqlBatch request) => Running.RunAsync(
-            scope, new BatchRun(this, scope, request).RunAsync,
+            scope, () => batches.RunAsync(scope, new(this, scope, request)),
             isAdmitted: request.Batch.Session.Block is { Transaction: not null } or { TableLocks: not null }));
         handlers.Add("sql-step", (RequestState scope, StepSqlBlock request) =>
             Running.RunAsync(scope, () => Blocks.AnswerAsync(scope, request), isAdmitted: request.Step.Number > 0));

@@ -25,8 +25,9 @@ internal static class DemoBanner
     }
 
     /// <summary>Prints the addresses and the commands.</summary>
-    public static void Print(DemoOutput output, string url, DemoCluster cluster, DemoOptions options)
+    public static void Print(DemoOutput output, DemoHost host, DemoOptions options)
     {
+        var (url, cluster) = (host.UrlText, host.Cluster);
         var where = options.Data is null ? "in memory" : $"in {Path.GetFullPath(options.Data)}";
         output.Line();
         output.Line($"Open {url} in a browser to see the cluster, and to break it. The data is {where}.");
@@ -48,6 +49,8 @@ internal static class DemoBanner
             output.Line(line);
         }
 
+        output.Line("# Query the example database with SQL:");
+        output.Line($"psql -h {host.SqlAddress.Address} -p {host.SqlAddress.Port} movr");
         output.Line();
         output.Line("Ctrl-C stops the demo.");
     }

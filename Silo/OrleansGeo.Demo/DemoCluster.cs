@@ -27,7 +27,7 @@ internal sealed class DemoCluster : ISiloEvents, IAsyncDisposable
 
     /// <summary>Prepares a demo; nothing runs yet. The callback shows the user a message about a node.</summary>
     /// <exception cref="DemoRefusedException">The data directory cannot be used.</exception>
-    public DemoCluster(DemoOptions options, Action<string> log)
+    public DemoCluster(DemoOptions options, SqlPorts sqlPorts, Action<string> log)
     {
         _options = options;
         _log = log;
@@ -41,7 +41,7 @@ internal sealed class DemoCluster : ISiloEvents, IAsyncDisposable
         {
             GatewayPort = options.GatewayPort,
         };
-        Nodes = [.. records.Select(node => new DemoNode(_silos[node.Id], options.Bind, options.HttpPort + node.Id.Value))];
+        Nodes = [.. records.Select(node => new DemoNode(_silos[node.Id], options.Bind, options.HttpPort + node.Id.Value, sqlPorts))];
         Faults = new(this);
         Console = new(this);
         Watch = new(Console, TimeProvider.System);

@@ -21,6 +21,7 @@ public static class DemoCommand
     {
         var port = Ports(
             "--http-port", "P", $"first port: the load balancer listens on P, node k on P+k (default {DemoOptions.DefaultPort})");
+        var sql = Ports("--sql-port", "P", $"the same for SQL (default {DemoOptions.DefaultSqlPort}, or free ports if these are taken)");
         var gateway = Ports("--gateway-port", "G", "node k accepts Orleans clients on G+k");
         var data = Folder("--data", "keep the data in RocksDB in DIR; the default is in memory");
         var backups = Folder("--backups", "keep backups in DIR; by default they end with the demo");
@@ -51,7 +52,7 @@ public static class DemoCommand
         var otlp = OtlpEndpoint();
         var command = new Command("demo", "an Orleans cluster of nine silos in three regions in one process, with REST")
         {
-            port, gateway, data, backups, keep, dead, load, script, region, bind, insecure, otlp,
+            port, sql, gateway, data, backups, keep, dead, load, script, region, bind, insecure, otlp,
         };
         command.Validators.Add(result =>
         {
@@ -63,6 +64,7 @@ public static class DemoCommand
         command.SetAction((parsed, _) => RunAsync(new()
         {
             HttpPort = parsed.GetValue(port) ?? DemoOptions.DefaultPort,
+            SqlPort = parsed.GetValue(sql),
             GatewayPort = parsed.GetValue(gateway),
             Data = parsed.GetValue(data),
             Backups = parsed.GetValue(backups),
@@ -163,7 +165,7 @@ public static class DemoCommand
 
         // The printed commands use this database.
         await CreateMovrAsync(host, output, stop);
-        DemoBanner.Print(output, host.UrlText, host.Cluster, options);
+        DemoBanner.Print(output, host, options);
         if (options.Load is not null && !await IsoLoad.RunAsync(host, output, stop))
         {
             return Failed;

@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using OrleansGeo.Api.Observability;
 
 namespace OrleansGeo.Demo;
 
 /// <summary>The whole demo: the cluster, its ports and the load balancer.</summary>
-internal sealed class DemoHost(DemoCluster cluster, Uri url, OtlpExport? export) : IAsyncDisposable
+internal sealed class DemoHost(DemoCluster cluster, Uri url, IPEndPoint sqlAddress, OtlpExport? export) : IAsyncDisposable
 {
     private DemoLoadBalancer? _loadBalancer;
 
@@ -18,6 +19,9 @@ internal sealed class DemoHost(DemoCluster cluster, Uri url, OtlpExport? export)
     /// <summary>The address of the load balancer as text, without a slash at the end.</summary>
     public string UrlText => Url.GetLeftPart(UriPartial.Authority);
 
+    /// <summary>The SQL port of the load balancer.</summary>
+    public IPEndPoint SqlAddress => sqlAddress;
+
     /// <summary>The nodes as the load balancer sees them, nearest first.</summary>
     public ImmutableArray<Backend> Backends => _loadBalancer!.Backends;
 
@@ -26,18 +30,24 @@ internal sealed class DemoHost(DemoCluster cluster, Uri url, OtlpExport? export)
     public static async Task<DemoHost> StartAsync(DemoOptions options, Action<string> log)
     {
         var listener = HttpPort.Bind(options.Bind, options.HttpPort);
+        Socket? sqlListener = null;
         DemoHost? host = null;
         try
         {
+            var sqlPorts = new SqlPorts(options);
+            sqlListener = sqlPorts.Bind(0);
             var address = new IPEndPoint(options.Bind.Equals(IPAddress.Any) ? IPAddress.Loopback : options.Bind, options.HttpPort);
-            host = new(new(options, log), new($"http://{address}"), OtlpExport.Start(options.OtlpEndpoint, $"demo-{options.HttpPort}"));
+            host = new(
+                new(options, sqlPorts, log), new($"http://{address}"), SqlPorts.AddressOf(sqlListener),
+                OtlpExport.Start(options.OtlpEndpoint, $"demo-{options.HttpPort}"));
             await host.Cluster.StartAsync();
-            host._loadBalancer = await DemoLoadBalancer.StartAsync(host.Cluster, options, listener);
+            host._loadBalancer = await DemoLoadBalancer.StartAsync(host.Cluster, options, listener, sqlListener);
             return host;
         }
         catch
         {
             listener.Dispose();
+            sqlListener?.Dispose();
             if (host is not null)
             {
                 await host.DisposeAsync();

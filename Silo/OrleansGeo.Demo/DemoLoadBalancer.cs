@@ -28,16 +28,19 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
     });
 
     private HttpPort? _port;
+    private SqlLoadBalancer? _sql;
 
     /// <summary>The nodes, nearest first.</summary>
     public ImmutableArray<Backend> Backends => health.Backends;
 
-    /// <summary>Starts the load balancer on a port that is already bound.</summary>
-    public static async Task<DemoLoadBalancer> StartAsync(DemoCluster cluster, DemoOptions options, Socket listener)
+    /// <summary>Starts the load balancer on ports that are already bound.</summary>
+    public static async Task<DemoLoadBalancer> StartAsync(DemoCluster cluster, DemoOptions options, Socket listener, Socket sqlListener)
     {
-        var loadBalancer = new DemoLoadBalancer(new(cluster, options.FrontRegion));
+        var health = new BackendHealth(cluster, options.FrontRegion);
+        var loadBalancer = new DemoLoadBalancer(health);
         loadBalancer._port = await HttpPort.StartAsync(
             listener, static services => services.AddRouting(), app => loadBalancer.Map(app, cluster));
+        loadBalancer._sql = new(sqlListener, health);
         return loadBalancer;
     }
 
@@ -49,6 +52,7 @@ internal sealed class DemoLoadBalancer(BackendHealth health) : IAsyncDisposable
             await _port.DisposeAsync();
         }
 
+        await (_sql?.DisposeAsync() ?? default);
         await health.DisposeAsync();
         _client.Dispose();
     }

@@ -13,12 +13,13 @@ using OrleansGeo.WebConsole;
 
 namespace OrleansGeo.Demo;
 
-/// <summary>A node of the demo with its REST port.</summary>
+/// <summary>A node of the demo with its ports for REST and SQL.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A SemaphoreSlim whose wait handle is not used holds no resources.")]
-internal sealed class DemoNode(DemoSilo silo, IPAddress bind, int port)
+internal sealed class DemoNode(DemoSilo silo, IPAddress bind, int port, SqlPorts sqlPorts)
 {
     private readonly SemaphoreSlim _starting = new(1);
     private Socket? _listener;
+    private Socket? _sqlListener;
 
     /// <summary>The silo of the node.</summary>
     public DemoSilo Silo => silo;
@@ -32,6 +33,9 @@ internal sealed class DemoNode(DemoSilo silo, IPAddress bind, int port)
     /// <summary>The address of the node's REST interface.</summary>
     public Uri Address { get; } = new($"http://{new IPEndPoint(bind.Equals(IPAddress.Any) ? IPAddress.Loopback : bind, port)}");
 
+    /// <summary>The address of the node's SQL port; null before it is bound.</summary>
+    public IPEndPoint? SqlAddress { get; private set; }
+
     /// <summary>The REST interface while the node runs; otherwise null.</summary>
     public HttpPort? Http { get; private set; }
 
@@ -41,8 +45,13 @@ internal sealed class DemoNode(DemoSilo silo, IPAddress bind, int port)
     /// <summary>True when a fault stopped the node and it was not restarted.</summary>
     public bool IsCrashed { get; set; }
 
-    /// <summary>Binds the port. All ports are bound first, so that nothing starts if one is taken.</summary>
-    public void Bind() => _listener ??= HttpPort.Bind(bind, port);
+    /// <summary>Binds the ports. All ports are bound first, so that nothing starts if one is taken.</summary>
+    public void Bind()
+    {
+        _listener ??= HttpPort.Bind(bind, port);
+        _sqlListener ??= sqlPorts.Bind(Record.Id.Value);
+        SqlAddress = SqlPorts.AddressOf(_sqlListener);
+    }
 
     /// <summary>Starts the silo and the REST interface unless they run.</summary>
     public async Task StartAsync(DemoCluster cluster)
@@ -66,8 +75,8 @@ internal sealed class DemoNode(DemoSilo silo, IPAddress bind, int port)
     public async Task ListenAsync(DemoCluster cluster)
     {
         Bind();
-        var listener = _listener!;
-        _listener = null;
+        var (listener, sqlListener) = (_listener!, _sqlListener);
+        (_listener, _sqlListener) = (null, null);
         Http = await HttpPort.StartAsync(
             listener,
             services =>
@@ -88,7 +97,8 @@ internal sealed class DemoNode(DemoSilo silo, IPAddress bind, int port)
                 app.MapGet("/v1/demo/pulse", () => Results.Json(cluster.Console.ReadPulse())).ExcludeFromDescription()
                     .Needs(EndpointRight.Observe);
                 cluster.Faults.Map(app.MapGroup("").Needs(EndpointRight.AdminAll));
-            });
+            },
+            sqlListener);
     }
 
     /// <summary>Closes the port and resets its connections, except the spared one.</summary>
@@ -105,6 +115,7 @@ internal sealed class DemoNode(DemoSilo silo, IPAddress bind, int port)
         var http = Http;
         Http = null;
         _listener?.Dispose();
+        _sqlListener?.Dispose();
         if (http is not null)
         {
             await http.DisposeAsync();

@@ -8,8 +8,17 @@ public sealed record DemoOptions
     /// <summary>The default port of the load balancer.</summary>
     public const int DefaultPort = 7100;
 
+    /// <summary>The default SQL port of the load balancer.</summary>
+    public const int DefaultSqlPort = 7500;
+
     /// <summary>The port of the load balancer. Node k listens on the k-th port after it.</summary>
     public int HttpPort { get; init; } = DefaultPort;
+
+    /// <summary>
+    /// The SQL port of the load balancer. Node k listens on the k-th port after it. With 0, all use any free ports. With null, they do so
+    /// only if the default ports are taken.
+    /// </summary>
+    public int? SqlPort { get; init; } = 0;
 
     /// <summary>Node k accepts Orleans clients on the k-th port after this one, on loopback; null to accept none.</summary>
     public int? GatewayPort { get; init; }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using OrleansGeo.Api.Postgres;
 
 namespace OrleansGeo.Demo;
 
@@ -17,25 +18,35 @@ public sealed class HttpPort : IAsyncDisposable
 
     private readonly ConcurrentDictionary<string, ConnectionContext> _connections = new(StringComparer.Ordinal);
     private readonly Socket _listener;
+    private readonly Socket? _sqlListener;
     private readonly WebApplication _app;
     private Task? _stopping;
     private volatile bool _dead;
     private volatile string? _spared;
 
-    private HttpPort(Socket listener, Action<IServiceCollection> services, Action<WebApplication> map)
+    private HttpPort(Socket listener, Socket? sqlListener, Action<IServiceCollection> services, Action<WebApplication> map)
     {
-        _listener = listener;
+        (_listener, _sqlListener) = (listener, sqlListener);
         var builder = WebApplication.CreateEmptyBuilder(new() { ApplicationName = typeof(HttpPort).Assembly.GetName().Name });
         builder.WebHost.UseKestrelCore();
         builder.Services.AddRoutingCore();
         builder.Services.AddLogging();
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         services(builder.Services);
-        builder.Services.Configure<SocketTransportOptions>(options => options.CreateBoundListenSocket = _ => listener);
+        builder.Services.Configure<SocketTransportOptions>(
+            options => options.CreateBoundListenSocket = address => address.Equals(listener.LocalEndPoint) ? listener : sqlListener!);
         builder.Services.Configure<KestrelServerOptions>(options =>
         {
             options.AddServerHeader = false;
             options.Listen((IPEndPoint)listener.LocalEndPoint!, listen => listen.Use(Track));
+            if (sqlListener is not null)
+            {
+                options.Listen((IPEndPoint)sqlListener.LocalEndPoint!, listen =>
+                {
+                    listen.Use(Track);
+                    listen.UseGeoPostgres();
+                });
+            }
         });
         _app = builder.Build();
         map(_app);
@@ -60,10 +71,11 @@ public sealed class HttpPort : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts the web application on a port that is already bound.</summary>
-    public static async Task<HttpPort> StartAsync(Socket listener, Action<IServiceCollection> services, Action<WebApplication> map)
+    /// <summary>Starts the web application on a port that is already bound, and SQL on a second one if it is given.</summary>
+    public static async Task<HttpPort> StartAsync(
+        Socket listener, Action<IServiceCollection> services, Action<WebApplication> map, Socket? sqlListener = null)
     {
-        var port = new HttpPort(listener, services, map);
+        var port = new HttpPort(listener, sqlListener, services, map);
         await port._app.StartAsync();
         return port;
     }
@@ -77,6 +89,7 @@ public sealed class HttpPort : IAsyncDisposable
         _spared = spared;
         _dead = true;
         _listener.Dispose();
+        _sqlListener?.Dispose();
         foreach (var (id, connection) in _connections)
         {
             if (id != spared)
@@ -92,6 +105,7 @@ public sealed class HttpPort : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _listener.Dispose();
+        _sqlListener?.Dispose();
         await (_stopping ??= StopAsync());
     }
 

@@ -15,6 +15,9 @@ internal static class DevCommand
     // The usual port belongs to the silo of the application.
     private const int DefaultGatewayPort = 30_100;
 
+    // As in the demo. The usual port belongs to a PostgreSQL on this machine.
+    private const int DefaultSqlPort = 7_500;
+
     private static readonly TimeSpan s_pollPeriod = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Creates the command with its options.</summary>
@@ -25,13 +28,20 @@ internal static class DevCommand
         var region = RunCommand.Text("--region", $"the region of a new cluster (default {DefaultRegion})");
         var http = RunCommand.Number("--http-port", "port of REST and the console", defaults.HttpPort);
         var gateway = RunCommand.Number("--gateway-port", "port for Orleans clients; 0 for none", DefaultGatewayPort);
+        var sql = RunCommand.Number(
+            "--sql-port", $"port for clients of PostgreSQL; 0 for none (default {DefaultSqlPort}, or any if that is taken)", null);
         var command = new Command("dev", "runs one node with its data in a folder, for developing an application")
         {
-            data, region, http, gateway,
+            data, region, http, gateway, sql,
         };
         command.SetAction(async (parsed, _) =>
         {
-            var ports = defaults with { HttpPort = parsed.GetValue(http)!.Value, GatewayPort = parsed.GetValue(gateway)!.Value };
+            var ports = defaults with
+            {
+                HttpPort = parsed.GetValue(http)!.Value,
+                GatewayPort = parsed.GetValue(gateway)!.Value,
+                SqlPort = parsed.GetValue(sql) ?? FreePort(DefaultSqlPort),
+            };
             SiloSettings settings;
             try
             {
@@ -73,7 +83,7 @@ internal static class DevCommand
             AuditLog = Path.Combine(folder, "audit.log"),
             FirstStart = true,
             ServiceId = ClusterOptions.DefaultServiceId,
-            SiloPort = FreePort(),
+            SiloPort = FreePort(), // No other silo calls this one.
             LogLevel = "warning",
         };
         if (region is not null && region != node.Region)
@@ -115,11 +125,18 @@ internal static class DevCommand
         }
     }
 
-    // No other silo calls this one, so any port will do.
-    private static int FreePort()
+    private static int FreePort(int preferred = 0)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        try
+        {
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, preferred));
+        }
+        catch (SocketException) when (preferred != 0)
+        {
+            return FreePort();
+        }
+
         return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
@@ -144,12 +161,14 @@ internal static class DevCommand
     {
         var url = $"http://localhost:{settings.HttpPort}";
         var orleans = settings.GatewayPort == 0 ? "none" : $"client.UseLocalhostClustering({settings.GatewayPort}).AddOrleansGeo()";
+        var psql = settings.SqlPort == 0 ? "none" : $"psql -h localhost -p {settings.SqlPort} app";
         return $$"""
             OrleansGeo is ready: one node in the region {{settings.Region}}, with its data in {{Path.GetDirectoryName(settings.Data)}}.
 
               Console and REST   {{url}}
               Connection string  Endpoints={{url}};Region={{settings.Region}};Database=app
               Orleans client     {{orleans}}
+              SQL                {{psql}}
 
             # Create a database:
             curl {{url}}/v1/databases -H 'content-type: application/json' \

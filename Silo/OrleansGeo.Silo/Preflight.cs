@@ -45,7 +45,7 @@ internal static class Preflight
         foreach (var (option, address, port) in new[]
         {
             ("--silo-port", settings.Address, settings.SiloPort), ("--gateway-port", settings.Address, settings.GatewayPort),
-            ("--http-port", settings.HttpAddress, settings.HttpPort),
+            ("--http-port", settings.HttpAddress, settings.HttpPort), ("--sql-port", settings.HttpAddress, settings.SqlPort),
         })
         {
             CheckPort(option, IPAddress.Parse(address), port);

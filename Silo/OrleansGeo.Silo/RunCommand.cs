@@ -44,6 +44,8 @@ internal static class RunCommand
             .Sets(static (settings, address) => settings with { HttpAddress = address! }),
         Number("--http-port", "port of the REST interface", defaults.HttpPort)
             .Sets(static (settings, port) => settings with { HttpPort = port!.Value }),
+        Number("--sql-port", "port for the clients of PostgreSQL, at --http-address; 0 for none", defaults.SqlPort)
+            .Sets(static (settings, port) => settings with { SqlPort = port!.Value }),
         Number("--drain-seconds", "seconds for which a stopping node still answers, so that load balancers notice that it is not ready", 0)
             .Sets(static (settings, seconds) => settings with { DrainSeconds = seconds!.Value }),
         Number("--restart-wait-seconds", "seconds for which a node serves after SIGTERM, until no other node is restarting or missing", 0)

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Orleans.Hosting;
 using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Access.Callers;
+using OrleansGeo.Api.Postgres;
 using OrleansGeo.Sdk;
 using OrleansGeo.Security;
 using OrleansGeo.Silo.Tokens;
@@ -63,6 +64,11 @@ internal sealed record SecuritySettings
         foreach (var wrong in Tokens.Wrong())
         {
             yield return wrong;
+        }
+
+        if (settings.SqlPort != 0 && Https is null && (ApiKeys ?? Tokens.Issuer) is not null)
+        {
+            yield return "--sql-port needs --https-certificate, because API keys and tokens are accepted as passwords only inside TLS.";
         }
 
         if (Insecure)
@@ -132,6 +138,10 @@ internal sealed record SecuritySettings
             listen.UseGeoHttps(files.Certificate, files.Key);
         }
     }
+
+    /// <summary>Makes a port of the web server the SQL port, with the certificate of HTTPS.</summary>
+    public void UsePostgres(ListenOptions listen) =>
+        _ = Https is { } files ? listen.UseGeoPostgres(files.Certificate, files.Key) : listen.UseGeoPostgres();
 
     /// <summary>Makes the silo require certificates and present its own.</summary>
     public void AddTo(ISiloBuilder silo)

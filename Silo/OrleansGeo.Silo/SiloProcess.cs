@@ -64,8 +64,15 @@ internal static class SiloProcess
             builder.Services.AddSingleton(new ImportFolder(data) { FreeBytesMin = 2L * settings.MinFreeDiskMb * 1024 * 1024 });
         }
 
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(
-            IPAddress.Parse(settings.HttpAddress), settings.HttpPort, settings.Security.AddTo));
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            var address = IPAddress.Parse(settings.HttpAddress);
+            kestrel.Listen(address, settings.HttpPort, settings.Security.AddTo);
+            if (settings.SqlPort != 0)
+            {
+                kestrel.Listen(address, settings.SqlPort, settings.Security.UsePostgres);
+            }
+        });
         builder.Services.AddRoutingCore();
         var hasStarted = SiloLogging.Add(builder.Logging, settings);
         SiloTelemetry.Add(builder, settings);

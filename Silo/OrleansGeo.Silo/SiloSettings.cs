@@ -25,6 +25,9 @@ internal sealed record SiloSettings : GeoNodeSettings
     /// <summary>Port of the REST interface.</summary>
     public int HttpPort { get; init; } = 7_100;
 
+    /// <summary>Port for the clients of PostgreSQL, at <see cref="HttpAddress"/>; 0 for none.</summary>
+    public int SqlPort { get; init; }
+
     /// <summary>Seconds for which a node waits for the restart permit after SIGTERM (<see cref="RestartWait"/>); 0 for none.</summary>
     public int RestartWaitSeconds { get; init; }
 
@@ -125,5 +128,5 @@ internal sealed record SiloSettings : GeoNodeSettings
     }
 
     private IEnumerable<(string Option, int Port, int First)> Ports() =>
-        [("--silo-port", SiloPort, 1), ("--gateway-port", GatewayPort, 0), ("--http-port", HttpPort, 1)];
+        [("--silo-port", SiloPort, 1), ("--gateway-port", GatewayPort, 0), ("--http-port", HttpPort, 1), ("--sql-port", SqlPort, 0)];
 }

@@ -13,6 +13,6 @@ RUN ln -s /app/OrleansGeo.Silo /usr/local/bin/geo-silo
 
 # The user of the base image, by number: Kubernetes cannot check that a user name is not root.
 USER 1654
-EXPOSE 7100 11111 30000
+EXPOSE 7100 7500 11111 30000
 ENTRYPOINT ["geo-silo"]
 CMD ["run"]

@@ -36,8 +36,7 @@ internal sealed class ApiKeyAuthentication(
 
         return Task.FromResult(text is not null && accepted.Keys?.Find(text) is { } key
             ? Accept(key)
-            : AuthenticateResult.Fail(new CredentialRefusedException(
-                "key-unknown", "The API key is unknown. Send a valid key as Authorization: Bearer KEY.")));
+            : AuthenticateResult.Fail(CredentialRefusedException.UnknownKey()));
     }
 
     protected override async Task HandleChallengeAsync(AuthenticationProperties properties)

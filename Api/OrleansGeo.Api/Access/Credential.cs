@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using Microsoft.AspNetCore.Http.Features.Authentication;
+using OrleansGeo.Sql;
 
 namespace OrleansGeo.Api.Access;
 
@@ -40,6 +41,10 @@ internal abstract class Credential(ImmutableArray<Grant> grants, KeyLimits limit
 
         return false;
     }
+
+    /// <summary>Returns the rights for statements of SQL in a database.</summary>
+    public SqlRights SqlRightsIn(string database) =>
+        SqlRights.All.LimitedTo(database, needed => Allows(EndpointRight.Of(needed), needed.Database));
 
     /// <summary>Lists the grants for a caller that lacks a right.</summary>
     public virtual string DescribeGrants() => string.Join(", ", Grants);

@@ -6,10 +6,14 @@ namespace OrleansGeo.Api.Access;
 internal sealed class CredentialRefusedException(string code, string detail) : Exception(detail)
 {
     private const string IssuerUnavailableCode = "issuer-unavailable";
+    private const string UnknownKeyCode = "key-unknown";
     private const int RetryAfterMs = 5_000;
 
     /// <summary>True if the credential may be valid, but cannot be verified now.</summary>
     public bool IsTemporary => code == IssuerUnavailableCode;
+
+    /// <summary>True if the credential is no key of the key file.</summary>
+    public bool IsUnknownKey => code == UnknownKeyCode;
 
     /// <summary>The response.</summary>
     public GeoProblem Problem => IsTemporary
@@ -17,6 +21,10 @@ internal sealed class CredentialRefusedException(string code, string detail) : E
             new ProblemKind(StatusCodes.Status503ServiceUnavailable, code, "The token cannot be verified now", true),
             new(GeoErrorKind.RegionUnavailable, code, Message, RetryAfterMs: RetryAfterMs))
         : new(ProblemKinds.OfStatus(StatusCodes.Status401Unauthorized), new(GeoErrorKind.Invalid, code, Message, "Authorization"));
+
+    /// <summary>Refuses a key that the key file does not have.</summary>
+    public static CredentialRefusedException UnknownKey() =>
+        new(UnknownKeyCode, "The API key is unknown. Send a valid key as Authorization: Bearer KEY.");
 
     /// <summary>Refuses a token. The reason continues "The token is refused:".</summary>
     public static CredentialRefusedException InvalidToken(string reason) => new("token-invalid", $"The token is refused: {reason}.");

@@ -32,9 +32,7 @@ internal static class SqlEndpoints
             return new GeoProblem(error);
         }
 
-        var rights = Credential.Of(http) is { } caller
-            ? SqlRights.All.LimitedTo(db, needed => caller.Allows(EndpointRight.Of(needed), needed.Database))
-            : SqlRights.All;
+        var rights = Credential.Of(http)?.SqlRightsIn(db) ?? SqlRights.All;
 
         // A change of the schema waits for its operations.
         var options = !http.Request.Headers.ContainsKey("Geo-Timeout-Ms") && sql.MayChangeSchema

@@ -40,3 +40,7 @@ internal sealed partial record StepSqlBlock(string Database, ImmutableArray<SqlT
 [StoreOperation(102, StoreArea.Read, RightLevel.Read)]
 internal sealed partial record DescribeSql(string Database, SqlSession Session, string Text, ImmutableArray<int> ParameterTypes)
     : DatabaseRequest<SqlDescription>(Database);
+
+/// <summary>The secret key is the only protection, as in PostgreSQL.</summary>
+[StoreOperation(110, StoreArea.Cluster, RightLevel.Observe)]
+internal sealed partial record CancelSql(int Node, long Key) : StoreRequest<SqlCancelAnswer>;

@@ -10,6 +10,9 @@ internal sealed record SqlCommand(string Text, ImmutableArray<Datum> Parameters,
     /// <summary>Whether columns are returned in the binary format: none for text, one flag for all columns, or one for each.</summary>
     public ImmutableArray<bool> BinaryColumns { get; init; } = [];
 
+    /// <summary>The oids of the columns as they were described to the client; empty if they were not. Others are refused.</summary>
+    public ImmutableArray<int> ResultTypes { get; init; } = [];
+
     /// <summary>True for a simple query. Other commands must not have several statements.</summary>
     public bool IsSimple { get; init; }
 
@@ -64,9 +67,21 @@ internal sealed record SqlBatchAnswer(SqlSession Session, ImmutableArray<SqlResu
     /// <summary>The next statement of the last of <see cref="Commands"/> is a COPY that needs its data; else null.</summary>
     public SqlCopyRequest? Copy { get; init; }
 
+    /// <summary>The id of the node that has executed the batch.</summary>
+    public int Node { get; init; }
+
     /// <summary>The settings that the protocol reports: all for the first batch of a connection, else those that have changed.</summary>
     public ImmutableSortedDictionary<string, string> Reported { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 }
+
+/// <summary>Cancels the running batch of a connection in this process.</summary>
+/// <param name="Key">The secret of a cancel request for that connection.</param>
+/// <param name="Cancel">Cancels the token of the batch. It does not wait.</param>
+internal sealed record SqlCancelTarget(long Key, Action Cancel);
+
+/// <summary>The answer to a cancel request.</summary>
+[Encoded]
+internal sealed record SqlCancelAnswer(bool WasRunning);
 
 /// <summary>The form of the data of a COPY.</summary>
 [Encoded]

@@ -9,7 +9,11 @@ namespace OrleansGeo.Sql;
 [Encoded]
 internal sealed record SqlConnection(
     string User, ImmutableSortedDictionary<string, string> Settings, long NowUnixMs, ImmutableArray<int> ParameterTypes,
-    ImmutableArray<bool> BinaryColumns);
+    ImmutableArray<bool> BinaryColumns)
+{
+    /// <summary>See <see cref="SqlCommand.ResultTypes"/>.</summary>
+    public ImmutableArray<int> ResultTypes { get; init; } = [];
+}
 
 /// <summary>Identifies the open transaction of a block.</summary>
 /// <param name="Node">The id of the node that has it in memory.</param>

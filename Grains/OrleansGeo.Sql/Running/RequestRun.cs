@@ -67,6 +67,13 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     private async Task<SqlResult> CollectAsync(PreparedQuery query)
     {
         var columns = query.Columns.Select(static column => (column.Name, column.Type)).ToArray();
+        if (run.Request.Whole.Sql.Connection is { ResultTypes: [_, ..] described }
+            && !described.SequenceEqual(columns.Select(static column => TypeNames.Oid(column.Type))))
+        {
+            // Drivers know this text, and prepare the statement again.
+            throw new SqlException(SqlStates.FeatureNotSupported, "cached plan must not change result type");
+        }
+
         IResultRows rows = run.Request.Whole.Sql.Connection is { } connection
             ? new ConnectionRows(columns, connection.BinaryColumns, query.ReturnsRows)
             : new RequestRows(columns, _context);

@@ -33,7 +33,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
         // Only a failed statement leaves such rows. An error of their removal would replace the answer with the session.
         scope.RowsToRemove = null;
-        return scope.Ok(_results.ToAnswer(_state));
+        return scope.Ok(_results.ToAnswer(_state) with { Node = sql.Core.Host.Self.Id.Value });
     }
 
     private async Task<GeoError?> RefusalOfStartAsync()
@@ -270,6 +270,9 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
     {
         Rights = _batch.Rights,
         GatewayRegion = sql.Core.Host.Self.Region,
-        Connection = new(_state.Session.User, _state.Changed, _state.Block.BeganUnixMs, command.ParameterTypes, command.BinaryColumns),
+        Connection = new(_state.Session.User, _state.Changed, _state.Block.BeganUnixMs, command.ParameterTypes, command.BinaryColumns)
+        {
+            ResultTypes = command.ResultTypes,
+        },
     };
 }

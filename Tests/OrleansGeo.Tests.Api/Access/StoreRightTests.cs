@@ -90,6 +90,7 @@ public sealed class StoreRightTests : IDisposable
         Of(new ExecuteSqlBatch(Database, new(new("", ImmutableSortedDictionary<string, string>.Empty), [])), "executeSql"),
         Of(new StepSqlBlock(Database, [new("SELECT 1", [])], new([], 0, 1, SqlStepEnd.None)), "executeSql"),
         Of(new DescribeSql(Database, new("", ImmutableSortedDictionary<string, string>.Empty), "SELECT 1", []), "executeSql"),
+        Of(new CancelSql(1, 2), "getCluster"),
         Of(new CountRows(s_table, new([], null, null, [], false, 1, null), ReadBound.Strong), "countRows"),
         Of(new EstimateRows(s_table, new([], null, null, [], false, 1, null)), "estimateRows"),
         Of(new WriteRow(s_table, s_write), "putRow"),

@@ -26,6 +26,7 @@ spec:
     # API keys control access. Probes come from the machine of the pod.
     - ports:
         - port: 7100
+        - port: 7500
   egress:
     - to:
         - podSelector:

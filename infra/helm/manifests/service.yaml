@@ -14,3 +14,6 @@ spec:
     - name: https
       port: 7100
       targetPort: https
+    - name: sql
+      port: 7500
+      targetPort: sql

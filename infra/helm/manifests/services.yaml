@@ -1,4 +1,4 @@
-# The services for callers of REST and for Orleans clients. They contain only ready nodes.
+# The services for callers of REST and SQL, and for Orleans clients. They contain only ready nodes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,6 +12,9 @@ spec:
     - name: https
       port: 7100
       targetPort: https
+    - name: sql
+      port: 7500
+      targetPort: sql
 ---
 # A DNS name for each node. This includes nodes that are not ready, because nodes need each other to become ready.
 apiVersion: v1

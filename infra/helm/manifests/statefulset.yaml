@@ -50,6 +50,8 @@ spec:
           ports:
             - name: https
               containerPort: 7100
+            - name: sql
+              containerPort: 7500
             - name: silo
               containerPort: 11111
             - name: gateway
@@ -76,6 +78,8 @@ spec:
               value: 0.0.0.0
             - name: GEO_HTTP_PORT
               value: "7100"
+            - name: GEO_SQL_PORT
+              value: "7500"
             - name: GEO_SILO_PORT
               value: "11111"
             - name: GEO_GATEWAY_PORT

@@ -38,7 +38,7 @@ public sealed class DemoTests(DemoFixture demo)
         }
 
         var printed = new StringWriter();
-        DemoBanner.Print(DemoOutput.ForWriter(printed), demo.Host.UrlText, demo.Host.Cluster, new());
+        DemoBanner.Print(DemoOutput.ForWriter(printed), demo.Host, new());
         var lines = printed.ToString().Split('\n').Where(static line => line.StartsWith("curl ", StringComparison.Ordinal)).ToArray();
         var answers = new List<string>();
         foreach (var line in lines.Select(CurlLine.Parse))

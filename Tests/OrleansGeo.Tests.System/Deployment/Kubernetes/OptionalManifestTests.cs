@@ -16,7 +16,7 @@ public sealed class OptionalManifestTests
         Assert.Equal(("geo", "LoadBalancer", "Local"), (
             service.Text("metadata.namespace"), service.Text("spec.type"), service.Text("spec.externalTrafficPolicy")));
         Assert.Subset(s_pod.Map("metadata.labels").ToHashSet(), service.Map("spec.selector").ToHashSet());
-        Assert.Equal(PortOf("https"), Assert.Single(service.Items("spec.ports")).Text("port"));
+        Assert.Equal([PortOf("https"), PortOf("sql")], service.Items("spec.ports").Select(static port => port.Text("port")));
     }
 
     [Fact]

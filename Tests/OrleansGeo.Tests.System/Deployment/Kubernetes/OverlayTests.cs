@@ -99,7 +99,7 @@ public sealed class OverlayTests
         var policy = Manifests.Render(overlay).One("NetworkPolicy", "geo");
         const string Others = "10.2.0.0/16 10.3.0.0/16";
         Assert.Equal(
-            [$"11111: orleansgeo {Others}", $"30000: true {Others}", "7100: "],
+            [$"11111: orleansgeo {Others}", $"30000: true {Others}", "7100 7500: "],
             policy.Items("spec.ingress").Select(static rule => Describe(rule, "from")));
         Assert.Equal(
             [$"11111: orleansgeo {Others}", "53 53 4317 4318 5432: "],
@@ -307,7 +307,7 @@ public sealed class OverlayTests
             var pod = set.At("spec.template")!;
             var ports = Assert.Single(pod.Items("spec.containers")).Items("ports")
                 .ToDictionary(static port => port.Text("name")!, static port => port.Text("containerPort")!);
-            foreach (var (name, variable) in new[] { ("https", "HTTP"), ("silo", "SILO"), ("gateway", "GATEWAY") })
+            foreach (var (name, variable) in new[] { ("https", "HTTP"), ("sql", "SQL"), ("silo", "SILO"), ("gateway", "GATEWAY") })
             {
                 Assert.Equal(ports[name], Variables(pod).Single(one => one.Name == $"GEO_{variable}_PORT").Value);
             }
@@ -322,7 +322,8 @@ public sealed class OverlayTests
             Assert.True(Selects(policy.At("spec.podSelector.matchLabels")!, pod));
             var open = policy.Items("spec.ingress").SelectMany(static rule => rule.Items("ports")).Select(static port => port.Text("port"));
             Assert.Equal(ports.Values.Order(StringComparer.Ordinal), open.Order(StringComparer.Ordinal)!);
-            var silos = policy.Items("spec.ingress").Single(rule => rule.Items("ports").Single().Text("port") == ports["silo"]);
+            var silos = policy.Items("spec.ingress")
+                .Single(rule => rule.Items("ports") is [var port] && port.Text("port") == ports["silo"]);
             var ranges = silos.Items("from").Count(static from => from.At("ipBlock") is not null);
             Assert.Equal(RegionsOf(overlay) - 1, ranges);
         }

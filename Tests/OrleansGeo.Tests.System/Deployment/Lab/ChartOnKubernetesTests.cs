@@ -94,7 +94,10 @@ public sealed class ChartOnKubernetesTests(Laboratory lab) : IClassFixture<Labor
     {
         var pods = lab.Nodes.Concat(lab.Regions.Select(static region => DatabaseOf(region)!)).Select(static pod => (pod, pod.Restarts))
             .ToArray();
-        var ports = pods.SelectMany(static one => one.pod.Container.Spec.Ports.Select(port => (one.pod, port.Name))).ToArray();
+
+        // The SQL port has the certificate of HTTPS, and does not begin with TLS.
+        var ports = pods.SelectMany(static one => one.pod.Container.Spec.Ports.Select(port => (one.pod, port.Name)))
+            .Where(static one => one.Name != "sql").ToArray();
         var before = await Task.WhenAll(ports.Select(static one => ReadPublicKeyAsync(one.pod, one.Name)));
         foreach (var region in lab.Regions)
         {

@@ -1,0 +1,156 @@
+using System.Net;
+using Microsoft.AspNetCore.Authentication;
+using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Access.Callers;
+using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Requests;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Api.Postgres;
+
+/// <summary>The caller of a connection: its credential, its rights and its use of the limits for each caller.</summary>
+internal sealed class ConnectionCaller : IDisposable
+{
+    // Memory is counted in such units, so that small statements take no lock for it.
+    private const int MemoryUnitBytes = 64 << 10;
+
+    private readonly CallerUsage _usage;
+    private readonly TimeProvider _time;
+    private readonly Credentials? _accepted;
+    private readonly string _database;
+    private readonly string _password;
+    private readonly CallerId _id;
+    private Credential? _credential;
+    private ApiKeyRing? _checkedKeys;
+    private KeyRates? _rates;
+    private long _heldBytes;
+
+    private ConnectionCaller(IServiceProvider services, IPAddress? address, string database, Credential? credential, string password)
+    {
+        _usage = services.GetRequiredService<CallerUsage>();
+        _time = services.GetRequiredService<TimeProvider>();
+        _accepted = services.GetService<Credentials>();
+        (_database, _password) = (database, password);
+        _id = credential is null ? CallerId.At(address) : new(credential.Description, null);
+        QuotaName = services.GetRequiredService<CallerLimits>() == CallerLimits.None ? null : _id.ToString();
+        Source = new(credential?.Name, address, null, null);
+        if (credential is not null)
+        {
+            Use(credential);
+        }
+    }
+
+    public SqlRights Rights { get; private set; } = SqlRights.All;
+
+    public RequestSource Source { get; }
+
+    /// <summary>The name under which open transactions are counted; null if the host limits no caller.</summary>
+    public string? QuotaName { get; }
+
+    public int? OpenTransactionsMax => QuotaName is null ? null : _credential?.Limits.OpenTransactions;
+
+    /// <summary>Returns the caller of a host that requires no credentials.</summary>
+    public static ConnectionCaller WithoutKey(IServiceProvider services, IPAddress? address, string database) =>
+        new(services, address, database, null, "");
+
+    /// <summary>Verifies an API key or a token.</summary>
+    /// <exception cref="ConnectionEndedException">It is refused, or may not read the database.</exception>
+    public static async Task<ConnectionCaller> AuthenticateAsync(
+        IServiceProvider services, IPAddress? address, string database, string password, CancellationToken cancellation)
+    {
+        // The schemes that verify tokens read them from a request.
+        await using var scope = services.CreateAsyncScope();
+        var http = new DefaultHttpContext { RequestServices = scope.ServiceProvider, RequestAborted = cancellation };
+        http.Request.Headers.Authorization = $"Bearer {password}";
+        var result = await http.AuthenticateAsync(ApiKeyAuthentication.SchemeName);
+        return (result.Principal?.Identity, result.Failure) switch
+        {
+            (CallerIdentity caller, _) => new(services, address, database, caller.Credential, password.Trim()),
+            (_, CredentialRefusedException { IsTemporary: true } refused) =>
+                throw new ConnectionEndedException(PostgresError.CannotConnectNow, refused.Message),
+            (_, CredentialRefusedException { IsUnknownKey: false } refused) => throw Refusal(refused.Message),
+            _ => throw Refusal("The API key is unknown. Send a valid key as the password."),
+        };
+    }
+
+    /// <summary>Checks that the credential is still valid, and takes over changes of its rights and limits.</summary>
+    /// <exception cref="ConnectionEndedException">It has expired, was removed, or may no longer read the database.</exception>
+    public void CheckCredential()
+    {
+        if (_credential is ApiKey && _accepted!.Keys is { } keys && keys != _checkedKeys)
+        {
+            Use(keys.Find(_password) ?? throw Refusal("The API key of this connection was removed."));
+            _checkedKeys = keys;
+        }
+
+        if (_credential?.Expiry(_time) is { } expired)
+        {
+            throw Refusal(expired.Message);
+        }
+    }
+
+    /// <summary>Starts counting a request. Returns an error if a limit is exceeded; then the request is not counted.</summary>
+    public GeoError? BeginRequest()
+    {
+        if (_usage.Begin(_id, 0) is { } refused)
+        {
+            return refused;
+        }
+
+        var tooFast = _rates?.Begin(0);
+        if (tooFast is not null)
+        {
+            EndRequest();
+        }
+
+        return tooFast;
+    }
+
+    public void EndRequest() => _usage.End(_id, 0);
+
+    /// <summary>Counts received bytes, for the limit per second.</summary>
+    public void CountReceived(long bytes) => _rates?.Grow(bytes);
+
+    /// <summary>Counts the rows of an answer. It is never refused, but the caller's next request may be.</summary>
+    public void CountAnswer(SqlBatchAnswer answer)
+    {
+        var bytes = 0L;
+        foreach (var command in answer.Commands)
+        {
+            foreach (var result in command.Items)
+            {
+                bytes += ResultMessages.SizeOf(result);
+            }
+        }
+
+        _rates?.Grow(bytes);
+        Hold(_heldBytes + bytes);
+    }
+
+    /// <summary>Sets the memory that the connection uses. Returns an error if it has grown, and the caller is above its limit.</summary>
+    public GeoError? Hold(long bytes)
+    {
+        var growth = (bytes / MemoryUnitBytes * MemoryUnitBytes) - _heldBytes;
+        _heldBytes += growth;
+        return growth != 0 && _usage.Grow(_id, growth) is { } refused && growth > 0 ? refused : null;
+    }
+
+    public void Dispose() => Hold(0);
+
+    private static ConnectionEndedException Refusal(string reason) =>
+        new(PostgresError.InvalidPassword, $"password authentication failed: {reason}");
+
+    private void Use(Credential credential)
+    {
+        if (!credential.Allows(EndpointRight.Read, _database))
+        {
+            throw new ConnectionEndedException(
+                PostgresError.InsufficientPrivilege,
+                $"a connection needs {EndpointRight.Read.Describe($"the database {_database}")}; "
+                + $"{credential.Description} has {credential.DescribeGrants()}");
+        }
+
+        (_credential, _rates) = (credential, _usage.RatesOf(credential));
+        Rights = credential.SqlRightsIn(_database);
+    }
+}

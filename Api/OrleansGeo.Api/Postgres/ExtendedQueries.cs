@@ -1,0 +1,274 @@
+using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Api.Postgres;
+
+/// <summary>The outcome of commands. The default means that all of them have succeeded.</summary>
+/// <param name="HasFailed">True if an error was written, and the transaction has failed.</param>
+/// <param name="Copy">The COPY that waits for its data.</param>
+internal readonly record struct QueryOutcome(bool HasFailed = false, PendingCopy? Copy = null)
+{
+    public bool IsDone => !HasFailed && Copy is null;
+}
+
+/// <summary>
+/// Executes the collected messages of extended queries, and answers them in their order. All executed portals are one batch. Only a message
+/// that needs a description divides the batch, because the statements before it may change the schema.
+/// </summary>
+internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, MessageWriter writer)
+{
+    private readonly List<Portal> _batch = [];
+    private int _answered;
+
+    /// <summary>Runs and removes all steps.</summary>
+    public async ValueTask<QueryOutcome> RunAsync(bool endsImplicitBlock)
+    {
+        var outcome = default(QueryOutcome);
+        _answered = 0;
+        for (var index = 0; index < steps.Count && outcome.IsDone; index++)
+        {
+            if (StatementToDescribe(index) is { } statement)
+            {
+                outcome = await RunUntilAsync(index, endsImplicitBlock: false);
+                outcome = outcome.IsDone ? await DescribeAsync(statement) : outcome;
+            }
+        }
+
+        outcome = outcome.IsDone ? await RunUntilAsync(steps.Count, endsImplicitBlock) : outcome;
+        steps.Clear(_answered);
+        _batch.Clear();
+        return outcome;
+    }
+
+    /// <summary>Executes a COPY whose data has arrived.</summary>
+    public async Task<QueryOutcome> FinishCopyAsync(Portal portal, SqlCommand command)
+    {
+        var answer = await session.ExecuteAsync([command], endsImplicitBlock: false);
+        if (answer.Error is { } error)
+        {
+            return Failed(error);
+        }
+
+        portal.Results = answer.Commands[0];
+        return await ExecuteAsync(portal, 0);
+    }
+
+    /// <summary>Writes an error that no statement has caused, and makes the transaction fail.</summary>
+    public async Task<QueryOutcome> RefuseAsync(GeoError error)
+    {
+        await session.FailBlockAsync();
+        return Failed(error);
+    }
+
+    private PreparedStatement? StatementToDescribe(int index)
+    {
+        var (message, statement, portal, _) = steps[index];
+        statement ??= portal?.Statement;
+        return statement is { Description: null } && message switch
+        {
+            FrontendMessage.Parse => !statement.IsExecuted,
+            FrontendMessage.Bind => portal!.NeedsTypes(),
+            FrontendMessage.Describe => portal is null || (portal.Results is null && !IsExecutedNext(index)),
+            _ => false,
+        }
+            ? statement
+            : null;
+    }
+
+    private bool IsExecutedNext(int index) =>
+        index + 1 < steps.Count && steps[index + 1] is { Message: FrontendMessage.Execute } next && next.Portal == steps[index].Portal;
+
+    private async Task<QueryOutcome> DescribeAsync(PreparedStatement statement)
+    {
+        var described = await session.DescribeAsync(statement.Text, statement.ParameterTypes);
+        statement.Description = described.Value;
+        statement.FixResultTypes(described.Value?.Columns ?? []);
+        return described.IsOk ? default : await RefuseAsync(described.Error);
+    }
+
+    private async ValueTask<QueryOutcome> RunUntilAsync(int end, bool endsImplicitBlock)
+    {
+        var answer = await SendAsync(end, endsImplicitBlock);
+        for (; _answered < end; _answered++)
+        {
+            var step = steps[_answered];
+            var needsResults = step.Message is FrontendMessage.Execute
+                || (step.Message is FrontendMessage.Describe && IsExecutedNext(_answered));
+            if (needsResults && step.Portal is { Results: null } portal)
+            {
+                return await StopAtAsync(portal, answer);
+            }
+
+            if (step.Message is not FrontendMessage.Execute execute)
+            {
+                Answer(step);
+            }
+            else if (await ExecuteAsync(step.Portal!, execute.RowsMax) is { IsDone: false } failed)
+            {
+                return failed;
+            }
+
+            if (writer.IsFull)
+            {
+                await writer.FlushAsync();
+            }
+        }
+
+        return answer?.Error is { } error ? Failed(error) : default;
+    }
+
+    // Returns null if the store has nothing to do.
+    private async ValueTask<SqlBatchAnswer?> SendAsync(int end, bool endsImplicitBlock)
+    {
+        _batch.Clear();
+        for (var index = _answered; index < end; index++)
+        {
+            if (steps[index] is { Message: FrontendMessage.Execute, Portal: { IsSent: false } portal })
+            {
+                portal.IsSent = true;
+                _batch.Add(portal);
+            }
+        }
+
+        if (_batch.Count == 0 && !(endsImplicitBlock && session.HasImplicitBlock))
+        {
+            return null;
+        }
+
+        var commands = ImmutableArray.CreateBuilder<SqlCommand>(_batch.Count);
+        foreach (var portal in _batch)
+        {
+            commands.Add(portal.ToCommand());
+        }
+
+        var answer = await session.ExecuteAsync(commands.MoveToImmutable(), endsImplicitBlock);
+        var completed = Math.Min(_batch.Count, answer.Commands.Length - (answer.Error is null && answer.Copy is null ? 0 : 1));
+        for (var index = 0; index < completed; index++)
+        {
+            _batch[index].Results = answer.Commands[index];
+        }
+
+        return answer;
+    }
+
+    // The portal has no results, because it or an earlier one has failed, or because it is a COPY.
+    private async Task<QueryOutcome> StopAtAsync(Portal portal, SqlBatchAnswer? answer)
+    {
+        if (answer?.Error is { } error)
+        {
+            return Failed(error);
+        }
+
+        if (answer?.Copy is not { } copy)
+        {
+            return await RefuseAsync(CannotRun(portal));
+        }
+
+        if (steps[_answered].Message is FrontendMessage.Describe)
+        {
+            writer.NoData();
+            _answered++;
+        }
+
+        if (++_answered < steps.Count)
+        {
+            return await RefuseAsync(
+                PostgresError.Of(PostgresError.ProtocolViolation, "only the data of a COPY FROM STDIN may follow its Execute"));
+        }
+
+        writer.CopyInResponse(copy);
+        return new(Copy: new(portal.ToCommand(), portal));
+    }
+
+    private void Answer(PendingStep step)
+    {
+        switch (step)
+        {
+            case { Message: FrontendMessage.Parse, Statement: { } statement }:
+                statement.IsConfirmed = true;
+                writer.ParseComplete();
+                break;
+            case { Message: FrontendMessage.Bind, Portal: { } portal }:
+                portal.IsConfirmed = true;
+                writer.BindComplete();
+                break;
+            case { Message: FrontendMessage.Close }:
+                writer.CloseComplete();
+                break;
+            case { Statement.Description: { } description }:
+                writer.ParameterDescription(description.ParameterTypes);
+                WriteColumns(description.ReturnsRows ? description.Columns : null, []);
+                break;
+            case { Portal: { Results.Items: [{ Encoded: { Copy: null } } result] } portal }:
+                portal.Statement.FixResultTypes(result.Columns);
+                writer.RowDescription(result.Columns, portal.Bind.BinaryColumns);
+                break;
+            case { Portal.Results: not null }:
+                writer.NoData();
+                break;
+            case { Portal: { Statement.Description: { } description } portal }:
+                WriteColumns(description.ReturnsRows ? description.Columns : null, portal.Bind.BinaryColumns);
+                break;
+        }
+    }
+
+    private void WriteColumns(ImmutableArray<SqlResultColumn>? columns, ImmutableArray<bool> areBinary)
+    {
+        if (columns is { } present)
+        {
+            writer.RowDescription(present, areBinary);
+        }
+        else
+        {
+            writer.NoData();
+        }
+    }
+
+    private async ValueTask<QueryOutcome> ExecuteAsync(Portal portal, int rowsMax)
+    {
+        if (portal.Results!.Items is not [var result])
+        {
+            writer.EmptyQueryResponse();
+        }
+        else if (portal.SentRows is not { } sent)
+        {
+            // An error would look like a rollback, but the batch of this message may have committed.
+            writer.CommandComplete(result.Command, 0);
+        }
+        else if (sent > 0 && _batch.Count == 0 && session.Status == SqlSessionStatus.Failed)
+        {
+            return Failed(PostgresError.Of(
+                PostgresError.InFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block"));
+        }
+        else
+        {
+            portal.SentRows = await writer.WriteResultAsync(result, sent, rowsMax);
+            steps.Follow(result);
+            KeepRows(portal, result, isFirst: sent == 0);
+        }
+
+        return default;
+    }
+
+    private void KeepRows(Portal portal, SqlResult result, bool isFirst)
+    {
+        if (portal.SentRows is not null)
+        {
+            steps.Grow(portal, isFirst ? ResultMessages.SizeOf(result) : 0);
+        }
+        else if (result.Encoded is { } rows && (portal.Name.Length > 0 || !isFirst || rows.Messages.Length > 1))
+        {
+            steps.Grow(portal, isFirst ? 0 : -ResultMessages.SizeOf(result));
+            portal.Results = new([result with { Encoded = rows with { Messages = [] } }]);
+        }
+    }
+
+    private static GeoError CannotRun(Portal portal) =>
+        PostgresError.Of(PostgresError.WrongObjectState, $"portal \"{portal.Name}\" cannot be run");
+
+    private QueryOutcome Failed(GeoError error)
+    {
+        writer.ErrorResponse(error);
+        return new(HasFailed: true);
+    }
+}

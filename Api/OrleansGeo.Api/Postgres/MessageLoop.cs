@@ -1,0 +1,236 @@
+using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Api.Postgres;
+
+/// <summary>Handles the messages of a session in their order: simple queries, extended queries, and the data of COPY.</summary>
+internal sealed class MessageLoop
+{
+    private readonly MessageReader _reader;
+    private readonly MessageWriter _writer;
+    private readonly StoreSession _session;
+    private readonly ConnectionCaller _caller;
+    private readonly PendingSteps _steps;
+    private readonly ExtendedQueries _extended;
+    private PendingCopy? _copy;
+    private bool _skipsToSync;
+    private bool _isReady;
+
+    public MessageLoop(MessageReader reader, MessageWriter writer, StoreSession session, ConnectionCaller caller, PostgresLimits limits)
+    {
+        (_reader, _writer, _session, _caller) = (reader, writer, session, caller);
+        _steps = new(limits);
+        _extended = new(_steps, session, writer);
+    }
+
+    /// <summary>Runs until the client ends the connection.</summary>
+    /// <param name="stopping">Ends the loop between two transactions.</param>
+    /// <param name="stopped">Ends the loop between two messages.</param>
+    public async Task RunAsync(CancellationToken stopping, CancellationToken stopped)
+    {
+        await ReadyAsync();
+        while (true)
+        {
+            var end = _isReady && !_session.HasBlock ? stopping : stopped;
+            end.ThrowIfCancellationRequested();
+            var message = _reader.Read();
+            if (_caller.Hold(_steps.Bytes + (_copy?.Bytes ?? 0) + _reader.MessageBytes) is { } tooMuch)
+            {
+                throw new ConnectionEndedException(tooMuch);
+            }
+
+            if (message is null)
+            {
+                if (!await _reader.FillAsync(end))
+                {
+                    return;
+                }
+            }
+            else if (message is FrontendMessage.Terminate)
+            {
+                return;
+            }
+            else
+            {
+                _caller.CountReceived(_reader.MessageBytes);
+                await HandleAsync(message);
+            }
+        }
+    }
+
+    private ValueTask HandleAsync(FrontendMessage message)
+    {
+        if (_copy is not null)
+        {
+            return ContinueCopyAsync(_copy, message);
+        }
+
+        // A client may still send data of a COPY that has failed.
+        if (message is FrontendMessage.CopyData or FrontendMessage.CopyDone or FrontendMessage.CopyFail)
+        {
+            return default;
+        }
+
+        _isReady = false;
+        return message switch
+        {
+            FrontendMessage.Sync => SyncAsync(),
+            _ when _skipsToSync => default,
+            FrontendMessage.Query or FrontendMessage.Invalid { IsSimple: true } => QueryAsync(message),
+            FrontendMessage.Flush => FlushAsync(),
+            _ => _steps.Add(message) is not null ? AddAgainAsync(message) : _steps.IsFull ? FlushAsync() : default,
+        };
+    }
+
+    private async ValueTask SyncAsync()
+    {
+        // After an error no step is left, but the store may still have to end the failed block.
+        await FollowAsync(await _extended.RunAsync(endsImplicitBlock: true), flushesError: false);
+
+        // During a COPY, Sync is ignored. The client sends another one after the data.
+        if (_copy is null)
+        {
+            await ReadyAsync();
+        }
+    }
+
+    private async ValueTask FlushAsync()
+    {
+        await FollowAsync(await _extended.RunAsync(endsImplicitBlock: false));
+        await _writer.FlushAsync();
+    }
+
+    // The earlier messages are answered first. They may fail, or free the name or the space that this one needs.
+    private async ValueTask AddAgainAsync(FrontendMessage message)
+    {
+        if (await RunStepsBeforeAsync(message) && _steps.Add(message) is { } error)
+        {
+            await FollowAsync(await _extended.RefuseAsync(error));
+        }
+    }
+
+    // Returns false if the message is dealt with, because a step has failed or has begun a COPY.
+    private async ValueTask<bool> RunStepsBeforeAsync(FrontendMessage message)
+    {
+        await FollowAsync(await _extended.RunAsync(endsImplicitBlock: false));
+        if (_copy is null)
+        {
+            return !_skipsToSync;
+        }
+
+        await ContinueCopyAsync(_copy, message);
+        return false;
+    }
+
+    private async ValueTask FollowAsync(QueryOutcome outcome, bool flushesError = true)
+    {
+        _copy = outcome.Copy;
+        _skipsToSync |= outcome.HasFailed;
+        if (_copy is not null || (outcome.HasFailed && flushesError))
+        {
+            await _writer.FlushAsync();
+        }
+    }
+
+    private async ValueTask QueryAsync(FrontendMessage message)
+    {
+        if (_steps.Count > 0 && !await RunStepsBeforeAsync(message))
+        {
+            return;
+        }
+
+        _steps.DropUnnamed();
+        if (message is FrontendMessage.Query query)
+        {
+            await ExecuteSimpleAsync(new(query.Text, [], []) { IsSimple = true });
+        }
+        else
+        {
+            await _extended.RefuseAsync(((FrontendMessage.Invalid)message).Error);
+            await ReadyAsync();
+        }
+    }
+
+    private async ValueTask ExecuteSimpleAsync(SqlCommand command)
+    {
+        var answer = await _session.ExecuteAsync([command], endsImplicitBlock: true);
+        var results = answer.Commands is [var only] ? only.Items : [];
+        foreach (var result in results)
+        {
+            if (result.Encoded is { Copy: null })
+            {
+                _writer.RowDescription(result.Columns, []);
+            }
+
+            await _writer.WriteResultAsync(result);
+            _steps.Follow(result);
+        }
+
+        if (answer.Error is { } error)
+        {
+            _writer.ErrorResponse(error);
+        }
+        else if (answer.Copy is { } copy)
+        {
+            _writer.CopyInResponse(copy);
+            await FollowAsync(new(Copy: new(command with { Skipped = command.Skipped + results.Length, CopyData = null }, null)));
+            return;
+        }
+        else if (results.IsEmpty)
+        {
+            _writer.EmptyQueryResponse();
+        }
+
+        await ReadyAsync();
+    }
+
+    private ValueTask ContinueCopyAsync(PendingCopy copy, FrontendMessage message)
+    {
+        var error = message switch
+        {
+            FrontendMessage.CopyData data => copy.Add(data.Bytes),
+            FrontendMessage.CopyDone or FrontendMessage.Sync or FrontendMessage.Flush => null,
+            FrontendMessage.CopyFail fail => PostgresError.Of(PostgresError.QueryCanceled, $"COPY from stdin failed: {fail.Reason}"),
+            _ => PostgresError.Of(PostgresError.ProtocolViolation, $"unexpected message {message.GetType().Name} during COPY from stdin"),
+        };
+        return error is not null || message is FrontendMessage.CopyDone ? EndCopyAsync(copy, error) : default;
+    }
+
+    private async ValueTask EndCopyAsync(PendingCopy copy, GeoError? error)
+    {
+        _copy = null;
+        if (copy.Portal is { } portal)
+        {
+            await FollowAsync(error is null ? await _extended.FinishCopyAsync(portal, copy.Finish()) : await _extended.RefuseAsync(error));
+        }
+        else if (error is null)
+        {
+            await ExecuteSimpleAsync(copy.Finish());
+        }
+        else
+        {
+            await _extended.RefuseAsync(error);
+            await ReadyAsync();
+        }
+    }
+
+    private ValueTask ReadyAsync()
+    {
+        if (_session.TakeReported() is { IsEmpty: false } reported)
+        {
+            foreach (var (name, value) in reported)
+            {
+                _writer.ParameterStatus(name, value);
+            }
+        }
+
+        if (_session.Status == SqlSessionStatus.Idle)
+        {
+            _steps.DropPortals();
+        }
+
+        (_skipsToSync, _isReady) = (false, true);
+        _writer.ReadyForQuery(_session.Status);
+        return _writer.FlushAsync();
+    }
+}

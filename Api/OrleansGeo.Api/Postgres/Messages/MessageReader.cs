@@ -1,0 +1,109 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+
+namespace OrleansGeo.Api.Postgres.Messages;
+
+/// <summary>Splits the bytes of a connection into messages. A wrong type or length is refused before the content has arrived.</summary>
+internal sealed class MessageReader(PipeReader input)
+{
+    private const int LengthBytes = sizeof(int);
+    private const int HeaderBytes = 1 + LengthBytes;
+
+    private ReadOnlySequence<byte> _buffer;
+    private bool _hasBuffer;
+    private bool _isCompleted;
+
+    /// <summary>The length of the message that <see cref="Read"/> has returned or waits for; 0 if it is not known.</summary>
+    public int MessageBytes { get; private set; }
+
+    /// <summary>Waits for more bytes. Returns false if the client has closed the connection.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<bool> FillAsync(CancellationToken cancellation)
+    {
+        if (_isCompleted)
+        {
+            return false;
+        }
+
+        if (_hasBuffer)
+        {
+            _hasBuffer = false;
+            input.AdvanceTo(_buffer.Start, _buffer.End);
+        }
+
+        var read = await input.ReadAsync(cancellation);
+        (_buffer, _hasBuffer, _isCompleted) = (read.Buffer, true, read.IsCompleted);
+        return true;
+    }
+
+    /// <summary>Returns the unread bytes to the pipe, so that TLS can take it over.</summary>
+    public void Release()
+    {
+        input.AdvanceTo(_buffer.Start);
+        (_buffer, _hasBuffer) = (default, false);
+    }
+
+    /// <summary>Returns the next packet of the startup, or null if it has not arrived.</summary>
+    /// <exception cref="ConnectionEndedException">The packet is invalid.</exception>
+    public StartupPacket? ReadStartup()
+    {
+        if (_buffer.Length < LengthBytes)
+        {
+            return null;
+        }
+
+        var length = BinaryPrimitives.ReadInt32BigEndian(_buffer.Slice(0, LengthBytes).ToArray());
+        if (length is < 2 * LengthBytes or > StartupPacket.BytesMax)
+        {
+            throw new ConnectionEndedException(
+                PostgresError.ProtocolViolation, "invalid length of startup packet; this port expects the protocol of PostgreSQL");
+        }
+
+        return _buffer.Length < length ? null : StartupPacket.Read(Take(LengthBytes, length - LengthBytes).ToArray());
+    }
+
+    /// <summary>Returns the next message, or null if it has not arrived.</summary>
+    /// <exception cref="ConnectionEndedException">Its type or length is invalid.</exception>
+    public FrontendMessage? Read(int bytesMax = PostgresLimits.MessageBytesMax)
+    {
+        MessageBytes = 0;
+        if (_buffer.Length < HeaderBytes)
+        {
+            return null;
+        }
+
+        Span<byte> header = stackalloc byte[HeaderBytes];
+        _buffer.Slice(0, HeaderBytes).CopyTo(header);
+        var length = CheckHeader(header[0], BinaryPrimitives.ReadInt32BigEndian(header[1..]), bytesMax);
+        MessageBytes = HeaderBytes + length;
+        if (_buffer.Length < MessageBytes)
+        {
+            return null;
+        }
+
+        var body = Take(HeaderBytes, length);
+        return FrontendParser.Read(header[0], body.IsSingleSegment ? body.FirstSpan : body.ToArray());
+    }
+
+    // Returns the length of the content.
+    private static int CheckHeader(byte type, int length, int bytesMax)
+    {
+        bytesMax = Math.Min(
+            bytesMax,
+            FrontendParser.BytesMaxOf(type)
+                ?? throw new ConnectionEndedException(PostgresError.ProtocolViolation, $"invalid frontend message type {type}"));
+        return length < LengthBytes ? throw new ConnectionEndedException(PostgresError.ProtocolViolation, "invalid message length")
+            : length - LengthBytes > bytesMax ? throw new ConnectionEndedException(
+                PostgresError.LimitExceeded, $"a message of type '{(char)type}' has {length - LengthBytes} bytes; the limit is {bytesMax}")
+            : length - LengthBytes;
+    }
+
+    private ReadOnlySequence<byte> Take(int skipped, int length)
+    {
+        var body = _buffer.Slice(skipped, length);
+        _buffer = _buffer.Slice(body.End);
+        return body;
+    }
+}

@@ -1,0 +1,93 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using System.Text;
+
+namespace OrleansGeo.Api.Postgres.Messages;
+
+/// <summary>Writes the frames and fields of messages to a client. Nothing is sent before <see cref="FlushAsync"/>.</summary>
+/// <param name="output">The connection.</param>
+/// <param name="abandoned">Ends the wait for a client that does not read.</param>
+internal sealed class MessageWriter(PipeWriter output, CancellationToken abandoned)
+{
+    private const int HeaderBytes = 5;
+    private const int UnflushedBytesMax = 64 << 10;
+    private const int KeptBytesMax = 16 << 10;
+
+    private ArrayBufferWriter<byte> _fields = new();
+    private long _unflushedBytes;
+
+    /// <summary>True if so much is buffered that the caller should flush.</summary>
+    public bool IsFull => _unflushedBytes >= UnflushedBytesMax;
+
+    /// <summary>Writes a whole message.</summary>
+    public void Write(char type, ReadOnlySpan<byte> content = default)
+    {
+        var header = output.GetSpan(HeaderBytes);
+        header[0] = (byte)type;
+        BinaryPrimitives.WriteInt32BigEndian(header[1..], content.Length + sizeof(int));
+        output.Advance(HeaderBytes);
+        output.Write(content);
+        _unflushedBytes += HeaderBytes + content.Length;
+    }
+
+    /// <summary>Writes the answer to a request for encryption, which is no message.</summary>
+    public void WriteUnframed(char answer) => output.Write([(byte)answer]);
+
+    public MessageWriter AddByte(int value)
+    {
+        _fields.Write([(byte)value]);
+        return this;
+    }
+
+    public MessageWriter AddInt16(int value)
+    {
+        BinaryPrimitives.WriteInt16BigEndian(_fields.GetSpan(sizeof(short)), (short)value);
+        _fields.Advance(sizeof(short));
+        return this;
+    }
+
+    public MessageWriter AddInt32(int value)
+    {
+        BinaryPrimitives.WriteInt32BigEndian(_fields.GetSpan(sizeof(int)), value);
+        _fields.Advance(sizeof(int));
+        return this;
+    }
+
+    /// <summary>Adds a text and its zero byte. A zero inside the text would begin another field, so it becomes a question mark.</summary>
+    public MessageWriter AddString(ReadOnlySpan<char> text)
+    {
+        var bytes = _fields.GetSpan(Encoding.UTF8.GetMaxByteCount(text.Length));
+        var length = Encoding.UTF8.GetBytes(text, bytes);
+        bytes[..length].Replace((byte)0, (byte)'?');
+        _fields.Advance(length);
+        return AddByte(0);
+    }
+
+    /// <summary>Writes the added fields as a message.</summary>
+    public void End(char type)
+    {
+        Write(type, _fields.WrittenSpan);
+        _fields.ResetWrittenCount();
+        _fields = _fields.Capacity > KeptBytesMax ? new() : _fields;
+    }
+
+    /// <summary>Sends the written messages.</summary>
+    /// <exception cref="IOException">The client has closed the connection, or was abandoned.</exception>
+    public async ValueTask FlushAsync()
+    {
+        _unflushedBytes = 0;
+        try
+        {
+            if ((await output.FlushAsync(abandoned)).IsCompleted)
+            {
+                throw new IOException("The client has closed the connection.");
+            }
+        }
+        catch (OperationCanceledException cancelled)
+        {
+            // No error may follow a part of an answer, because its statement may have committed.
+            throw new IOException("The client does not read.", cancelled);
+        }
+    }
+}

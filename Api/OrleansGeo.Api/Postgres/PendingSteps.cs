@@ -1,0 +1,165 @@
+using OrleansGeo.Api.Postgres.Messages;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Api.Postgres;
+
+/// <summary>A message of an extended query that is not answered yet, with the objects that its names meant when it arrived.</summary>
+/// <param name="Message">The message.</param>
+/// <param name="Statement">The statement that it creates or describes.</param>
+/// <param name="Portal">The portal that it creates, describes or executes.</param>
+/// <param name="Replaced">The object that it has closed or replaced.</param>
+internal readonly record struct PendingStep(
+    FrontendMessage Message, PreparedStatement? Statement = null, Portal? Portal = null, PreparedObject? Replaced = null);
+
+/// <summary>
+/// Collects the messages of extended queries. Their names take effect at once, because later messages use them. If a message is never
+/// answered because of an earlier error, its effect is undone.
+/// </summary>
+internal sealed class PendingSteps(PostgresLimits limits)
+{
+    private const int KeptStepsMax = 256;
+
+    private readonly List<PendingStep> _steps = [];
+    private readonly PreparedObjects<PreparedStatement> _statements = new();
+    private readonly PreparedObjects<Portal> _portals = new();
+    private long _pendingBytes;
+
+    public int Count => _steps.Count;
+
+    /// <summary>The approximate memory of steps, statements and portals.</summary>
+    public long Bytes => Math.Max(_pendingBytes, _statements.Bytes + _portals.Bytes);
+
+    /// <summary>True if the steps must run before more are collected.</summary>
+    public bool IsFull => _steps.Count >= limits.PendingMessagesMax || _pendingBytes >= limits.PendingBytesMax;
+
+    public PendingStep this[int index] => _steps[index];
+
+    /// <summary>Adds a message. Returns an error if it is refused; then nothing has changed.</summary>
+    public GeoError? Add(FrontendMessage message) => message switch
+    {
+        FrontendMessage.Parse parse => AddParse(parse),
+        FrontendMessage.Bind bind => AddBind(bind),
+        FrontendMessage.Describe { IsPortal: true } describe => AddPortalStep(message, describe.Name),
+        FrontendMessage.Describe describe =>
+            _statements.Find(describe.Name) is { } statement ? Accept(new(message, statement)) : NoStatement(describe.Name),
+        FrontendMessage.Execute execute => AddPortalStep(message, execute.Portal),
+        FrontendMessage.Close { IsPortal: true } close => Accept(new(message, Replaced: _portals.Replace(close.Name, null))),
+        FrontendMessage.Close close => Accept(new(message, Replaced: _statements.Replace(close.Name, null))),
+        FrontendMessage.Invalid invalid => invalid.Error,
+        _ => PostgresError.Of(PostgresError.ProtocolViolation, $"unexpected message {message.GetType().Name}"),
+    };
+
+    /// <summary>Removes all steps, and undoes those from an index on.</summary>
+    public void Clear(int answered)
+    {
+        for (var index = _steps.Count - 1; index >= answered; index--)
+        {
+            var step = _steps[index];
+            PreparedObject? _ = step.Message switch
+            {
+                FrontendMessage.Parse parse => _statements.Replace(parse.Statement, (PreparedStatement?)step.Replaced),
+                FrontendMessage.Bind bind => _portals.Replace(bind.Portal, (Portal?)step.Replaced),
+                FrontendMessage.Close { IsPortal: true } close => _portals.Replace(close.Name, (Portal?)step.Replaced),
+                FrontendMessage.Close close => _statements.Replace(close.Name, (PreparedStatement?)step.Replaced),
+                _ => null,
+            };
+        }
+
+        _steps.Clear();
+        _steps.Capacity = Math.Min(_steps.Capacity, KeptStepsMax);
+        _pendingBytes = 0;
+    }
+
+    /// <summary>Drops the statements and portals that an executed statement has ended.</summary>
+    public void Follow(SqlResult result)
+    {
+        if (result.Command is "DISCARD ALL" or "DEALLOCATE ALL")
+        {
+            _statements.RemoveConfirmed();
+        }
+
+        if (result.Command is "DISCARD ALL" or "CLOSE CURSOR ALL" or "COMMIT")
+        {
+            _portals.RemoveConfirmed();
+        }
+
+        if (result is { Command: "DEALLOCATE", Subject: { } name } && _statements.Find(name) is { IsConfirmed: true })
+        {
+            _statements.Replace(name, null);
+        }
+    }
+
+    /// <summary>Drops the unnamed statement and portal, as a simple query does.</summary>
+    public void DropUnnamed()
+    {
+        _statements.Replace("", null);
+        _portals.Replace("", null);
+    }
+
+    /// <summary>Drops the portals, at the end of a transaction.</summary>
+    public void DropPortals() => _portals.RemoveConfirmed();
+
+    /// <summary>Counts the rows that a portal keeps.</summary>
+    public void Grow(Portal portal, long bytes) => _portals.Grow(portal, bytes);
+
+    private static GeoError NoStatement(string name) => PostgresError.Of(
+        PostgresError.UndefinedStatement,
+        name.Length == 0 ? "unnamed prepared statement does not exist" : $"prepared statement \"{name}\" does not exist");
+
+    private GeoError? AddParse(FrontendMessage.Parse parse)
+    {
+        var statement = new PreparedStatement(parse.Statement, parse.Text, parse.ParameterTypes);
+        return statement.Name.Length > 0 && _statements.Find(statement.Name) is not null
+            ? PostgresError.Of(PostgresError.DuplicateStatement, $"prepared statement \"{statement.Name}\" already exists")
+            : CheckSpace(statement, _statements.Count, limits.StatementsMax, "prepared statements")
+                ?? Accept(new(parse, statement, Replaced: _statements.Replace(statement.Name, statement)), statement.Bytes);
+    }
+
+    private GeoError? AddBind(FrontendMessage.Bind bind)
+    {
+        if (_statements.Find(bind.Statement) is not { } statement)
+        {
+            return NoStatement(bind.Statement);
+        }
+
+        var (given, needed) = (bind.Parameters.Length, statement.ParameterTypes.Length);
+        if (given < needed || (given > needed && statement.Description is not null))
+        {
+            return PostgresError.Of(
+                PostgresError.ProtocolViolation,
+                $"bind message supplies {given} parameters, but prepared statement \"{statement.Name}\" requires {needed}");
+        }
+
+        var portal = new Portal(bind, statement);
+        return portal.Name.Length > 0 && _portals.Find(portal.Name) is not null
+            ? PostgresError.Of(PostgresError.DuplicatePortal, $"portal \"{portal.Name}\" already exists")
+            : CheckSpace(portal, _portals.Count, limits.PortalsMax, "portals")
+                ?? Accept(new(bind, Portal: portal, Replaced: _portals.Replace(portal.Name, portal)), portal.Bytes);
+    }
+
+    private GeoError? AddPortalStep(FrontendMessage message, string name)
+    {
+        if (_portals.Find(name) is not { } portal)
+        {
+            return PostgresError.Of(PostgresError.UndefinedPortal, $"portal \"{name}\" does not exist");
+        }
+
+        portal.Statement.IsExecuted |= message is FrontendMessage.Execute;
+        return Accept(new(message, Portal: portal));
+    }
+
+    // The unnamed objects replace their predecessors, so they are always accepted.
+    private GeoError? CheckSpace(PreparedObject added, int count, int countMax, string kind) => added.Name.Length == 0 ? null
+        : count >= countMax ? PostgresError.Of(PostgresError.LimitExceeded, $"a connection can have {countMax} {kind}; close some")
+        : _statements.Bytes + _portals.Bytes + added.Bytes > limits.PreparedBytesMax ? PostgresError.Of(
+            PostgresError.LimitExceeded,
+            $"the prepared statements and portals of a connection can use {limits.PreparedBytesMax >> 20} MiB; close some")
+        : null;
+
+    private GeoError? Accept(PendingStep step, long bytes = 0)
+    {
+        _steps.Add(step);
+        _pendingBytes += bytes;
+        return null;
+    }
+}

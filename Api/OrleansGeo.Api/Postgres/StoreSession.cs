@@ -1,0 +1,196 @@
+using System.Text.RegularExpressions;
+using OrleansGeo.Api.Requests;
+using OrleansGeo.Sql;
+
+namespace OrleansGeo.Api.Postgres;
+
+/// <summary>Sends the commands of a connection to the store, and keeps the session between them.</summary>
+internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller caller, string database, SqlSession start)
+{
+    private readonly Lock _lock = new();
+    private RequestOptions _options = new(TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax)) { Source = caller.Source };
+    private SqlSession _session = start;
+    private ImmutableSortedDictionary<string, string> _reported = ImmutableSortedDictionary<string, string>.Empty;
+
+    // It has no timer and no wait handle, so it needs no disposal.
+    private CancellationTokenSource? _running;
+    private bool _isAbandoned;
+
+    public SqlSessionStatus Status => _session.Status;
+
+    /// <summary>True while a transaction is open, with or without BEGIN.</summary>
+    public bool HasBlock => _session.Block is not null;
+
+    /// <summary>True if statements without BEGIN wait for their commit.</summary>
+    public bool HasImplicitBlock => _session.Block is { IsExplicit: false };
+
+    /// <summary>Checks the database and the settings, and returns the id of the node.</summary>
+    /// <exception cref="ConnectionEndedException">They are refused.</exception>
+    public async Task<int> StartAsync()
+    {
+        var answer = await SendAsync(NewBatch([]) with { IsStart = true });
+        return answer.Error is { } error ? throw new ConnectionEndedException(error) : answer.Node;
+    }
+
+    /// <summary>Lets cancel requests that arrive at other nodes find the following batches.</summary>
+    public void UseCancelKey(long key) => _options = _options with { CancelTarget = new(key, Cancel) };
+
+    /// <summary>Executes commands. If the request fails as a whole, the answer has its error and no results.</summary>
+    /// <exception cref="ConnectionEndedException">The credential is no longer valid, or the state of the session is unknown.</exception>
+    public async ValueTask<SqlBatchAnswer> ExecuteAsync(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock)
+    {
+        caller.CheckCredential();
+        var refusal = caller.BeginRequest();
+        try
+        {
+            // A caller above its limit can still end its transactions.
+            return refusal is null || commands is [] || (commands is [var only] && TransactionControl().IsMatch(only.Text))
+                ? await SendAsync(NewBatch(commands, endsImplicitBlock))
+                : await RefuseAsync(commands, refusal);
+        }
+        finally
+        {
+            if (refusal is null)
+            {
+                caller.EndRequest();
+            }
+        }
+    }
+
+    /// <summary>Binds a statement without executing it. After an error, the caller must call <see cref="FailBlockAsync"/>.</summary>
+    public async Task<GeoResult<SqlDescription>> DescribeAsync(string text, ImmutableArray<int> parameterTypes)
+    {
+        caller.CheckCredential();
+        if (caller.BeginRequest() is { } refusal)
+        {
+            return new(null, refusal, ResponseMeta.Local());
+        }
+
+        try
+        {
+            return EndCall(await store.DescribeSqlAsync(database, _session, text, parameterTypes, _options, BeginCall()));
+        }
+        finally
+        {
+            caller.EndRequest();
+        }
+    }
+
+    /// <summary>Makes the open transaction fail, after an error that no statement has caused.</summary>
+    public async Task FailBlockAsync()
+    {
+        if (_session.Block is not { } block)
+        {
+            return;
+        }
+
+        // If the store is not reached, it ends the open transaction when that has been idle for too long.
+        var failed = await store.ExecuteSqlBatchAsync(database, NewBatch([]) with { EndsWithError = true }, _options, default);
+        Accept(failed.Value ?? new(
+            block.IsExplicit
+                ? _session with { Block = block with { HasFailed = true } }
+                : _session with { Block = null, Settings = block.SettingsBefore },
+            []));
+    }
+
+    /// <summary>Rolls the open transaction back, when the connection has ended.</summary>
+    public Task RollBackAsync() => _session.Block is null
+        ? Task.CompletedTask
+        : store.ExecuteSqlBatchAsync(database, NewBatch([new("ROLLBACK", [], [])]), RequestOptions.Default, default);
+
+    /// <summary>Returns the settings that have changed since the last call.</summary>
+    public ImmutableSortedDictionary<string, string> TakeReported()
+    {
+        var reported = _reported;
+        _reported = ImmutableSortedDictionary<string, string>.Empty;
+        return reported;
+    }
+
+    /// <summary>Cancels the running request, if there is one. Any thread may call it.</summary>
+    public void Cancel()
+    {
+        lock (_lock)
+        {
+            _ = _running?.CancelAsync();
+        }
+    }
+
+    /// <summary>Cancels the running request, and prevents further ones. Any thread may call it.</summary>
+    public void Abandon()
+    {
+        lock (_lock)
+        {
+            _isAbandoned = true;
+            _ = _running?.CancelAsync();
+        }
+    }
+
+    private SqlBatch NewBatch(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock = true) => new(_session, commands)
+    {
+        EndsImplicitBlock = endsImplicitBlock,
+        Rights = caller.Rights,
+        Caller = caller.QuotaName,
+        CallerOpenMax = caller.OpenTransactionsMax,
+    };
+
+    private CancellationToken BeginCall()
+    {
+        lock (_lock)
+        {
+            _running = _isAbandoned ? throw new OperationCanceledException() : new();
+            return _running.Token;
+        }
+    }
+
+    // The store may still use the token for work after its answer, which a later cancel request must not end.
+    private T EndCall<T>(T result)
+    {
+        lock (_lock)
+        {
+            _running = null;
+            return result;
+        }
+    }
+
+    private async ValueTask<SqlBatchAnswer> SendAsync(SqlBatch batch)
+    {
+        var result = EndCall(await store.ExecuteSqlBatchAsync(database, batch, _options, BeginCall()));
+        if (result.IsOk)
+        {
+            caller.CountAnswer(result.Value);
+            return Accept(result.Value);
+        }
+
+        // The batch may have committed. A connection that continued would confirm a ROLLBACK of it.
+        return PostgresError.StateOf(result.Error) == PostgresError.OutcomeUnknown
+            ? throw new ConnectionEndedException(result.Error)
+            : await RefuseAsync(batch.Commands, result.Error);
+    }
+
+    private async Task<SqlBatchAnswer> RefuseAsync(ImmutableArray<SqlCommand> commands, GeoError error)
+    {
+        await FailBlockAsync();
+
+        // Drivers send statements without waiting for the answer to BEGIN. These must not commit one by one.
+        if (!HasBlock && commands.Any(static command => Begin().IsMatch(command.Text)))
+        {
+            _session = _session with { Block = new(BeganUnixMs: 0, _session.Settings) { IsExplicit = true, HasFailed = true } };
+        }
+
+        return new(_session, []) { Error = error };
+    }
+
+    private SqlBatchAnswer Accept(SqlBatchAnswer answer)
+    {
+        _session = answer.Session;
+        _reported = answer.Reported.IsEmpty ? _reported : _reported.SetItems(answer.Reported);
+        return answer;
+    }
+
+    [GeneratedRegex(@"^\s*(?:begin|start)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Begin();
+
+    [GeneratedRegex(
+        @"^\s*(?:begin|start|commit|end|rollback|abort)\b(?>[^;]*);?\s*$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex TransactionControl();
+}
