@@ -5,7 +5,7 @@ namespace OrleansGeo.Sql.Planning.Optimizing;
 /// <summary>Orders adjacent inner joins. It begins at the most restricted table, and then prefers tables that it can look up.</summary>
 internal sealed class JoinOrder
 {
-    /// <summary>With more inputs than this, only the first so many that remain compete for each place.</summary>
+    /// <summary>With more inputs than this, only so many compete for each place.</summary>
     private const int CandidatesMax = 8;
 
     private readonly List<PlanNode> _inputs = [];
@@ -105,8 +105,7 @@ internal sealed class JoinOrder
         remaining.Remove(first);
         while (remaining.Count > 0)
         {
-            var next = remaining.Count == 1 ? remaining[0]
-                : remaining.Take(CandidatesMax).MinBy(input => Rank(input, joined, start))!;
+            var next = remaining.Count == 1 ? remaining[0] : Competitors(remaining, joined).MinBy(input => Rank(input, joined, start))!;
             var conjuncts = FindReady(next, joined);
             start = start with
             {
@@ -125,6 +124,19 @@ internal sealed class JoinOrder
         goal.Order[0].Value is ColumnRef column && node.Descendants(entersSubqueries: false).Any(table =>
             table.AsTable() is var (scan, conjuncts) && scan.ColumnIds().Contains(column.Column)
             && AccessChoice.Choose(scan, conjuncts, goal.Order[..1]).Sorted > 0);
+
+    /// <summary>Prefers the inputs that a conjunct connects with the joined ones, because any other makes a cross product.</summary>
+    private List<Candidate> Competitors(List<Candidate> remaining, HashSet<int> joined)
+    {
+        if (remaining.Count <= CandidatesMax)
+        {
+            return remaining;
+        }
+
+        var connected = _conjuncts.Select(item => _columnsOf[item]).Where(ids => Array.Exists(ids, joined.Contains))
+            .SelectMany(ids => ids).ToHashSet();
+        return [.. remaining.OrderBy(input => !connected.Overlaps(input.Columns)).Take(CandidatesMax)];
+    }
 
     private List<Expression> FindReady(Candidate input, HashSet<int> joined) =>
         _conjuncts.FindAll(item => Array.TrueForAll(_columnsOf[item], id => joined.Contains(id) || input.Columns.Contains(id)));

@@ -48,6 +48,14 @@ public sealed class ReadCountTests
     public Task Joins_look_up_many_rows_at_once(string sql, string expected, int reads, int rowsMax) =>
         CheckAsync(sql, expected, reads, rowsMax);
 
+    [Fact]
+    public Task A_long_chain_of_joins_is_followed_from_its_restricted_table()
+    {
+        var tables = string.Join(", ", Enumerable.Range(0, 12).Select(i => $"users u{i}"));
+        var chain = string.Concat(Enumerable.Range(0, 11).Select(i => $" AND u{i}.id = u{i + 1}.age"));
+        return CheckAsync($"SELECT u0.name FROM {tables} WHERE u11.id = 7{chain}", "User7", reads: 12, rowsMax: 12);
+    }
+
     [Theory]
     [InlineData("SELECT sum((SELECT count(*) FROM posts WHERE author = u.id)) FROM users u", "3000", 3, 3300)]
     [InlineData("SELECT sum((SELECT count(*) FROM comments WHERE author = u.id)) FROM users u", "1000", 2, 1300)]
