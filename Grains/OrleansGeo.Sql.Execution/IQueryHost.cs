@@ -15,4 +15,7 @@ internal sealed record QueryLimits
 {
     /// <summary>The bytes that sorts, hash tables and stored rows of one statement may hold together.</summary>
     public long MemoryBytesMax { get; init; } = 64L << 20;
+
+    /// <summary>The bytes of the rows that one statement changes. Text takes two bytes for each character here.</summary>
+    public long ChangedBytesMax { get; init; } = 192L << 20;
 }

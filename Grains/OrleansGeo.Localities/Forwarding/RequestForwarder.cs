@@ -47,9 +47,12 @@ internal sealed class RequestForwarder(GatewayServices core)
     /// <param name="name">The name of a write; none for a read.</param>
     /// <param name="tables">Its tables, as the attempt here would use them.</param>
     /// <param name="executeHere">Gets true if the other node may have executed the request. It must then use the name.</param>
+    /// <param name="mayBeLarge">
+    /// The request may write for many seconds. A second execution would fight the first for its rows, so it begins only near the deadline.
+    /// </param>
     public async Task<GeoResult<T>> RunAsync<T>(
         RequestState scope, RequestHome home, StoreRequest<T> request, RequestName name,
-        IReadOnlyList<KeyValuePair<TableRef, TableInfo>> tables, Func<bool, Task<GeoResult<T>>> executeHere)
+        IReadOnlyList<KeyValuePair<TableRef, TableInfo>> tables, Func<bool, Task<GeoResult<T>>> executeHere, bool mayBeLarge = false)
         where T : class
     {
         var rtt = TimeSpan.FromMicroseconds(core.RttMicros(home.Node));
@@ -62,7 +65,9 @@ internal sealed class RequestForwarder(GatewayServices core)
         scope.SetSubject(tables[0].Value);
         var bytes = StoreWire.EncodeRequest(request, new(timeout) { Region = scope.Region });
         var call = scope.ForwardAsync(home.Node, home.Range, new([.. bytes], name, versions, scope.Session));
-        var wait = TimeSpan.FromMilliseconds(Math.Clamp(scope.Remaining.TotalMilliseconds / 2, WaitMsMin, WaitMsMax));
+        var remainingMs = scope.Remaining.TotalMilliseconds;
+        var wait = TimeSpan.FromMilliseconds(
+            Math.Max(Math.Clamp(remainingMs / 2, WaitMsMin, WaitMsMax), mayBeLarge ? remainingMs - WaitMsMax : 0));
         var there = request.IsLong || await EndsWithinAsync(call, wait) ? Read(scope, home, request, await call) : null;
         if (there is { Answer: { } answer, IsOpen: false }
             && (IsFinal(answer) || answer.Error!.Kind == GeoErrorKind.Overloaded || scope.Remaining < rtt))

@@ -64,14 +64,15 @@ internal static class KeysByRange
 
     /// <summary>
     /// Asks every range about its keys, and passes each answer on with its group. Returns null when all have answered, else the first
-    /// error, after all calls have ended. Only the hops of the slowest call count. With <paramref name="large"/>, a range may get several
-    /// calls, and only some calls run at a time.
+    /// error, after all calls have ended. Only the hops of the slowest call count. With <paramref name="large"/>, only its keys are sent,
+    /// a range may get several calls, and only some calls run at a time.
     /// </summary>
     public static async Task<GeoError?> AskAsync(
         GatewayServices core, RequestState scope, IReadOnlyList<Key> keys, Func<KeyPart, RangeOperation> ask,
         Action<KeyPart, CallEnd> answered, LargePlan? large = null)
     {
-        List<IEnumerable<int>> open = keys.Count == 0 ? [] : [Enumerable.Range(0, keys.Count)];
+        var (first, count) = (large?.Positions ?? Range.All).GetOffsetAndLength(keys.Count);
+        List<IEnumerable<int>> open = count == 0 ? [] : [Enumerable.Range(first, count)];
         GeoError? failed = null;
         HashSet<int>? mayBeWritten = null;
         var isHeavy = false;

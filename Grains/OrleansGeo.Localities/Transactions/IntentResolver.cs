@@ -25,6 +25,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     // many, nothing would ever be sent together.
     private const int InFlightMax = 2;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_waitMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_removalDelay = TimeSpan.FromMilliseconds(200);
 
     // Sorted by range, so that requests are always sent in the same order.
@@ -53,12 +54,23 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         return due.Ended?.Task ?? Task.CompletedTask;
     }
 
-    /// <summary>Resolves the intents of an attempt whose record is committed.</summary>
-    public void Resolve(TransactionAttempt attempt, HlcTimestamp at)
+    /// <summary>
+    /// Resolves the intents of an attempt whose record is committed. If it has spans, that takes seconds, and the client's next request
+    /// could run out of time behind the intents. So the task then ends with the resolution, or after half of the request's remaining time.
+    /// </summary>
+    public async Task ResolveAsync(RequestState scope, TransactionAttempt attempt, HlcTimestamp at)
     {
-        if (_running < BackgroundMax)
+        if (_running >= BackgroundMax)
         {
-            ResolveAll(Begin(attempt, at, RequestName.None));
+            return;
+        }
+
+        var due = Begin(attempt, at, RequestName.None);
+        due.Ended = due.Spans is null ? null : new();
+        ResolveAll(due);
+        if (due.Ended is { } ended && Math.Min(scope.Remaining.Ticks / 2, s_waitMax.Ticks) is > 0 and var ticks)
+        {
+            await Task.WhenAny(ended.Task, Task.Delay(TimeSpan.FromTicks(ticks), core.Host.Time));
         }
     }
 
@@ -74,7 +86,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     private UnfinishedTransaction Begin(TransactionAttempt attempt, HlcTimestamp? at, RequestName request)
     {
         _running++;
-        return new(attempt.Tag, attempt.Keys, request, core.Host.Time.GetTimestamp()) { Commit = at };
+        return new(attempt.Tag, attempt.Keys, request, core.Host.Time.GetTimestamp()) { Commit = at, Spans = attempt.Spans };
     }
 
     private void End(UnfinishedTransaction due)
@@ -113,8 +125,20 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
         }
     }
 
+    private async Task ResolveSpansAsync(UnfinishedTransaction due, ImmutableArray<KeySpan> spans)
+    {
+        await recovery.FinishSpansAsync(due.Tag, spans, due.Commit, s_timeout);
+        End(due);
+    }
+
     private void ResolveAll(UnfinishedTransaction due)
     {
+        if (due.Spans is { } spans)
+        {
+            _ = ResolveSpansAsync(due, spans);
+            return;
+        }
+
         due.Open = due.Keys.Length;
         foreach (var key in due.Keys)
         {

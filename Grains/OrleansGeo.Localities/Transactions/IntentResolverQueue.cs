@@ -10,6 +10,9 @@ namespace OrleansGeo.Localities;
 /// <param name="Began">The host's time when the resolver received it.</param>
 internal sealed record UnfinishedTransaction(TransactionTag Tag, ImmutableArray<Key> Keys, RequestName Request, long Began)
 {
+    /// <summary>See <see cref="TransactionAttempt.Spans"/>.</summary>
+    public ImmutableArray<KeySpan>? Spans { get; init; }
+
     /// <summary>The commit timestamp of its intents; null when they have to be removed.</summary>
     public HlcTimestamp? Commit { get; set; }
 

@@ -24,14 +24,29 @@ internal sealed class LargePlan
 
     private readonly WritePlan _plan;
     private readonly long _partBytes;
+    private readonly long _bytes;
 
-    private LargePlan(WritePlan plan, long partBytes) => (_plan, _partBytes) = (plan, partBytes);
+    private LargePlan(WritePlan plan, long partBytes, Range positions, long bytes) =>
+        (_plan, _partBytes, Positions, _bytes) = (plan, partBytes, positions, bytes);
+
+    /// <summary>The positions of its writes in the plan.</summary>
+    public Range Positions { get; }
 
     /// <summary>Returns null if the plan is small enough to be written whole.</summary>
     public static LargePlan? Of(WritePlan plan, long partBytes) =>
         ((plan.Bytes > WholeParts * partBytes && plan.Writes.Length > 1) || plan.KeyCount > WholeKeys) && !PlantedBug.Is(BugWritesWhole)
-            ? new(plan, partBytes)
+            ? new(plan, partBytes, ..plan.Writes.Length, plan.Bytes)
             : null;
+
+    /// <summary>Returns the writes in groups that are sent one after the other, so that no turn of the node handles all of them.</summary>
+    public IEnumerable<LargePlan> Waves(int keys)
+    {
+        for (var first = 0; first < _plan.Writes.Length; first += keys)
+        {
+            var positions = first..Math.Min(first + keys, _plan.Writes.Length);
+            yield return new(_plan, _partBytes, positions, _plan.Writes[positions].Sum(static write => (long)write.Bytes));
+        }
+    }
 
     /// <summary>Divides the writes of one range. A write above the size of a part is a part of its own.</summary>
     public IEnumerable<KeyPart> Divide(KeyPart whole)
@@ -55,5 +70,5 @@ internal sealed class LargePlan
 
     /// <summary>Returns how many of the parts are sent at a time: more if they are small.</summary>
     public int CallsAtOnce(int parts) =>
-        (int)Math.Clamp(FullPartsAtOnce * _partBytes * parts / Math.Max(1, _plan.Bytes), FullPartsAtOnce, PartsAtOnceMax);
+        (int)Math.Clamp(FullPartsAtOnce * _partBytes * parts / Math.Max(1, _bytes), FullPartsAtOnce, PartsAtOnceMax);
 }

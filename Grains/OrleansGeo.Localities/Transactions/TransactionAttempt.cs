@@ -8,14 +8,26 @@ namespace OrleansGeo.Localities;
 internal sealed class TransactionAttempt(
     GatewayServices core, RequestState scope, WritePlan plan, TransactionTag tag, RequestName request)
 {
+    private static readonly TimeSpan s_reportInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_reportTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly LargePlan? _large = LargePlan.Of(plan, core.Host.TransactionPartBytes);
+    private readonly SortedDictionary<RangeId, KeySpan>? _spans = ListsKeys(core, plan.Keys.Length) ? null : [];
     private readonly bool[] _created = new bool[plan.Keys.Length];
     private readonly bool[] _isWritten = new bool[plan.Keys.Length];
     private readonly List<FoundValue> _found = [];
+    private long _reportedAt = core.Host.Time.GetTimestamp();
 
     public TransactionTag Tag => tag;
 
     /// <summary>All keys that it writes or locks.</summary>
     public ImmutableArray<Key> Keys { get; private set; } = plan.Keys;
+
+    /// <summary>
+    /// Null if its record lists its keys. Else spans that contain all intents that were sent. Such an attempt is never staged, because no
+    /// recovery could tell whether it is complete.
+    /// </summary>
+    public ImmutableArray<KeySpan>? Spans => _spans is null ? null : [.. _spans.Values];
 
     /// <summary>The highest timestamp of its intents.</summary>
     public HlcTimestamp Latest { get; private set; }
@@ -45,6 +57,10 @@ internal sealed class TransactionAttempt(
 
     public IReadOnlyList<bool> Created => _created;
 
+    /// <summary>True if a record with so many keys lists them.</summary>
+    public static bool ListsKeys(GatewayServices core, int keys) =>
+        keys <= core.Host.ListedKeysMax || core.View.Version < ClusterVersion.TaggedFields;
+
     /// <summary>
     /// Writes all intents and waits for every answer, so that no message is in flight when the attempt is decided. Returns true
     /// when every intent was written.
@@ -54,16 +70,27 @@ internal sealed class TransactionAttempt(
     /// <param name="stages">The record is staged together with the intents in its range.</param>
     public async Task<bool> WriteIntentsAsync(HlcTimestamp at, bool mayMove, bool stages)
     {
-        var error = await KeysByRange.AskAsync(core, scope, plan.Keys, Ask, Note, LargePlan.Of(plan, core.Host.TransactionPartBytes));
-        Error ??= error;
-        return Array.TrueForAll(_isWritten, static written => written);
+        IEnumerable<LargePlan?> waves = [_large];
+        foreach (var wave in _spans is null || _large is null ? waves : _large.Waves(core.Host.ListedKeysMax))
+        {
+            var error = await KeysByRange.AskAsync(core, scope, plan.Keys, Ask, Note, wave);
+            Error ??= error;
+            if (_isWritten.AsSpan(wave?.Positions ?? Range.All).Contains(false))
+            {
+                return false;
+            }
+        }
+
+        return true;
 
         RangeOperation Ask(KeyPart part)
         {
-            var stage = stages && part.Positions.Contains(0) ? new Staging(plan.Keys, mayMove, request) : null;
+            Cover(part);
+            var stage = stages && _spans is null && part.Positions.Contains(0) ? new Staging(plan.Keys, mayMove, request) : null;
             return new RangeOperation.WriteIntents(tag, at, part.Of(plan.Writes), plan.ChecksOf(part), stage)
             {
                 IsHeavy = part.IsHeavy,
+                IsSizeChecked = plan.IsSizeChecked,
                 Requests = plan.RequestsOf(part),
             };
         }
@@ -84,12 +111,40 @@ internal sealed class TransactionAttempt(
         Error ??= locks.Error;
     }
 
+    /// <summary>Returns the operation that commits the record, once every intent is written.</summary>
+    public RangeOperation CommitAt(HlcTimestamp at) => Spans is { } spans
+        ? new RangeOperation.CommitSpans(tag, at, spans, request)
+        : new RangeOperation.UpdateTransactionRecord(tag, TransactionVerdict.Commit, at, Keys, request);
+
     /// <summary>Handles an answer that did not commit the record. The request may already have an outcome.</summary>
     public void NoteUncommitted(CallEnd end)
     {
         if (end.Outcome is RangeOutcome.Written or RangeOutcome.Refused or RangeOutcome.Claimed or RangeOutcome.RequestMismatch)
         {
             RequestOutcome ??= end;
+        }
+    }
+
+    private void Cover(KeyPart part)
+    {
+        if (_spans is not null)
+        {
+            var keys = part.Of(plan.Keys);
+            var (start, end) = (keys.Min(), keys.Max().Successor);
+            _spans[part.Range.Id] = _spans.TryGetValue(part.Range.Id, out var known)
+                ? new(known.Start < start ? known.Start : start, known.End > end ? known.End : end)
+                : new(start, end);
+        }
+    }
+
+    // Only progress counts. A coordinator that is cut off from one of its ranges must not keep the keys of the others locked.
+    private void ReportProgress()
+    {
+        if (_large is not null && core.Host.Time.GetElapsedTime(_reportedAt) >= s_reportInterval
+            && core.View.Version >= ClusterVersion.TaggedFields)
+        {
+            _reportedAt = core.Host.Time.GetTimestamp();
+            _ = core.AskAsync(core.Host.NewRequest(s_reportTimeout), tag.Anchor, new RangeOperation.ReportProgress(tag));
         }
     }
 
@@ -129,7 +184,8 @@ internal sealed class TransactionAttempt(
             _created[part.Positions[i]] = written.Keys[i].Created;
         }
 
-        _found.AddRange(written.Checked.AsSpan());
+        _found.AddRange(plan.WantsRows ? written.Checked.AsSpan() : []);
+        ReportProgress();
 
         // Only the part with the anchor has the timestamp of the record. Ranges of 0.1.0 may call a repeated other part staged too.
         if (written.Staged && (part.Positions[0] == 0 || PlantedBug.Is(RecordRules.BugAnyPartIsStaged)))

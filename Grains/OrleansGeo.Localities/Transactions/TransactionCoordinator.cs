@@ -12,7 +12,8 @@ namespace OrleansGeo.Localities;
 /// of the anchor stages the record with them. If every intent is at or below the staged timestamp, the transaction is committed and the
 /// client gets its answer; the record and the intents are finished afterwards. If an intent is above it, the reads are refreshed to that
 /// timestamp and the record is committed explicitly, one round later. See <see cref="RecordRules"/>. A <b>large transaction</b> takes this
-/// way even in one range, and writes its intents in parts. So does one whose stored rows the range finds too large.
+/// way even in one range, and writes its intents in parts. So does one whose stored rows the range finds too large. With thousands of
+/// keys it is not staged, and its record lists <see cref="TransactionAttempt.Spans"/>.
 /// </para>
 /// <para>
 /// <b>Locks instead of reads.</b> Rows may change between the read and the writes, and again at every retry. So after two such conflicts,
@@ -152,7 +153,7 @@ internal sealed class TransactionCoordinator(
 
     private Task<GeoResult<TransactionResult>?> WriteOverRangesAsync()
     {
-        var at = Later(core.TimeToWrite(body.Plan.Keys));
+        var at = Later(core.TimeToWrite(body.Plan.KeysOfPartitions));
         if (at >= ExpiresAt)
         {
             return RefuseAsync(RangeOutcome.Refused.RowExpires);
@@ -165,7 +166,7 @@ internal sealed class TransactionCoordinator(
     }
 
     // The transaction record, which is beside the anchor, also names the keys of shared locks. So the keys must be allowed there.
-    private bool CanLockReads => Domicile.IsOne(core, [.. body.Plan.Keys, .. body.ReadOnlyKeys]);
+    private bool CanLockReads => Domicile.IsOne(core, [.. body.Plan.KeysOfPartitions, .. body.ReadOnlyKeys]);
 
     // Locks everything that is read or written in one round. The locks determine the commit timestamp. If a row expires,
     // they must not commit the transaction at a later timestamp before this node has compared the two.
@@ -211,6 +212,7 @@ internal sealed class TransactionCoordinator(
 
         var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads;
         return areBothFar && body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
+            && attempt.Spans is null && TransactionAttempt.ListsKeys(core, body.Plan.Keys.Length + body.ReadOnlyKeys.Length)
             ? await LockReadsAsync(attempt, read.Found)
             : await CommitAsync(attempt, read.At, read.Found);
     }
@@ -275,9 +277,7 @@ internal sealed class TransactionCoordinator(
                 return EndOrRetry(refresh.Error);
             }
 
-            var commit = new RangeOperation.UpdateTransactionRecord(
-                attempt.Tag, TransactionVerdict.Commit, commitAt, attempt.Keys, Request);
-            var end = await core.AskAsync(scope, attempt.Tag.Anchor, commit);
+            var end = await core.AskAsync(scope, attempt.Tag.Anchor, attempt.CommitAt(commitAt));
             if (end.Outcome is not RangeOutcome.CurrentRecord { Record: { Status: TransactionStatus.Committed } record })
             {
                 attempt.NoteUncommitted(end);
@@ -285,7 +285,7 @@ internal sealed class TransactionCoordinator(
             }
 
             commitAt = record.Timestamp;
-            resolver.Resolve(attempt, commitAt);
+            await resolver.ResolveAsync(scope, attempt, commitAt);
         }
 
         foreach (var found in attempt.Found)
@@ -306,7 +306,7 @@ internal sealed class TransactionCoordinator(
             switch (record?.Status)
             {
                 case TransactionStatus.Committed:
-                    resolver.Resolve(attempt, record.Timestamp);
+                    await resolver.ResolveAsync(scope, attempt, record.Timestamp);
                     return await ReplayAsync(record.Timestamp, name.Answer);
                 case TransactionStatus.Aborted:
                     break;

@@ -288,10 +288,10 @@ internal static class TransactionRefusals
     public static GeoError Write(int position, GeoError alone) => alone with { Field = $"writes[{position}]" };
 
     /// <summary>The transaction writes more bytes than the limit.</summary>
-    public static GeoError TooLarge(long bytes) => new(
+    public static GeoError TooLarge(long bytes, int bytesMax = GeoLimits.TransactionBytesMax) => new(
         GeoErrorKind.TooLarge,
         "transaction-too-large",
-        $"the transaction writes {bytes} bytes; the limit is {GeoLimits.TransactionBytesMax}",
+        $"the transaction writes {bytes} bytes; the limit is {bytesMax}",
         "writes");
 
     /// <summary>The transaction is within the limit, but what it stores is not.</summary>

@@ -11,6 +11,9 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     /// <summary>Test builds only: recovery does not look for the intents, and treats every staged transaction as complete.</summary>
     public const string BugTakesStagedForComplete = "transactions.staged-is-complete";
 
+    /// <summary>Test builds only: a span counts as resolved after its first range, although that may have been split.</summary>
+    public const string BugResolvesFirstRange = "transactions.resolves-first-range";
+
     /// <summary>
     /// Returns the record of a transaction. With <paramref name="mustEnd"/> the transaction is decided first, if all its ranges can be
     /// reached. It is aborted if it is not staged. If it is staged, it is committed when all its intents exist, and aborted otherwise. Null
@@ -56,6 +59,10 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
         return await UpdateRecordAsync(scope, new(tag, verdict, current.Record?.Timestamp ?? HlcTimestamp.Zero, [], RequestName.None));
     }
 
+    public async Task<bool> MayBeWritingAsync(TransactionTag tag, TimeSpan timeout) => core.View.Version >= ClusterVersion.TaggedFields
+        && (await core.AskAsync(core.Host.NewRequest(timeout), tag.Anchor, new RangeOperation.AskProgress(tag))).Outcome
+            is RangeOutcome.ConditionChecked { Holds: true };
+
     private Task<CallEnd> AskAsync(RequestState scope, TransactionTag tag, bool mustEnd)
     {
         var verdict = mustEnd ? TransactionVerdict.AbortAbsent : TransactionVerdict.Ask;
@@ -89,10 +96,30 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     public async Task FinishAsync(TransactionTag tag, TimeSpan timeout)
     {
         var scope = core.Host.NewRequest(timeout);
-        if (await DecideAsync(scope, tag, mustEnd: true) is { Status: TransactionStatus.Committed or TransactionStatus.Aborted } record
-            && await ResolveAsync(scope, tag.Id, record.Keys, record.CommittedAt) && record.Status == TransactionStatus.Committed)
+        if (await DecideAsync(scope, tag, mustEnd: true) is not { Status: TransactionStatus.Committed or TransactionStatus.Aborted } record)
         {
-            await core.AskAsync(scope, tag.Anchor, new RangeOperation.Finish([], [], [new(tag.Anchor, tag.Id)]));
+            return;
+        }
+
+        if (!record.Spans.IsEmpty)
+        {
+            await FinishSpansAsync(tag, record.Spans, record.CommittedAt, timeout);
+        }
+        else if (await ResolveAsync(scope, tag.Id, record.Keys, record.CommittedAt) && record.Status == TransactionStatus.Committed)
+        {
+            await RemoveRecordAsync(scope, tag);
+        }
+    }
+
+    /// <summary>
+    /// Resolves the intents of a decided transaction in spans, and removes a committed record. Each call has the timeout.
+    /// </summary>
+    public async Task FinishSpansAsync(TransactionTag tag, ImmutableArray<KeySpan> spans, HlcTimestamp? commit, TimeSpan timeout)
+    {
+        var areResolved = await Task.WhenAll(spans.Select(span => ResolveAsync(new(span.Start, tag.Id, commit), span.End, timeout)));
+        if (commit is not null && Array.TrueForAll(areResolved, static isResolved => isResolved))
+        {
+            await RemoveRecordAsync(core.Host.NewRequest(timeout), tag);
         }
     }
 
@@ -101,6 +128,29 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     {
         var end = await core.AskAsync(scope, update.Transaction.Anchor, update);
         return (end.Outcome as RangeOutcome.CurrentRecord)?.Record;
+    }
+
+    private Task<CallEnd> RemoveRecordAsync(RequestState scope, TransactionTag tag) =>
+        core.AskAsync(scope, tag.Anchor, new RangeOperation.Finish([], [], [new(tag.Anchor, tag.Id)]));
+
+    // True when no intent is left before the end. A span was once within one range, so it is dropped as a whole.
+    private async Task<bool> ResolveAsync(RangeOperation.ResolveIntents resolve, Key end, TimeSpan timeout)
+    {
+        while (resolve.Route < end)
+        {
+            var answer = await core.AskAsync(core.Host.NewRequest(timeout), resolve.Route, resolve);
+            if (answer.Outcome is not RangeOutcome.IntentsResolved resolved)
+            {
+                return answer.Error is { Code: RangeRequestSender.TableDropped };
+            }
+
+            resolve = resolved.AreAnyLeft ? resolve : resolve with
+            {
+                Route = PlantedBug.Is(BugResolvesFirstRange) ? end : resolved.Span.End,
+            };
+        }
+
+        return true;
     }
 
     // Keys of dropped tables cannot be checked any more, and need not be: the other keys decide. Only an up-to-date directory shows whether

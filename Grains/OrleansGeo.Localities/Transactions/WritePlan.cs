@@ -7,7 +7,11 @@ namespace OrleansGeo.Localities;
 /// </summary>
 internal sealed class WritePlan
 {
-    private readonly Dictionary<Key, List<int>> _checksOf = [];
+    private const int FewKeys = 1_000;
+
+    // The checks of a key are a chain of positions that ends with -1.
+    private readonly Dictionary<Key, int> _firstCheckOf;
+    private readonly int[] _nextCheck;
 
     /// <summary>Makes a plan.</summary>
     /// <param name="writes">The writes; no key twice. The first key is the anchor.</param>
@@ -21,20 +25,19 @@ internal sealed class WritePlan
             Bytes += write.Bytes;
         }
 
-        for (var i = 0; i < checks.Length; i++)
+        (_firstCheckOf, _nextCheck) = (new(checks.Length), new int[checks.Length]);
+        for (var i = checks.Length - 1; i >= 0; i--)
         {
-            if (!_checksOf.TryGetValue(checks[i].Key, out var positions))
-            {
-                _checksOf.Add(checks[i].Key, positions = []);
-            }
-
-            positions.Add(i);
+            _nextCheck[i] = _firstCheckOf.GetValueOrDefault(checks[i].Key, -1);
+            _firstCheckOf[checks[i].Key] = i;
+            WantsRows |= checks[i].IsWanted;
         }
 
-        KeyCount = _checksOf.Count;
+        KeysOfPartitions = Keys.Length <= FewKeys ? Keys : [.. Keys.DistinctBy(static key => TableKeys.TableOf(key.Span))];
+        KeyCount = _firstCheckOf.Count;
         foreach (var key in Keys)
         {
-            KeyCount += _checksOf.ContainsKey(key) ? 0 : 1;
+            KeyCount += _firstCheckOf.ContainsKey(key) ? 0 : 1;
         }
     }
 
@@ -47,6 +50,15 @@ internal sealed class WritePlan
     /// <summary>Every key that is written, in the order given.</summary>
     public ImmutableArray<Key> Keys { get; }
 
+    /// <summary>At least one key of each partition that is written.</summary>
+    public ImmutableArray<Key> KeysOfPartitions { get; }
+
+    /// <summary>True if a check asks for its row.</summary>
+    public bool WantsRows { get; }
+
+    /// <summary>See <see cref="RangeOperation.WriteIntents.IsSizeChecked"/>.</summary>
+    public bool IsSizeChecked { get; init; }
+
     /// <summary>The number of keys that are written or checked.</summary>
     public int KeyCount { get; }
 
@@ -57,8 +69,9 @@ internal sealed class WritePlan
     public IReadOnlyDictionary<Key, RequestName>? Requests { get; init; }
 
     /// <summary>Returns the same plan with shared locks on keys that are read and not written. The locks come last.</summary>
-    public WritePlan WithSharedLocks(ImmutableArray<Key> keys) =>
-        keys.IsEmpty ? this : new([.. Writes, .. keys.Select(KeyWrite.SharedLock)], Checks) { Requests = Requests };
+    public WritePlan WithSharedLocks(ImmutableArray<Key> keys) => keys.IsEmpty
+        ? this
+        : new([.. Writes, .. keys.Select(KeyWrite.SharedLock)], Checks) { Requests = Requests, IsSizeChecked = IsSizeChecked };
 
     /// <summary>Returns a plan of shared locks on keys that must be unchanged since they were read.</summary>
     public static WritePlan LockUnchanged(IEnumerable<FoundValue> found) => new(
@@ -94,8 +107,16 @@ internal sealed class WritePlan
             : part.Positions[refused.Position],
     };
 
-    private IEnumerable<int> PositionsOf(KeyPart part) =>
-        part.Positions.SelectMany(position => _checksOf.GetValueOrDefault(Keys[position], []));
+    private IEnumerable<int> PositionsOf(KeyPart part)
+    {
+        foreach (var position in part.Positions)
+        {
+            for (var check = _firstCheckOf.GetValueOrDefault(Keys[position], -1); check >= 0; check = _nextCheck[check])
+            {
+                yield return check;
+            }
+        }
+    }
 }
 
 /// <summary>A transaction as its coordinator sees it: its writes, its other reads, and its answer.</summary>

@@ -70,6 +70,9 @@ internal interface IGatewayHost
     /// <summary>A large transaction is written and resolved in log entries of this size, so that none holds a node for long.</summary>
     long TransactionPartBytes => GeoLimits.TransactionBytesMax;
 
+    /// <summary>The record of a transaction with more keys lists spans instead.</summary>
+    int ListedKeysMax => int.MaxValue;
+
     /// <summary>The period in which replicas are compared in the background, zero for never; and the size of a full range.</summary>
     (long PeriodMicros, long RangeBytes) Verification => default;
 

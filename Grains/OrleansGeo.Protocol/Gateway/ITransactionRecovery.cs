@@ -18,6 +18,9 @@ internal interface ITransactionRecovery
     /// </summary>
     Task<TransactionRecord?> AbortIfBlockedAsync(TransactionTag tag, TimeSpan timeout);
 
+    /// <summary>Returns false if the anchor of a transaction has no recent report that its coordinator is writing intents.</summary>
+    Task<bool> MayBeWritingAsync(TransactionTag tag, TimeSpan timeout);
+
     /// <summary>Decides a transaction, resolves its intents and lets its record be removed.</summary>
     Task FinishAsync(TransactionTag tag, TimeSpan timeout);
 }

@@ -74,6 +74,10 @@ internal abstract partial record RangeOperation
         [Since(2)]
         internal bool IsHeavy { get; init; }
 
+        /// <summary>The coordinator has limited the size of all rows of the transaction, so the range limits only these.</summary>
+        [Since(2)]
+        internal bool IsSizeChecked { get; init; }
+
         /// <summary>
         /// Empty, or the <see cref="Intent.Request"/> of each write. The intents are refused if one of these requests has a record. From
         /// <see cref="ClusterVersion.TaggedFields"/>. A node that passes the operation on may not know that version yet, and must not leave
@@ -127,6 +131,33 @@ internal abstract partial record RangeOperation
     public sealed record UpdateTransactionRecord(
         TransactionTag Transaction, TransactionVerdict Verdict, HlcTimestamp At, ImmutableArray<Key> Keys, RequestName Request)
         : RangeOperation;
+
+    /// <summary>
+    /// Commits a transaction whose intents are all written, and whose keys are too many for its record. Answered like
+    /// <see cref="UpdateTransactionRecord"/>. From <see cref="ClusterVersion.TaggedFields"/>, like the next three operations.
+    /// </summary>
+    [Encoded(170)]
+    public sealed record CommitSpans(TransactionTag Transaction, HlcTimestamp At, ImmutableArray<KeySpan> Spans, RequestName Request)
+        : RangeOperation
+    {
+        /// <summary>Returns the same decision without the spans.</summary>
+        public UpdateTransactionRecord ToUpdate() => new(Transaction, TransactionVerdict.Commit, At, [], Request);
+    }
+
+    /// <summary>
+    /// Resolves some thousand intents of a decided transaction, on any keys of the range that holds <paramref name="Route"/>. Answered with
+    /// <see cref="RangeOutcome.IntentsResolved"/>.
+    /// </summary>
+    [Encoded(171)]
+    public sealed record ResolveIntents(Key Route, TransactionId Id, HlcTimestamp? Commit) : RangeOperation;
+
+    /// <summary>Tells the leaseholder of the anchor that the coordinator has just written intents. Answered like the next one.</summary>
+    [Encoded(172)]
+    public sealed record ReportProgress(TransactionTag Transaction) : RangeOperation;
+
+    /// <summary>Asks whether progress was reported recently. Answered with <see cref="RangeOutcome.ConditionChecked"/>.</summary>
+    [Encoded(173)]
+    public sealed record AskProgress(TransactionTag Transaction) : RangeOperation;
 
     /// <summary>
     /// Cleans up after any number of decided transactions, in one log entry. Answered with <see cref="RangeOutcome.Finished"/>. Work that
@@ -203,6 +234,12 @@ internal abstract partial record RangeOutcome
     /// <param name="Span">The span of the range. The intents of those transactions on all keys in it are resolved too.</param>
     [Encoded(25)]
     public sealed record Finished(ImmutableArray<HlcTimestamp?> CommittedAt, KeySpan Span) : RangeOutcome;
+
+    /// <summary>Intents of a transaction are resolved.</summary>
+    /// <param name="Span">The span of the range.</param>
+    /// <param name="AreAnyLeft">The transaction has further intents in this span.</param>
+    [Encoded(170)]
+    public sealed record IntentsResolved(KeySpan Span, bool AreAnyLeft) : RangeOutcome;
 
     /// <summary>The result of a transactional read.</summary>
     /// <param name="Rows">The keys in the order of the request, or the rows of the span.</param>

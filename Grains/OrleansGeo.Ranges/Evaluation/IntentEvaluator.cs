@@ -92,7 +92,7 @@ internal sealed class IntentEvaluator(
         var existing = data.Intents.Find(operation.Writes[0].Key, operation.Transaction.Id);
         pending.Result = rows.Evaluate(
             operation.Writes, operation.Checks, isDivisible: true, extraBytesEach: operation.Transaction.Anchor.Length,
-            bytes: existing is null ? data.Intents.BytesOf(operation.Transaction.Id) : 0);
+            bytes: existing is null && !operation.IsSizeChecked ? data.Intents.BytesOf(operation.Transaction.Id) : 0);
         if (pending.Result.TooHeavy is { } heavy)
         {
             return new NextStep.Answer(heavy);

@@ -12,6 +12,9 @@ internal sealed class RecordEvaluator(
     /// <summary>Test builds only: after a commit has released a shared lock, its key may be written below the commit.</summary>
     public const string BugLetsGoUnread = "transactions.lets-go-unread";
 
+    /// <summary>Test builds only: a record with spans is removed at its commit, as if all intents were resolved with it.</summary>
+    public const string BugForgetsSpans = "transactions.forgets-spans";
+
     public const int ForgetMax = 256;
 
     // No message arrives later than this; see RequestName.
@@ -22,6 +25,8 @@ internal sealed class RecordEvaluator(
 
     public bool HasRemovals => _recordsToRemove.Count > 0;
 
+    public ProgressReports Progress { get; } = new();
+
     // A leader of an older build would take a committed record as proof that the intents beside it are resolved.
     private bool MayNeedParts => view.Version >= ClusterVersion.TaggedFields
         && (data.Intents.Bytes > data.Rows.Limits.TransactionPartBytes || data.Intents.Count > ResolutionParts.PartKeys);
@@ -30,7 +35,11 @@ internal sealed class RecordEvaluator(
         ? new NextStep.Redirect(lease.NotLeaseholder())
         : pending.Operation switch
         {
-            RangeOperation.UpdateTransactionRecord update => Evaluate(pending, update),
+            RangeOperation.UpdateTransactionRecord update => Evaluate(pending, update, []),
+            RangeOperation.CommitSpans commit => Evaluate(pending, commit.ToUpdate(), commit.Spans),
+            RangeOperation.ResolveIntents resolve => Evaluate(pending, resolve),
+            RangeOperation.ReportProgress report => EvaluateProgress(report.Transaction, isReport: true),
+            RangeOperation.AskProgress ask => EvaluateProgress(ask.Transaction, isReport: false),
             RangeOperation.Finish finish => Evaluate(pending, finish),
             RangeOperation.RefuseRequest refuse => Evaluate(pending, refuse),
             var other => throw new UnreachableException($"{other.GetType().Name} decides nothing"),
@@ -51,7 +60,47 @@ internal sealed class RecordEvaluator(
 
     public void ForgetRemovals() => _recordsToRemove.Clear();
 
-    private NextStep Evaluate(PendingDecision pending, RangeOperation.UpdateTransactionRecord update)
+    /// <summary>True if the intents of a decided transaction are left to <see cref="RangeOperation.ResolveIntents"/>.</summary>
+    public bool IsResolvedInSteps(TransactionRecord record) => !record.Spans.IsEmpty
+        || (record.Status == TransactionStatus.Aborted && view.Version >= ClusterVersion.TaggedFields
+            && data.Intents.Of(record.Tag.Id).Count > data.Rows.Limits.ListedKeysMax);
+
+    private NextStep EvaluateProgress(TransactionTag tag, bool isReport)
+    {
+        if (!view.Descriptor.Span.Contains(tag.Anchor))
+        {
+            return new NextStep.Redirect(view.MovedFrom(tag.Anchor));
+        }
+
+        if (isReport)
+        {
+            Progress.Add(tag.Id, clock.Mono());
+        }
+
+        return new NextStep.Answer(new RangeOutcome.ConditionChecked(Progress.HasRecent(tag.Id, clock.Mono())));
+    }
+
+    private NextStep Evaluate(PendingDecision pending, RangeOperation.ResolveIntents resolve)
+    {
+        if (!view.Descriptor.Span.Contains(resolve.Route))
+        {
+            return new NextStep.Redirect(view.MovedFrom(resolve.Route));
+        }
+
+        var (command, keys) = (data.Rows.ScratchCommand.Clear(), data.Intents.Of(resolve.Id));
+        command.Resolutions.AddRange(
+            keys.Take(data.Rows.Limits.ListedKeysMax).Select(key => new Resolution(key, resolve.Id, resolve.Commit)));
+        if (RecordSharedLocks(command) is { } bound)
+        {
+            return new NextStep.AwaitBound(pending.Operation, bound);
+        }
+
+        var outcome = new RangeOutcome.IntentsResolved(view.Descriptor.Span, AreAnyLeft: keys.Count > command.Resolutions.Count);
+        pending.Outcome = _ => outcome;
+        return command.IsEmpty ? new NextStep.Answer(outcome) : ResolutionParts.Of(command, [], data);
+    }
+
+    private NextStep Evaluate(PendingDecision pending, RangeOperation.UpdateTransactionRecord update, ImmutableArray<KeySpan> spans)
     {
         var tag = update.Transaction;
         if (!view.Descriptor.Span.Contains(tag.Anchor))
@@ -74,6 +123,11 @@ internal sealed class RecordEvaluator(
             && recorded.OutcomeOf(tag.Anchor, update.Request, tag.Id) is { } settled)
         {
             return new NextStep.Answer(settled);
+        }
+
+        if (!spans.IsEmpty && decision.Record is { Status: TransactionStatus.Committed } committed)
+        {
+            decision = decision with { Record = committed with { Spans = spans } };
         }
 
         var command = data.Rows.ScratchCommand.Clear();
@@ -132,8 +186,18 @@ internal sealed class RecordEvaluator(
         }
 
         var isCommitted = record.Status == TransactionStatus.Committed;
-        AddResolutions(command, tag.Id, record.CommittedAt);
-        var isAllHere = isCommitted && record.Keys.All(view.Descriptor.Span.Contains);
+        if (!IsResolvedInSteps(record))
+        {
+            AddResolutions(command, tag.Id, record.CommittedAt);
+        }
+        else if (data.Intents.Find(tag.Anchor, tag.Id) is not null)
+        {
+            // MayNotCommit relies on this.
+            command.Resolutions.Add(new(tag.Anchor, tag.Id, record.CommittedAt));
+        }
+
+        var isAllHere = isCommitted && (record.Spans.IsEmpty || PlantedBug.Is(BugForgetsSpans))
+            && record.Keys.All(view.Descriptor.Span.Contains);
         command.Records.Add(new(tag.Anchor, tag.Id, isAllHere ? null : record));
         if (isCommitted)
         {

@@ -102,6 +102,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     public long TransactionPartBytes => Options.WorkLimits.TransactionPartBytes;
 
+    public int ListedKeysMax => Options.WorkLimits.ListedKeysMax;
+
     public TimeProvider Time => Clock.Time;
 
     public ReadOnlyMemory<byte> TokenSecret => Identity.TokenSecret;

@@ -62,7 +62,9 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
             case RangeOperation.LockRows rows:
                 _reads.Lock(caller, rows);
                 break;
-            case RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.RefuseRequest:
+            case RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.RefuseRequest
+                or RangeOperation.CommitSpans or RangeOperation.ResolveIntents
+                or RangeOperation.ReportProgress or RangeOperation.AskProgress:
                 _writes.Decide(caller, operation);
                 break;
             case RangeOperation.Fence fence:

@@ -84,10 +84,18 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
             case RangeOperation.UpdateTransactionRecord update:
                 LatchFor(pending, update);
                 break;
+            case RangeOperation.CommitSpans commit:
+                LatchFor(pending, commit.ToUpdate());
+                break;
+            case RangeOperation.ResolveIntents resolve:
+                // Two requests at once would choose the same intents.
+                TransactionRecordKey.Encode(node.Rows.Scratch, Key.Min, resolve.Id);
+                pending.Latch.Add(new Key(node.Rows.Scratch.ToArray()), LatchAccess.Write);
+                break;
             case RangeOperation.Finish finish:
-                foreach (var commit in finish.Commits)
+                foreach (var update in finish.Commits)
                 {
-                    LatchFor(pending, commit);
+                    LatchFor(pending, update);
                 }
 
                 break;

@@ -36,12 +36,15 @@ internal sealed class RecordCleanup(Node node, RangeReplica replica)
         TransactionRecord[] old = [.. replica.Data.Records.UnfinishedBefore(left).Take(2 * FinishingMax)];
         foreach (var record in old)
         {
-            if (_finishing.Count < FinishingMax && _finishing.Add(record.Tag.Id))
+            if (_finishing.Count < FinishingMax && !IsBeingWritten(record) && _finishing.Add(record.Tag.Id))
             {
                 _ = node.Supervisor.WatchAsync(replica, FinishAsync(record));
             }
         }
     }
+
+    private bool IsBeingWritten(TransactionRecord record) =>
+        record.Status == TransactionStatus.Staging && replica.Evaluators.Records.Progress.HasRecent(record.Tag.Id, node.Clock.Mono());
 
     private async Task FinishAsync(TransactionRecord record)
     {

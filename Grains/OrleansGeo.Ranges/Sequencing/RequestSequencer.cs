@@ -235,8 +235,9 @@ internal sealed class RequestSequencer
     }
 
     // True if a request that began earlier waits for an intent of the transaction.
-    public bool IsWounded(TransactionTag held) =>
-        _data.Intents.Of(held.Id).SelectMany(_locks.For).Any(request => request.BlockedOn is not null && WoundWait.Wounds(request, held));
+    public bool IsWounded(TransactionTag held) => _locks.Waiting > 0
+        && _data.Intents.Of(held.Id).SelectMany(_locks.For)
+            .Any(request => request.BlockedOn is not null && WoundWait.Wounds(request, held));
 
     /// <summary>Ends the requests that wait for a lock although their callers have given up.</summary>
     public void DropExpired()

@@ -11,13 +11,14 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
     private const long WatchDelayMsMax = 320;
 
     // A live coordinator finishes its transactions, however long it waits elsewhere. But it may be cut off from a range that others reach.
-    // So requests wait no longer than this for it.
+    // So requests wait no longer than this for it, unless it reports progress.
     private const long LongestLockMs = 10_000;
     private const long AbandonedMs = 1_000;
 
     private readonly HashSet<TransactionId> _watched = [];
     private readonly HashSet<TransactionId> _ending = [];
     private readonly HashSet<TransactionId> _checked = [];
+    private readonly HashSet<TransactionId> _resolving = [];
 
     /// <inheritdoc cref="IRequestRunner.Watch"/>
     public void Watch(TransactionTag tag, bool mustEnd)
@@ -53,7 +54,7 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
     private async Task WatchAsync(TransactionTag tag)
     {
         var began = node.Clock.Mono();
-        var delayMs = WatchDelayMs;
+        var (delayMs, patienceMs) = (WatchDelayMs, LongestLockMs);
         try
         {
             while (true)
@@ -65,8 +66,14 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
                 }
 
                 var waitedMs = node.Clock.Mono().MicrosSince(began) / 1_000;
+                if (waitedMs > patienceMs && node.IsLive(tag.Coordinator)
+                    && await node.Recovery.MayBeWritingAsync(tag, TimeSpan.FromMilliseconds(WatchTimeoutMs)))
+                {
+                    patienceMs = waitedMs + LongestLockMs;
+                }
+
                 await ResolveTransactionAsync(
-                    tag, !node.IsLive(tag.Coordinator) || waitedMs > LongestLockMs
+                    tag, !node.IsLive(tag.Coordinator) || waitedMs > patienceMs
                         || (waitedMs > WoundWait.AfterMs && replica.Sequencer.IsWounded(tag)));
                 delayMs = Math.Min(WatchDelayMsMax, delayMs * 2);
             }
@@ -113,12 +120,37 @@ internal sealed class TransactionWatcher(Node node, RangeReplica replica)
 
     private void ResolveHere(TransactionRecord? record)
     {
-        if (record is { Status: TransactionStatus.Committed or TransactionStatus.Aborted } && !replica.WasStopped
-            && replica.Data.Intents.Of(record.Tag.Id).Count > 0)
+        if (record is not { Status: TransactionStatus.Committed or TransactionStatus.Aborted } || replica.WasStopped
+            || replica.Data.Intents.Of(record.Tag.Id) is not { Count: > 0 } keys)
         {
-            var (keys, commit) = (replica.Data.Intents.Of(record.Tag.Id), record.CommittedAt);
-            var resolve = RangeOperation.Finish.Resolve(record.Tag.Id, [.. keys], commit);
-            _ = node.CallAsync(node.Id, replica.Id, resolve, TimeSpan.FromMilliseconds(WatchTimeoutMs), CancellationToken.None);
+            return;
+        }
+
+        if (!replica.Evaluators.Records.IsResolvedInSteps(record))
+        {
+            _ = CallAsync(RangeOperation.Finish.Resolve(record.Tag.Id, [.. keys], record.CommittedAt));
+        }
+        else if (_resolving.Add(record.Tag.Id))
+        {
+            _ = node.Supervisor.WatchAsync(replica, ResolveInStepsAsync(new(keys.First(), record.Tag.Id, record.CommittedAt)));
         }
     }
+
+    private async Task ResolveInStepsAsync(RangeOperation.ResolveIntents resolve)
+    {
+        try
+        {
+            for (var areAnyLeft = true; areAnyLeft && !node.IsStopped;)
+            {
+                areAnyLeft = (await CallAsync(resolve)).Outcome is RangeOutcome.IntentsResolved { AreAnyLeft: true };
+            }
+        }
+        finally
+        {
+            _resolving.Remove(resolve.Id);
+        }
+    }
+
+    private Task<CallResult> CallAsync(RangeOperation operation) =>
+        node.CallAsync(node.Id, replica.Id, operation, TimeSpan.FromMilliseconds(WatchTimeoutMs), CancellationToken.None);
 }

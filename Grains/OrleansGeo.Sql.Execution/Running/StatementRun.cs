@@ -10,6 +10,7 @@ internal sealed class StatementRun(EvaluationContext context, IRowSource source,
     private const long SliceWorkBytes = 1 << 20;
 
     private readonly List<IAsyncDisposable> _kept = [];
+    private PendingChanges? _changes;
     private long _sliceEnd = context.WorkBytes + SliceWorkBytes;
 
     public EvaluationContext Context => context;
@@ -18,7 +19,7 @@ internal sealed class StatementRun(EvaluationContext context, IRowSource source,
 
     public IRowSink Sink => sink;
 
-    public PendingChanges Changes => field ??= new(Memory.Reserve());
+    public PendingChanges Changes => _changes ??= new(limits.ChangedBytesMax);
 
     public MemoryBudget Memory { get; } = new(limits.MemoryBytesMax);
 
@@ -36,7 +37,7 @@ internal sealed class StatementRun(EvaluationContext context, IRowSource source,
     public ValueTask YieldAsync()
     {
         _sliceEnd = context.WorkBytes + SliceWorkBytes;
-        return host.YieldAsync(Memory.UsedBytes);
+        return host.YieldAsync(Memory.UsedBytes + (_changes?.Bytes ?? 0));
     }
 
     public ValueTask SleepAsync(TimeSpan time) => host.SleepAsync(time);

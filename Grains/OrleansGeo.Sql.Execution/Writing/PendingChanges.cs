@@ -3,13 +3,16 @@ using OrleansGeo.Sql.Planning.Catalog;
 namespace OrleansGeo.Sql.Execution;
 
 /// <summary>The changes of one run of a statement. They wait until its last read, so the statement never sees them.</summary>
-internal sealed class PendingChanges(MemoryBudget.Reservation memory)
+internal sealed class PendingChanges(long bytesMax)
 {
     private const int ChangeBytes = 56;
 
     private readonly List<RowChange> _changes = [];
     private readonly Dictionary<string, TableChanges> _tables = [];
     private readonly List<SqlTable> _restarted = [];
+
+    /// <summary>The estimated memory.</summary>
+    public long Bytes { get; private set; }
 
     public void Insert(SqlTable table, SqlValue[] values, ImmutableArray<int> randomColumns)
     {
@@ -24,7 +27,7 @@ internal sealed class PendingChanges(MemoryBudget.Reservation memory)
         Add(new RowChange.Update(table, row, columns, values), Mark(table, row) + MemoryBudget.BytesOf(values));
         if (keys.Length > 0)
         {
-            memory.Add(keys);
+            Reserve(MemoryBudget.BytesOf(keys));
             Of(table).NewRows.Add(keys);
         }
     }
@@ -58,8 +61,17 @@ internal sealed class PendingChanges(MemoryBudget.Reservation memory)
 
     private void Add(RowChange change, long bytes)
     {
-        memory.Add(ChangeBytes + bytes);
+        Reserve(ChangeBytes + bytes);
         _changes.Add(change);
+    }
+
+    private void Reserve(long bytes)
+    {
+        if ((Bytes += bytes) > bytesMax)
+        {
+            throw new SqlException(
+                SqlStates.LimitExceeded, $"the changed rows need more than {bytesMax >> 20} MiB of memory; write fewer rows at once");
+        }
     }
 
     // Returns the bytes of the entry.

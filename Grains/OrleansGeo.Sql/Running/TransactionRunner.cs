@@ -94,7 +94,8 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         return core.Forwarder.RunAsync(
             request.Scope, home, request.Whole with { Sql = sql }, named.Name,
             [.. part.Plan.Tables.Select(static table => KeyValuePair.Create(new TableRef(table.Database, table.Spec.Name), table))],
-            isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false));
+            isOpen => RunHereAsync(isOpen ? named : request, part, mayLeave: false),
+            mayBeLarge: request.Part.Changes && !part.Plan.IsLight);
     }
 
     // An error is a result here, because the forwarder may still get an answer from the other node.

@@ -104,9 +104,9 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
     private StepWrite Map(RowWrite given)
     {
         var error = StepWrite.TryMap(Table, given, id: [], caller, out var write);
-        if (error is null && (_bytes += write.Write.Value.Length) > GeoLimits.TransactionBytesMax)
+        if (error is null && (_bytes += write.Write.Value.Length) > TransactionLimits.OfStatements.BytesMax)
         {
-            error = TransactionRefusals.TooLarge(_bytes);
+            error = TransactionRefusals.TooLarge(_bytes, TransactionLimits.OfStatements.BytesMax);
         }
 
         return error is null ? write : throw new StoreFailedException(SqlErrors.OfRefusal(error));

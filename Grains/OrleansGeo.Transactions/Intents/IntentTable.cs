@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 
 namespace OrleansGeo.Transactions;
 
@@ -15,7 +16,10 @@ internal sealed class IntentTable
     private readonly SortedSet<Key> _keys = [];
     private readonly SortedDictionary<Key, List<Intent>> _sharedLocks = [];
     private readonly Dictionary<TransactionId, TransactionKeys> _byTransaction = [];
-    private readonly SortedSet<(HlcTimestamp Timestamp, Key Key)> _byTime = [];
+
+    // The intents of a transaction mostly share their timestamps.
+    private readonly SortedSet<(HlcTimestamp Timestamp, TransactionId Id)> _byTime = [];
+    private readonly Dictionary<(HlcTimestamp Timestamp, TransactionId Id), (TransactionTag By, int Count)> _atTime = [];
 
     /// <summary>The number of intents and shared locks.</summary>
     public int Count => _byKey.Count + Holds;
@@ -62,7 +66,7 @@ internal sealed class IntentTable
             Remove(intent.Key);
             _byKey.Add(intent.Key, intent);
             _keys.Add(intent.Key);
-            _byTime.Add((intent.Timestamp, intent.Key));
+            CountAtTime(intent, 1);
         }
 
         Bytes += SizeOf(intent);
@@ -124,7 +128,7 @@ internal sealed class IntentTable
     }
 
     /// <summary>The keys on which a transaction has intents or shared locks here, in the order in which they were written.</summary>
-    public IReadOnlyList<Key> Of(TransactionId id) => _byTransaction.TryGetValue(id, out var keys) ? keys : [];
+    public IReadOnlyCollection<Key> Of(TransactionId id) => _byTransaction.TryGetValue(id, out var keys) ? keys : [];
 
     /// <summary>The size of the keys and values of a transaction here.</summary>
     public long BytesOf(TransactionId id) => _byTransaction.TryGetValue(id, out var keys) ? keys.Bytes : 0;
@@ -156,22 +160,22 @@ internal sealed class IntentTable
         return new(before.Length == 0 ? within.Start : before.Successor, behind.Length == 0 ? within.End : behind);
     }
 
-    /// <summary>Intents that lock their keys at or below a timestamp, earliest first, then such shared locks by key.</summary>
-    public IEnumerable<Intent> LockedBefore(HlcTimestamp timestamp)
+    /// <summary>The transactions with intents at or below a timestamp, earliest first, then those with such shared locks.</summary>
+    public IEnumerable<(HlcTimestamp Timestamp, TransactionTag By)> LockedBefore(HlcTimestamp timestamp)
     {
-        foreach (var (at, key) in _byTime)
+        foreach (var (at, id) in _byTime)
         {
             if (at > timestamp)
             {
                 break;
             }
 
-            yield return _byKey[key];
+            yield return (at, _atTime[(at, id)].By);
         }
 
         foreach (var shared in _sharedLocks.Values.SelectMany(static locks => locks).Where(shared => shared.Timestamp <= timestamp))
         {
-            yield return shared;
+            yield return (shared.Timestamp, shared.By);
         }
     }
 
@@ -191,11 +195,28 @@ internal sealed class IntentTable
         _keys.Clear();
         _sharedLocks.Clear();
         _byTime.Clear();
+        _atTime.Clear();
         _byTransaction.Clear();
         (Holds, Bytes) = (0, 0);
     }
 
     private static long SizeOf(Intent intent) => intent.Key.Length + (intent.Value?.Length ?? 0);
+
+    private void CountAtTime(Intent intent, int change)
+    {
+        var time = (intent.Timestamp, intent.By.Id);
+        ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_atTime, time, out var exists);
+        entry = (intent.By, entry.Count + change);
+        if (!exists)
+        {
+            _byTime.Add(time);
+        }
+        else if (entry.Count == 0)
+        {
+            _byTime.Remove(time);
+            _atTime.Remove(time);
+        }
+    }
 
     private void PutSharedLock(Intent shared)
     {
@@ -216,7 +237,7 @@ internal sealed class IntentTable
         }
 
         _keys.Remove(key);
-        _byTime.Remove((intent.Timestamp, intent.Key));
+        CountAtTime(intent, -1);
         Forget(intent);
         return true;
     }

@@ -3,36 +3,63 @@ using System.Collections;
 namespace OrleansGeo.Transactions;
 
 /// <summary>
-/// The keys on which one transaction has intents or shared locks in a range, in the order in which they were written. They are resolved in
-/// about that order, so a removal takes time in proportion to the keys before it, and not to those after it.
+/// The keys on which one transaction has intents or shared locks in a range, in the order in which they were written. They are usually
+/// resolved in that order. Another order, as after a split or a restart, needs an index, which is made only then.
 /// </summary>
-internal sealed class TransactionKeys(MonoTime since) : IReadOnlyList<Key>
+internal sealed class TransactionKeys(MonoTime since) : IReadOnlyCollection<Key>
 {
-    private readonly List<Key> _keys = [];
+    private const int SearchedMax = 32;
+
+    // A removed key leaves a null.
+    private readonly List<Key?> _keys = [];
+    private Dictionary<Key, int>? _positions;
     private int _first;
 
     public MonoTime Since => since;
 
     public long Bytes { get; set; }
 
-    public int Count => _keys.Count - _first;
+    public int Count { get; private set; }
 
-    public Key this[int index] => _keys[_first + index];
-
-    public void Add(Key key) => _keys.Add(key);
+    public void Add(Key key)
+    {
+        _positions?[key] = _keys.Count;
+        _keys.Add(key);
+        Count++;
+    }
 
     /// <summary>Removes a key that it has.</summary>
     public void Remove(Key key)
     {
-        for (var i = _keys.IndexOf(key, _first); i > _first; i--)
+        _keys[PositionOf(key)] = null;
+        Count--;
+        while (_first < _keys.Count && _keys[_first] is null)
         {
-            _keys[i] = _keys[i - 1];
+            _first++;
         }
-
-        _keys[_first++] = default;
     }
 
-    public IEnumerator<Key> GetEnumerator() => _keys.Skip(_first).GetEnumerator();
+    public IEnumerator<Key> GetEnumerator()
+    {
+        for (var i = _first; i < _keys.Count; i++)
+        {
+            if (_keys[i] is { } key)
+            {
+                yield return key;
+            }
+        }
+    }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    private int PositionOf(Key key)
+    {
+        if (_keys.IndexOf(key, _first, Math.Min(SearchedMax, _keys.Count - _first)) is >= 0 and var near)
+        {
+            return near;
+        }
+
+        _positions ??= Enumerable.Range(_first, _keys.Count - _first).Where(i => _keys[i] is not null).ToDictionary(i => _keys[i]!.Value);
+        return _positions[key];
+    }
 }

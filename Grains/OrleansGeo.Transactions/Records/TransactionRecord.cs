@@ -84,7 +84,11 @@ internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte>
 internal sealed record TransactionRecord(
     TransactionTag Tag, TransactionStatus Status, HlcTimestamp Timestamp, ImmutableArray<Key> Keys, RequestName Request)
 {
-    private const byte Version = 1;
+    private const byte KeysVersion = 1;
+    private const byte SpansVersion = 2;
+
+    /// <summary>The spans that contain all intents of a committed attempt that lists no <see cref="Keys"/>; else empty.</summary>
+    internal ImmutableArray<KeySpan> Spans { get; init; } = [];
 
     /// <summary>The timestamp at which the intents of a committed transaction become versions; null if it is not committed.</summary>
     public HlcTimestamp? CommittedAt => Status == TransactionStatus.Committed ? Timestamp : null;
@@ -93,19 +97,23 @@ internal sealed record TransactionRecord(
     public void Write(CodecWriter writer)
     {
         Invariant.Holds(Status != TransactionStatus.Absent);
-        writer.WriteByte(Version);
+        writer.WriteByte(Spans.IsEmpty ? KeysVersion : SpansVersion);
         Tag.Write(writer);
         writer.WriteByte((byte)Status);
         writer.WriteTimestamp(Timestamp);
         writer.WriteKeys(Keys);
         Request.Write(writer);
+        if (!Spans.IsEmpty)
+        {
+            writer.WriteKeys([.. Spans.SelectMany(static span => (Key[])[span.Start, span.End])]);
+        }
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
     /// <exception cref="CodecException">The version is unknown or the bytes are not a record's.</exception>
     public static TransactionRecord Read(ref CodecReader reader)
     {
-        reader.ReadVersion("a transaction record", Version);
+        var version = reader.ReadVersion("a transaction record", SpansVersion);
         var tag = TransactionTag.Read(ref reader);
         var status = (TransactionStatus)reader.ReadByte();
         if (status is < TransactionStatus.Staging or > TransactionStatus.Aborted)
@@ -113,7 +121,12 @@ internal sealed record TransactionRecord(
             throw new CodecException($"a transaction record says {(byte)status}");
         }
 
-        return new(tag, status, reader.ReadTimestamp(), reader.ReadKeys(), RequestName.Read(ref reader));
+        return new(tag, status, reader.ReadTimestamp(), reader.ReadKeys(), RequestName.Read(ref reader))
+        {
+            Spans = version == KeysVersion ? [] : [.. reader.ReadKeys().Chunk(2).Select(static bounds => bounds is [var start, var end]
+                ? new KeySpan(start, end)
+                : throw new CodecException("a span of a transaction record has no end"))],
+        };
     }
 
     /// <summary>Reads the stored form.</summary>

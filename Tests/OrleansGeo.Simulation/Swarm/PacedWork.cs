@@ -17,6 +17,23 @@ internal sealed class DividedTransactions : SwarmFeature
         options with { WorkLimits = options.WorkLimits with { TransactionPartBytes = _partBytes } };
 }
 
+/// <summary>Records list spans instead of more than a few keys, and each request resolves only so many intents.</summary>
+internal sealed class RecordsWithSpans : SwarmFeature
+{
+    private int _keys;
+
+    public override double Chance => 0.15;
+
+    public override SimRunOptions Configure(SimRunOptions options)
+    {
+        _keys = (int)Prng.Between(1, 3);
+        return options;
+    }
+
+    public override NodeOptions Tune(NodeOptions options) =>
+        options with { WorkLimits = options.WorkLimits with { ListedKeysMax = _keys } };
+}
+
 /// <summary>Ranges find nearly all stored rows too large, and send writes of several keys back to be divided.</summary>
 internal sealed class HeavyRows : SwarmFeature
 {

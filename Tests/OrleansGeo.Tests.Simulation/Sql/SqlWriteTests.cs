@@ -260,13 +260,33 @@ public sealed class SqlWriteTests
     public void A_transaction_writes_up_to_its_limit_and_is_refused_above_it()
     {
         _host.CreateItems("regional");
-        var rows = TransactionLimits.OfStatements.KeysMax / 2;
+        var rows = TransactionLimits.OfStatements.RowsMax;
         Assert.Equal("54000", _host.Query(1, $"INSERT INTO items (id, u) SELECT n, n FROM generate_series(0, {rows}) n").State());
         Ok(_host.Query(1, $"INSERT INTO items (id, u) SELECT n, n FROM generate_series(1, {rows}) n"));
         Ok(_host.Query(1, "UPDATE items SET n = id"));
         Assert.Equal($"{rows}", _host.Query(1, "SELECT count(*) FROM items WHERE n = u").Text());
         Assert.Equal(rows, Ok(_host.Query(1, "DELETE FROM items")).Items[0].RowCount);
         Assert.Equal("0", _host.Query(1, "SELECT count(*) FROM items WHERE u > 0").Text());
+    }
+
+    [Fact]
+    [Long]
+    public void A_transaction_writes_up_to_32_MiB_in_one_range()
+    {
+        Ok(_host.Query(1, "CREATE TABLE pages (id integer PRIMARY KEY, body text)"));
+        const string Insert = "INSERT INTO pages SELECT n, repeat('x', 1 << 16) FROM generate_series(1, $1) n";
+        Assert.Equal("54000", _host.Query(1, Insert, values: Datum.FromInt64(512)).State());
+        Assert.Equal(511, Ok(_host.Query(1, Insert, values: Datum.FromInt64(511))).Items[0].RowCount);
+        Assert.Equal($"{511 << 16}", _host.Query(1, "SELECT sum(length(body)) FROM pages").Text());
+    }
+
+    [Fact]
+    public void A_long_write_in_another_region_is_not_begun_a_second_time()
+    {
+        _host.CreateItems("regional");
+        var (answer, ms) = _host.Measure(() => _host.Query(7, "INSERT INTO items (id) SELECT 1 FROM pg_sleep(11)"));
+        Assert.Equal(1, Ok(answer).Items[0].RowCount);
+        Assert.InRange(ms, 11_000, 12_000);
     }
 
     private (string Rows, int RoundTrips) CostOf(int node, string sql)

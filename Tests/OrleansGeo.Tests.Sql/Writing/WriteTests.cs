@@ -114,11 +114,11 @@ public sealed class WriteTests
     [InlineData("INSERT INTO items (n) SELECT generate_series(1, 1000000000)")]
     [InlineData("UPDATE posts SET topic = 1")]
     [InlineData("TRUNCATE posts")]
-    public async Task Changes_count_against_the_memory_limit(string sql)
+    public async Task Changes_count_against_their_limit_of_memory(string sql)
     {
-        _engine.Options = new() { Limits = new() { MemoryBytesMax = 300_000 } };
+        _engine.Options = new() { Limits = new() { ChangedBytesMax = 300_000 } };
 
-        await ExpectAsync(sql, SqlStates.OutOfMemory);
+        await ExpectAsync(sql, SqlStates.LimitExceeded);
     }
 
     [Fact]

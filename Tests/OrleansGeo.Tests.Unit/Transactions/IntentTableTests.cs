@@ -133,8 +133,8 @@ public sealed class IntentTableTests
         {
             var locked = Array.FindAll(intents, intent => intent.Timestamp <= new HlcTimestamp(at));
             var held = Sorted(model).Where(intent => intent.IsSharedLock && intent.Timestamp <= new HlcTimestamp(at));
-            var inOrder = locked.OrderBy(intent => (intent.Timestamp, intent.Key)).Concat(held);
-            Assert.Equal(inOrder.Select(Text), table.LockedBefore(new(at)).Select(Text));
+            var inOrder = locked.DistinctBy(intent => (intent.Timestamp, intent.By.Id)).OrderBy(intent => (intent.Timestamp, intent.By.Id));
+            Assert.Equal(inOrder.Concat(held).Select(intent => (intent.Timestamp, intent.By)), table.LockedBefore(new(at)));
             for (byte start = 0; start < Keys; start++)
             {
                 var span = new KeySpan(new([start]), new([(byte)(start + 2)]));

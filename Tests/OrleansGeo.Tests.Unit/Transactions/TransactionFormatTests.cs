@@ -42,6 +42,18 @@ public sealed class TransactionFormatTests
     }
 
     [Fact]
+    public void A_record_with_spans_has_the_second_format()
+    {
+        var record = new TransactionRecord(s_tag, TransactionStatus.Committed, new(9), [], RequestName.None)
+        {
+            Spans = [new(new([0x61]), new([0x62]))],
+        };
+        AssertHex("02" + TagHex + "02" + "0000000000000009" + "00" + "000000" + "02" + "0161" + "0162", record.Write);
+        Assert.Equal(record.Spans[0], Assert.Single(TransactionRecord.Decode(Stored(record.Write)).Spans));
+        AssertRefusesBroken(Stored(record.Write), bytes => TransactionRecord.Decode(bytes));
+    }
+
+    [Fact]
     public void A_record_keeps_the_answer_of_its_request()
     {
         var stored = Stored(new TransactionRecord(s_tag, TransactionStatus.Staging, new(9), [], new([7], [8], 9) { Answer = [5] }).Write);

@@ -9,6 +9,7 @@ internal sealed class OpenBody : ITransactionBody
     private readonly GatewayServices _core;
     private readonly OpenReads _reads;
     private readonly OpenTransaction _transaction;
+    private readonly bool _writesReadRow;
     private bool _wasCalled;
     private GeoError? _conflict;
 
@@ -18,6 +19,7 @@ internal sealed class OpenBody : ITransactionBody
         Plan = transaction.Plan(anchor);
         ReadOnlyKeys = [.. Plan.Checks.Select(check => check.Key).Except(Plan.Keys)];
         Spans = transaction.SpansToCommit();
+        _writesReadRow = Plan.Keys.Any(key => transaction.Rows.GetValueOrDefault(key) is { IsAssumed: false });
     }
 
     public WritePlan Plan { get; }
@@ -36,8 +38,7 @@ internal sealed class OpenBody : ITransactionBody
         // written was also read, because the read keeps it from being written at that timestamp, and if the timestamp is about to be
         // closed. A strict transaction checks its reads again in any case once the writes are locked. If that has failed, find out why.
         var readAt = _transaction.ReadAt ?? at;
-        var isNow = at.WallMillis - readAt.WallMillis < _core.Host.ClosedTargetMs / 2
-            && !Plan.Keys.Any(key => _transaction.Rows.GetValueOrDefault(key) is { IsAssumed: false });
+        var isNow = at.WallMillis - readAt.WallMillis < _core.Host.ClosedTargetMs / 2 && !_writesReadRow;
         var found = ReadOnlyKeys.ToDictionary(key => key, key => new FoundValue(key, _transaction.Rows[key].Version, null));
 
         // Writes at the timestamp of old reads would be refused by a range that has collected its versions up to there.

@@ -343,7 +343,10 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
             (writes, checks) = ([patch], [new(patch.Key, Precondition.Exists, null, false)]);
         }
 
-        return new([.. anchor is { } first ? writes.Prepend(KeyWrite.Nothing(first)) : writes], [.. checks]);
+        return new([.. anchor is { } first ? writes.Prepend(KeyWrite.Nothing(first)) : writes], [.. checks])
+        {
+            IsSizeChecked = Writes.Bytes > GeoLimits.TransactionBytesMax / 2 && Limits.BytesMax > GeoLimits.TransactionBytesMax,
+        };
     }
 
     /// <summary>Returns all reads, to check them at a later timestamp.</summary>

@@ -1,6 +1,6 @@
 namespace OrleansGeo.Localities;
 
-/// <summary>How much an open transaction may read and write, besides <see cref="GeoLimits.TransactionBytesMax"/>.</summary>
+/// <summary>How much an open transaction may read and write.</summary>
 /// <param name="RowsMax">The rows that it writes.</param>
 /// <param name="KeysMax">The rows and index entries that it writes.</param>
 /// <param name="ReadsMax">The keys that it reads, and its scans.</param>
@@ -12,14 +12,18 @@ internal sealed record TransactionLimits(int RowsMax, int KeysMax, int ReadsMax,
     public static TransactionLimits OfSteps { get; } =
         new(GeoLimits.TransactionStepsMax, int.MaxValue, GeoLimits.TransactionReadsMax, int.MaxValue, KeptBytesMax: 0);
 
-    /// <summary>For the statements of one request of SQL.</summary>
-    public static TransactionLimits OfStatements { get; } = new(100_000, 100_000, 300_000, 128, GeoLimits.TransactionBytesMax);
+    /// <summary>For the statements of SQL. Each row may have two index entries.</summary>
+    public static TransactionLimits OfStatements { get; } =
+        new(200_000, 600_000, 1_000_000, 128, GeoLimits.TransactionBytesMax) { BytesMax = 32 << 20 };
+
+    /// <summary>The keys and values that it writes.</summary>
+    public int BytesMax { get; init; } = GeoLimits.TransactionBytesMax;
 
     /// <summary>Returns null unless the writes exceed a limit.</summary>
     public GeoError? Check(WriteBuffer writes) =>
         writes.Rows > RowsMax ? OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows", RowsMax)
         : writes.Count > KeysMax
             ? OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows and index entries", KeysMax)
-        : writes.Bytes > GeoLimits.TransactionBytesMax ? TransactionRefusals.TooLarge(writes.Bytes)
+        : writes.Bytes > BytesMax ? TransactionRefusals.TooLarge(writes.Bytes, BytesMax)
         : null;
 }

@@ -81,7 +81,8 @@ internal sealed class RequestAges
     public bool IsTooOld(NodeId from, RangeRequest request, HlcTimestamp now)
     {
         var isChange = request.Operation.Unwrapped is RangeOperation.Write or RangeOperation.WriteIntents
-            or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
+            or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish or RangeOperation.CommitSpans
+            or RangeOperation.ResolveIntents
             or RangeOperation.RefuseRequest or RangeOperation.AskGateway or RangeOperation.Forward { Name.IsSome: true };
         var lag = _peers.GetValueOrDefault(from);
         var behindMs = request.Observed >= lag.Since ? lag.BehindMs : 0;

@@ -21,6 +21,9 @@ internal sealed record WorkLimits(int FirstWork = 256, int PieceWork = 8_192, in
     /// <inheritdoc cref="IGatewayHost.TransactionPartBytes"/>
     public long TransactionPartBytes { get; init; } = 256 << 10;
 
+    /// <inheritdoc cref="IGatewayHost.ListedKeysMax"/>
+    public int ListedKeysMax { get; init; } = 6_400;
+
     /// <summary>A write that has read so many bytes of stored rows, and has further keys, is sent back to be divided.</summary>
     public long StoredBytes { get; init; } = 2 << 20;
 }
