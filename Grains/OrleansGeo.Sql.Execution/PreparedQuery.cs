@@ -49,6 +49,8 @@ internal sealed class PreparedQuery
         (UsesSequences, LocksRows) = (Executes && !bound.SequenceTables.IsEmpty, Executes && bound.LocksRows);
         SetsSequences = Executes && bound.SetsSequences;
         Columns = _explain is null ? bound.Columns : [new(0, SqlType.Text, "QUERY PLAN")];
+        Copy = query.Copy is not { } copy ? null
+            : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
 
         // A transaction that writes reads its rows without fragments.
@@ -62,6 +64,9 @@ internal sealed class PreparedQuery
 
     /// <summary>False for a write without RETURNING. Other statements may return rows without columns.</summary>
     public bool ReturnsRows => _explain is not null || _syntax is not WriteSyntax { Returning.IsEmpty: true };
+
+    /// <summary>The form of the data that a COPY reads or returns; null for other statements.</summary>
+    public CopyLayout? Copy { get; }
 
     /// <summary>The tables whose rows or sequences the bound statement uses, also where the optimiser found that it needs none.</summary>
     public ImmutableArray<SqlTable> Tables { get; }
@@ -79,7 +84,7 @@ internal sealed class PreparedQuery
     public bool LocksRows { get; }
 
     /// <summary>The words of PostgreSQL's command tag.</summary>
-    public string Command => _explain is not null ? "EXPLAIN" : _syntax switch
+    public string Command => _explain is not null ? "EXPLAIN" : Copy is not null ? "COPY" : _syntax switch
     {
         InsertSyntax => "INSERT",
         UpdateSyntax => "UPDATE",
@@ -88,7 +93,7 @@ internal sealed class PreparedQuery
         _ => "SELECT",
     };
 
-    /// <summary>After a run of INSERT, UPDATE or DELETE, the number of PostgreSQL's command tag; else null.</summary>
+    /// <summary>After a run of INSERT, UPDATE, DELETE or COPY, the number of PostgreSQL's command tag; else null.</summary>
     public long? ChangedRows { get; private set; }
 
     public PlanNode Plan { get; }
@@ -139,7 +144,7 @@ internal sealed class PreparedQuery
             }
 
             await run.Changes.ApplyAsync(sink);
-            ChangedRows = _explain is null && _syntax is InsertSyntax or UpdateSyntax or DeleteSyntax ? rows : null;
+            ChangedRows = _explain is null && (Copy is not null || _syntax is InsertSyntax or UpdateSyntax or DeleteSyntax) ? rows : null;
         }
 
         if (_explain is not null)

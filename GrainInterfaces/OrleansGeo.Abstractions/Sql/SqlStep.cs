@@ -13,6 +13,9 @@ internal sealed record SqlConnection(
 {
     /// <summary>See <see cref="SqlCommand.ResultTypes"/>.</summary>
     public ImmutableArray<int> ResultTypes { get; init; } = [];
+
+    /// <summary>The data of the statement if it is a COPY FROM STDIN; else null.</summary>
+    public SqlCopyData? CopyData { get; init; }
 }
 
 /// <summary>Identifies the open transaction of a block.</summary>

@@ -15,6 +15,9 @@ internal sealed class EvaluationContext
 
     public IReadOnlyList<SqlValue> Parameters { get; set; } = [];
 
+    /// <summary>The bytes that the client has sent for a COPY FROM.</summary>
+    public ReadOnlyMemory<byte> CopyData { get; init; }
+
     /// <summary>The result of now(), in microseconds since 1970.</summary>
     public long NowUnixMicroseconds
     {

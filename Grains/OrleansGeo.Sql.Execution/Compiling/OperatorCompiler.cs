@@ -33,6 +33,7 @@ internal sealed class OperatorCompiler
             ValuesNode values when values.Rows.All(row => row.All(value => value is Constant)) =>
                 new ConstantRowsOperator([.. values.Rows.Select(row => row.Select(value => ((Constant)value).Value).ToArray())]),
             ValuesNode values => new ValuesOperator([.. values.Rows.Select(row => Calculate(row, [], outer))]),
+            CopyNode copy => new CopyOperator(copy.Layout),
             TableFunctionNode functions => new TableFunctionOperator(
                 [.. functions.Calls.Select(item => item.Call)],
                 [.. functions.Calls.Select(item => Calculate(item.Call.Arguments, [], outer))],

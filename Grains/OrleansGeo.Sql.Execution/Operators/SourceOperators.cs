@@ -23,6 +23,30 @@ internal sealed class ConstantRowsOperator(Batch rows) : Operator
     }
 }
 
+/// <summary>Decodes the data of a COPY FROM.</summary>
+internal sealed class CopyOperator(CopyLayout layout) : Operator
+{
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        var (decoder, batch) = (CopyDecoder.Create(layout, frame.Run.Context.CopyData), new Batch());
+        while (decoder.Next(frame.Run.Context) is { } row)
+        {
+            batch.Add(row);
+            if (frame.Run.Spend(MemoryBudget.BytesOf(row)) || batch.Count == BatchRowsMax)
+            {
+                await frame.Run.SpendAsync(0);
+                yield return batch;
+                batch = [];
+            }
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return batch;
+        }
+    }
+}
+
 /// <summary>Runs table functions side by side, only as far as their rows are needed.</summary>
 /// <param name="arguments">The arguments of each call.</param>
 internal sealed class TableFunctionOperator(TableCall[] calls, Calculation[] arguments, bool hasOrdinality) : Operator

@@ -43,6 +43,8 @@ internal static class QueryBinder
     {
         if (query is SelectSyntax select)
             return SelectBinder.Bind(select, scope);
+        if (query is CopyTableSyntax copy)
+            return SelectBinder.Bind(CopyBinder.QueryOf(copy, scope), scope);
         if (query is WriteSyntax write)
             return WriteBinder.Bind(write, scope);
         Locking.Check(query, scope);

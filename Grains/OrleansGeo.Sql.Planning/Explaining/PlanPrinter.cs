@@ -68,6 +68,7 @@ internal sealed class PlanPrinter
             + (scan.Access.Index is { } index ? $"index {index.Name}" : "primary key"),
         ValuesNode values => $"Values: {values.Rows.Length} {(values.Rows.Length == 1 ? "row" : "rows")}",
         TableFunctionNode => "Table function",
+        CopyNode => "Data of COPY",
         FilterNode => "Filter",
         ProjectNode => "Compute",
         AggregateNode => "Aggregate",

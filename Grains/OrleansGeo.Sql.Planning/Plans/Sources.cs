@@ -50,6 +50,14 @@ internal sealed record ValuesNode(ImmutableArray<PlanColumn> Output, ImmutableAr
         this with { Rows = [.. Rows.Select(row => row.All(value => value is Constant) ? row : MapAll(row, expression))] };
 }
 
+/// <summary>Decodes <see cref="EvaluationContext.CopyData"/>.</summary>
+internal sealed record CopyNode(ImmutableArray<PlanColumn> Output, CopyLayout Layout) : PlanNode
+{
+    public override ImmutableArray<PlanColumn> Columns => Output;
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this;
+}
+
 /// <summary>Runs table functions side by side until the longest ends. A function that has ended gives nulls.</summary>
 /// <param name="Ordinality">A last column of type bigint that counts the rows from 1, or null.</param>
 internal sealed record TableFunctionNode(ImmutableArray<TableFunctionColumn> Calls, PlanColumn? Ordinality) : PlanNode

@@ -17,6 +17,8 @@ internal static class SqlParser
                 statements.Add(session);
             else if (DefinitionParser.Begins(tokens.Current))
                 statements.Add(DefinitionParser.Parse(tokens));
+            else if (tokens.At("copy"))
+                statements.Add(CopyParser.Parse(tokens));
             else if (TransactionParser.TryParse(tokens) is { } control)
                 statements.Add(control);
             else

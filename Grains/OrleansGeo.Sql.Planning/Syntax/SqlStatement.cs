@@ -8,6 +8,9 @@ internal abstract record SqlStatement(int Offset, int Length);
 /// <summary>SELECT, VALUES, TABLE, WITH, or a statement that writes rows.</summary>
 internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length) : SqlStatement(Offset, Length)
 {
+    /// <summary>Null unless the statement is a COPY.</summary>
+    public CopySyntax? Copy { get; init; }
+
     /// <summary>The argument of AS OF SYSTEM TIME. Only the first SELECT of the main query may have one, and it holds for all.</summary>
     public ExpressionSyntax? AsOfSystemTime => FirstOperand(Query) is SelectSyntax select ? select.AsOfSystemTime : null;
 

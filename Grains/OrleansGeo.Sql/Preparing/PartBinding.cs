@@ -74,10 +74,12 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var context = new EvaluationContext { TimeZones = SystemTimeZones.Instance, ParameterCasts = new(ParameterTypes.Length) };
         var query =
             new PreparedQuery(part.Statements[0], CatalogAt(ReadBound.Strong), ParameterTypes, context, new() { Optimizes = false });
+        var columns = query.Copy is null ? query.Columns : [];
         return new(
             [.. request.Sql.Connection!.ParameterTypes.Select((oid, i) =>
                 ParameterTypes[i].Kind != TypeKind.Unknown ? oid : TypeNames.Oid(context.ParameterCasts.TypeOf(i) ?? SqlType.Text))],
-            [.. query.Columns.Select(static column => ConnectionRows.ColumnOf(column.Name, column.Type))], query.ReturnsRows);
+            [.. columns.Select(static column => ConnectionRows.ColumnOf(column.Name, column.Type))], query.ReturnsRows
+                && query.Copy is null);
     }
 
     private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound) =>
@@ -93,6 +95,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             UuidSecret = node.UuidSecret,
             TimeZones = SystemTimeZones.Instance,
             GatewayRegion = node.GatewayRegion,
+            CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
         };
         context.Parameters = StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
         return context;

@@ -82,6 +82,13 @@ internal sealed class Script
                 $"{session.Tag} is not supported in a request; it needs a connection to the port of SQL", statement.Offset);
         }
 
+        if (statement is QueryStatement { Copy: not null })
+        {
+            throw new SqlException(
+                SqlStates.FeatureNotSupported,
+                "COPY needs a connection to the port of SQL; over REST, use the import or the export of a table", statement.Offset);
+        }
+
         var definition = statement is DefinitionStatement { Changes: true } change ? change : null;
         if (_begin is { IsReadOnly: true } && (definition is not null || WrittenBy(statement) is not null))
         {

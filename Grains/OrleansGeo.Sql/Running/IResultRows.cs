@@ -79,3 +79,24 @@ internal sealed class ConnectionRows((string Name, SqlType Type)[] columns, Immu
         Encoded = returnsRows ? new(_rows.ToImmutable(), Copy: null) : null,
     };
 }
+
+/// <summary>The data of a COPY TO STDOUT.</summary>
+internal sealed class CopyRows(CopyLayout layout) : IResultRows
+{
+    private const int RowOverheadBytes = 32;
+
+    private readonly CopyEncoder _encoder = new(layout);
+    private readonly List<ImmutableArray<byte>> _rows = [];
+
+    public int Count => _rows.Count;
+
+    public static SqlCopyRequest FormOf(CopyLayout layout) => new(layout.Columns.Length, layout.IsBinary);
+
+    public long Add(SqlValue[] row)
+    {
+        _rows.Add(_encoder.Encode(row));
+        return _rows[^1].Length + RowOverheadBytes;
+    }
+
+    public SqlResult ToResult() => new([], []) { Encoded = new([.. _encoder.Header(), .. _rows, .. _encoder.Trailer()], FormOf(layout)) };
+}

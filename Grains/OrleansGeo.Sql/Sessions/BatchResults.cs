@@ -12,8 +12,11 @@ internal sealed class BatchResults(SqlBatch batch)
 
     public bool HasFailed => _error is not null;
 
+    /// <summary>Set when the next statement is a COPY that waits for its data. The block continues with the batch that has them.</summary>
+    public SqlCopyRequest? Copy { get; set; }
+
     /// <summary>True if no further statement is executed.</summary>
-    public bool HasEnded => HasFailed;
+    public bool HasEnded => HasFailed || Copy is not null;
 
     /// <summary>True if the results so far leave no room for others.</summary>
     public bool IsFull => _bytes > RequestRun.ResultBytesMax;
@@ -84,6 +87,7 @@ internal sealed class BatchResults(SqlBatch batch)
                 results => new SqlResults([.. isQuiet ? results.Select(static one => one with { Notices = [] }) : results]))])
         {
             Error = _error,
+            Copy = Copy,
             Reported = ReportedBy(after),
         };
     }

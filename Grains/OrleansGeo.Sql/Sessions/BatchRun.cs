@@ -125,7 +125,31 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             await CheckChangeAsync(statement, CallerStore.RefusalOfWrites(RequestOf(query.Sql)));
         }
 
-        _queued.Add(query);
+        if (statement is not QueryStatement { Copy.IsFrom: true })
+        {
+            _queued.Add(query);
+        }
+        else if (command.CopyData is { } data && ReferenceEquals(statement, parsed.Statements[Math.Max(0, command.Skipped)]))
+        {
+            _queued.Add(query with { Sql = query.Sql with { Connection = query.Sql.Connection! with { CopyData = data } } });
+        }
+        else if (await RunQueuedAsync())
+        {
+            await AskForDataAsync(query);
+        }
+    }
+
+    private async Task AskForDataAsync(SessionQuery copy)
+    {
+        try
+        {
+            var prepared = await sql.Preparer.PrepareAsync(new(scope, RequestOf(copy.Sql), copy.Part, RequestName.None));
+            _results.Copy = CopyRows.FormOf(prepared.Plan.Queries[0].Copy!);
+        }
+        catch (SqlException failure)
+        {
+            throw new SqlException(failure.State, failure.Message, copy.Start + failure.Offset);
+        }
     }
 
     private async ValueTask CheckChangeAsync(SqlStatement statement, GeoError? refusal)

@@ -21,7 +21,8 @@ internal sealed class InsertBinder
     {
         var columns = target.Table.Columns;
         (_syntax, _target, _given) = (syntax, target, new Expression?[columns.Length]);
-        _listed = syntax.Columns.IsEmpty
+        _listed = syntax.Source is CopyDataSyntax ? CopyBinder.ColumnsOf(target.Table, [.. syntax.Columns.Select(column => column.Name)])
+            : syntax.Columns.IsEmpty
             ? [.. Enumerable.Range(0, columns.Length).Where(column => !columns[column].IsHidden)]
             : [.. syntax.Columns.Select(target.FindColumn)];
         var seen = new HashSet<int>();
@@ -47,6 +48,7 @@ internal sealed class InsertBinder
         {
             null => ValuesNode.OneRow,
             ValuesSyntax { With: null, OrderBy.IsEmpty: true, Limit: null, Skip: null, Locks.IsEmpty: true } values => BindValues(values),
+            CopyDataSyntax data => BindCopy(data),
             var query => BindQuery(query),
         };
         var plan = new WritePlan(source, _target);
@@ -61,6 +63,15 @@ internal sealed class InsertBinder
         return _syntax.IsUpsert ? conflicts.BindUpsert(_listed)
             : _syntax.OnConflict is { } conflict ? conflicts.Bind(conflict)
             : new(insert, [_target.Expose(row)]);
+    }
+
+    private CopyNode BindCopy(CopyDataSyntax syntax)
+    {
+        var columns = ImmutableArray.CreateRange(
+            _listed.Select(column => _target.Table.Columns[column]).Select(one => Scope.AddColumn(one.Name, one.Type)));
+        foreach (var (column, read) in _listed.Zip(columns))
+            _given[column] = read.Reference;
+        return new(columns, CopyBinder.LayoutOf(syntax.Copy, columns));
     }
 
     private PlanNode BindQuery(QuerySyntax query)

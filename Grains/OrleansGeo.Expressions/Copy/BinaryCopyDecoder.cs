@@ -1,0 +1,74 @@
+using System.Buffers.Binary;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>Reads the binary format of COPY. As in PostgreSQL the trailer may be missing, because some clients send none.</summary>
+internal sealed class BinaryCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> data) : CopyDecoder(layout)
+{
+    private const int IgnoredFlags = 0xFFFF;
+
+    private ReadOnlyMemory<byte> _rest = data;
+    private long _row;
+
+    protected override long Line => _row;
+
+    protected override bool TryRead(SqlValue[] row, EvaluationContext context)
+    {
+        if (++_row == 1)
+        {
+            SkipHeader();
+        }
+
+        var count = _rest.IsEmpty ? CopyLayout.Trailer : BinaryPrimitives.ReadInt16BigEndian(Take(sizeof(short)));
+        if (count == CopyLayout.Trailer)
+        {
+            return _rest.IsEmpty ? false : throw Malformed("received copy data after EOF marker");
+        }
+
+        if (count != row.Length)
+        {
+            throw Malformed($"row field count is {count}, expected {row.Length}");
+        }
+
+        for (var i = 0; i < row.Length; i++)
+        {
+            Column = Columns[i];
+            row[i] = ReadInt32() is var length and not WireWriter.NullLength ? Read(Column.Type, Take(length), context) : SqlValue.Null;
+        }
+
+        return true;
+    }
+
+    // A column that was declared as json has the type jsonb. Its client sends plain text, which cannot begin with a version.
+    private static SqlValue Read(SqlType type, ReadOnlySpan<byte> bytes, EvaluationContext context) =>
+        type.Kind == TypeKind.Jsonb && bytes is [>= (byte)'\t', ..]
+            ? WireTypes.ReadParameter(WireTypes.Json, bytes, context)
+            : BinaryFormat.Read(type, bytes, context);
+
+    private void SkipHeader()
+    {
+        if (!_rest.Span.StartsWith(CopyLayout.Signature))
+        {
+            throw Malformed("COPY file signature not recognized");
+        }
+
+        Take(CopyLayout.Signature.Length);
+        if ((ReadInt32() & ~IgnoredFlags) != 0)
+        {
+            throw Malformed("unrecognized critical flags in COPY file header");
+        }
+
+        Take(ReadInt32());
+    }
+
+    private int ReadInt32() => BinaryPrimitives.ReadInt32BigEndian(Take(sizeof(int)));
+
+    private ReadOnlySpan<byte> Take(int length)
+    {
+        var taken = length < 0 ? throw Malformed("invalid field size")
+            : length > _rest.Length ? throw Malformed("unexpected EOF in COPY data")
+            : _rest.Span[..length];
+        _rest = _rest[length..];
+        return taken;
+    }
+}

@@ -1,0 +1,122 @@
+using System.Buffers;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>Encodes the rows of a COPY TO, each as the content of one message.</summary>
+internal sealed class CopyEncoder(CopyLayout layout)
+{
+    private const string Controls = "\b\f\n\r\t\v";
+    private const string ControlLetters = "bfnrtv";
+
+    private readonly CopyOptions _options = layout.Options;
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly string _special =
+        layout.Options.Delimiter + (layout.Options.Format == CopyFormat.Csv ? $"{layout.Options.Quote}\r\n" : $"\\{Controls}");
+
+    private bool _hasBegun;
+
+    /// <summary>Returns the messages before the rows.</summary>
+    public ImmutableArray<byte>[] Header() =>
+        _options.Header == CopyHeader.None ? [] : [Line(i => layout.Columns[i].Name, mayForceQuotes: false)];
+
+    public ImmutableArray<byte> Encode(SqlValue[] row)
+    {
+        if (!layout.IsBinary)
+        {
+            return Line(i => row[i].IsNull ? null : layout.Columns[i].Type.Format(row[i]), mayForceQuotes: true);
+        }
+
+        BeginBinary((short)layout.Columns.Length);
+        for (var i = 0; i < layout.Columns.Length; i++)
+        {
+            _buffer.WriteField(layout.Columns[i].Type, row[i], isBinary: true);
+        }
+
+        return [.. _buffer.WrittenSpan];
+    }
+
+    /// <summary>Returns the messages after the rows.</summary>
+    public ImmutableArray<byte>[] Trailer()
+    {
+        if (!layout.IsBinary)
+        {
+            return [];
+        }
+
+        BeginBinary(CopyLayout.Trailer);
+        return [[.. _buffer.WrittenSpan]];
+    }
+
+    // Npgsql expects the header and the first row in one message, as PostgreSQL sends them.
+    private void BeginBinary(short fields)
+    {
+        _buffer.ResetWrittenCount();
+        if (!_hasBegun)
+        {
+            const int Flags = 0, ExtensionLength = 0;
+            _buffer.Write(CopyLayout.Signature);
+            _buffer.WriteNumber(Flags);
+            _buffer.WriteNumber(ExtensionLength);
+            _hasBegun = true;
+        }
+
+        _buffer.WriteNumber(fields);
+    }
+
+    private ImmutableArray<byte> Line(Func<int, string?> textOf, bool mayForceQuotes)
+    {
+        _buffer.ResetWrittenCount();
+        for (var i = 0; i < layout.Columns.Length; i++)
+        {
+            _buffer.WriteText(i == 0 ? [] : [_options.Delimiter]);
+            if (textOf(i) is not { } text)
+            {
+                _buffer.WriteText(_options.Null);
+            }
+            else if (_options.Format == CopyFormat.Csv)
+            {
+                WriteCsv(text, mayForceQuotes && layout.Columns[i].IsAlwaysQuoted);
+            }
+            else
+            {
+                WriteEscaped(text);
+            }
+        }
+
+        _buffer.WriteText("\n");
+        return [.. _buffer.WrittenSpan];
+    }
+
+    private void WriteEscaped(ReadOnlySpan<char> text)
+    {
+        while (text.IndexOfAny(_special) is >= 0 and var plain)
+        {
+            _buffer.WriteText(text[..plain]);
+            _buffer.WriteText(['\\', Controls.IndexOf(text[plain]) is >= 0 and var control ? ControlLetters[control] : text[plain]]);
+            text = text[(plain + 1)..];
+        }
+
+        _buffer.WriteText(text);
+    }
+
+    private void WriteCsv(ReadOnlySpan<char> text, bool isForced)
+    {
+        if (!isForced && !text.ContainsAny(_special) && !text.SequenceEqual(_options.Null)
+            && (layout.Columns.Length > 1 || text is not @"\."))
+        {
+            _buffer.WriteText(text);
+            return;
+        }
+
+        _buffer.WriteText([_options.Quote]);
+        while (text.IndexOfAny(_options.Quote, _options.Escape) is >= 0 and var plain)
+        {
+            _buffer.WriteText(text[..plain]);
+            _buffer.WriteText([_options.Escape, text[plain]]);
+            text = text[(plain + 1)..];
+        }
+
+        _buffer.WriteText(text);
+        _buffer.WriteText([_options.Quote]);
+    }
+}

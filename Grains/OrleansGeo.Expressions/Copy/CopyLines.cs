@@ -1,0 +1,164 @@
+using System.Buffers;
+using System.Text;
+
+namespace OrleansGeo.Expressions;
+
+/// <summary>
+/// Divides the text or CSV of a COPY into lines and fields, by PostgreSQL's rules: all lines must end like the first. Unlike PostgreSQL it
+/// drops no data after the marker <c>\.</c>, but refuses it.
+/// </summary>
+internal sealed class CopyLines(CopyOptions options, ReadOnlyMemory<byte> data)
+{
+    private readonly bool _isCsv = options.Format == CopyFormat.Csv;
+    private readonly byte[] _null = Encoding.UTF8.GetBytes(options.Null);
+    private readonly byte[] _special =
+        [(byte)options.Delimiter, .. "\r\n"u8, (byte)(options.Format == CopyFormat.Csv ? options.Quote : '\\')];
+    private readonly ArrayBufferWriter<byte> _value = new();
+    private string? _lineEnd;
+    private int _position;
+    private int _lineStart;
+
+    /// <summary>The number of the line on which the last row begins, from 1; zero before the first.</summary>
+    public long Line { get; private set; }
+
+    private ReadOnlySpan<byte> Rest => data.Span[_position..];
+
+    /// <summary>Reads the fields of the next row, but at most one more than expected. Returns false at the end of the data.</summary>
+    public bool TryRead(List<string?> fields, int expected)
+    {
+        Line += Line == 0 ? 1 : data.Span[_lineStart.._position].Count((byte)(_lineEnd is "\r" ? '\r' : '\n'));
+        _lineStart = _position;
+        if (Rest.IsEmpty || TakeEndMarker())
+        {
+            return false;
+        }
+
+        fields.Clear();
+        do
+        {
+            var field = ReadField();
+            if (fields.Count <= expected)
+            {
+                fields.Add(field);
+            }
+        }
+        while (Take(options.Delimiter));
+
+        TakeLineEnd();
+        return true;
+    }
+
+    private bool Take(char expected)
+    {
+        var isNext = Rest is [var next, ..] && next == expected;
+        _position += isNext ? 1 : 0;
+        return isNext;
+    }
+
+    private bool TakeEndMarker()
+    {
+        if (Rest is not [(byte)'\\', (byte)'.', (byte)'\r' or (byte)'\n', ..])
+        {
+            return false;
+        }
+
+        _position += 2;
+        TakeLineEnd();
+        return Rest.IsEmpty ? true : throw CopyDecoder.Malformed(@"data follows the end-of-copy marker \.");
+    }
+
+    private void TakeLineEnd()
+    {
+        var found = Rest.IsEmpty ? null : Rest[0] == '\n' ? "\n" : Rest.StartsWith("\r\n"u8) ? "\r\n" : "\r";
+        if (found is not null && found != (_lineEnd ??= found))
+        {
+            var name = found.EndsWith('\n') && _lineEnd != "\n" ? "newline" : "carriage return";
+            throw CopyDecoder.Malformed($"{(_isCsv ? "unquoted" : "literal")} {name} found in data; all lines must end like the first");
+        }
+
+        _position += found?.Length ?? 0;
+    }
+
+    private string? ReadField()
+    {
+        var start = _position;
+        _value.ResetWrittenCount();
+        while (true)
+        {
+            Append(Rest.IndexOfAny(_special) is >= 0 and var plain ? plain : Rest.Length);
+            if (!Take((char)_special[^1]))
+            {
+                // The text for null is compared before escapes are replaced. In CSV it cannot have a quote.
+                return data.Span[start.._position].SequenceEqual(_null) ? null : WireReader.Text(_value.WrittenSpan);
+            }
+
+            if (_isCsv)
+            {
+                ReadQuoted();
+            }
+            else if (!Rest.IsEmpty)
+            {
+                _value.Write([ReadEscaped()]);
+            }
+        }
+    }
+
+    private void Append(int length)
+    {
+        _value.Write(Rest[..length]);
+        _position += length;
+    }
+
+    private void ReadQuoted()
+    {
+        var (quote, escape) = ((byte)options.Quote, (byte)options.Escape);
+        while (true)
+        {
+            Append(Rest.IndexOfAny(quote, escape) is >= 0 and var plain ? plain
+                : throw CopyDecoder.Malformed("unterminated CSV quoted field"));
+            if (Rest is [var first, var second, ..] && first == escape && (second == quote || second == escape))
+            {
+                _position++;
+            }
+            else if (Take(options.Quote))
+            {
+                return;
+            }
+
+            Append(1);
+        }
+    }
+
+    private byte ReadEscaped()
+    {
+        if (Rest is [>= (byte)'0' and <= (byte)'7', ..])
+        {
+            return ReadDigits(radix: 8, countMax: 3);
+        }
+
+        return data.Span[_position++] switch
+        {
+            (byte)'x' when Rest is [var digit, ..] && char.IsAsciiHexDigit((char)digit) => ReadDigits(radix: 16, countMax: 2),
+            (byte)'.' => throw CopyDecoder.Malformed(@"the end-of-copy marker \. is not alone on its line"),
+            var letter => "bfnrtv"u8.IndexOf(letter) is >= 0 and var index ? "\b\f\n\r\t\v"u8[index] : letter,
+        };
+    }
+
+    private byte ReadDigits(int radix, int countMax)
+    {
+        var value = 0;
+        for (var i = 0; i < countMax && Rest is [var next, ..]; i++)
+        {
+            var digit = char.IsAsciiHexDigit((char)next) ? (next <= '9' ? next - '0' : (next | 0x20) - 'a' + 10) : radix;
+            if (digit >= radix)
+            {
+                break;
+            }
+
+            value = (value * radix) + digit;
+            _position++;
+        }
+
+        return (byte)value;
+    }
+}
