@@ -54,7 +54,7 @@ internal sealed record PendingType(string Operation, int ColumnId, string SqlTyp
 internal static class NewerDefinitions
 {
     /// <summary>True if a table has a field that the first formats cannot hold.</summary>
-    public static bool HasFields(TableSpec table) => !table.Checks.IsEmpty || table.PrimaryKeyName is not null
+    public static bool HasFields(TableSpec table) => !table.Checks.IsEmpty || !table.ForeignKeys.IsEmpty || table.PrimaryKeyName is not null
         || table.Columns.Any(HasFields) || table.Indexes.Any(HasFields);
 
     public static bool HasFields(ColumnSpec column) => column is not { SqlType: null, Sequence: null, Hidden: false };

@@ -21,6 +21,18 @@ public partial interface IGeoStore
         AskAsync(new AddCheck(table, check), options, cancellation);
 
     /// <summary>
+    /// Begins to add a foreign key. New writes must meet it at once. The operation fails, and removes the key, if a row has no parent.
+    /// </summary>
+    Task<GeoResult<OperationInfo>> AddForeignKeyAsync(
+        TableRef table, ForeignKeySpec key, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new AddForeignKey(table, key), options, cancellation);
+
+    /// <summary>Begins to test the rows for a foreign key that is not valid. If the operation fails, the key stays as it is.</summary>
+    Task<GeoResult<OperationInfo>> ValidateForeignKeyAsync(
+        TableRef table, string name, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new ValidateForeignKey(table, name), options, cancellation);
+
+    /// <summary>
     /// Begins to change <see cref="ColumnSpec.SqlType"/>. With a type that holds every value of the current one, the operation is done at
     /// once. Otherwise it fails, and changes nothing, if a stored value does not fit or would have to be rewritten.
     /// </summary>

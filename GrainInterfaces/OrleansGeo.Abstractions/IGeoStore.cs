@@ -253,6 +253,12 @@ public static class GeoLimits
     /// <summary>The maximum number of checks of a table.</summary>
     public const int ChecksMax = 100;
 
+    /// <summary>The maximum number of foreign keys of a table.</summary>
+    public const int ForeignKeysMax = 100;
+
+    /// <summary>The maximum number of levels through which the actions of foreign keys pass a change on.</summary>
+    public const int CascadeDepthMax = 1_000;
+
     /// <summary>The maximum size of the expressions of all checks and defaults of a table, in bytes.</summary>
     public const int ExpressionBytesMax = 32 * 1024;
 

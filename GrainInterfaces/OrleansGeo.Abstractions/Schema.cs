@@ -137,6 +137,10 @@ public sealed record TableSpec(
     [Since(2)]
     public string? PrimaryKeyName { get; init; }
 
+    /// <summary>The references to other tables, including those whose rows are still being tested.</summary>
+    [Since(2)]
+    public ImmutableArray<ForeignKeySpec> ForeignKeys { get; init => field = value.IsDefault ? [] : value; } = [];
+
     /// <summary>Returns the name by which errors refer to the primary key.</summary>
     internal string KeyName() => string.IsNullOrEmpty(PrimaryKeyName) ? $"{Name}_pkey" : PrimaryKeyName;
 }
@@ -313,9 +317,13 @@ public sealed record TableInfo(
     /// <summary>The type that new values of a column must fit too, while an operation tests the existing rows; otherwise null.</summary>
     internal PendingType? PendingType { get; init; }
 
+    /// <summary>The foreign keys that refer to this table. The records of their own tables define them.</summary>
+    internal ImmutableArray<Referrer> Referrers { get; init; } = [];
+
     /// <summary>True while an operation tests the existing rows for a new constraint.</summary>
     internal bool IsBeingValidated =>
-        !PendingChecks.IsEmpty || PendingType is not null || ColumnHistories.Any(static column => column.NullCheck is not null);
+        !PendingChecks.IsEmpty || PendingType is not null || ColumnHistories.Any(static column => column.NullCheck is not null)
+        || Spec.ForeignKeys.Any(static key => key.IsTentative);
 
     /// <summary>Returns the table without the constraints that are not yet known to hold.</summary>
     internal TableInfo WithoutValidations() => this with

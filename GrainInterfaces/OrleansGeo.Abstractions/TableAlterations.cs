@@ -8,7 +8,7 @@ public abstract record TableAlteration
     {
     }
 
-    /// <summary>Drops a column, and the checks that use it. A later column with the same name does not have its values.</summary>
+    /// <summary>Drops a column with its checks and foreign keys. A later column with the same name does not have its values.</summary>
     [Encoded(1)]
     public sealed record DropColumn(string Column) : TableAlteration;
 
@@ -85,6 +85,14 @@ public abstract record TableAlteration
     /// <summary>Makes the sequence of a column continue at a value. Its start stays, and all nodes drop their cached values.</summary>
     [Encoded(17)]
     internal sealed record RestartSequence(string Column, long Value) : TableAlteration;
+
+    /// <summary>Drops a foreign key, even while it is being added.</summary>
+    [Encoded(20)]
+    public sealed record DropForeignKey(string Name) : TableAlteration;
+
+    /// <summary>Renames a foreign key.</summary>
+    [Encoded(21)]
+    internal sealed record RenameForeignKey(string Key, string Name) : TableAlteration;
 }
 
 /// <summary>The effects of earlier and running changes of a column.</summary>

@@ -31,6 +31,7 @@ internal static class SqlStates
     public const string BadCopyFormat = "22P04";
     public const string UntranslatableCharacter = "22P05";
     public const string NotNullViolation = "23502";
+    public const string ForeignKeyViolation = "23503";
     public const string UniqueViolation = "23505";
     public const string CheckViolation = "23514";
     public const string ActiveTransaction = "25001";
@@ -57,6 +58,7 @@ internal static class SqlStates
     public const string GroupingError = "42803";
     public const string DatatypeMismatch = "42804";
     public const string WrongObjectType = "42809";
+    public const string InvalidForeignKey = "42830";
     public const string CannotCoerce = "42846";
     public const string UndefinedFunction = "42883";
     public const string GeneratedAlways = "428C9";

@@ -12,7 +12,7 @@ internal sealed class RowServices
         Reads = new(core, Catalog, FixedReads, TransactionReads);
         Scans = new(core, Catalog, FixedReads, new(core, Reads, FixedReads, TransactionReads));
         Fragments = new(core, FixedReads, Scans.Timestamps);
-        (Removal, Idempotency) = (new(core, TransactionReads, Resolver), new(core.Host.Time));
+        (Removal, Idempotency) = (new(core, TransactionReads, Resolver, new(core, TransactionReads, Reads)), new(core.Host.Time));
         AddReads(core, handlers);
         AddWrites(core, handlers);
     }

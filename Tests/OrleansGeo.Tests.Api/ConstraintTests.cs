@@ -40,6 +40,34 @@ public sealed class ConstraintTests(EngineApi engine) : IClassFixture<EngineApi>
         (await SendAsync("POST", $"{Orders}/rows", "{}")).IsProblem(422, "missing-column", "id");
     }
 
+    [Fact]
+    public async Task A_foreign_key_is_declared_shown_enforced_and_changed()
+    {
+        const string Staff = $"{Tables}/staff";
+        var table = (await SendAsync("POST", Tables, """
+            {"name": "staff", "primaryKey": ["id"], "columns": [{"name": "id", "type": "int64"}, {"name": "boss", "type": "int64"}],
+             "foreignKeys": [{"name": "led", "columns": ["boss"], "referencedTable": "staff", "onDelete": "cascade"}]}
+            """)).Is(201).Json;
+        Assert.Equal(
+            """[{"name":"led","columns":["boss"],"referencedTable":"staff","referencedColumns":["id"],"onDelete":"cascade","""
+            + """ "onUpdate":"no-action","valid":true}]""".Trim(),
+            $"{table.GetProperty("foreignKeys")}");
+        var refused = (await SendAsync("POST", $"{Staff}/rows", """{"id": 2, "boss": 1}""")).Is(422).Json;
+        Assert.Equal(
+            """foreign-key-violation {"constraint":"led","sqlstate":"23503","table":"staff"}""",
+            $"{refused.GetProperty("code")} {refused.GetProperty("facts")}");
+
+        (await SendAsync("DELETE", $"{Staff}/foreign-keys/led")).Is(200);
+        (await SendAsync("POST", $"{Staff}/rows:import?format=csv&mode=insert", "id,boss\n1,1\n2,1\n")).Is(200);
+        const string Key = """ "name": "led", "columns": ["boss"], "referencedTable": "staff" """;
+        (await SendAsync("POST", $"{Staff}/foreign-keys", $$"""{{{Key}}, "onDelete": "drop"}"""))
+            .IsProblem(422, "unknown-value", "onDelete");
+        (await SendAsync("POST", $"{Staff}/foreign-keys", $$"""{{{Key}}, "valid": false}""")).Is(202);
+        (await SendAsync("DELETE", $"{Staff}/rows/1")).Is(422);
+        (await SendAsync("POST", $"{Staff}/foreign-keys/led/validate")).Is(202);
+        (await SendAsync("POST", $"{Staff}/foreign-keys/other/validate")).IsProblem(404, "foreign-key-not-found", "name");
+    }
+
     [Theory]
     [InlineData("\"sqlType\": \"varchar(3)\"", "wrong-type", "n")]
     [InlineData("\"sqlType\": \"money\"", "bad-sql-type", "n")]

@@ -9,7 +9,7 @@ internal static class MemberLimits
     private static readonly HashSet<(string Body, string Member)> s_names =
     [
         (nameof(DatabaseBody), "name"), (nameof(TableBody), "name"), (nameof(ColumnBody), "name"), (nameof(IndexBody), "name"),
-        (nameof(SavepointBody), "name"), (nameof(CheckBody), "name"),
+        (nameof(SavepointBody), "name"), (nameof(CheckBody), "name"), (nameof(ForeignKeyBody), "name"),
     ];
 
     private static readonly Dictionary<(string Body, string Member), int> s_itemsMax = new()
@@ -18,6 +18,7 @@ internal static class MemberLimits
         [(nameof(TableBody), "primaryKey")] = GeoLimits.KeyColumnsMax,
         [(nameof(TableBody), "indexes")] = GeoLimits.IndexesMax,
         [(nameof(TableBody), "checks")] = GeoLimits.ChecksMax,
+        [(nameof(TableBody), "foreignKeys")] = GeoLimits.ForeignKeysMax,
         [(nameof(TableChangeBody), "addColumns")] = GeoLimits.ColumnsMax,
         [(nameof(IndexBody), "columns")] = GeoLimits.KeyColumnsMax,
         [(nameof(BatchBody), "writes")] = GeoLimits.BatchWritesMax,

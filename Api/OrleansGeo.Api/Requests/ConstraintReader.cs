@@ -3,7 +3,7 @@ using OrleansGeo.Api.Views;
 
 namespace OrleansGeo.Api.Requests;
 
-/// <summary>Reads checks and sequences from JSON. The store checks their meaning.</summary>
+/// <summary>Reads checks, foreign keys and sequences from JSON. The store checks their meaning.</summary>
 internal static class ConstraintReader
 {
     /// <summary>Reads a check.</summary>
@@ -12,6 +12,23 @@ internal static class ConstraintReader
         var name = members.RequiredText("name");
         members.Refuse(SpecReader.WrongName(name, members.PathOf("name"), isWide: true));
         return new(name, members.RequiredText("expression"));
+    }
+
+    /// <summary>Reads a foreign key.</summary>
+    public static ForeignKeySpec ForeignKey(JsonMembers members)
+    {
+        var name = members.RequiredText("name");
+        members.Refuse(SpecReader.WrongName(name, members.PathOf("name"), isWide: true));
+        return new(
+            name,
+            members.Texts("columns", required: true),
+            members.RequiredText("referencedTable"),
+            members.Texts("referencedColumns"),
+            members.Choice("onDelete", ForeignKeyBody.Actions) ?? ForeignKeyAction.NoAction,
+            members.Choice("onUpdate", ForeignKeyBody.Actions) ?? ForeignKeyAction.NoAction)
+        {
+            Valid = members.Flag("valid") ?? true,
+        };
     }
 
     /// <summary>Reads a sequence.</summary>

@@ -48,6 +48,7 @@ internal static partial class SpecReader
             Expiry = expiry,
             KeepVersions = kept,
             Checks = members.Objects(members.Items("checks", countMax: GeoLimits.ChecksMax), ConstraintReader.Check),
+            ForeignKeys = members.Objects(members.Items("foreignKeys", countMax: GeoLimits.ForeignKeysMax), ConstraintReader.ForeignKey),
         };
     }
 

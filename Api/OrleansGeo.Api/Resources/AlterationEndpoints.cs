@@ -36,6 +36,7 @@ internal static class AlterationEndpoints
         group.MapDelete("/checks/{name}", DropCheck)
             .Describe("dropCheck", "Drops a check, even while it is being added", RequestShape.Write)
             .Needs(EndpointRight.Admin).Produces<TableView>();
+        MapForeignKeys(group);
         group.MapPost("/rename", Rename)
             .Describe("renameTable", "Renames a table. Its rows can still be read and written under the former name", RequestShape.Write)
             .Needs(EndpointRight.Admin).Accepts<RenameBody>("application/json").Produces<TableView>();
@@ -51,6 +52,33 @@ internal static class AlterationEndpoints
             .Describe("resetKeepVersions", "Lets a table keep old versions for the time that the nodes set", RequestShape.Write)
             .Needs(EndpointRight.Admin).Produces<TableView>();
     }
+
+    private static void MapForeignKeys(RouteGroupBuilder group)
+    {
+        group.MapPost("/foreign-keys", AddForeignKey)
+            .Describe(
+                "addForeignKey", "Adds a foreign key. It holds for new writes at once, and an operation checks the rows",
+                    RequestShape.Write)
+            .Needs(EndpointRight.Admin).Accepts<ForeignKeyBody>("application/json").Produces<OperationView>(StatusCodes.Status202Accepted);
+        group.MapPost("/foreign-keys/{name}/validate", ValidateForeignKey)
+            .Describe(
+                "validateForeignKey", "Begins an operation that checks the rows for a foreign key that is not valid", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Produces<OperationView>(StatusCodes.Status202Accepted);
+        group.MapDelete("/foreign-keys/{name}", DropForeignKey)
+            .Describe("dropForeignKey", "Drops a foreign key, even while it is being added", RequestShape.Write)
+            .Needs(EndpointRight.Admin).Produces<TableView>();
+    }
+
+    private static Task<IResult> AddForeignKey(string db, string table, HttpContext http, IGeoStore store) => JsonBody.ExecuteAsync(
+        http,
+        ConstraintReader.ForeignKey,
+        async key => Answer.Accepted(http, await store.AddForeignKeyAsync(new(db, table), key, http.Options(), http.RequestAborted)));
+
+    private static async Task<IResult> ValidateForeignKey(string db, string table, string name, HttpContext http, IGeoStore store) =>
+        Answer.Accepted(http, await store.ValidateForeignKeyAsync(new(db, table), name, http.Options(), http.RequestAborted));
+
+    private static Task<IResult> DropForeignKey(string db, string table, string name, HttpContext http, IGeoStore store) =>
+        AlterAsync(new(db, table), new TableAlteration.DropForeignKey(name), http, store);
 
     private static Task<IResult> SetKeepVersions(string db, string table, HttpContext http, IGeoStore store) =>
         JsonBody.ExecuteAsync(http, KeepVersionsReader.Read, keep => AlterAsync(new(db, table), keep, http, store));

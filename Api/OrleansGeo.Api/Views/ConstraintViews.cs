@@ -8,6 +8,28 @@ internal sealed record CheckBody(string Name, string Expression)
 }
 
 /// <summary>
+/// Requires that each row without a null in <c>columns</c> names a row of <c>referencedTable</c>: by its primary key, or by the
+/// <c>referencedColumns</c> of a unique index. <c>onDelete</c> and <c>onUpdate</c> are no-action, restrict, cascade or set-null. With
+/// <c>valid</c> false, new writes must meet the key, but the existing rows are not known to.
+/// </summary>
+internal sealed record ForeignKeyBody(
+    string Name, ImmutableArray<string> Columns, string ReferencedTable, ImmutableArray<string>? ReferencedColumns = null,
+    string? OnDelete = "no-action", string? OnUpdate = "no-action", bool? Valid = true)
+{
+    internal static readonly (string Word, ForeignKeyAction Value)[] Actions =
+    [
+        ("no-action", ForeignKeyAction.NoAction), ("restrict", ForeignKeyAction.Restrict), ("cascade", ForeignKeyAction.Cascade),
+        ("set-null", ForeignKeyAction.SetNull),
+    ];
+
+    /// <summary>Creates the view.</summary>
+    public static ForeignKeyBody Of(ForeignKeySpec key) =>
+        new(key.Name, key.Columns, key.ReferencedTable, key.ReferencedColumns, WordOf(key.OnDelete), WordOf(key.OnUpdate), key.Valid);
+
+    private static string WordOf(ForeignKeyAction action) => Array.Find(Actions, one => one.Value == action).Word;
+}
+
+/// <summary>
 /// A counter that numbers the rows that are written without a value in an int64 column. <c>kind</c> says how SQL shows the column:
 /// by-default, always or serial. <c>cache</c> is the number of values that a node takes at once.
 /// </summary>

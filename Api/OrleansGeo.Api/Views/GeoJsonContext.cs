@@ -29,6 +29,7 @@ namespace OrleansGeo.Api.Views;
 [JsonSerializable(typeof(TableChangeBody))]
 [JsonSerializable(typeof(ColumnChangeBody))]
 [JsonSerializable(typeof(CheckBody))]
+[JsonSerializable(typeof(ForeignKeyBody))]
 [JsonSerializable(typeof(RenameBody))]
 [JsonSerializable(typeof(UndropBody))]
 [JsonSerializable(typeof(DroppedTablesView))]

@@ -51,7 +51,7 @@ internal sealed record IndexBody(string Name, ImmutableArray<string> Columns, bo
 internal sealed record TableBody(
     string Name, ImmutableArray<ColumnBody> Columns, ImmutableArray<string> PrimaryKey, ImmutableArray<IndexBody>? Indexes = null,
     LocalityBody? Locality = null, string? Survive = null, ImmutableArray<string>? Failover = null, ExpiryBody? Expiry = null,
-    KeepVersionsBody? KeepVersions = null, ImmutableArray<CheckBody>? Checks = null);
+    KeepVersionsBody? KeepVersions = null, ImmutableArray<CheckBody>? Checks = null, ImmutableArray<ForeignKeyBody>? ForeignKeys = null);
 
 /// <summary>How long a table keeps old versions of its rows: from 600 seconds to 365 days.</summary>
 internal sealed record KeepVersionsBody(long Seconds);

@@ -176,6 +176,10 @@ internal sealed record TableView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<CheckBody>? Checks { get; init; }
 
+    /// <summary>The references to other tables; left out if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<ForeignKeyBody>? ForeignKeys { get; init; }
+
     /// <summary>Left out unless a restore or copy is still filling the table.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UnfinishedTableView? Unfinished { get; init; }
@@ -191,6 +195,7 @@ internal sealed record TableView(
         Expiry = ExpiryBody.Of(info.Spec.Expiry),
         KeepVersions = info.Spec.KeepVersions is { } kept ? new((long)kept.TotalSeconds) : null,
         Checks = info.Spec.Checks.IsEmpty ? null : [.. info.Spec.Checks.Select(CheckBody.Of)],
+        ForeignKeys = info.Spec.ForeignKeys.IsEmpty ? null : [.. info.Spec.ForeignKeys.Select(ForeignKeyBody.Of)],
         Unfinished = UnfinishedTableView.Of(info.Spec.Name),
     };
 }

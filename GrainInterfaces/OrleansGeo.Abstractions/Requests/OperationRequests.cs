@@ -42,6 +42,18 @@ internal sealed partial record AddCheck(TableRef Table, CheckSpec Check) : Table
     protected override AuditName Audit => AuditOf($"{Subject}/{Check.Name}");
 }
 
+[StoreOperation(140, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record AddForeignKey(TableRef Table, ForeignKeySpec Key) : TableRequest<OperationInfo>(Table)
+{
+    protected override AuditName Audit => AuditOf($"{Subject}/{Key.Name}");
+}
+
+[StoreOperation(141, StoreArea.Catalog, RightLevel.Admin)]
+internal sealed partial record ValidateForeignKey(TableRef Table, string Name) : TableRequest<OperationInfo>(Table)
+{
+    protected override AuditName Audit => AuditOf($"{Subject}/{Name}");
+}
+
 [StoreOperation(122, StoreArea.Catalog, RightLevel.Admin)]
 internal sealed partial record SetSqlType(TableRef Table, string Column, string SqlType) : TableRequest<OperationInfo>(Table)
 {

@@ -116,6 +116,8 @@ internal sealed partial record AlterTable(TableRef Table, TableAlteration Altera
         TableAlteration.RenameCheck rename => new("renameCheck", $"{Subject}/{rename.Check}"),
         TableAlteration.NamePrimaryKey => new("namePrimaryKey", Subject),
         TableAlteration.DropCheck drop => new("dropCheck", $"{Subject}/{drop.Name}"),
+        TableAlteration.DropForeignKey drop => new("dropForeignKey", $"{Subject}/{drop.Name}"),
+        TableAlteration.RenameForeignKey rename => new("renameForeignKey", $"{Subject}/{rename.Key}"),
         TableAlteration.DropFormerColumnName drop => new("dropFormerColumnName", $"{Subject}/{drop.Name}"),
         TableAlteration.DropFormerType drop => new("dropFormerColumnType", $"{Subject}/{drop.Column}"),
         TableAlteration.DropFormerName drop => new("dropFormerTableName", $"{Subject}/{drop.Name}"),

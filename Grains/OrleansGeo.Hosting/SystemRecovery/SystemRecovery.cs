@@ -111,13 +111,27 @@ internal static class SystemRecovery
             yield return (SystemKeys.NodeLifecycle(node), leave);
         }
 
+        // A lost entry may have dropped a foreign key, after which its rows were free to violate it.
+        var changed = new SortedDictionary<long, TableInfo>();
+        foreach (var table in data.View.Tables.Values.Select(static one => ForeignKeyStates.AfterLoss(one.Info, static _ => true)))
+        {
+            if (table is not null)
+            {
+                changed[table.Id] = table;
+            }
+        }
+
         foreach (var (table, needed) in OutdatedTables(data, plan))
         {
             if (needed != RangeDescriptor.DroppedSchema && !PlantedBug.Is("system-recovery.keeps-schema-version"))
             {
-                var accepted = table with { SchemaVersion = needed, MinSchemaVersion = needed };
-                yield return (SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(accepted));
+                changed[table.Id] = changed.GetValueOrDefault(table.Id, table) with { SchemaVersion = needed, MinSchemaVersion = needed };
             }
+        }
+
+        foreach (var table in changed.Values)
+        {
+            yield return (SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table));
         }
     }
 

@@ -4,7 +4,7 @@ namespace OrleansGeo.Localities;
 // its plan depends only on rows that are alive, and a key or a unique value is still stored only once.
 internal sealed partial class RegionalByRowRequests
 {
-    private readonly RowRemoval _removal = new(core, transactionReads, resolver);
+    private readonly RowRemoval _removal = new(core, transactionReads, resolver, new(core, transactionReads, rows));
 
     private static Dictionary<Key, FoundValue> WithoutExpired(
         RequestState? strong, RegionalByRowRequest request, Dictionary<Key, FoundValue> found, HlcTimestamp at)

@@ -6,7 +6,7 @@ namespace OrleansGeo.Localities;
 /// Deletes stored rows that satisfy a condition, together with their index entries. It reads the rows, tests them, and deletes each only if
 /// it still has the version that was read. The rows of one transaction are in one partition, so no key leaves its region.
 /// </summary>
-internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, IntentResolver resolver)
+internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, IntentResolver resolver, PlannedReferences references)
 {
     /// <summary>Test builds only: a row is deleted although it has changed since it was tested.</summary>
     public const string BugRemovesChanged = "expiry.removes-changed";
@@ -127,6 +127,15 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         return (removed, GatewayServices.Deadline("the rows to remove kept changing until the deadline"));
     }
 
+    private Task<(bool IsDone, ForeignKeyFault? Fault)> ExtendAsync(
+        RequestState scope, RegionalByRowPlan plan, TableInfo table, FoundValue[] rows) =>
+        references.ExtendAsync(
+            scope,
+            plan,
+            Array.ConvertAll(
+                rows, row => new RowLocations(table, RowMapper.KeyOf(row.Key), RowLayout.Of(table).Regions?.NameOf(row.Key) ?? row.Key)),
+            rows.ToDictionary(static row => row.Key));
+
     // Neither done nor an error if a row has changed.
     private async Task<(bool IsDone, GeoError? Error)> DeleteAsync(RequestState scope, TableInfo table, FoundValue[] rows)
     {
@@ -154,7 +163,17 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         var refusal = plan.Entries.Settle(entries, plan.Checks);
         Invariant.Holds(refusal is null);
         plan.Writes.AddRange(plan.Entries.Writes.Keys.Select(KeyWrite.Nothing));
-        if (LogEntryLimit.IsExceeded(CollectionsMarshal.AsSpan(plan.Writes)))
+        var isTooLarge = LogEntryLimit.IsExceeded(CollectionsMarshal.AsSpan(plan.Writes));
+        if (!isTooLarge && RowLayout.Of(table).References.IsParent && await ExtendAsync(scope, plan, table, rows) is (false, var fault))
+        {
+            isTooLarge = fault?.Error.Kind == GeoErrorKind.TooLarge && rows.Length > 1;
+            if (!isTooLarge)
+            {
+                return (false, fault?.Error);
+            }
+        }
+
+        if (isTooLarge)
         {
             var half = await DeleteAsync(scope, table, rows[..(rows.Length / 2)]);
             return half.IsDone ? await DeleteAsync(scope, table, rows[(rows.Length / 2)..]) : half;

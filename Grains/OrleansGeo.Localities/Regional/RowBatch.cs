@@ -23,6 +23,7 @@ internal sealed class RowBatch(
     private readonly RequestState[] _scopes = [.. writes.Select(_ => scope.ForkWrite())];
     private readonly Dictionary<Key, Task> _lastOfRow = [];
     private readonly HlcTimestamp _begun = core.Host.Clock;
+    private Task _last = Task.CompletedTask;
     private int _workers;
     private int _next;
 
@@ -55,8 +56,14 @@ internal sealed class RowBatch(
 
     private Task WriteInOrder(int position)
     {
-        if (core.View.FindTable(table) is { } known
-            && RowLayout.Of(known.Info).IsKeyGeneratedFor(writes[position]))
+        // In a table that refers to itself, any write may depend on an earlier one.
+        var known = core.View.FindTable(table)?.Info;
+        if (known is not null && known.Spec.ForeignKeys.Any(key => key.Link!.Parent == known.Id))
+        {
+            return _last = WriteAsync(position, _last);
+        }
+
+        if (known is not null && RowLayout.Of(known).IsKeyGeneratedFor(writes[position]))
         {
             return WriteAsync(position, Task.CompletedTask);
         }

@@ -203,6 +203,7 @@ internal sealed class RowWrites(
                     .WithState(SqlStates.UniqueViolation, table, constraint: table.Spec.KeyName()),
             RefusalReason.Violation when RowViolation.Of(refused).ToError(table) is var error =>
                 error with { Facts = facts?.AddRange(error.Facts!) ?? error.Facts },
+            RefusalReason.ForeignKey => ForeignKeyFault.ErrorOf(refused),
             RefusalReason.Missing => new(GeoErrorKind.NotFound, "row-not-found", $"{table.Spec.Name} has no row with this key", "key"),
             RefusalReason.OutOfRange => TransactionRefusals.OutOfRange().WithState(SqlStates.NumericOutOfRange, table),
             RefusalReason.NotUnique => IndexErrors.Violation(table, refused.Index),

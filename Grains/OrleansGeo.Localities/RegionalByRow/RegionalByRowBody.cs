@@ -10,6 +10,7 @@ internal sealed class RegionalByRowBody : ITransactionBody
     private readonly IReadOnlyDictionary<Key, FoundValue> _found;
     private readonly HlcTimestamp _foundAt;
     private readonly long _freshMs;
+    private readonly HlcTimestamp _scannedAt;
     private bool _wasCalled;
 
     /// <summary>Makes a body.</summary>
@@ -26,6 +27,7 @@ internal sealed class RegionalByRowBody : ITransactionBody
         (_transactionReads, _found, _foundAt, _freshMs) = (transactionReads, found, foundAt, freshMs);
         Plan = new(Anchored(plan, anchor), [.. plan.Checks]) { Requests = plan.Requests };
         ReadOnlyKeys = [.. plan.Checks.Select(check => check.Key).Except(Plan.Keys)];
+        (Spans, _scannedAt, Parents) = (plan.Spans, plan.ScannedAt, plan.Parents);
     }
 
     public WritePlan Plan { get; }
@@ -36,7 +38,9 @@ internal sealed class RegionalByRowBody : ITransactionBody
 
     public ImmutableArray<Key> ReadOnlyKeys { get; }
 
-    public ImmutableArray<KeySpan> Spans => [];
+    public ImmutableArray<KeySpan> Spans { get; }
+
+    public RequiredParents? Parents { get; }
 
     public bool ChecksAreGuards => true;
 
@@ -54,15 +58,24 @@ internal sealed class RegionalByRowBody : ITransactionBody
         // The second call follows a failed attempt: read the rows again to find out why it failed.
         var isFirst = !_wasCalled;
         _wasCalled = true;
-        if (isFirst && !IsStrict && at.WallMillis - _foundAt.WallMillis < _freshMs && ReadOnlyKeys.All(_found.ContainsKey))
+        if (ReadOnlyKeys.IsEmpty)
+        {
+            // At the timestamp at which the parents were read, they need not be checked again. A key that was read is written above that.
+            var seenAt = Parents?.SeenUntil ?? HlcTimestamp.Zero;
+            var isUsable =
+                isFirst && Spans.IsEmpty && at.WallMillis - seenAt.WallMillis < _freshMs && (_found.Count == 0 || seenAt > _foundAt);
+            return await WithSpansAsync(scope, new(isUsable ? seenAt : HlcTimestamp.Later(at, _scannedAt), [], null, null));
+        }
+
+        if (isFirst && !IsStrict && Spans.IsEmpty && at.WallMillis - _foundAt.WallMillis < _freshMs && ReadOnlyKeys.All(_found.ContainsKey))
         {
             return new(_foundAt, ReadOnlyKeys.ToDictionary(key => key, key => _found[key]), null, null);
         }
 
-        var (found, readAt, error) = await _transactionReads.ReadAsync(scope, ReadOnlyKeys, at, false);
+        var (found, readAt, error) = await _transactionReads.ReadAsync(scope, ReadOnlyKeys, HlcTimestamp.Later(at, _scannedAt), false);
         return found is null ? new(readAt, [], null, error)
             : Plan.FirstFailed(found) is { } failed ? new(readAt, [], failed, null)
-            : new(readAt, found, null, null);
+            : await WithSpansAsync(scope, new(readAt, found, null, null));
     }
 
     public GeoError Refusal(RangeOutcome.Refused refused)
@@ -80,6 +93,17 @@ internal sealed class RegionalByRowBody : ITransactionBody
     {
         CommittedAt = at;
         return new(at, [], []);
+    }
+
+    private async Task<ReadOnlyRows> WithSpansAsync(RequestState scope, ReadOnlyRows read)
+    {
+        if (Spans.IsEmpty || read.At == _scannedAt)
+        {
+            return read;
+        }
+
+        var refresh = await _transactionReads.RefreshAsync(scope, new([], Spans, null), _scannedAt, read.At, isNewest: false);
+        return read with { Refused = refresh.Holds || refresh.Error is not null ? null : OpenBody.Changed, Error = refresh.Error };
     }
 
     // The anchor is the first key. If the request writes no row there, it writes that the key has no row.

@@ -40,6 +40,14 @@ internal sealed class RegionalByRowPlan
     /// <summary>The conditions that must hold when the plan is written.</summary>
     public List<KeyCheck> Checks { get; } = [];
 
+    /// <summary>The spans in which children of foreign keys were sought. They must not change after <see cref="ScannedAt"/>.</summary>
+    public ImmutableArray<KeySpan> Spans { get; set; } = [];
+
+    public HlcTimestamp ScannedAt { get; set; }
+
+    /// <inheritdoc cref="ITransactionBody.Parents"/>
+    public RequiredParents? Parents { get; set; }
+
     /// <summary>The stored keys of its rows before and after the writes. No other region has to be asked for these rows.</summary>
     public IEnumerable<Key> StoredKeys => Writes.Select(write => write.Key).Union(Checks.Select(check => check.Key));
 

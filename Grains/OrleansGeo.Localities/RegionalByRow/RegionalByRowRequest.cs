@@ -134,6 +134,9 @@ internal sealed class RegionalByRowRequest
         _mapped.Writes.Select(write => (_rows[write.Key], write.Precondition))
             .Concat(_mapped.Conditions.Select(condition => (_rows[condition.Check.Key], condition.Check.Precondition)));
 
+    /// <summary>Its writes, each with its row.</summary>
+    public IEnumerable<(RowLocations Row, RowWrite Write)> Writes => _mapped.Writes.Zip(_request.Writes, (a, b) => (_rows[a.Key], b.Write));
+
     /// <summary>The request is a single write and not a transaction, so its errors refer to the write.</summary>
     public bool IsOneWrite { get; init; }
 

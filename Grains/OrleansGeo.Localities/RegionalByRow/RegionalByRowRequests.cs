@@ -46,6 +46,8 @@ internal sealed partial class RegionalByRowRequests(
     /// <summary>Test builds only: the record of a request is stored where its row is, and is lost when the row moves.</summary>
     public const string BugAnchorFollowsRow = "partitions.anchor-follows-row";
 
+    private readonly PlannedReferences _references = new(core, transactionReads, rows);
+
     /// <summary>Executes a request.</summary>
     /// <param name="scope">The state of the request.</param>
     /// <param name="request">The request.</param>
@@ -177,7 +179,8 @@ internal sealed partial class RegionalByRowRequests(
             return new(null, null, error ?? RowReads.NoRow(request.Tables.First()));
         }
 
-        var plan = await PlanAsync(request, () => request.Decide(found, origin, isContended: !isFirst));
+        var hasReferences = PlannedReferences.AreTouchedBy(request);
+        var plan = await PlanAsync(request, () => request.Decide(found, origin, isContended: !isFirst && !hasReferences));
         if (plan.Refusal is { Reason: RefusalReason.NotUnique })
         {
             var (now, unread) = await ReadTogetherAsync(scope, found, at);
@@ -190,7 +193,19 @@ internal sealed partial class RegionalByRowRequests(
         }
 
         var isTooLarge = plan.Entries.IsTooLarge || LogEntryLimit.IsExceeded(CollectionsMarshal.AsSpan(plan.Writes));
-        if ((plan.Refusal ?? (isTooLarge ? LogEntryLimit.Refusal(core.View.Version) : null)) is { } refusal)
+        var refusal = plan.Refusal ?? (isTooLarge ? LogEntryLimit.Refusal(core.View.Version) : null);
+        if (refusal is null && hasReferences
+            && await _references.ExtendAsync(scope, plan, [.. request.Writes.Select(static one => one.Row)], found) is (false, var fault))
+        {
+            if (fault?.Cause is null)
+            {
+                return fault is null ? null : new(null, null, fault.Error);
+            }
+
+            refusal = fault.ToRefusal();
+        }
+
+        if (refusal is not null)
         {
             return name is null || request.IsRead
                 ? new(null, null, request.ErrorOf(refusal))
@@ -203,23 +218,19 @@ internal sealed partial class RegionalByRowRequests(
             return new(request.Result(plan, at), [], null);
         }
 
-        if (carried is not null && !Domicile.IsOne(core, plan.Carry(carried)))
-        {
-            return null;
-        }
-
-        var anchor = origin.Anchor is not null && PlantedBug.Is(BugAnchorFollowsRow) ? plan.Writes[0].Key : origin.Anchor;
-        var body = new RegionalByRowBody(transactionReads, plan, anchor, latest, at, core.Host.ClosedTargetMs / 2)
-        {
-            IsStrict = request.IsStrict,
-            ExpiresAt = hasExpiry ? FirstExpiry(scope.Tables!, found) : HlcTimestamp.Max,
-        };
-        return await WriteAsync(scope, request, name, plan, body);
+        return carried is not null && !Domicile.IsOne(core, plan.Carry(carried)) ? null
+            : await WriteAsync(scope, request, name, plan, origin, new(found, latest, at, null));
     }
 
     private async Task<RegionalByRowAnswer?> WriteAsync(
-        RequestState scope, RegionalByRowRequest request, RequestName? name, RegionalByRowPlan plan, RegionalByRowBody body)
+        RequestState scope, RegionalByRowRequest request, RequestName? name, RegionalByRowPlan plan, RequestOrigin origin, FoundRows found)
     {
+        var anchor = origin.Anchor is not null && PlantedBug.Is(BugAnchorFollowsRow) ? plan.Writes[0].Key : origin.Anchor;
+        var body = new RegionalByRowBody(transactionReads, plan, anchor, found.Latest, found.At, core.Host.ClosedTargetMs / 2)
+        {
+            IsStrict = request.IsStrict,
+            ExpiresAt = scope.Tables is { HasExpiry: true } ? FirstExpiry(scope.Tables, found.All!) : HlcTimestamp.Max,
+        };
         var made = await new TransactionCoordinator(
             core, resolver, transactionReads, scope, body, name ?? RowWrites.Unnamed(core), name is not null).RunAsync();
         return body.CommittedAt is { } earlier ? await ReplayAsync(scope, request, earlier)

@@ -34,8 +34,7 @@ internal sealed class RowImport(
     private TableInfo Table => _table.Info;
 
     // Index entries change in a transaction with their row. A table that was regional by row may have the records of this request anywhere.
-    private bool TakesRuns =>
-        Table.Spec.Indexes.IsEmpty && !IsByRow(Table) && !Table.Earlier.Any(static earlier => IsByRow(earlier.Table));
+    private bool TakesRuns => !NeedsTransactions(Table) && !Table.Earlier.Any(static earlier => IsByRow(earlier.Table));
 
     // Before the cluster had runs, an attempt wrote its rows one by one and declined nothing. Each row that it wrote has a version.
     private bool MayPredateRuns => (Table.SchemaVersion > 1 || _table.Version <= core.View.VersionSince)
@@ -68,6 +67,9 @@ internal sealed class RowImport(
     }
 
     private static bool IsByRow(TableInfo table) => table.Spec.Locality is TableLocality.RegionalByRow;
+
+    private static bool NeedsTransactions(TableInfo table) =>
+        IsByRow(table) || !table.Spec.Indexes.IsEmpty || !table.Spec.ForeignKeys.IsEmpty;
 
     private async Task WriteRunsAsync(RequestState scope, TableRecord table)
     {
@@ -185,7 +187,7 @@ internal sealed class RowImport(
     private async Task<HashSet<int>> WriteGroupsAsync(RequestState scope)
     {
         var (table, others, open) = (Table, Undecided(), new HashSet<int>());
-        if (others.Length < 2 || core.View.Version < ClusterVersion.TaggedFields || (!IsByRow(table) && table.Spec.Indexes.IsEmpty))
+        if (others.Length < 2 || core.View.Version < ClusterVersion.TaggedFields || !NeedsTransactions(table))
         {
             return open;
         }

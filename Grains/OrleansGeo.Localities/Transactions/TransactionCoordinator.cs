@@ -96,7 +96,7 @@ internal sealed class TransactionCoordinator(
     // Null when another attempt is needed.
     private async Task<GeoResult<TransactionResult>?> AttemptAsync()
     {
-        if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || body.Plan.Requests is not null
+        if (_isHeavy || !body.Spans.IsEmpty || body.Plan.Keys.IsEmpty || body.Plan.Requests is not null || body.Parents is not null
             || LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null)
         {
             return await WriteOverRangesAsync();
@@ -160,7 +160,7 @@ internal sealed class TransactionCoordinator(
         }
 
         var isLocked = (body.IsStrict || scope.Conflicts >= ConflictsMax) && CanLockReads && !PlantedBug.Is(BugNeverHolds);
-        return body.Spans.IsEmpty && (body.ReadOnlyKeys.IsEmpty || isLocked)
+        return body.Spans.IsEmpty && ((body.ReadOnlyKeys.IsEmpty && body.Parents is null) || isLocked)
             ? LockAllAsync(body.Plan.WithSharedLocks(body.ReadOnlyKeys), at)
             : ReadFirstAsync(at);
     }
@@ -173,7 +173,7 @@ internal sealed class TransactionCoordinator(
     private async Task<GeoResult<TransactionResult>?> LockAllAsync(WritePlan plan, HlcTimestamp at)
     {
         var attempt = Begin(plan);
-        return await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: true)
+        return await attempt.WriteIntentsAsync(at, mayMove: ExpiresAt == HlcTimestamp.Max, stages: body.Parents is null)
             ? await CommitAsync(attempt, null, [])
             : await EndFailedAttemptAsync(attempt);
     }
@@ -204,13 +204,16 @@ internal sealed class TransactionCoordinator(
             scope.Began = _priority = core.AgeBefore(read.At);
         }
 
+        // A parent may be newer than the reads. The transaction then commits later, and explicitly.
+        var hasParents = await ConfirmParentsAsync(read.At) is { Holds: true, Error: null };
+        var at = hasParents ? read.At : HlcTimestamp.Later(read.At, body.Parents!.SeenFrom);
         var (hopsAfterReads, attempt) = (scope.Hops, Begin(body.Plan));
-        if (!await attempt.WriteIntentsAsync(read.At, mayMove: false, stages: !body.IsStrict))
+        if (!await attempt.WriteIntentsAsync(at, mayMove: false, stages: !body.IsStrict && hasParents))
         {
             return await EndFailedAttemptAsync(attempt);
         }
 
-        var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads;
+        var areBothFar = hopsAfterReads > hopsBefore && scope.Hops > hopsAfterReads && body.Parents is null;
         return areBothFar && body.Spans.IsEmpty && !attempt.IsStaged && CanLockReads && attempt.Latest < ExpiresAt
             && attempt.Spans is null && TransactionAttempt.ListsKeys(core, body.Plan.Keys.Length + body.ReadOnlyKeys.Length)
             ? await LockReadsAsync(attempt, read.Found)
@@ -269,12 +272,15 @@ internal sealed class TransactionCoordinator(
                 ? await transactionReads.RefreshAsync(
                     scope, new(body.ReadOnlyKeys, body.Spans, attempt.Tag.Id), from, commitAt, body.IsStrict)
                 : new(true, true, null);
+            var isRefreshed = refresh is { Holds: true, Error: null };
+            refresh = isRefreshed ? await ConfirmParentsAsync(commitAt) : refresh;
             if (!refresh.Holds || refresh.Error is not null)
             {
                 scope.Conflicts++;
                 _atLeast = commitAt;
                 resolver.Abandon(attempt);
-                return EndOrRetry(refresh.Error);
+                var isParentGone = isRefreshed && refresh is { MayHoldLater: false, Error: null } && commitAt >= body.Parents!.SeenFrom;
+                return isParentGone ? await RefuseAsync(OpenBody.Changed) : EndOrRetry(refresh.Error);
             }
 
             var end = await core.AskAsync(scope, attempt.Tag.Anchor, attempt.CommitAt(commitAt));
@@ -295,6 +301,9 @@ internal sealed class TransactionCoordinator(
 
         return Ok(body.Result(commitAt, before, attempt.Created));
     }
+
+    private async ValueTask<Refreshed> ConfirmParentsAsync(HlcTimestamp at) =>
+        body.Parents is { } parents ? await parents.ConfirmAsync(core, scope, at) : new(Holds: true, MayHoldLater: true, Error: null);
 
     // Ends an attempt that has not written all its intents, or whose record was not committed.
     private async Task<GeoResult<TransactionResult>?> EndFailedAttemptAsync(TransactionAttempt attempt)

@@ -168,7 +168,8 @@ internal sealed class TransactionReads(GatewayServices core)
         return Summed(ends, error);
     }
 
-    private static Refreshed Summed(List<CallEnd> ends, GeoError? error)
+    /// <summary>Combines the answers of ranges to a refresh.</summary>
+    public static Refreshed Summed(List<CallEnd> ends, GeoError? error)
     {
         var (holds, mayHoldLater) = (true, true);
         Key? changed = null;

@@ -134,6 +134,9 @@ internal interface ITransactionBody
     /// <summary>Spans in which every row must be unchanged since it read them.</summary>
     ImmutableArray<KeySpan> Spans { get; }
 
+    /// <summary>The keys that must have a value at the commit; null for none.</summary>
+    RequiredParents? Parents => null;
+
     /// <summary>
     /// A failed check does not refuse the request and is not recorded, whether the request has an idempotency key or not. The caller makes
     /// a new plan.

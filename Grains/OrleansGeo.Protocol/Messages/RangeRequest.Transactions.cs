@@ -118,7 +118,12 @@ internal abstract partial record RangeOperation
     [Encoded(14)]
     public sealed record Refresh(
         ImmutableArray<Key> Keys, ImmutableArray<KeySpan> Spans, HlcTimestamp From, HlcTimestamp To, bool IsNewest, TransactionId? By)
-        : RangeOperation;
+        : RangeOperation
+    {
+        /// <summary>The keys need only have a value at the later timestamp, whichever that is. There are no spans then.</summary>
+        [Since(2)]
+        internal bool IsOfExistence { get; init; }
+    }
 
     /// <summary>
     /// Returns whether a transaction has intents on keys at or below a timestamp. If it has none, it can no longer write any there.

@@ -273,7 +273,7 @@ internal abstract partial record RangeOutcome
         [NotEncoded]
         public long Index { get; init; }
 
-        /// <summary>The gateway's content of <see cref="RefusalReason.Violation"/> and <see cref="RefusalReason.Note"/>.</summary>
+        /// <summary>The gateway's content, if the reason is <see cref="RefusalReason.Violation"/> or a later one.</summary>
         internal ImmutableArray<byte> Content { get; init; } = [];
 
         /// <summary>A row on which the request depends expires before the request can commit. It has no position.</summary>
@@ -405,4 +405,7 @@ public enum RefusalReason : byte
     /// one has chosen. From <see cref="ClusterVersion.TaggedFields"/>.
     /// </summary>
     Note = 10,
+
+    /// <summary>A foreign key is violated, or its action is refused. From <see cref="ClusterVersion.TaggedFields"/>.</summary>
+    ForeignKey = 11,
 }

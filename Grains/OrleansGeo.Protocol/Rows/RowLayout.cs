@@ -81,6 +81,9 @@ internal sealed class RowLayout
     /// <summary>The defaults that a gateway has to generate.</summary>
     public RowDefaults Defaults => field ??= new(this);
 
+    /// <summary>The foreign keys of the table, and those that refer to it.</summary>
+    public RowReferences References => field ??= new(this);
+
     /// <summary>Returns the layout of a table.</summary>
     public static RowLayout Of(TableInfo table) => s_layouts.GetValue(table, static table => new(table));
 
@@ -234,7 +237,8 @@ internal sealed class RowLayout
             && write is not { Kind: WriteKind.Put or WriteKind.Insert, Precondition: { IfExists: false, IfMatch.IsEmpty: true } });
 
     /// <summary>True when a range cannot execute a write alone, because index entries or constraints depend on the stored row.</summary>
-    public bool DependsOnStoredRow(RowWrite write) => IsIndexTouchedBy(write) || Constraints.NeedsStoredRow(write);
+    public bool DependsOnStoredRow(RowWrite write) =>
+        IsIndexTouchedBy(write) || Constraints.NeedsStoredRow(write) || References.IsTouchedBy(write);
 
     /// <summary>True when a write may change index entries of its row.</summary>
     public bool IsIndexTouchedBy(RowWrite write)

@@ -26,6 +26,16 @@ internal static class ConstraintTags
             35, static table => table.PendingType is not null, static (writer, table) => StoreCodec.Write(writer, table.PendingType!),
             static (ref reader, table) => table with { PendingType = StoreCodec.ReadPendingType(ref reader) }),
         new(36, static table => table.Spec.Columns.Any(static one => one.SequenceRestart is not null), WriteRestarts, ReadRestarts),
+        new(
+            40,
+            static table => !table.Spec.ForeignKeys.IsEmpty,
+            static (writer, table) => writer.WriteList(table.Spec.ForeignKeys, WriteForeignKey),
+            static (ref reader, table) => table with { Spec = table.Spec with { ForeignKeys = reader.ReadList(ReadForeignKey) } }),
+        new(
+            41,
+            static table => !table.Referrers.IsEmpty,
+            static (writer, table) => writer.WriteList(table.Referrers, StoreCodec.Write),
+            static (ref reader, table) => table with { Referrers = reader.ReadList(StoreCodec.ReadReferrer) }),
     ];
 
     private static void WriteColumns(CodecWriter writer, TableInfo table)
@@ -76,6 +86,21 @@ internal static class ConstraintTags
 
         return table with { Spec = table.Spec with { Columns = [.. columns] } };
     }
+
+    private static void WriteForeignKey(CodecWriter writer, ForeignKeySpec key)
+    {
+        StoreCodec.Write(writer, key);
+        writer.WriteOptional(key.Link, StoreCodec.Write);
+        writer.WriteOptional(key.Validation);
+        writer.WriteBool(key.IsTentative);
+    }
+
+    private static ForeignKeySpec ReadForeignKey(ref CodecReader reader) => StoreCodec.ReadForeignKeySpec(ref reader) with
+    {
+        Link = reader.ReadOptional(StoreCodec.ReadForeignKeyLink),
+        Validation = reader.ReadOptionalString(),
+        IsTentative = reader.ReadBool(),
+    };
 
     private static void WriteRoles(CodecWriter writer, TableInfo table)
     {

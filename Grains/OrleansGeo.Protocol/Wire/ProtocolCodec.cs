@@ -198,14 +198,14 @@ internal static partial class ProtocolCodec
 
     private static void WriteContent(CodecWriter writer, RangeOutcome.Refused refused)
     {
-        if (refused.Reason is RefusalReason.Violation or RefusalReason.Note)
+        if (refused.Reason >= RefusalReason.Violation)
         {
             writer.WriteBytes(refused.Content.AsSpan());
         }
     }
 
     private static RangeOutcome.Refused ReadContent(ref CodecReader reader, RangeOutcome.Refused refused) =>
-        refused.Reason is RefusalReason.Violation or RefusalReason.Note ? refused with { Content = [.. reader.ReadBytes()] } : refused;
+        refused.Reason >= RefusalReason.Violation ? refused with { Content = [.. reader.ReadBytes()] } : refused;
 
     private static void WriteCase(CodecWriter writer, RangeOutcome.TransactionalRows read)
     {

@@ -126,7 +126,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             case RangeOperation.TransactionalScan scan:
                 return ReadForTransaction(scan, at);
             case RangeOperation.Refresh refresh:
-                return HoldsAt(refresh);
+                return refresh.IsOfExistence ? ExistAt(refresh) : HoldsAt(refresh);
             case RangeOperation.LatestTimestamp:
                 return new RangeOutcome.Found([], at, strong, lease.Leader);
             case RangeOperation.FindIntents find:
@@ -329,6 +329,23 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
 
         var unchanged = Reserve(refresh, spans, upTo);
         return search.IsDone ? unchanged : new LongRefresh(view.Descriptor, search, unchanged).Later();
+    }
+
+    // An intent with a value leaves its key with one, whether it commits or not. Later writes are above the recorded read.
+    private RangeOutcome.ConditionChecked ExistAt(RangeOperation.Refresh refresh)
+    {
+        foreach (var key in refresh.Keys)
+        {
+            var intent = data.Intents.TryGet(key, out var any) && !any.IsSharedLock && any.Timestamp <= refresh.To ? any : null;
+            if (data.IsTooOld(refresh.To) || data.Rows.Find(key, refresh.To).Value is null || intent is { Value: null })
+            {
+                return new(false, MayHoldLater: intent is not null) { Changed = key };
+            }
+
+            data.Reads.Record(key, refresh.To);
+        }
+
+        return new(true);
     }
 
     // Records the reads of a refresh, unless an intent may yet change them. The transaction's own intents do not.

@@ -90,7 +90,7 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
             core, scope, prefixes, static _ => new RangeOperation.Get([], null),
             (_, first) => unread ??= first.Outcome is RangeOutcome.Found ? null : first.Error ?? CatalogReader.Unexpected(first.Outcome));
         return (error ?? unread) is not { } late
-            ? await fences.AnswerNamedAsync(scope, scope.Ok(table))
+            ? await fences.AnswerNamedAsync(scope, scope.Ok(await ForeignKeyValidations.AwaitAsync(core, scope, table)))
             : scope.Fail<TableInfo>(
                 CatalogCommit.Unconfirmed($"the table was created, but some of its ranges have no leaseholder yet: {late.Detail}"));
     }
@@ -226,8 +226,10 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         var table = NewTable(NextId(found[2]), owner, normal);
         var next = table.Id + table.Partitions.Length;
         table = table with { IndexStates = [.. normal.Indexes.Select(_ => new IndexState(next++, IndexPhase.Ready))] };
+        (table, var validation) = ForeignKeyValidations.OfNew(core, table);
         var writes = ImmutableArray.CreateBuilder<KeyWrite>();
         writes.Add(new(WriteKind.Put, found[0].Key, SystemRecords.Encode(table), Precondition.Absent));
+        writes.AddRange(validation);
         writes.Add(Touch(SystemKeys.Database(database), found[1]));
         foreach (var partition in table.Partitions)
         {
@@ -321,6 +323,8 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         + string.Join(';', spec.Failover) + string.Concat(spec.Indexes.Select(Describe)) + ExpiryChanges.Describe(spec.Expiry)
         + KeepVersionsRules.Describe(spec.KeepVersions)
         + string.Concat(spec.Checks.Select(static check => $" check {RequestIds.Hex(check, StoreCodec.Write)}"))
+        + string.Concat(
+            spec.ForeignKeys.Select(static one => $" foreign key {RequestIds.Hex(ForeignKeyRules.AsGiven(one), StoreCodec.Write)}"))
         + (spec.PrimaryKeyName is { } key ? $" key {key}" : "");
 
     private static string Describe(IndexSpec index) =>

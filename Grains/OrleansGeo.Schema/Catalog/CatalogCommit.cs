@@ -99,6 +99,12 @@ internal sealed class CatalogCommit(GatewayServices core)
         for (var decision = 0; !scope.IsOver; decision++)
         {
             var (plan, error) = await decide();
+            if (plan is { Writes: var writes } && ForeignKeyRecords.AreConcerned(core.View, writes))
+            {
+                var late = await core.RefreshSystemAsync(scope);
+                (plan, error) = late is null ? ForeignKeyRecords.Follow(core.View, writes) : (null, late);
+            }
+
             if (plan is null)
             {
                 return request.IdempotencyKey is not null

@@ -106,17 +106,21 @@ internal sealed class RowDeletionJob(
         }
 
         var (ranges, left) = (whole.PlacesOf(all).Sum(CountRanges), rest.IsEmpty ? 0 : whole.PlacesOf(rest).Sum(CountRanges));
+        
+        // A foreign key refuses the same rows again.
+        var isRefused = error is { Kind: GeoErrorKind.Unprocessable or GeoErrorKind.TooLarge } && !table.Referrers.IsEmpty;
         return new(job with
         {
             Data = (state with { Next = rest.Start }).Encode(),
+            Failure = isRefused ? error!.Detail : null,
             Examined = job.Examined + deleted,
             Ranges = ranges,
             RangesDone = ranges - left,
             Waits = error?.Detail,
         })
         {
-            IsLast = rest.IsEmpty,
-            IsWaiting = error is not null,
+            IsLast = rest.IsEmpty || isRefused,
+            IsWaiting = error is not null && !isRefused,
         };
     }
 

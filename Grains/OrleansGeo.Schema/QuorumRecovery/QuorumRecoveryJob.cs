@@ -133,12 +133,26 @@ internal sealed class QuorumRecoveryJob(GatewayServices core, CatalogReader cata
         if (next != first)
         {
             writes.Add(CatalogChanges.Counter(found.Values[0], next));
+            writes.AddRange(InvalidateForeignKeys(lost.Where(range => replaced.Contains(range.Id))));
         }
 
         if (writes.Count > 0)
         {
             // Both halves of a split may write the same tombstone.
             await commit.WriteOnceAsync(scope, [.. writes.DistinctBy(static write => write.Key)]);
+        }
+    }
+
+    // A recovered range may lack a parent, or the deletion of a child.
+    private IEnumerable<KeyWrite> InvalidateForeignKeys(IEnumerable<RangeDescriptor> ranges)
+    {
+        var hit = ranges.Select(range => core.View.TableOf(range.PartitionId)?.Info.Id).ToHashSet();
+        foreach (var table in core.View.Tables.Values)
+        {
+            if (ForeignKeyStates.AfterLoss(table.Info, key => hit.Contains(table.Info.Id) || hit.Contains(key.Link!.Parent)) is { } next)
+            {
+                yield return IndexRequests.Write(table, next);
+            }
         }
     }
 

@@ -24,8 +24,8 @@ internal sealed class OperationServices
         var deletion = new RowDeletionJob(core, reader, commit, rows.Scans, rows.Removal);
         IOperationJob[] jobs =
         [
-            new IndexJob(core, fences, new(core, rows.TransactionReads, rows.Resolver), new(core, rows.Reads, rows.FixedReads)),
-            .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, rows.FixedReads)),
+            new IndexJob(core, fences, new(core, rows.TransactionReads, rows.Resolver, rows.Removal), new(core, rows.Reads, rows.FixedReads)),
+            .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, rows.FixedReads, rows.Reads)),
             .. Backups.Jobs,
             deletion,
         ];
@@ -73,6 +73,10 @@ internal sealed class OperationServices
             _operations.AnswerAsync(scope, requests.ForbidNullAsync(scope, request.Table, request.Column)));
         handlers.Add("add-check", (RequestState scope, AddCheck request) =>
             _operations.AnswerAsync(scope, requests.AddCheckAsync(scope, request.Table, request.Check)));
+        handlers.Add("add-foreign-key", (RequestState scope, AddForeignKey request) =>
+            _operations.AnswerAsync(scope, requests.AddForeignKeyAsync(scope, request.Table, request.Key)));
+        handlers.Add("validate-foreign-key", (RequestState scope, ValidateForeignKey request) =>
+            _operations.AnswerAsync(scope, requests.ValidateForeignKeyAsync(scope, request.Table, request.Name)));
         handlers.Add("set-type", (RequestState scope, SetSqlType request) =>
             _operations.AnswerAsync(scope, requests.SetTypeAsync(scope, request.Table, request.Column, request.SqlType)));
     }

@@ -69,6 +69,9 @@ internal sealed record SqlTable(
     /// </summary>
     public ImmutableArray<SqlIndex> ConflictKeys { get; init; } = [];
 
+    /// <summary>The names of the tables that have a foreign key to this one.</summary>
+    public ImmutableArray<string> ReferencedBy { get; init; } = [];
+
     /// <summary>A position that a read can ask for besides the columns. Its value is a bytea that identifies the stored row.</summary>
     public int RowHandle => Columns.Length;
 

@@ -23,10 +23,7 @@ internal static class WriteParser
         tokens.Accept("table");
         var tables = tokens.TakeList(FromParser.ParseTableName);
         var restartsIdentity = !tokens.Accept("continue", "identity") && tokens.Accept("restart", "identity");
-
-        // No table refers to another, so these two mean the same.
-        _ = tokens.Accept("cascade") || tokens.Accept("restrict");
-        return new(tables, restartsIdentity, offset);
+        return new(tables, restartsIdentity, DefinitionParser.ParseCascade(tokens), offset);
     }
 
     private static InsertSyntax ParseInsert(TokenCursor tokens)

@@ -47,7 +47,7 @@ internal sealed record UpdateSyntax(
 
 internal sealed record DeleteSyntax(TableSyntax Table, FromSyntax? Using, ExpressionSyntax? Where, int Offset) : WriteSyntax(Table, Offset);
 
-internal sealed record TruncateSyntax(ImmutableArray<TableSyntax> Tables, bool RestartsIdentity, int Offset)
+internal sealed record TruncateSyntax(ImmutableArray<TableSyntax> Tables, bool RestartsIdentity, bool Cascades, int Offset)
     : WriteSyntax(Tables[0], Offset);
 
 /// <summary>A column that gets a value.</summary>

@@ -90,6 +90,11 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             }
         }
 
+        if (_transaction is { HasUncheckedWrites: true })
+        {
+            await _thread.OnNodeAsync(_transaction.EndStatementAsync);
+        }
+
         if (query.Command == "EXPLAIN")
         {
             var cost = new StatementCost(run, new(query, _context));

@@ -14,6 +14,8 @@ internal sealed class RequestBody(OpenBody open) : ITransactionBody
 
     public ImmutableArray<KeySpan> Spans => open.Spans;
 
+    public RequiredParents? Parents => open.Parents;
+
     public bool ChecksAreGuards => true;
 
     public HlcTimestamp ExpiresAt => open.ExpiresAt;

@@ -51,6 +51,9 @@ internal sealed class SqlTransaction : IStoreReads
     /// <summary>True if it executes a <see cref="BlindUpdate"/>, and so reads nothing.</summary>
     public bool IsBlind { get; }
 
+    /// <summary>True if <see cref="EndStatementAsync"/> has work to do.</summary>
+    public bool HasUncheckedWrites => !_state.Writes.Unchecked.IsEmpty;
+
     public bool HasAssumed => IsBlind || _state.HasAssumed;
 
     /// <summary>The estimated memory of its reads and writes.</summary>
@@ -149,6 +152,13 @@ internal sealed class SqlTransaction : IStoreReads
             : error.Kind == GeoErrorKind.NotFound && HasAssumed ? throw WrongAssumption()
             : throw new StoreFailedException(
                 SqlErrors.OfRefusal(error, writes.Where((_, i) => error.Field == $"writes[{i}]").FirstOrDefault()));
+    }
+
+    /// <summary>Enforces the foreign keys for the writes of a statement. If that fails, its writes must not be committed.</summary>
+    public async Task<bool> EndStatementAsync()
+    {
+        var fault = await new ForeignKeyEnforcer(_core, _rows.TransactionReads, _rows.Reads).EnforceAsync(_scope, _state, _caller);
+        return fault is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(fault.Whole));
     }
 
     /// <summary>Lets the commit apply the patch of a <see cref="BlindUpdate"/>.</summary>

@@ -77,7 +77,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
         if (changesUnique || RowHandles.Of(_layout.KeyOf(row)) != update.Row)
         {
             Remove(before.Key);
-            _rows.Add(Map(WriteKind.Insert, row, namesRegion: true));
+            _rows.Add(Map(WriteKind.Insert, row, namesRegion: true) with { Replaces = _removals[^1].Row.Name });
         }
         else
         {

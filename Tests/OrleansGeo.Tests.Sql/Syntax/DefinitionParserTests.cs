@@ -34,6 +34,7 @@ public sealed class DefinitionParserTests
         "ALTER INDEX IF EXISTS public.i RENAME TO j",
         "DROP INDEX CONCURRENTLY IF EXISTS i, t@j RESTRICT",
         "DROP TABLE IF EXISTS t, \"U\" CASCADE",
+        "ALTER TABLE t ADD FOREIGN KEY (a, b) REFERENCES u (c, d) ON DELETE SET NULL ON UPDATE NO ACTION NOT VALID, VALIDATE CONSTRAINT c",
         "VACUUM FULL VERBOSE ANALYZE t (a), u",
         "VACUUM (ANALYZE, PARALLEL 2)",
         "ANALYZE",
@@ -77,7 +78,7 @@ public sealed class DefinitionParserTests
     [InlineData("CREATE TABLE t (a, b) §AS SELECT 1, 2", "0A000", "AS")]
     [InlineData("CREATE TABLE t (a int,§)", "42601", "\")\"")]
     [InlineData("CREATE TABLE t (a int CONSTRAINT c§)", "42601", "\")\"")]
-    [InlineData("CREATE TABLE t (a int §REFERENCES u)", "0A000", "foreign key")]
+    [InlineData("CREATE TABLE t (a int REFERENCES u ON DELETE §SET DEFAULT)", "0A000", "SET DEFAULT")]
     [InlineData("CREATE TABLE t (a int NULL §NOT NULL)", "42601", "conflicting")]
     [InlineData("CREATE TABLE t (a int DEFAULT 1 §GENERATED ALWAYS AS IDENTITY)", "42601", "more than one")]
     [InlineData("CREATE TABLE t (a int GENERATED ALWAYS AS IDENTITY (START 1 §START 2))", "42601", "redundant")]
@@ -87,7 +88,7 @@ public sealed class DefinitionParserTests
     [InlineData("CREATE TABLE t (a int) §PARTITION BY RANGE (a)", "0A000", "PARTITION BY")]
     [InlineData("CREATE TABLE t (a int) WITH (§fast = 1)", "22023", "\"fast\"")]
     [InlineData("CREATE TABLE t (a int) LOCALITY REGIONAL IN §us-east1", "42601", "needs quotes")]
-    [InlineData("ALTER TABLE t ADD CONSTRAINT c §FOREIGN KEY (a) REFERENCES u", "0A000", "foreign key")]
+    [InlineData("ALTER TABLE t ADD CONSTRAINT c FOREIGN KEY (a, b) REFERENCES u §MATCH FULL", "0A000", "MATCH FULL")]
     [InlineData("ALTER TABLE t ADD CHECK (a > 0) §NOT VALID", "0A000", "NOT VALID")]
     [InlineData("ALTER TABLE t RENAME a TO b§, ADD c int", "42601", "\",\"")]
     [InlineData("ALTER TABLE t §OWNER TO x", "0A000", "OWNER TO")]

@@ -16,7 +16,9 @@ internal sealed class OpenBody : ITransactionBody
     public OpenBody(GatewayServices core, OpenReads reads, OpenTransaction transaction, Key? anchor = null)
     {
         (_core, _reads, _transaction) = (core, reads, transaction);
+        Invariant.Holds(transaction.Writes.Unchecked.IsEmpty);
         Plan = transaction.Plan(anchor);
+        Parents = transaction.Parents.Besides(Plan.Keys);
         ReadOnlyKeys = [.. Plan.Checks.Select(check => check.Key).Except(Plan.Keys)];
         Spans = transaction.SpansToCommit();
         _writesReadRow = Plan.Keys.Any(key => transaction.Rows.GetValueOrDefault(key) is { IsAssumed: false });
@@ -31,6 +33,8 @@ internal sealed class OpenBody : ITransactionBody
     public ImmutableArray<Key> ReadOnlyKeys { get; }
 
     public ImmutableArray<KeySpan> Spans { get; }
+
+    public RequiredParents? Parents { get; }
 
     public async Task<ReadOnlyRows> LoadReadOnlyRowsAsync(RequestState scope, HlcTimestamp at)
     {
@@ -76,7 +80,7 @@ internal sealed class OpenBody : ITransactionBody
 
     public TransactionResult Result(HlcTimestamp at, IReadOnlyDictionary<Key, FoundValue> before, IReadOnlyList<bool> created) =>
         new(at, [], [.. Plan.Keys.Select((key, i) => (Row: _transaction.Writes.Find(key)!, Key: key, Created: created[i] || IsExpired(key)))
-            .Where(one => !one.Row.IsEntry && !one.Row.IsExpired)
+            .Where(one => one.Row is { IsEntry: false, IsExpired: false, IsCascaded: false })
             .GroupBy(one => RowLayout.Of(one.Row.Table).Regions?.NameOf(one.Key) ?? one.Key)
             .Select(row => new TransactionWritten(row.First().Row.Key, at, row.All(one => one.Created)))]);
 

@@ -13,7 +13,7 @@ internal sealed class OpenSteps(
     private readonly OpenReads _reads = new(core, transactionReads);
     private readonly TransactionRowLocator _locator = new(core, new(core, transactionReads));
     private readonly OpenScans _scans = new(core, new(core, transactionReads));
-    private readonly OpenWriter _writer = new(core, new(core, transactionReads), rowReads);
+    private readonly ForeignKeyEnforcer _writer = new(core, transactionReads, rowReads);
 
     /// <summary>Checks whether a transaction can begin. Returns null, or the error that prevents it.</summary>
     public async Task<GeoError?> CheckAsync(RequestState scope, string database, TransactionBegin begin)

@@ -109,11 +109,14 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The rows that it is going to write.</summary>
     public WriteBuffer Writes { get; set; } = WriteBuffer.Empty;
 
+    /// <summary>The parents of the rows that it writes.</summary>
+    public RequiredParents Parents { get; private set; } = new();
+
     /// <summary>A merge into a row that must exist. A transaction that has one reads and writes nothing else.</summary>
     public KeyWrite? Patch { get; set; }
 
     /// <summary>The estimated memory of all its keys and values. Savepoints count as if they shared nothing.</summary>
-    public long Bytes => _readBytes + Writes.HeapBytes + _savepoints.Sum(static savepoint => savepoint.Writes.HeapBytes);
+    public long Bytes => _readBytes + Parents.Bytes + Writes.HeapBytes + _savepoints.Sum(static savepoint => savepoint.Writes.HeapBytes);
 
     /// <summary>Adds a row that was read; the version that was found first stays.</summary>
     public void AddRow(Key key, ReadRow row, byte[]? value = null)
@@ -388,7 +391,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         _spansRead.TrimExcess();
         _keysRead.Clear();
         _keysRead.TrimExcess();
-        (Spans, Writes) = (new(), WriteBuffer.Empty);
+        (Spans, Writes, Parents) = (new(), WriteBuffer.Empty, new());
         _savepoints.Clear();
         _locked.Clear();
         _readBytes = 0;

@@ -70,7 +70,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         var before = transaction.Writes;
         (transaction.Writes, var refusal) =
             await core.RunAsync(AreCostly(writes), () => (OpenWrites.Apply(transaction, writes, found, out var error), error));
-        return refusal ?? await _entries.AddEntriesAsync(scope, transaction, before, found, writes);
+        return refusal ?? await CompleteAsync(scope, transaction, before, found, writes);
     }
 
     private async Task<GeoError?> ApplyInRegionsAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
@@ -96,6 +96,13 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
 
         var before = transaction.Writes;
         return await core.RunAsync(AreCostly(writes), () => TransactionRowLocator.Apply(transaction, extended, found, caller))
-            ?? await _entries.AddEntriesAsync(scope, transaction, before, found, writes);
+            ?? await CompleteAsync(scope, transaction, before, found, writes);
+    }
+
+    private Task<GeoError?> CompleteAsync(
+        RequestState scope, OpenTransaction transaction, WriteBuffer before, Dictionary<Key, FoundValue> found, StepWrite[] writes)
+    {
+        UncheckedWrite.Note(transaction, before, found, writes);
+        return _entries.AddEntriesAsync(scope, transaction, before, found, writes);
     }
 }

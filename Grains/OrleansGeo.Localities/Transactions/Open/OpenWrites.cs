@@ -15,7 +15,7 @@ internal static class OpenWrites
         foreach (var ((table, key, _), write, _) in writes)
         {
             var isBlind = write.Kind == WriteKind.Put && write.Precondition == Precondition.None && table.Spec.Indexes.IsEmpty
-                && table.Spec.Expiry is null && !transaction.Spans.Contains(write.Key);
+                && table.Spec.Expiry is null && RowLayout.Of(table).References.IsEmpty && !transaction.Spans.Contains(write.Key);
             var isKnown = transaction.Writes.ContainsKey(write.Key) && transaction.Rows.ContainsKey(write.Key);
             if (!isBlind && !isKnown)
             {
@@ -69,7 +69,8 @@ internal static class OpenWrites
                 return transaction.Writes;
             }
 
-            all = all.With(write.Key, new(table, key, after, own?.Order ?? all.NextOrder));
+            var isCascaded = writes[i].Cause is not null && own is not { IsCascaded: false };
+            all = all.With(write.Key, new(table, key, after, own?.Order ?? all.NextOrder) { IsCascaded = isCascaded });
         }
 
         refusal = transaction.Limits.Check(all);

@@ -9,6 +9,12 @@ internal sealed record StepWrite(RowLocations Row, KeyWrite Write, RegionalWrite
     /// <summary>The columns with new random values, for which no other region has to be asked.</summary>
     public ImmutableArray<int> RandomColumns { get; init; } = [];
 
+    /// <summary>For the insert of an update that is made as a deletion and an insert, the name of the deleted row; else null.</summary>
+    public Key? Replaces { get; init; }
+
+    /// <summary>For the action of a foreign key, the position of the caller's write that has led to it; else null.</summary>
+    public int? Cause { get; init; }
+
     /// <summary>True if the table is regional by row, and the key is known to be in no partition.</summary>
     public bool IsNewEverywhere =>
         Regional is not null && (Regional.HasGeneratedKey || RowLayout.Of(Row.Table).KeyPositions.Any(RandomColumns.Contains));

@@ -14,6 +14,9 @@ internal sealed record WrittenRow(TableInfo Table, ImmutableArray<Datum> Key, by
 
     /// <summary>This removes an expired row that was in the way of a write, which is not shown to users.</summary>
     public bool IsExpired { get; init; }
+
+    /// <summary>Only the action of a foreign key has written the row, which is not shown to users.</summary>
+    public bool IsCascaded { get; init; }
 }
 
 /// <summary>
@@ -46,6 +49,9 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
     /// <summary>An <see cref="WrittenRow.Order"/> above all others.</summary>
     public int NextOrder { get; private init; }
 
+    /// <summary>The writes for which foreign keys are still to be enforced. A transaction that has some must not commit.</summary>
+    public ImmutableList<UncheckedWrite> Unchecked { get; private set; } = [];
+
     /// <summary>Returns the write of a key; null if there is none.</summary>
     public WrittenRow? Find(Key key) => PositionOf(key) is >= 0 and var position ? _writes[position].Value : null;
 
@@ -62,7 +68,16 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
             Bytes = Bytes + added.Bytes - removed.Bytes,
             HeapBytes = HeapBytes + added.HeapBytes - removed.HeapBytes,
             NextOrder = Math.Max(NextOrder, row.Order + 1),
+            Unchecked = Unchecked,
         };
+    }
+
+    /// <summary>Replaces <see cref="Unchecked"/>.</summary>
+    public WriteBuffer With(ImmutableList<UncheckedWrite> writes)
+    {
+        var copy = (WriteBuffer)MemberwiseClone();
+        copy.Unchecked = writes;
+        return copy;
     }
 
     /// <summary>Returns the writes in a span, in ascending order.</summary>

@@ -24,8 +24,9 @@ internal sealed record RowViolation(string State, string? Column, string? Check)
         : State == SqlStates.CheckViolation ? $"violates the check {Check}"
         : $"makes the check {Check} fail with an error") + (Message is null ? "" : $": {Message}");
 
-    /// <summary>True for the errors of <see cref="ToError"/>, and for that of a null that is not allowed.</summary>
-    public static bool IsViolation(GeoError error) => error.Code is CheckCode or TypeCode or RowMapper.NullNotAllowed;
+    /// <summary>True for the errors of <see cref="ToError"/>, and for those of a null that is not allowed and of a foreign key.</summary>
+    public static bool IsViolation(GeoError error) =>
+        error.Code is CheckCode or TypeCode or RowMapper.NullNotAllowed or RowReferences.ViolationCode;
 
     /// <summary>Reads the result of <see cref="ToRefusal"/>.</summary>
     public static RowViolation Of(RangeOutcome.Refused refused) => s_format.Decode(refused.Content.AsSpan());

@@ -176,8 +176,7 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
         }
 
         plan.Tables.Add(name);
-        plan.Writes.Add(
-            new(WriteKind.Put, SystemKeys.Table(database.Name, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));
+        plan.Records.Add(new(original, table, name));
         var sources = original.Partitions.ToLookup(partition => RestoredTables.PartitionFor(table, partition, plan.Regions));
         foreach (var partition in table.Partitions)
         {
@@ -208,6 +207,8 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
 
         public List<string> Tables { get; } = [];
 
+        public List<RestoredTable> Records { get; } = [];
+
         public List<RestoredPart> Parts { get; } = [];
 
         public List<KeyWrite> Writes { get; } = [];
@@ -223,9 +224,13 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
                 at, [.. Tables], [.. Parts], location, folder, IsNew ? Database.Id : null, originals,
                 Sequences.Count == 0 ? null : [.. Sequences], SequencesOf);
             var owner = RestoreJob.Touch(Database);
+            var (tables, leftOut) = RestoredForeignKeys.Link(Records, Regions);
+            var records = tables.Select(static table => new KeyWrite(
+                WriteKind.Put, SystemKeys.Table(table.Database, table.Spec.Name), SystemRecords.Encode(table), Precondition.Absent));
+            what += leftOut.Count == 0 ? "" : $", without the foreign keys to other tables ({string.Join(", ", leftOut.Take(10))})";
             return new(Database.Spec.Name, new(kind, what, BackupJson.Encode(state)) { Ranges = Parts.Count })
             {
-                Writes = [IsNew ? owner with { Precondition = Precondition.Absent } : owner, .. Writes],
+                Writes = [IsNew ? owner with { Precondition = Precondition.Absent } : owner, .. records, .. Writes],
                 Ids = NextId - FirstId,
             };
         }

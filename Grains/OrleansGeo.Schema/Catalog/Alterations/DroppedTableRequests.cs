@@ -88,8 +88,9 @@ internal sealed class DroppedTableRequests(
         var table = WithoutUnfinishedWork(kept.Info);
         var version = Math.Max(table.SchemaVersion, enforced);
         table = table with { Spec = table.Spec with { Name = target.Table }, SchemaVersion = version, MinSchemaVersion = version + 1 };
+        (table, var validation) = ForeignKeyValidations.OfUndropped(core, table);
         var removal = new KeyWrite(WriteKind.Delete, SystemKeys.Dropped(table.Id), default, Precondition.VersionIs(kept.Version));
-        return await placement.PlanReturnAsync(scope, table, database, counter, [removal, .. DropLeavingIndexes(table)]);
+        return await placement.PlanReturnAsync(scope, table, database, counter, [removal, .. DropLeavingIndexes(table), .. validation]);
     }
 
     // The operations that were building or dropping an index, or testing a constraint, ended with the drop of the table.

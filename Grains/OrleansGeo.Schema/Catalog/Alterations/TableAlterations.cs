@@ -57,6 +57,13 @@ internal sealed class TableAlterations(GatewayServices core, CatalogReader catal
             return PlanDropCheck(table, check);
         }
 
+        if (alteration is TableAlteration.DropForeignKey { Name: var key })
+        {
+            var rest = table.Info.Spec.ForeignKeys.RemoveAll(one => one.Name == key);
+            return rest.Length == table.Info.Spec.ForeignKeys.Length ? (null, ForeignKeyRules.Missing(table.Info, key))
+                : (new([IndexRequests.Write(table, ForeignKeyStates.With(IndexSteps.Newer(table.Info), rest))]), null);
+        }
+
         var (altered, isRename) = (table.Info, ConstraintNames.IsRename(alteration));
         if ((isRename ? ConstraintNames.TryApply(table.Info, alteration, out altered) : ColumnRules.Check(table.Info, alteration))
             is { } refused)

@@ -2,11 +2,12 @@ using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Schema;
 
-/// <summary>Renames indexes, checks and primary keys. Rows and entries refer to none of them by its name. Pure.</summary>
+/// <summary>Renames indexes and constraints. Rows and entries refer to none of them by its name. Pure.</summary>
 internal static class ConstraintNames
 {
     public static bool IsRename(TableAlteration alteration) =>
-        alteration is TableAlteration.RenameIndex or TableAlteration.RenameCheck or TableAlteration.NamePrimaryKey;
+        alteration is TableAlteration.RenameIndex or TableAlteration.RenameCheck or TableAlteration.NamePrimaryKey
+            or TableAlteration.RenameForeignKey;
 
     /// <summary>Returns null if the renamed object exists. The caller must check the constraints of the changed table.</summary>
     public static GeoError? TryApply(TableInfo table, TableAlteration alteration, out TableInfo changed)
@@ -27,6 +28,9 @@ internal static class ConstraintNames
                     PendingChecks = [.. table.PendingChecks.Select(pending => pending with { Check = Renamed(pending.Check) })],
                 };
                 return ConstraintRules.WithPending(table).Checks.Any(one => one.Name == check) ? null : Missing(spec, "check", check);
+            case TableAlteration.RenameForeignKey(var key, var name):
+                changed = ForeignKeyStates.Change(changed, one => one.Name == key, one => one with { Name = name });
+                return spec.ForeignKeys.Any(one => one.Name == key) ? null : ForeignKeyRules.Missing(table, key);
             default:
                 changed = changed with { Spec = spec with { PrimaryKeyName = ((TableAlteration.NamePrimaryKey)alteration).Name } };
                 return null;

@@ -79,7 +79,12 @@ internal static class ConstraintRules
 
     // The record of a table also keeps earlier versions of it, and all must fit into one row.
     private static GeoError? CheckLimits(TableSpec table) =>
-        table.Checks.Length > GeoLimits.ChecksMax ? TooMany($"a table can have at most {GeoLimits.ChecksMax} checks")
+        table.ForeignKeys.Length > GeoLimits.ForeignKeysMax ? DefinitionErrors.Of(
+            SqlStates.LimitExceeded,
+            "too-many-foreign-keys",
+            $"a table can have at most {GeoLimits.ForeignKeysMax} foreign keys",
+            ForeignKeyRules.Field)
+        : table.Checks.Length > GeoLimits.ChecksMax ? TooMany($"a table can have at most {GeoLimits.ChecksMax} checks")
         : table.Checks.Select(static check => check.Expression).Concat(table.Columns.Select(static column => column.DefaultFunction))
             .Sum(static text => (long)Encoding.UTF8.GetByteCount(text ?? "")) > GeoLimits.ExpressionBytesMax
             ? TooMany($"the checks and defaults of a table can have at most {GeoLimits.ExpressionBytesMax} bytes together")
@@ -96,17 +101,18 @@ internal static class ConstraintRules
 
         var taken = table.Indexes.Where(NewerDefinitions.HasFields).Select(static index => index.Name).Append(table.PrimaryKeyName)
             .ToHashSet(StringComparer.Ordinal);
-        foreach (var check in table.Checks)
+        var names = table.Checks.Select(static check => (check.Name, "check-exists", Field))
+            .Concat(table.ForeignKeys.Select(static one => (one.Name, "foreign-key-exists", ForeignKeyRules.Field)));
+        foreach (var (name, code, field) in names)
         {
-            if (CatalogRules.CheckName(check.Name, Field, isWide: true) is { } badName)
+            if (CatalogRules.CheckName(name, field, isWide: true) is { } badName)
             {
                 return badName;
             }
 
-            if (!taken.Add(check.Name))
+            if (!taken.Add(name))
             {
-                return new GeoError(
-                    GeoErrorKind.AlreadyExists, "check-exists", $"{table.Name} already has a constraint {check.Name}", Field)
+                return new GeoError(GeoErrorKind.AlreadyExists, code, $"{table.Name} already has a constraint {name}", field)
                     .WithState(SqlStates.DuplicateObject);
             }
         }

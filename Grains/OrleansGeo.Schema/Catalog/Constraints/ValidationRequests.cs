@@ -28,6 +28,55 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
         scope, await BeginAsync(
             scope, name, $"set type {name.Database} {name.Table} {column} {sqlType}", (table, id) => PlanType(table, column, sqlType, id)));
 
+    public async Task<CatalogEnd> AddForeignKeyAsync(RequestState scope, TableRef name, ForeignKeySpec given)
+    {
+        var key = ForeignKeyRules.AsGiven(given);
+        var content = $"add foreign key {name.Database} {name.Table} {RequestIds.Hex(key, StoreCodec.Write)}";
+        return await SettleAsync(scope, await BeginAsync(scope, name, content, (table, id) => PlanForeignKey(table, key, id)));
+    }
+
+    public async Task<CatalogEnd> ValidateForeignKeyAsync(RequestState scope, TableRef name, string key) => await SettleAsync(
+        scope,
+        await BeginAsync(
+            scope, name, $"validate foreign key {name.Database} {name.Table} {key}", (table, id) => PlanValidation(table, key, id)));
+
+    /// <summary>Returns a part of a request with the time that the test of a table without rows may take.</summary>
+    public static RequestState ForkForEmptyTable(RequestState scope) =>
+        scope.Fork(scope.Remaining / 2 < s_emptyTableTime ? scope.Remaining / 2 : s_emptyTableTime);
+
+    /// <summary>Waits until an operation has ended. Returns false if the time is over first.</summary>
+    public static async Task<bool> AwaitEndAsync(GatewayServices core, RequestState scope, string operation)
+    {
+        var waits = true;
+        while (waits && core.View.Operations.GetValueOrDefault(operation) is { HasEnded: false })
+        {
+            waits = await core.AwaitViewAsync(scope, core.View.Applied.Next) is null;
+        }
+
+        return waits;
+    }
+
+    private static (Beginning?, GeoError?) PlanForeignKey(TableInfo table, ForeignKeySpec key, string operation)
+    {
+        var added = key.Valid ? key with { Valid = false, Validation = operation, IsTentative = true } : key;
+        var next = ForeignKeyStates.With(IndexSteps.Newer(table), table.Spec.ForeignKeys.Add(added));
+        return ConstraintRules.Check(next) is { } refused ? (null, refused)
+            : (new(ValidationKinds.AddForeignKey, $"add the foreign key {key.Name}", 0, next, IsDone: !key.Valid, next.Spec), null);
+    }
+
+    private static (Beginning?, GeoError?) PlanValidation(TableInfo table, string name, string operation)
+    {
+        var key = table.Spec.ForeignKeys.FirstOrDefault(one => one.Name == name);
+        if ((key is null ? ForeignKeyRules.Missing(table, name) : Busy(key.Validation)) is { } refused)
+        {
+            return (null, refused);
+        }
+
+        var next = key!.Valid ? null : ForeignKeyStates.Change(
+            table with { SchemaVersion = table.SchemaVersion + 1 }, one => one.Name == name, one => one with { Validation = operation });
+        return (new(ValidationKinds.ValidateForeignKey, $"validate the foreign key {name}", 0, next, IsDone: key.Valid, table.Spec), null);
+    }
+
     private static (Beginning?, GeoError?) PlanNotNull(TableInfo table, string column, string operation)
     {
         if (ColumnRules.CheckExists(table, column) is { } missing)
@@ -113,24 +162,35 @@ internal sealed class ValidationRequests(GatewayServices core, CatalogReader cat
 
         if (operation.HasEnded)
         {
-            return await fences.RaiseAsync(scope, table) is not { Kind: not GeoErrorKind.NotFound } late ? begun : begun with
+            return await RaiseAsync(scope, table) is not { Kind: not GeoErrorKind.NotFound } late ? begun : begun with
             {
                 Error = CatalogCommit.Unconfirmed(
                     $"the table was changed, but nodes that are cut off may still use its earlier definition: {late.Detail}"),
             };
         }
 
-        var part = scope.Fork(scope.Remaining / 2 < s_emptyTableTime ? scope.Remaining / 2 : s_emptyTableTime);
+        var part = ForkForEmptyTable(scope);
         part.AddTable(table);
         var reads = await part.InParallelAsync(
             [.. IndexSpans.Rows(table, null)], (RequestState one, KeySpan rows) => _rows.ReadFirstAsync(one, rows, 1));
-        var waits = Array.TrueForAll(reads, static read => read.Rows.IsEmpty);
-        while (waits && core.View.Operations.GetValueOrDefault(operation.Id) is { HasEnded: false })
+        if (Array.TrueForAll(reads, static read => read.Rows.IsEmpty))
         {
-            waits = await core.AwaitViewAsync(part, core.View.Applied.Next) is null;
+            await AwaitEndAsync(core, part, operation.Id);
         }
 
         return core.View.Operations.GetValueOrDefault(operation.Id) is { } now ? new(now.Encode(), now.Version, null) : begun;
+    }
+
+    // The parents of keys that no operation tests must refuse their earlier versions too.
+    private async Task<GeoError?> RaiseAsync(RequestState scope, TableInfo table)
+    {
+        var error = await fences.RaiseAsync(scope, table);
+        foreach (var spec in table.Spec.ForeignKeys.Where(static key => !key.Valid))
+        {
+            error ??= ForeignKey.Of(core.View, table, spec) is { } key ? await fences.RaiseAsync(scope, key.Parent.Table) : null;
+        }
+
+        return error;
     }
 
     /// <summary>The beginning of an operation.</summary>

@@ -16,7 +16,7 @@ namespace OrleansGeo.Schema.Operations;
 /// transaction then examines the rows of all that it has left out. Values that must be unique in several regions always need transactions.
 /// </para>
 /// </summary>
-internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads, IntentResolver resolver)
+internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads, IntentResolver resolver, RowRemoval removal)
 {
     /// <summary>Test builds only: an entry is written although its row has changed since it was read.</summary>
     public const string BugOverwrites = "indexes.fill-overwrites";
@@ -27,8 +27,6 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
     private const int RowsPerStep = 200;
     private const int RowsPerStepOfRuns = 2 * RunRules.RowsMax;
     private const int BytesPerStep = 512 * 1024;
-    private readonly RowRemoval _removal = new(core, reads, resolver);
-
     /// <summary>Fills a part of an index. Returns null when that is not possible now.</summary>
     public Task<IndexJobStep?> FillAsync(RequestState scope, TableInfo table, RowIndex index, IndexJobState job) =>
         index is { Spec.Unique: true, IsUniqueInPartition: false } || core.View.Version < ClusterVersion.TaggedFields
@@ -157,7 +155,7 @@ internal sealed class IndexBackfill(GatewayServices core, TransactionReads reads
                 if (table.Spec.Expiry is not null && suspected.Add(failed.Why))
                 {
                     var owners = ExpiredRows.OwnersOf(scope.Tables!, found.Values).Select(static owner => owner.Row);
-                    if ((await _removal.RemoveExpiredAsync(scope, table, rows.Select(static row => row.Key).Union(owners).Order())).Error
+                    if ((await removal.RemoveExpiredAsync(scope, table, rows.Select(static row => row.Key).Union(owners).Order())).Error
                         is not null)
                     {
                         return null;

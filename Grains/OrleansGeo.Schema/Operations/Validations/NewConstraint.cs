@@ -11,12 +11,21 @@ internal sealed record RowFault(string SqlState, string Description);
 internal abstract class NewConstraint
 {
     /// <summary>Returns the constraint of an operation; null if a later change of the table has removed it.</summary>
-    public static NewConstraint? Of(TableInfo table, string operation) =>
+    public static NewConstraint? Of(SystemView view, TableInfo table, string operation) =>
         table.ColumnHistories.FirstOrDefault(history => history.NullCheck == operation) is { } column
             ? new NotNull(table, table.ColumnIds.IndexOf(column.ColumnId))
         : table.PendingChecks.FirstOrDefault(pending => pending.Operation == operation) is { } check ? new Check(table, check)
         : table.PendingType is { } type && type.Operation == operation ? new DeclaredType(table, type)
-        : null;
+        : NewForeignKeys.Find(view, table, operation);
+
+    /// <summary>The other tables on whose rows the constraint depends.</summary>
+    public virtual IEnumerable<TableInfo> OtherTables => [];
+
+    /// <summary>The oldest timestamp at which the constraint can be tested.</summary>
+    public virtual HlcTimestamp ReadableFrom => HlcTimestamp.Zero;
+
+    /// <summary>Returns the groups of stored keys of which one must have a value at a timestamp, for a row given by position.</summary>
+    public virtual IEnumerable<(ImmutableArray<Key> Places, RowFault IfEmpty)> ParentsOf(Datum[] row, HlcTimestamp at) => [];
 
     /// <summary>Returns null if a row, given by position, meets the constraint.</summary>
     public abstract RowFault? Test(Datum[] row);

@@ -9,7 +9,8 @@ namespace OrleansGeo.Schema.Operations;
 /// is necessary: a row could move to a region that was already read. If a row violates the constraint, or the operation is cancelled, the
 /// constraint is removed again.
 /// </summary>
-internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFences fences, FixedTimestampReads reads) : IOperationJob
+internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFences fences, FixedTimestampReads reads, RowReads rowReads)
+    : IOperationJob
 {
     /// <summary>Test builds only: the rows are read while nodes with an older record can still violate the constraint.</summary>
     public const string BugSkipsFence = "columns.checks-without-fence";
@@ -23,9 +24,15 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
     {
         var (job, progress) = (operation.Job!, ValidationState.Decode(operation.Job!.Data));
         var table = core.View.Dropped.ContainsKey(progress.Table) ? null : core.View.TableOf(progress.Table);
-        if (table is null || NewConstraint.Of(table.Info, operation.Id) is not { } constraint)
+        if (table is null || NewConstraint.Of(core.View, table.Info, operation.Id) is not { } constraint)
         {
-            var changed = kind == ValidationKinds.AddCheck ? "the check, one of its columns or" : "the column was changed again, or it or";
+            var changed = kind switch
+            {
+                ValidationKinds.AddCheck => "the check, one of its columns or",
+                ValidationKinds.AddForeignKey or ValidationKinds.ValidateForeignKey =>
+                    "lost data was recovered, or the foreign key, one of its columns or",
+                _ => "the column was changed again, or it or",
+            };
             return new(job with { Failure = $"{changed} its table was dropped" }) { IsLast = true };
         }
 
@@ -34,33 +41,40 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
             return End(job, table, constraint.Withdraw());
         }
 
-        scope.AddTable(table.Info);
-        if (progress.At != HlcTimestamp.Zero)
+        TableInfo[] tables = [table.Info, .. constraint.OtherTables];
+        Array.ForEach(tables, scope.AddTable);
+        if (progress.At != HlcTimestamp.Zero && progress.At >= constraint.ReadableFrom)
         {
             return await TestAsync(scope, job, progress, table, constraint);
         }
 
-        if (await ChooseTimestampAsync(scope, table.Info) is not { } at)
+        if (await ChooseTimestampAsync(scope, tables) is not { } at)
         {
             return null;
         }
 
-        progress = progress with { At = at };
+        progress = progress with { At = HlcTimestamp.Later(at, constraint.ReadableFrom), Next = null };
         job = job with { Data = progress.Encode(), Waits = "checking the rows" };
         return await TestAsync(scope, job, progress, table, constraint) ?? new(job);
     }
 
     // The question waits for transactions that wrote their intents before the fence, and may commit at a later timestamp.
-    private async Task<HlcTimestamp?> ChooseTimestampAsync(RequestState scope, TableInfo table)
+    private async Task<HlcTimestamp?> ChooseTimestampAsync(RequestState scope, TableInfo[] tables)
     {
-        if (!PlantedBug.Is(BugSkipsFence) && await fences.RaiseAsync(scope, table) is not null)
+        foreach (var table in tables)
         {
-            return null;
+            if (!PlantedBug.Is(BugSkipsFence) && await fences.RaiseAsync(scope, table) is not null)
+            {
+                return null;
+            }
         }
 
         var answers = new List<RangeOutcome?>();
         var error = await SpansByRange.AskAsync(
-            core, scope, IndexSpans.Rows(table, null), static span => new RangeOperation.LatestTimestamp(span),
+            core,
+            scope,
+            tables.SelectMany(static table => IndexSpans.Rows(table, null)),
+            static span => new RangeOperation.LatestTimestamp(span),
             end => answers.Add(end.Outcome));
         return error is null && answers.TrueForAll(static answer => answer is RangeOutcome.Found)
             ? answers.Cast<RangeOutcome.Found>().Select(static found => found.ReadAt).Aggregate(core.Host.Clock, HlcTimestamp.Later)
@@ -77,14 +91,17 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         {
             var end = await reads.AskAsync(
                 scope, todo.Start, false, pin, new RangeOperation.Scan(todo, pin.At, false, RowsPerStep, BytesPerStep));
-            if (end.Outcome is not RangeOutcome.Scanned scanned)
+            var (fault, unread) = end.Outcome is RangeOutcome.Scanned some
+                ? await FindFaultAsync(scope, layout, constraint, some.Rows, pin)
+                : (null, end);
+            if (unread is not null || end.Outcome is not RangeOutcome.Scanned scanned)
             {
                 // After a long pause, the versions at the timestamp are gone. Then the check begins again.
-                return end.Outcome is not RangeOutcome.TooOld ? null
+                return unread?.Outcome is not RangeOutcome.TooOld ? null
                     : new(job with { Data = (progress with { At = HlcTimestamp.Zero, Next = null }).Encode(), Examined = 0 });
             }
 
-            if (await core.Host.ScanBesideAsync(() => FindFault(layout, constraint, scanned.Rows)) is { } fault)
+            if (fault is not null)
             {
                 return Fail(job, progress, fault.SqlState, fault.Description, table, constraint);
             }
@@ -105,18 +122,40 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
             : End(job, table, next);
     }
 
-    private static RowFault? FindFault(RowLayout layout, NewConstraint constraint, ImmutableArray<FoundValue> rows)
+    private async Task<(RowFault? Fault, CallEnd? Unread)> FindFaultAsync(
+        RequestState scope, RowLayout layout, NewConstraint constraint, ImmutableArray<FoundValue> rows, FixedReadTimestamp pin)
     {
-        foreach (var row in rows)
+        var parents = new List<(ImmutableArray<Key> Places, RowFault IfEmpty, ImmutableArray<Datum> Row)>();
+        if (await core.Host.ScanBesideAsync(TestRows) is { } own)
         {
-            var key = RowMapper.KeyOf(row.Key);
-            if (constraint.Test(layout.Decode(key.AsSpan(), row.Key, row.Value)) is { } fault)
-            {
-                return fault with { Description = $"the row {string.Join('/', key)} {fault.Description}" };
-            }
+            return (own, null);
         }
 
-        return null;
+        Key[] places = [.. parents.SelectMany(static parent => parent.Places).Distinct().Order()];
+        var (found, failed) = places.Length == 0 ? ([], default) : await rowReads.ReadPinnedAsync(scope, places, pin);
+        return found is null ? (null, failed)
+            : (parents.Where(parent => parent.Places.All(place => found[place].Value is null))
+                .Select(static parent => Of(parent.Row, parent.IfEmpty)).FirstOrDefault(), null);
+
+        RowFault? TestRows()
+        {
+            foreach (var row in rows)
+            {
+                var key = RowMapper.KeyOf(row.Key);
+                var columns = layout.Decode(key.AsSpan(), row.Key, row.Value);
+                if (constraint.Test(columns) is { } fault)
+                {
+                    return Of(key, fault);
+                }
+
+                parents.AddRange(constraint.ParentsOf(columns, pin.At).Select(parent => (parent.Places, parent.IfEmpty, key)));
+            }
+
+            return null;
+        }
+
+        static RowFault Of(ImmutableArray<Datum> key, RowFault fault) =>
+            fault with { Description = $"the row {string.Join('/', key)} {fault.Description}" };
     }
 
     private JobState Counted(JobState job, TableInfo table, Key? next)
@@ -125,10 +164,16 @@ internal sealed class ValidationJob(string kind, GatewayServices core, SchemaFen
         return job with { Ranges = ranges.Length, RangesDone = ranges.Count(range => range.Span.End <= next) };
     }
 
-    private static JobStep Fail(
+    private JobStep Fail(
         JobState job, ValidationState progress, string? sqlState, string why, TableRecord table, NewConstraint constraint) =>
         End(job with { Failure = why, Data = (progress with { SqlState = sqlState }).Encode() }, table, constraint.Withdraw());
 
-    private static JobStep End(JobState job, TableRecord table, TableInfo next) =>
-        new(job) { IsLast = true, Writes = [IndexRequests.Write(table, next)] };
+    // The parent of a foreign key that is removed again loses its entry.
+    private JobStep End(JobState job, TableRecord table, TableInfo next)
+    {
+        ImmutableArray<KeyWrite> writes = [IndexRequests.Write(table, next)];
+        var hasFewerKeys = next.Spec.ForeignKeys.Length < table.Info.Spec.ForeignKeys.Length;
+        var both = hasFewerKeys ? ForeignKeyRecords.Follow(core.View, writes).Plan : null;
+        return new(job) { IsLast = true, Writes = both?.Writes ?? writes };
+    }
 }

@@ -58,9 +58,8 @@ internal static class WriteBinder
 
     private static BoundRows BindTruncate(TruncateSyntax syntax, Scope scope)
     {
-        BindingBudget.CheckTables(syntax.Tables.Length, "TRUNCATE", syntax.Offset);
         var deletes = new List<PlanNode>();
-        foreach (var target in syntax.Tables.Select(table => new WriteTarget(table, scope)).DistinctBy(target => target.Table.Name))
+        foreach (var target in TruncatedTables(syntax, scope))
         {
             var (stored, table) = (target.Read(), target.Table);
             var restarts = syntax.RestartsIdentity && table.Columns.Any(column => column.Default is ColumnDefault.Sequence);
@@ -70,6 +69,26 @@ internal static class WriteBinder
         }
 
         return new(deletes.Aggregate((left, right) => new SetOperationNode(SetOperator.Union, All: true, [], left, right)), []);
+    }
+
+    private static List<WriteTarget> TruncatedTables(TruncateSyntax syntax, Scope scope)
+    {
+        BindingBudget.CheckTables(syntax.Tables.Length, "TRUNCATE", syntax.Offset);
+        var targets = syntax.Tables.Select(table => new WriteTarget(table, scope)).DistinctBy(target => target.Table.Name).ToList();
+        for (var i = 0; i < targets.Count; i++)
+        {
+            foreach (var child in targets[i].Table.ReferencedBy.Where(name => !targets.Exists(target => target.Table.Name == name)))
+            {
+                var name = new TableSyntax(null, new(child, IsQuoted: true, syntax.Offset), syntax.Offset);
+                targets.Add(syntax.Cascades ? new(name, scope) : throw new SqlException(
+                    SqlStates.FeatureNotSupported,
+                    $"cannot truncate \"{targets[i].Table.Name}\", to which \"{child}\" refers; truncate both, or use TRUNCATE … CASCADE",
+                    syntax.Offset));
+                BindingBudget.CheckTables(targets.Count, "TRUNCATE", syntax.Offset);
+            }
+        }
+
+        return targets;
     }
 
     private static BoundRows BindReturning(ImmutableArray<SelectItemSyntax> items, PlanNode plan, Scope scope)

@@ -34,6 +34,8 @@ internal static class AlterTableParser
             return ParseAdd(tokens);
         if (tokens.Accept("drop"))
             return ParseDrop(tokens);
+        if (tokens.Accept("validate", "constraint"))
+            return new TableAction.ValidateConstraint(tokens.TakeName());
         tokens.Refuse("ALTER CONSTRAINT", "alter", "constraint");
         tokens.Refuse("ALTER PRIMARY KEY", "alter", "primary", "key");
         if (tokens.Accept("alter", "column") || tokens.Accept("alter"))
@@ -49,7 +51,7 @@ internal static class AlterTableParser
                 ? throw SqlException.Unsupported($"changing the parameter {name.Text} in SQL", name.Offset)
                 : new TableAction.WithoutEffect();
         }
-        throw tokens.Current.Word is "set" or "validate" or "enable" or "disable" or "force" or "no" or "cluster" or "inherit" or "of"
+        throw tokens.Current.Word is "set" or "enable" or "disable" or "force" or "no" or "cluster" or "inherit" or "of"
             or "not" or "owner" or "replica" or "attach" or "detach" or "options" or "configure"
             ? Unsupported("ALTER TABLE", tokens) : tokens.Unexpected();
     }
@@ -67,8 +69,9 @@ internal static class AlterTableParser
     {
         var isConstraint = !tokens.Accept("column") && tokens.Accept("constraint");
         var (ifExists, name) = (tokens.Accept("if", "exists"), tokens.TakeName());
-        DefinitionParser.SkipDropBehavior(tokens);
-        return isConstraint ? new TableAction.DropConstraint(ifExists, name) : new TableAction.DropColumn(ifExists, name);
+        var cascades = DefinitionParser.ParseCascade(tokens);
+        return isConstraint ? new TableAction.DropConstraint(ifExists, name, cascades)
+            : new TableAction.DropColumn(ifExists, name, cascades);
     }
 
     private static TableAction ParseColumnAction(TokenCursor tokens, Identifier column)

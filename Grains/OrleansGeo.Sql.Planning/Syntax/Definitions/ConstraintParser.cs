@@ -1,10 +1,8 @@
 namespace OrleansGeo.Sql.Planning.Syntax;
 
-/// <summary>Parses CHECK, UNIQUE and PRIMARY KEY, of a column or of a table.</summary>
+/// <summary>Parses the constraints of a column or of a table.</summary>
 internal static class ConstraintParser
 {
-    private const string ForeignKey = "a foreign key";
-
     public static bool AtTableConstraint(TokenCursor tokens) =>
         tokens.Current.Word is "constraint" or "check" or "unique" or "primary" or "foreign"
         || tokens.At("exclude", "(") || tokens.At("exclude", "using");
@@ -16,7 +14,8 @@ internal static class ConstraintParser
     {
         var offset = tokens.Offset;
         var name = ParseName(tokens);
-        tokens.Refuse(ForeignKey, "foreign", "key");
+        if (tokens.Accept("foreign", "key"))
+            return ParseForeignKey(tokens, name, offset);
         tokens.Refuse("an exclusion constraint", "exclude");
         if (tokens.At("check"))
             return ParseCheck(tokens, name, offset);
@@ -32,7 +31,12 @@ internal static class ConstraintParser
 
     public static ConstraintSyntax? TryParseOfColumn(TokenCursor tokens, Identifier? name, Identifier column, int offset)
     {
-        tokens.Refuse(ForeignKey, "references");
+        if (tokens.At("references"))
+        {
+            var key = ForeignKeyParser.Parse(tokens, name, [column], offset);
+            SkipTiming(tokens);
+            return key;
+        }
         if (tokens.At("check"))
             return ParseCheck(tokens, name, offset);
         if (TryParseKeyForm(tokens) is not { } form)
@@ -61,6 +65,15 @@ internal static class ConstraintParser
         tokens.Accept("no", "inherit");
         SkipTiming(tokens);
         return new(name, condition, offset);
+    }
+
+    private static ForeignKeySyntax ParseForeignKey(TokenCursor tokens, Identifier? name, int offset)
+    {
+        var key = ForeignKeyParser.Parse(tokens, name, DefinitionParser.ParseNames(tokens), offset);
+        SkipDeferral(tokens);
+        var isUntested = tokens.Accept("not", "valid");
+        SkipDeferral(tokens);
+        return key with { IsUntested = isUntested };
     }
 
     private static IndexForm? TryParseKeyForm(TokenCursor tokens)
@@ -97,11 +110,16 @@ internal static class ConstraintParser
 
     private static void SkipTiming(TokenCursor tokens)
     {
+        SkipDeferral(tokens);
+        tokens.Refuse("NOT VALID", "not", "valid");
+    }
+
+    private static void SkipDeferral(TokenCursor tokens)
+    {
         do
         {
             tokens.Refuse("a deferrable constraint", "deferrable");
             tokens.Refuse("a deferrable constraint", "initially", "deferred");
-            tokens.Refuse("NOT VALID", "not", "valid");
         }
         while (tokens.Accept("not", "deferrable") || tokens.Accept("initially", "immediate"));
     }

@@ -36,15 +36,14 @@ internal static class DefinitionParser
 
     public static ImmutableArray<Identifier> ParseNames(TokenCursor tokens) => tokens.TakeListInParentheses(static t => t.TakeName());
 
-    /// <summary>Takes CASCADE or RESTRICT. They mean the same, because no object can depend on another table.</summary>
-    public static void SkipDropBehavior(TokenCursor tokens) => _ = tokens.Accept("cascade") || tokens.Accept("restrict");
+    /// <summary>Takes CASCADE or RESTRICT. Returns true for CASCADE.</summary>
+    public static bool ParseCascade(TokenCursor tokens) => !tokens.Accept("restrict") && tokens.Accept("cascade");
 
     private static DropTableStatement ParseDropTable(TokenCursor tokens)
     {
         var ifExists = tokens.Accept("if", "exists");
         var tables = tokens.TakeList(ParseName);
-        SkipDropBehavior(tokens);
-        return new(tables, ifExists);
+        return new(tables, ifExists, ParseCascade(tokens));
     }
 
     private static ShowStatement ParseShow(TokenCursor tokens, int start)

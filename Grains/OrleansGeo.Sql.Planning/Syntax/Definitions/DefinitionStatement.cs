@@ -39,7 +39,8 @@ internal sealed record CreateTableStatement(
 internal sealed record AlterTableStatement(TableSyntax Table, bool IfExists, ImmutableArray<TableAction> Actions)
     : DefinitionStatement("ALTER TABLE");
 
-internal sealed record DropTableStatement(ImmutableArray<TableSyntax> Tables, bool IfExists) : DefinitionStatement("DROP TABLE");
+internal sealed record DropTableStatement(ImmutableArray<TableSyntax> Tables, bool IfExists, bool Cascades)
+    : DefinitionStatement("DROP TABLE");
 
 internal sealed record CreateIndexStatement(TableSyntax Table, bool IfNotExists, IndexSyntax Index) : DefinitionStatement("CREATE INDEX");
 
@@ -48,7 +49,8 @@ internal sealed record IndexName(Identifier? Schema, Identifier? Table, Identifi
 
 internal sealed record RenameIndexStatement(IndexName Index, bool IfExists, Identifier Name) : DefinitionStatement("ALTER INDEX");
 
-internal sealed record DropIndexStatement(ImmutableArray<IndexName> Indexes, bool IfExists) : DefinitionStatement("DROP INDEX");
+internal sealed record DropIndexStatement(ImmutableArray<IndexName> Indexes, bool IfExists, bool Cascades)
+    : DefinitionStatement("DROP INDEX");
 
 /// <summary>VACUUM or ANALYZE. Neither has an effect, but the tables and columns must exist.</summary>
 internal sealed record MaintenanceStatement(string Command, ImmutableArray<(TableSyntax Table, ImmutableArray<Identifier> Columns)> Tables)

@@ -36,8 +36,7 @@ internal static class IndexParser
         tokens.Accept("concurrently");
         var ifExists = tokens.Accept("if", "exists");
         var indexes = tokens.TakeList(ParseIndexName);
-        DefinitionParser.SkipDropBehavior(tokens);
-        return new(indexes, ifExists);
+        return new(indexes, ifExists, DefinitionParser.ParseCascade(tokens));
     }
 
     /// <summary>Tells an index from a column with the name "index": the modifiers of its type would begin with a number.</summary>

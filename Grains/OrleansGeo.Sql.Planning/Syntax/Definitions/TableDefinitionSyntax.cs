@@ -43,6 +43,27 @@ internal abstract record ConstraintSyntax(Identifier? Name, int Offset);
 
 internal sealed record CheckSyntax(Identifier? Name, WrittenExpression Condition, int Offset) : ConstraintSyntax(Name, Offset);
 
+internal enum ReferentialAction
+{
+    NoAction,
+    Restrict,
+    Cascade,
+    SetNull,
+}
+
+/// <summary>A foreign key. Without referenced columns, it refers to the primary key.</summary>
+internal sealed record ForeignKeySyntax(
+    Identifier? Name, ImmutableArray<Identifier> Columns, TableSyntax Table, ImmutableArray<Identifier> Referenced, int Offset)
+    : ConstraintSyntax(Name, Offset)
+{
+    public ReferentialAction OnDelete { get; init; }
+
+    public ReferentialAction OnUpdate { get; init; }
+
+    /// <summary>NOT VALID.</summary>
+    public bool IsUntested { get; init; }
+}
+
 internal enum IndexForm
 {
     Index,
@@ -90,7 +111,7 @@ internal abstract record TableAction
 
     public sealed record AddColumn(bool IfNotExists, ColumnDefinition Column, ImmutableArray<ConstraintSyntax> Constraints) : TableAction;
 
-    public sealed record DropColumn(bool IfExists, Identifier Column) : TableAction;
+    public sealed record DropColumn(bool IfExists, Identifier Column, bool Cascades) : TableAction;
 
     public sealed record RenameColumn(Identifier Column, Identifier Name) : TableAction;
 
@@ -112,7 +133,9 @@ internal abstract record TableAction
 
     public sealed record AddConstraint(ConstraintSyntax Constraint) : TableAction;
 
-    public sealed record DropConstraint(bool IfExists, Identifier Constraint) : TableAction;
+    public sealed record DropConstraint(bool IfExists, Identifier Constraint, bool Cascades) : TableAction;
+
+    public sealed record ValidateConstraint(Identifier Constraint) : TableAction;
 
     public sealed record RenameConstraint(Identifier Constraint, Identifier Name) : TableAction;
 

@@ -72,7 +72,10 @@ internal sealed class AlterTablePlanner(TableSteps steps)
                 _constraints.Add(add.Constraint);
                 break;
             case TableAction.DropConstraint drop:
-                _constraints.Drop(drop.Constraint, drop.IfExists);
+                _constraints.Drop(drop.Constraint, drop.IfExists, drop.Cascades);
+                break;
+            case TableAction.ValidateConstraint validate:
+                _constraints.Validate(validate.Constraint);
                 break;
             case TableAction.RenameConstraint rename:
                 _constraints.Rename(rename.Constraint, rename.Name);

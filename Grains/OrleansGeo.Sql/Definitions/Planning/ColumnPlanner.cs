@@ -48,7 +48,7 @@ internal sealed class ColumnPlanner(TableSteps steps)
                 steps.Plan.Skip(drop.IfExists, _table.Missing(drop.Column));
                 break;
             case TableAction.DropColumn drop:
-                Drop(Ordinary(drop.Column, "dropping"), drop.Column.Offset);
+                Drop(Ordinary(drop.Column, "dropping"), drop.Column.Offset, drop.Cascades);
                 break;
             case TableAction.RenameColumn rename:
                 Rename(_table.ColumnOf(rename.Column), rename.Name);
@@ -99,13 +99,14 @@ internal sealed class ColumnPlanner(TableSteps steps)
         }
     }
 
-    private void Drop(ColumnSpec column, int offset)
+    private void Drop(ColumnSpec column, int offset, bool cascades)
     {
         var dependent = _table.Spec.Expiry?.Column == column.Name ? "the expiry of rows"
             : _table.ComputesRegionFrom(column.Name) ? "the region of rows"
             : null;
-        steps.DropColumn(dependent is null ? column.Name : throw new SqlException(
-            SqlStates.DependentObjects, $"cannot drop column \"{column.Name}\" because {dependent} depends on it", offset));
+        var name = dependent is null ? column.Name : throw new SqlException(
+            SqlStates.DependentObjects, $"cannot drop column \"{column.Name}\" because {dependent} depends on it", offset);
+        steps.DropColumn(name, cascades);
     }
 
     private void Rename(ColumnSpec column, Identifier name)

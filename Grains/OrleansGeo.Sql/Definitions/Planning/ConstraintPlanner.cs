@@ -14,6 +14,10 @@ internal sealed class ConstraintPlanner(TableSteps steps)
             case CheckSyntax check:
                 steps.AddCheck(_table.AddCheck(check));
                 break;
+            case ForeignKeySyntax reference:
+                steps.FreeConstraintName(ForeignKeySpecs.Add(_table, reference).Name);
+                ForeignKeySteps.Add(steps, _table.Spec.ForeignKeys[^1]);
+                break;
             case IndexSyntax { Form: IndexForm.PrimaryKey } key:
                 AddPrimaryKey(key);
                 break;
@@ -23,7 +27,7 @@ internal sealed class ConstraintPlanner(TableSteps steps)
         }
     }
 
-    public void Drop(Identifier name, bool ifExists)
+    public void Drop(Identifier name, bool ifExists, bool cascades)
     {
         if (!_table.HasConstraint(name.Text))
         {
@@ -33,15 +37,34 @@ internal sealed class ConstraintPlanner(TableSteps steps)
         {
             steps.DropCheck(name.Text);
         }
+        else if (IsForeignKey(name.Text))
+        {
+            ForeignKeySteps.Drop(steps, key => key.Name == name.Text);
+        }
         else if (name.Text == PrimaryKeys.NameOfStored(_table.Spec))
         {
+            ForeignKeySteps.DropDependents(steps, _table.Spec with { PrimaryKeyName = "" }, $"constraint {name.Text}", cascades);
             steps.NamePrimaryKey("");
             steps.Plan.Notices.Add(
                 $"rows of \"{_table.Spec.Name}\" are still stored by ({string.Join(", ", _table.Spec.PrimaryKey)}), which stays unique");
         }
         else
         {
-            steps.DropIndex(name.Text);
+            steps.DropIndex(name.Text, cascades);
+        }
+    }
+
+    // A check is always valid.
+    public void Validate(Identifier name)
+    {
+        if (IsForeignKey(name.Text))
+        {
+            ForeignKeySteps.Validate(steps, name.Text);
+        }
+        else if (!IsCheck(name.Text))
+        {
+            throw !_table.HasConstraint(name.Text) ? Missing(name) : new(
+                SqlStates.WrongObjectType, $"constraint \"{name.Text}\" is not a foreign key or check constraint", name.Offset);
         }
     }
 
@@ -55,6 +78,10 @@ internal sealed class ConstraintPlanner(TableSteps steps)
         if (IsCheck(constraint.Text))
         {
             steps.Alter(new TableAlteration.RenameCheck(constraint.Text, _table.FreeConstraintName(name)));
+        }
+        else if (IsForeignKey(constraint.Text))
+        {
+            steps.Alter(new TableAlteration.RenameForeignKey(constraint.Text, _table.FreeConstraintName(name)));
         }
         else
         {
@@ -75,6 +102,8 @@ internal sealed class ConstraintPlanner(TableSteps steps)
     }
 
     private bool IsCheck(string name) => _table.Spec.Checks.Any(check => check.Name == name);
+
+    private bool IsForeignKey(string name) => _table.Spec.ForeignKeys.Any(key => key.Name == name);
 
     private SqlException Missing(Identifier name) =>
         new(SqlStates.UndefinedObject, $"constraint \"{name.Text}\" of relation \"{_table.Spec.Name}\" does not exist", name.Offset);

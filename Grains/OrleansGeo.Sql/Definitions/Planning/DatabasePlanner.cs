@@ -28,7 +28,7 @@ internal sealed class DatabasePlanner(DatabaseRecord? database, IReadOnlyList<Ta
                 plan.Skip(drop.IfExists, missing);
                 break;
             case DropDatabaseStatement drop:
-                foreach (var table in tables)
+                foreach (var table in ForeignKeySteps.ReleaseTables(plan, [], [.. tables], cascades: true))
                 {
                     plan.Add(new DefinitionStep.OnTable(new DropTable(new(name, table.Spec.Name)))
                     {

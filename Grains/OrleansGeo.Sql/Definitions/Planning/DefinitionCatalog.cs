@@ -32,6 +32,9 @@ internal sealed class DefinitionCatalog
 
     public DatabaseSpec Database { get; }
 
+    /// <summary>The tables as they were before the statement.</summary>
+    public IEnumerable<TableInfo> Tables => _infos.Values.OrderBy(static table => table.Id);
+
     /// <summary>Returns the error for a schema other than the one that exists; otherwise null.</summary>
     public static SqlException? CheckSchema(Identifier? schema) => schema switch
     {

@@ -9,6 +9,9 @@ internal sealed class DefinitionPlan
 
     public List<string> Notices { get; } = [];
 
+    /// <summary>The foreign keys that the steps drop, each by the id of its table and its name.</summary>
+    public HashSet<(long Table, string Name)> DroppedKeys { get; } = [];
+
     /// <summary>The place in the text that the next steps come from.</summary>
     public int Offset { get; set; }
 

@@ -85,6 +85,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
 
     private void DropTables(DropTableStatement drop)
     {
+        var (tables, steps) = (new List<TableInfo>(), new Dictionary<long, DefinitionStep>());
         foreach (var name in drop.Tables.DistinctBy(static table => (table.Schema?.Text ?? "public", table.Name.Text)))
         {
             var missing = DefinitionCatalog.CheckSchema(name.Schema)
@@ -95,13 +96,17 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
                 continue;
             }
 
-            plan.Offset = name.Offset;
-            plan.Add(new DefinitionStep.OnTable(new DropTable(new(catalog.Database.Name, table.Name)))
+            tables.Add(catalog.InfoOf(table.Name));
+            steps[tables[^1].Id] = new DefinitionStep.OnTable(new DropTable(new(catalog.Database.Name, table.Name)))
             {
-                DroppedId = catalog.InfoOf(table.Name).Id,
+                Offset = name.Offset,
+                DroppedId = tables[^1].Id,
                 Excuse = DefinitionPlan.Excuse(drop.IfExists, "table-not-found", missing),
-            });
+            };
         }
+
+        var ordered = ForeignKeySteps.ReleaseTables(plan, catalog.Tables, tables, drop.Cascades);
+        plan.Steps.AddRange(ordered.Select(table => steps[table.Id]));
     }
 
     private void CreateIndex(CreateIndexStatement create)
@@ -141,7 +146,7 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             else if (dropped.Add((owner.Name, name)))
             {
                 plan.Offset = offset;
-                StepsOf(owner).DropIndex(name, DefinitionPlan.Excuse(drop.IfExists, "index-not-found", missing));
+                StepsOf(owner).DropIndex(name, drop.Cascades, DefinitionPlan.Excuse(drop.IfExists, "index-not-found", missing));
             }
         }
     }

@@ -35,6 +35,11 @@ internal static class NewTables
             RecommendUuid(table.Spec, notices);
         }
 
+        foreach (var key in create.Constraints.OfType<ForeignKeySyntax>())
+        {
+            ForeignKeySpecs.Add(table, key);
+        }
+
         return create.Parameters.Aggregate(table.Spec, WithParameter);
     }
 

@@ -126,7 +126,7 @@ internal sealed class TableDraft(DefinitionCatalog catalog, TableSpec spec, Eval
         || catalog.OwnersOf(name).Any(owner => owner.Name != Spec.Name);
 
     public bool HasConstraint(string name) => name == PrimaryKeys.NameOfStored(Spec) || Spec.Checks.Any(check => check.Name == name)
-        || Spec.Indexes.Any(index => index.Name == name && index.Role != IndexRole.Index);
+        || Spec.Indexes.Any(index => index.Name == name && index.Role != IndexRole.Index) || Spec.ForeignKeys.Any(key => key.Name == name);
 
     public string FreeConstraintName(Identifier name) => !HasConstraint(name.Text) ? DefinitionNames.Checked(name) : throw new SqlException(
         SqlStates.DuplicateObject, $"constraint \"{name.Text}\" for relation \"{Spec.Name}\" already exists", name.Offset);

@@ -42,10 +42,13 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         });
     }
 
-    /// <summary>Drops a column with the checks and indexes that use it.</summary>
-    public void DropColumn(string name)
+    /// <summary>Drops a column with the constraints and indexes that use it.</summary>
+    public void DropColumn(string name, bool cascades)
     {
         var indexes = table.Spec.Indexes.RemoveAll(index => !Contains(index, name));
+        ForeignKeySteps.Drop(this, key => key.Columns.Contains(name));
+        ForeignKeySteps.DropDependents(
+            this, table.Spec with { Indexes = table.Spec.Indexes.RemoveRange(indexes) }, $"column {name}", cascades);
         var checks = table.Spec.Checks.RemoveAll(check => !ColumnsOf(check).Contains(name));
         _droppedColumns.Add((name, plan.Offset));
         _droppedIndexes.AddRange(indexes);
@@ -160,10 +163,12 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
         plan.Add(AdditionOf(index) with { Undo = undo, Excuse = excuse });
     }
 
-    public void DropIndex(string name, (string Code, string Notice)? excuse = null)
+    public void DropIndex(string name, bool cascades, (string Code, string Notice)? excuse = null)
     {
+        var rest = table.Spec.Indexes.RemoveAll(index => index.Name == name);
+        ForeignKeySteps.DropDependents(this, table.Spec with { Indexes = rest }, $"index {name}", cascades);
         plan.Add(DropOf(table.Spec.Indexes.First(index => index.Name == name)) with { Excuse = excuse });
-        table.Spec = table.Spec with { Indexes = table.Spec.Indexes.RemoveAll(index => index.Name == name) };
+        table.Spec = table.Spec with { Indexes = rest };
     }
 
     /// <summary>Adds the step for a check that the draft has already.</summary>
@@ -193,7 +198,8 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
     private static IndexState? StateOf(TableInfo info, string index) =>
         info.IndexStates.Where((_, i) => info.Spec.Indexes[i].Name == index).FirstOrDefault();
 
-    private void FreeConstraintName(string name)
+    /// <summary>Drops the indexes and checks of dropped columns now, if one of them has a name.</summary>
+    public void FreeConstraintName(string name)
     {
         if (_droppedIndexes.Exists(index => index.Name == name) || _droppedChecks.Exists(one => one.Check.Name == name))
         {

@@ -57,6 +57,7 @@ internal static class TypePlanner
     private static string? StoredUseOf(ColumnSpec column, TableSteps steps) =>
         steps.Table.Spec.PrimaryKey.Contains(column.Name) ? "in the stored key"
         : steps.IsIndexed(column.Name) ? "in an index"
+        : steps.Table.Spec.ForeignKeys.Any(key => key.Columns.Contains(column.Name)) ? "in a foreign key"
         : column.Sequence is not null ? "with a sequence"
         : steps.Table.ComputesRegionFrom(column.Name) ? "from which the region is computed"
         : null;

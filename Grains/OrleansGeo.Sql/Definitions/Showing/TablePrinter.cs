@@ -14,6 +14,7 @@ internal static class TablePrinter
             .. PrimaryKeys.HasRowId(spec) ? [] : new[] { $"{NameOf(PrimaryKeys.NameOfStored(spec))}PRIMARY KEY {ListOf(spec.PrimaryKey)}" },
             .. spec.Indexes.Where((_, i) => table.IndexStates[i].Phase == IndexPhase.Ready).Select(IndexOf),
             .. spec.Checks.Select(static check => $"{NameOf(check.Name)}CHECK ({Trimmed(check.Expression)})"),
+            .. spec.ForeignKeys.Where(static key => !key.IsTentative).Select(static key => NameOf(key.Name) + ForeignKeyOf(key)),
         ];
         var parameters = string.Join(", ", ParametersOf(spec).Where(static one => one.Value is not (null or ""))
             .Select(static one => $"{one.Name} = {Quoted(one.Value!)}"));
@@ -36,6 +37,19 @@ internal static class TablePrinter
         var column = table.Columns.First(column => column.Name == test.Column);
         return $"{Name(column.Name)} IN ({string.Join(", ", test.Among.Select(value => LiteralOf(value, column)))})";
     }));
+
+    /// <summary>Returns a foreign key without its name, as PostgreSQL prints it.</summary>
+    public static string ForeignKeyOf(ForeignKeySpec key) =>
+        $"FOREIGN KEY {ListOf(key.Columns)} REFERENCES {Name(key.ReferencedTable)}{ListOf(key.ReferencedColumns)}"
+        + $"{ActionOf("UPDATE", key.OnUpdate)}{ActionOf("DELETE", key.OnDelete)}{(key.Valid ? "" : " NOT VALID")}";
+
+    private static string ActionOf(string change, ForeignKeyAction action) => action switch
+    {
+        ForeignKeyAction.Restrict => $" ON {change} RESTRICT",
+        ForeignKeyAction.Cascade => $" ON {change} CASCADE",
+        ForeignKeyAction.SetNull => $" ON {change} SET NULL",
+        _ => "",
+    };
 
     private static string ColumnOf(ColumnSpec column, TableSpec table)
     {

@@ -260,7 +260,6 @@ ALTER TABLE visits ADD CONSTRAINT fee_is_large CHECK (fee >= 1);
 > ERROR 23514
 ALTER TABLE visits ADD CONSTRAINT fee_is_positive CHECK (fee > 0);
 > ALTER TABLE
--- refused: 0A000
 ALTER TABLE visits VALIDATE CONSTRAINT fee_is_positive;
 > ALTER TABLE
 UPDATE visits SET fee = -fee;

@@ -1,0 +1,61 @@
+using OrleansGeo.Primitives;
+
+namespace OrleansGeo;
+
+/// <summary>Requires that each row names a row of another table, its parent. A row with a null in one of the columns passes.</summary>
+/// <param name="Name">The name, with the rules of column names. It is unique among the constraints of the table.</param>
+/// <param name="Columns">The columns that name the parent.</param>
+/// <param name="ReferencedTable">The table of the parents, in the same database. It may be the table itself.</param>
+/// <param name="ReferencedColumns">
+/// The columns of its primary key or of a unique index, in the order of <paramref name="Columns"/>. Empty for the primary key.
+/// </param>
+/// <param name="OnDelete">The effect on the children when their parent is deleted.</param>
+/// <param name="OnUpdate">The effect on the children when the referenced columns of their parent change.</param>
+[Encoded]
+public sealed record ForeignKeySpec(
+    string Name,
+    ImmutableArray<string> Columns,
+    string ReferencedTable,
+    ImmutableArray<string> ReferencedColumns,
+    ForeignKeyAction OnDelete = ForeignKeyAction.NoAction,
+    ForeignKeyAction OnUpdate = ForeignKeyAction.NoAction)
+{
+    /// <summary>
+    /// True if every row is known to have its parent. New writes must meet the key in either case. A key that is added with false leaves
+    /// the existing rows untested.
+    /// </summary>
+    public bool Valid { get; init; } = true;
+
+    /// <summary>The ids from which the names follow. Null until the catalog has resolved the names; it is not sent to clients.</summary>
+    internal ForeignKeyLink? Link { get; init; }
+
+    /// <summary>The id of the operation that tests the rows; null if there is none.</summary>
+    internal string? Validation { get; init; }
+
+    /// <summary>True if the key is removed again unless its <see cref="Validation"/> succeeds.</summary>
+    internal bool IsTentative { get; init; }
+}
+
+/// <summary>The effect on a child when its parent is deleted, or gets other values in the referenced columns.</summary>
+public enum ForeignKeyAction : byte
+{
+    /// <summary>The change is refused, unless the same statement gives the values to another parent.</summary>
+    NoAction = 1,
+
+    /// <summary>The change is refused.</summary>
+    Restrict = 2,
+
+    /// <summary>The child is deleted too, or gets the new values.</summary>
+    Cascade = 3,
+
+    /// <summary>The columns of the child become null.</summary>
+    SetNull = 4,
+}
+
+/// <summary>The columns of a foreign key, its referenced table and the columns of that, by their ids.</summary>
+[Encoded]
+internal sealed record ForeignKeyLink(ImmutableArray<int> ColumnIds, long Parent, ImmutableArray<int> ParentColumnIds);
+
+/// <summary>A table with a foreign key to the table that has this entry, and the ids of the referenced columns.</summary>
+[Encoded]
+internal sealed record Referrer(long Table, ImmutableArray<int> ColumnIds);

@@ -1,0 +1,182 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>A row whose parent has given up its values.</summary>
+/// <param name="Key">The key of the row.</param>
+/// <param name="Columns">The columns that were read, by position.</param>
+/// <param name="Parent">The parent.</param>
+internal sealed record FoundChild(ImmutableArray<Datum> Key, Datum[] Columns, LostParent Parent);
+
+/// <summary>
+/// Finds the children of parents as a transaction sees them. The scanned spans belong to its reads, so the commit fails if others add a
+/// child. It uses the key or index that begins with most columns of the foreign key; without one, it scans the whole table.
+/// </summary>
+internal sealed class ChildScans(GatewayServices core, OpenScans scans)
+{
+    /// <summary>Test builds only: the commit does not check the spans in which children were sought.</summary>
+    public const string BugForgetsSpan = "foreign-keys.forgets-span";
+
+    private const int ScansAtOnce = 128;
+    private const int PageRows = 1_000;
+
+    /// <summary>Returns the children, or at least so many of them.</summary>
+    public async Task<(List<FoundChild> Children, GeoError? Error)> FindAsync(
+        RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] parents, int countMax, bool needsWholeRows)
+    {
+        var search = await core.RunAsync(parents.Length > ScansAtOnce, () => new Search(key, parents, transaction.ReadAt, needsWholeRows));
+        var children = new List<FoundChild>();
+        foreach (var (step, prefixes) in search.Prefixes.Chunk(ScansAtOnce).Index())
+        {
+            if (step > 0)
+            {
+                await Task.Yield();
+            }
+
+            // The parents of a large deletion are mostly neighbours. Then one page has the children of all.
+            var (isDone, error) = prefixes.Length < ScansAtOnce ? (false, null)
+                : await TryTogetherAsync(scope, transaction, search, prefixes, children);
+            error ??= isDone ? null : await ScanEachAsync(scope, transaction, search, prefixes, children, countMax);
+            if (error is not null || children.Count >= countMax)
+            {
+                return (children, error);
+            }
+        }
+
+        return (children, transaction.ReadAt < search.ReadableFrom
+            ? OpenTransactionErrors.Conflict($"an index of {key.Child.Spec.Name} is newer than the transaction")
+            : null);
+    }
+
+    private async Task<(bool IsDone, GeoError? Error)> TryTogetherAsync(
+        RequestState scope, OpenTransaction transaction, Search search, ImmutableArray<Datum>[] prefixes, List<FoundChild> children)
+    {
+        var scan = search.Pattern with { From = prefixes[0], To = prefixes[^1], IncludesTo = true };
+        if (TryPlan(scope, search, scan, out var page, out var span) is not null)
+        {
+            return (false, null);
+        }
+
+        var (left, error) = await ScanAsync(scope, transaction, [(page, span)]);
+        var isDone = error is null && left[0] is not { IsEmpty: false };
+        children.AddRange(isDone ? search.ChildrenIn(page) : []);
+        return (isDone, error);
+    }
+
+    private async Task<GeoError?> ScanEachAsync(
+        RequestState scope, OpenTransaction transaction, Search search, ImmutableArray<Datum>[] prefixes, List<FoundChild> children,
+            int countMax)
+    {
+        var limit = search.IsExact ? Math.Min(PageRows, countMax) : PageRows;
+        List<(ScanRequest Scan, KeySpan? Left)> open =
+            [.. prefixes.Select(prefix => (search.Pattern with { Prefix = prefix, Limit = limit }, default(KeySpan?)))];
+        while (open.Count > 0 && children.Count < countMax)
+        {
+            var pages = new List<(ScanRequest Scan, ScanPageBuilder Page, KeySpan Span)>();
+            foreach (var (scan, rest) in open)
+            {
+                // No row can have values that are too large for its key.
+                var invalid = TryPlan(scope, search, scan, out var page, out var span);
+                if (invalid is null)
+                {
+                    pages.Add((scan, page, rest ?? span));
+                }
+                else if (invalid.Kind != GeoErrorKind.TooLarge)
+                {
+                    return invalid;
+                }
+            }
+
+            var (left, error) = await ScanAsync(scope, transaction, pages.ConvertAll(static one => (one.Page, one.Span)));
+            if (error is not null)
+            {
+                return error;
+            }
+
+            children.AddRange(pages.SelectMany(one => search.ChildrenIn(one.Page)));
+            open = [.. pages.Select((one, i) => (one.Scan, Left: left[i])).Where(static one => one.Left is { IsEmpty: false })];
+            if (open.Count > 0)
+            {
+                await Task.Yield();
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<(KeySpan?[] Left, GeoError? Error)> ScanAsync(
+        RequestState scope, OpenTransaction transaction, List<(ScanPageBuilder Page, KeySpan Span)> pages)
+    {
+        var reader = !PlantedBug.Is(BugForgetsSpan) ? transaction
+            : new(transaction.Handle, transaction.Database, new()) { Limits = transaction.Limits, Writes = transaction.Writes };
+        var (left, error) = await scans.ScanAsync(scope, reader, pages);
+        return (left, error
+            ?? (scope.IsOver ? GatewayServices.Deadline("the deadline passed while the children of a foreign key were read")
+            : RowRemoval.IsBatchFull(scope) ? OpenTransactionErrors.Conflict("the request has to remove expired rows first")
+            : null));
+    }
+
+    private GeoError? TryPlan(RequestState scope, Search search, ScanRequest scan, out ScanPageBuilder page, out KeySpan span)
+    {
+        var table = search.Key.Child;
+        var error = ScanPageBuilder.TryPlan(table, new(table.Database, table.Spec.Name), scan, core.Host, out page, out span, out _);
+        page?.IsTimeUp = () => scope.IsOver;
+        return error;
+    }
+
+    // The scans for some parents. Pure.
+    private sealed class Search
+    {
+        private readonly Dictionary<Key, LostParent> _parents = [];
+        private readonly RowLayout _layout;
+
+        public Search(ForeignKey key, LostParent[] parents, HlcTimestamp? readAt, bool needsWholeRows)
+        {
+            (Key, _layout) = (key, RowLayout.Of(key.Child));
+            var (index, prefix) = _layout.Indexes.Where(one => one.State.Phase == IndexPhase.Ready && !(readAt < one.State.ReadableFrom))
+                .Select(one => (Index: (RowIndex?)one, Prefix: PrefixOf(one.KeyPositions.Take(one.Spec.Columns.Length))))
+                .Prepend((Index: null, Prefix: PrefixOf(_layout.KeyPositions))).MaxBy(static one => one.Prefix.Length);
+            var prefixes = new SortedDictionary<Key, ImmutableArray<Datum>>();
+            foreach (var parent in parents)
+            {
+                ImmutableArray<Datum> values = [.. prefix.Select(column => parent.Values[column])];
+                prefixes[RowReferences.NameOf(values.AsSpan())] = values;
+                _parents[RowReferences.NameOf(parent.Values)] = parent;
+            }
+
+            (Prefixes, IsExact) = ([.. prefixes.Values], prefix.Length == key.Columns.Length);
+            ReadableFrom = index?.State.ReadableFrom ?? HlcTimestamp.Zero;
+            Pattern = new([], null, null, [], false, PageRows, null)
+            {
+                Index = index?.Spec.Name,
+                Columns = needsWholeRows ? [] : key.Spec.Columns,
+            };
+
+            int[] PrefixOf(IEnumerable<int> positions) =>
+                [.. positions.Select(position => Array.IndexOf(key.Columns, position)).TakeWhile(static column => column >= 0)];
+        }
+
+        public ForeignKey Key { get; }
+
+        public ScanRequest Pattern { get; }
+
+        /// <summary>The first values of the keys to scan, ascending.</summary>
+        public ImmutableArray<Datum>[] Prefixes { get; }
+
+        /// <summary>True if every row with one of the prefixes is a child.</summary>
+        public bool IsExact { get; }
+
+        public HlcTimestamp ReadableFrom { get; }
+
+        public IEnumerable<FoundChild> ChildrenIn(ScanPageBuilder page)
+        {
+            foreach (var row in page.End(null, HlcTimestamp.Zero).Rows)
+            {
+                Datum[] columns = [.. _layout.Table.Spec.Columns.Select(column => DatumWidening.To(column.Type, row.Row[column.Name]))];
+                if (RowReferences.ValuesOf(columns, Key.Columns) is { } values
+                    && _parents.TryGetValue(RowReferences.NameOf(values), out var parent))
+                {
+                    yield return new(row.Key, columns, parent);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,164 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>
+/// Enforces foreign keys for the unchecked writes of a transaction, on every path. It first executes the actions, level by level, and then
+/// checks the result.
+/// <para>
+/// <b>No race leaves an orphan.</b> The commit of a new child requires that its parent exists at the commit timestamp
+/// (<see cref="RequiredParents"/>). That is a read, so a deletion of the parent commits later. The deletion has scanned the span of the
+/// children, which its commit checks again, and so it meets the child.
+/// </para>
+/// </summary>
+internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads transactionReads, RowReads rowReads)
+{
+    // More rows are compared beside the node's thread. A transaction runs one step at a time, so it does not change meanwhile.
+    private const int RowsOnThreadMax = 128;
+
+    private readonly OpenWriter _writer = new(core, new(core, transactionReads), rowReads);
+    private readonly ChildScans _children = new(core, new(core, new(core, transactionReads)));
+    private readonly ParentReads _parents = new(core, transactionReads);
+
+    /// <summary>Applies the writes of a step with the actions that they cause; or applies none, and returns the error.</summary>
+    public async Task<GeoError?> WriteAsync(RequestState scope, OpenTransaction transaction, StepWrite[] writes, string caller)
+    {
+        var (before, isMade) = (transaction.Writes, false);
+        try
+        {
+            var error = await _writer.WriteAsync(scope, transaction, writes, caller);
+            if (error is null && await EnforceAsync(scope, transaction, caller) is { } fault)
+            {
+                error = fault.Cause is { } cause ? TransactionRefusals.Write(cause, fault.Whole) : fault.Error;
+            }
+
+            isMade = error is null;
+            return error;
+        }
+        finally
+        {
+            transaction.Writes = isMade ? transaction.Writes : before;
+        }
+    }
+
+    /// <summary>Returns null if the foreign keys hold. Otherwise the caller must undo the unchecked writes, or never commit.</summary>
+    /// <param name="scope">The state of the request.</param>
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="caller">The region of new rows that name none.</param>
+    public async Task<ForeignKeyFault?> EnforceAsync(RequestState scope, OpenTransaction transaction, string caller)
+    {
+        var (effects, losses) = (new List<RowEffect>(), new List<(ForeignKey Key, LostParent[] Parents)>());
+        for (var depth = 0; transaction.Writes is { Unchecked: [var first, ..] } writes; depth++)
+        {
+            if (depth > GeoLimits.CascadeDepthMax)
+            {
+                return ForeignKeyFault.TooDeep(first.Cause);
+            }
+
+            // Replicas of this node answer at once. Without a pause, all levels would be one piece of work.
+            if (depth > 0)
+            {
+                await Task.Yield();
+            }
+
+            var (view, isCostly) = (core.View, writes.Unchecked.Count > RowsOnThreadMax);
+            var level = await core.RunAsync(isCostly, () => RowEffect.Of(writes));
+            transaction.Writes = writes.With([]);
+            effects.AddRange(level);
+            foreach (var (key, parents) in await core.RunAsync(isCostly, () => LossesOf(view, level)))
+            {
+                key.AddTo(scope);
+                losses.Add((key, parents));
+                if (await ActAsync(scope, transaction, key, parents, caller) is { } refused)
+                {
+                    return refused;
+                }
+            }
+        }
+
+        foreach (var (key, parents) in losses)
+        {
+            if (await FindOrphanAsync(scope, transaction, key, parents) is { } orphan)
+            {
+                return orphan;
+            }
+        }
+
+        return effects.Count == 0 ? null : await RequireParentsAsync(scope, transaction, effects);
+    }
+
+    private static List<(ForeignKey Key, LostParent[] Parents)> LossesOf(SystemView view, RowEffect[] effects) =>
+    [
+        .. effects.Where(static effect => effect.Before is not null).GroupBy(static effect => effect.Row.Table.Id)
+            .SelectMany(table => ForeignKey.To(view, table.First().Row.Table)
+                .Select(key => (key, table.Select(effect => effect.LossOf(key.ParentColumns)).OfType<LostParent>().ToArray())))
+            .Where(static loss => loss.Item2.Length > 0),
+    ];
+
+    // All children are found before the first is changed, because one parent may have taken the values of another.
+    private async Task<ForeignKeyFault?> ActAsync(
+        RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] lost, string caller)
+    {
+        var parents = Array.FindAll(lost, parent => parent.ActionOf(key) is ForeignKeyAction.Cascade or ForeignKeyAction.SetNull);
+        if (parents.Length == 0)
+        {
+            return null;
+        }
+
+        var actions = new ChildActions(key, caller);
+        var (children, error) = await _children.FindAsync(
+            scope, transaction, key, parents, transaction.Limits.RowsMax + 1, actions.NeedsWholeRows(parents));
+        if ((error ?? (children.Count > transaction.Limits.RowsMax ? TooManyRows(transaction) : null)) is { } unread)
+        {
+            return ForeignKeyFault.Of(key, unread, parents[0].Cause);
+        }
+
+        if (await core.RunAsync(children.Count > RowsOnThreadMax, () => actions.Add(children)) is { } invalid)
+        {
+            return invalid;
+        }
+
+        foreach (var (step, writes) in actions.InOrder().Chunk(RowsOnThreadMax).Index())
+        {
+            if (step > 0)
+            {
+                await Task.Yield();
+            }
+
+            if ((await _writer.WriteAsync(scope, transaction, writes, caller)
+                ?? transaction.Limits.Check(transaction.Writes)) is { } refused)
+            {
+                var write = writes.Where((_, i) => refused.Field == $"writes[{i}]").FirstOrDefault() ?? writes[0];
+                return ForeignKeyFault.Of(key, refused, write.Cause!.Value);
+            }
+        }
+
+        return null;
+    }
+
+    private static GeoError TooManyRows(OpenTransaction transaction) =>
+        OpenTransactionErrors.TooMany("writes", "the transaction writes too many rows", transaction.Limits.RowsMax);
+
+    // A child may keep its values although they were to follow the parent, for example because its type rounds them. Only the transaction
+    // itself can have given lost values to another parent, because they are unique.
+    private async Task<ForeignKeyFault?> FindOrphanAsync(RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] lost)
+    {
+        var parents = await core.RunAsync(lost.Length > RowsOnThreadMax, () => Array.FindAll(lost, parent => parent.ActionOf(key) switch
+        {
+            ForeignKeyAction.Restrict => true,
+            ForeignKeyAction.SetNull => false,
+            ForeignKeyAction.Cascade when parent.Next is null => false,
+            _ => !ParentReads.IsWritten(transaction, key.Parent.PlacesOf(parent.Values)),
+        }));
+        var (children, error) = parents.Length == 0 ? ([], null)
+            : await _children.FindAsync(scope, transaction, key, parents, countMax: 1, needsWholeRows: false);
+        return error is not null ? ForeignKeyFault.Of(key, error, parents[0].Cause)
+            : children is [var child, ..] ? ForeignKeyFault.HasChild(key, child.Parent)
+            : null;
+    }
+
+    private async Task<ForeignKeyFault?> RequireParentsAsync(RequestState scope, OpenTransaction transaction, List<RowEffect> effects)
+    {
+        var view = core.View;
+        var wanted = await core.RunAsync(effects.Count > RowsOnThreadMax, () => WantedParent.Of(view, effects));
+        return wanted is null ? new(GatewayServices.Outdated) : await _parents.RequireAsync(scope, transaction, wanted);
+    }
+}

@@ -1,0 +1,147 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>The parent that a written row names. Pure.</summary>
+/// <param name="Key">The foreign key.</param>
+/// <param name="Values">The values of its columns.</param>
+/// <param name="Cause">The position of the caller's write that has led to it.</param>
+internal sealed record WantedParent(ForeignKey Key, Datum[] Values, int Cause)
+{
+    /// <summary>The stored keys of which one must have a value.</summary>
+    public ImmutableArray<Key> Places { get; } = Key.Parent.PlacesOf(Values);
+
+    /// <summary>Returns the parents of the rows that name new ones, each once; null if the record of a table is outdated.</summary>
+    public static List<WantedParent>? Of(SystemView view, List<RowEffect> effects)
+    {
+        var (latest, wanted) = (new Dictionary<Key, Datum[]?>(), new List<WantedParent>());
+        effects.ForEach(effect => latest[effect.Row.Name] = effect.After);
+        foreach (var rows in effects.Where(static effect => effect.After is not null).GroupBy(static effect => effect.Row.Table.Id))
+        {
+            var table = rows.First().Row.Table;
+            foreach (var spec in table.Spec.ForeignKeys)
+            {
+                if (ForeignKey.Of(view, table, spec) is not { } key)
+                {
+                    return null;
+                }
+
+                wanted.AddRange(rows.Where(row => row.HasNew(key.Columns))
+                    .Select(row => (Values: RowReferences.ValuesOf(latest[row.Row.Name], key.Columns), row.Cause))
+                    .Where(static row => row.Values is not null).DistinctBy(static row => RowReferences.NameOf(row.Values))
+                    .Select(row => new WantedParent(key, row.Values!, row.Cause)));
+            }
+        }
+
+        return wanted;
+    }
+}
+
+/// <summary>
+/// Finds the parents of new children, and adds them to the <see cref="RequiredParents"/> of their transaction. It reads their newest
+/// versions, and these reads are not the transaction's own. So a change of a parent neither moves its timestamp nor fails its commit.
+/// </summary>
+internal sealed class ParentReads(GatewayServices core, TransactionReads transactionReads)
+{
+    private const int KeysAtOnce = 1_000;
+
+    private readonly OpenReads _reads = new(core, transactionReads);
+
+    /// <summary>True if a transaction writes a value under one of the keys.</summary>
+    public static bool IsWritten(OpenTransaction transaction, ImmutableArray<Key> places) =>
+        places.Any(place => transaction.Writes.Find(place) is { Value: not null });
+
+    /// <summary>Returns null if all parents exist.</summary>
+    public async Task<ForeignKeyFault?> RequireAsync(RequestState scope, OpenTransaction transaction, List<WantedParent> wanted)
+    {
+        foreach (var key in wanted.Select(static parent => parent.Key).Distinct())
+        {
+            key.AddTo(scope);
+        }
+
+        foreach (var (step, parents) in wanted.Chunk(KeysAtOnce).Index())
+        {
+            if (step > 0)
+            {
+                await Task.Yield();
+            }
+
+            if ((await ReadAsync(scope, transaction, parents, isNear: true) ?? await ReadAsync(scope, transaction, parents, isNear: false))
+                is { } unread)
+            {
+                return ForeignKeyFault.Of(parents[0].Key, unread, parents[0].Cause);
+            }
+
+            foreach (var parent in parents.Where(parent => !IsKnown(transaction, parent)))
+            {
+                if (await ConfirmMissingAsync(scope, transaction, parent) is { } fault)
+                {
+                    return fault;
+                }
+            }
+        }
+
+        return null;
+    }
+
+    // A key that the transaction has deleted counts as empty, whatever is stored.
+    private static IEnumerable<Key> StoredPlacesOf(OpenTransaction transaction, WantedParent parent) =>
+        parent.Places.Where(place => !transaction.Writes.ContainsKey(place));
+
+    private static bool IsKnown(OpenTransaction transaction, WantedParent parent) =>
+        IsWritten(transaction, parent.Places) || StoredPlacesOf(transaction, parent).Any(transaction.Parents.Contains);
+
+    private bool IsNear(WantedParent parent, Key place) =>
+        parent.Places.Length == 1 || parent.Key.Parent.Table.HomeOf(TableKeys.TableOf(place.Span)) == core.Host.Self.Region;
+
+    private async Task<GeoError?> ReadAsync(RequestState scope, OpenTransaction transaction, WantedParent[] parents, bool isNear)
+    {
+        Key[] keys =
+        [
+            .. parents.Where(parent => !IsKnown(transaction, parent))
+                .SelectMany(parent => StoredPlacesOf(transaction, parent).Where(place => IsNear(parent, place) == isNear))
+                .Distinct().Order(),
+        ];
+        if (keys.Length == 0)
+        {
+            return null;
+        }
+
+        var at = transaction.ReadAt ?? HlcTimestamp.Later(core.TimeToRead(keys), scope.Session);
+        var read = await transactionReads.ReadRangesAsync(scope, keys, at, static _ => HlcTimestamp.Max);
+        if (read.Error is { } unread)
+        {
+            return unread;
+        }
+
+        foreach (var (key, readAt) in keys.Zip(read.ReadAt).Where(one => read.Found[one.First].Value is not null))
+        {
+            transaction.Parents.Add(key, read.Found[key].Version, readAt);
+        }
+
+        // A commit at the timestamp of these reads need not ask again.
+        core.Host.TryObserve(read.ReadAt.Max());
+        return transaction.Parents.Count > transaction.Limits.ReadsMax
+            ? OpenTransactionErrors.TooMany("writes", "the transaction refers to too many parents", transaction.Limits.ReadsMax)
+            : transaction.ReadAt is null ? await _reads.MoveTimestampAsync(scope, transaction, read.ReadAt.Max())
+            : null;
+    }
+
+    // The parent may have moved between the reads. So all its places are read at one timestamp, that of the transaction.
+    private async Task<ForeignKeyFault?> ConfirmMissingAsync(RequestState scope, OpenTransaction transaction, WantedParent parent)
+    {
+        var name = (parent.Key.Parent.Table.Spec.Name, parent.Values.ToImmutableArray());
+        Key[] places = [.. StoredPlacesOf(transaction, parent)];
+        var (found, error) = await _reads.ReadAsync(scope, transaction, places.ToDictionary(static place => place, _ => name));
+        if (found is null)
+        {
+            return ForeignKeyFault.Of(parent.Key, error!, parent.Cause);
+        }
+
+        if (places.Select(place => found[place]).FirstOrDefault(static row => row.Value is not null) is not { } seen)
+        {
+            return ForeignKeyFault.NoParent(parent.Key, parent.Values, parent.Cause);
+        }
+
+        transaction.Parents.Add(seen.Key, seen.Version, seen.Version);
+        return null;
+    }
+}

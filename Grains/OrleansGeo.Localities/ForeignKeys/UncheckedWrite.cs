@@ -1,0 +1,104 @@
+namespace OrleansGeo.Localities;
+
+/// <summary>A write to a table with foreign keys that are still to be enforced. Pure.</summary>
+/// <param name="Row">The row.</param>
+/// <param name="Before">The columns of its foreign keys before the write, by position; null if there was no row.</param>
+/// <param name="Cause">The position of the caller's write that has led to this one.</param>
+/// <param name="Replaces">See <see cref="StepWrite.Replaces"/>.</param>
+internal sealed record UncheckedWrite(RowLocations Row, Datum[]? Before, int Cause, Key? Replaces = null)
+{
+    /// <summary>Returns the write of a row that had a stored value, or none.</summary>
+    public static UncheckedWrite Of(RowLocations row, FoundValue? before, int cause) =>
+        new(row, before is null ? null : RowLayout.Of(row.Table).References.Decode(row.Key, before.Key, before.Value!), cause);
+
+    /// <summary>Adds the writes of a step to those that a transaction still has to check.</summary>
+    /// <param name="transaction">The transaction, with the step's writes.</param>
+    /// <param name="before">Its writes before the step.</param>
+    /// <param name="found">The step's rows as they are stored.</param>
+    /// <param name="writes">The writes of the step.</param>
+    public static void Note(OpenTransaction transaction, WriteBuffer before, IReadOnlyDictionary<Key, FoundValue> found, StepWrite[] writes)
+    {
+        foreach (var (position, write) in writes.Index())
+        {
+            if (!RowLayout.Of(write.Row.Table).References.IsEmpty)
+            {
+                var old = write.Row.Places
+                    .Select(place =>
+                        before.Find(place) is { } own ? new(place, HlcTimestamp.Zero, own.Value) : found.GetValueOrDefault(place))
+                    .FirstOrDefault(static row => row?.Value is not null);
+                var one = Of(write.Row, old, write.Cause ?? position) with { Replaces = write.Replaces };
+                transaction.Writes = transaction.Writes.With(transaction.Writes.Unchecked.Add(one));
+            }
+        }
+    }
+}
+
+/// <summary>The effect of some writes on one row, in the columns of foreign keys. A move to another region is no deletion. Pure.</summary>
+/// <param name="Row">The row.</param>
+/// <param name="Before">The row under this key before the writes; null for none.</param>
+/// <param name="After">The row under this key after them; null for none.</param>
+/// <param name="Cause">The position of the caller's write that has led to it.</param>
+internal sealed record RowEffect(RowLocations Row, Datum[]? Before, Datum[]? After, int Cause)
+{
+    /// <summary>The row that <see cref="Before"/> has become, under whichever key; null if it was deleted.</summary>
+    public Datum[]? Successor { get; init; }
+
+    /// <summary>Returns the effects of the unchecked writes, in the order in which their rows were first written.</summary>
+    public static RowEffect[] Of(WriteBuffer writes)
+    {
+        RowEffect[] effects =
+        [
+            .. writes.Unchecked.GroupBy(static write => write.Row.Name).Select(same =>
+                new RowEffect(same.First().Row, same.First().Before, Current(writes, same.First().Row), same.Last().Cause)),
+        ];
+        var after = effects.ToDictionary(static effect => effect.Row.Name, static effect => effect.After);
+        var (successors, taken) = (new Dictionary<Key, Key>(), new HashSet<Key>());
+        foreach (var write in writes.Unchecked.Where(static write => write.Replaces is not null))
+        {
+            successors[write.Replaces!.Value] = write.Row.Name;
+            taken.Add(write.Row.Name);
+        }
+
+        return Array.ConvertAll(effects, effect => effect with
+        {
+            Successor = successors.TryGetValue(effect.Row.Name, out var name) ? after[name]
+                : taken.Contains(effect.Row.Name) ? null
+                : effect.After,
+        });
+    }
+
+    /// <summary>Returns the values that the row had in some columns, if it has lost them; else null.</summary>
+    public LostParent? LossOf(int[] positions) =>
+        RowReferences.ValuesOf(Before, positions) is { } values && !AreSame(values, RowReferences.ValuesOf(Successor, positions))
+            ? new(values, Successor is null ? null : Array.ConvertAll(positions, position => Successor[position]), Cause)
+            : null;
+
+    /// <summary>True if the row under this key has got other values in some columns, and none of them is null.</summary>
+    public bool HasNew(int[] positions) =>
+        RowReferences.ValuesOf(After, positions) is { } values && !AreSame(values, RowReferences.ValuesOf(Before, positions));
+
+    private static bool AreSame(Datum[] values, Datum[]? others) =>
+        others is not null && RowReferences.NameOf(values) == RowReferences.NameOf(others);
+
+    private static Datum[]? Current(WriteBuffer writes, RowLocations row)
+    {
+        foreach (var place in row.Places)
+        {
+            if (writes.Find(place)?.Value is { } value)
+            {
+                return RowLayout.Of(row.Table).References.Decode(row.Key, place, value);
+            }
+        }
+
+        return null;
+    }
+}
+
+/// <summary>The values of referenced columns that a parent has given up.</summary>
+/// <param name="Values">The values.</param>
+/// <param name="Next">Its new values; null if it was deleted.</param>
+/// <param name="Cause">The position of the caller's write that has led to it.</param>
+internal sealed record LostParent(Datum[] Values, Datum[]? Next, int Cause)
+{
+    public ForeignKeyAction ActionOf(ForeignKey key) => Next is null ? key.Spec.OnDelete : key.Spec.OnUpdate;
+}

@@ -1,0 +1,72 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Protocol;
+
+/// <summary>The primary key or unique index in which a foreign key finds its parents. Pure.</summary>
+internal sealed class ReferencedKey
+{
+    private readonly RowLayout _layout;
+    private readonly RowIndex? _index;
+    private readonly int[] _positions;
+    private readonly int[] _inKeyOrder;
+
+    private ReferencedKey(RowLayout layout, RowIndex? index, int[] positions) =>
+        (_layout, _index, _positions, _inKeyOrder) = (layout, index, positions, index?.KeyPositions ?? layout.KeyPositions);
+
+    public TableInfo Table => _layout.Table;
+
+    /// <summary>The oldest timestamp at which the key is complete.</summary>
+    public HlcTimestamp ReadableFrom => _index?.State.ReadableFrom ?? HlcTimestamp.Zero;
+
+    /// <summary>Returns the key that has exactly the given columns, in any order; null if the table has none that can be read.</summary>
+    public static ReferencedKey? Find(TableInfo table, ImmutableArray<int> columnIds)
+    {
+        var (layout, positions) = (RowLayout.Of(table), RowReferences.PositionsOf(table, columnIds));
+        return positions.Contains(-1) ? null
+            : Fits(layout.KeyPositions) ? new(layout, null, positions)
+            : layout.Indexes.FirstOrDefault(one => one is { Spec.Unique: true, State.Phase: IndexPhase.Ready } && Fits(one.KeyPositions))
+                is { } index ? new(layout, index, positions)
+            : null;
+
+        bool Fits(int[] key) => key.Order().SequenceEqual(positions.Order());
+    }
+
+    /// <summary>
+    /// Returns null if a column can refer to another, and else the SQLSTATE of the reason. Parents are found by their stored values, so
+    /// both columns must store them alike.
+    /// </summary>
+    public static string? CheckTypes(ColumnSpec child, ColumnSpec parent)
+    {
+        var (from, to) = (RowLayout.TypeOf(child), RowLayout.TypeOf(parent));
+        var isAlike = from.Storage == to.Storage;
+        var isComparable = Conversions.Exists(from.Sql, to.Sql, CastContext.Implicit)
+            || (isAlike && Conversions.Exists(to.Sql, from.Sql, CastContext.Implicit));
+        return !isComparable ? SqlStates.DatatypeMismatch : isAlike ? null : SqlStates.FeatureNotSupported;
+    }
+
+    /// <summary>Returns the stored keys, of a row or an index entry, of which one has a value if a parent has the given values.</summary>
+    public ImmutableArray<Key> PlacesOf(Datum[] values)
+    {
+        var row = new Datum[Table.Spec.Columns.Length];
+        for (var i = 0; i < values.Length; i++)
+        {
+            row[_positions[i]] = values[i];
+        }
+
+        var name = TableKeys.Row(
+            Table.Id, _index?.State.Id ?? TableKeys.PrimaryIndex, Array.ConvertAll(_inKeyOrder, position => row[position]));
+        if (_layout.Regions is not { } regions)
+        {
+            return name.Length > GeoLimits.KeyBytesMax ? [] : [name];
+        }
+
+        var region = _positions.Contains(regions.Position) ? row[regions.Position].AsString()
+            : regions.FollowsFrom(_positions) ? regions.Compute(row)
+            : null;
+        return
+        [
+            .. regions.Partitions.Where(partition => (region ?? partition.Region) == partition.Region)
+                .Select(partition => regions.In(partition, name)).Where(static place => place.Length <= GeoLimits.KeyBytesMax),
+        ];
+    }
+}

@@ -1,0 +1,153 @@
+using System.Text;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Keeps the records of both tables of each foreign key in agreement. Every change of the catalog that a client asks for passes here, so no
+/// feature has to know about foreign keys: it is refused if it would break one, and gets the writes of the other tables otherwise. Pure.
+/// <para>
+/// A new key writes both records, so it conflicts with every concurrent change of either table. Tables that are being restored are left
+/// alone; they refer only to each other.
+/// </para>
+/// </summary>
+internal sealed class ForeignKeyRecords
+{
+    /// <summary>Test builds only: the ranges of a parent accept the version of its record that does not know a new foreign key.</summary>
+    public const string BugParentUnfenced = "foreign-keys.parent-unfenced";
+
+    private readonly SortedDictionary<long, TableRecord> _before = [];
+    private readonly SortedDictionary<long, TableInfo> _after = [];
+    private readonly Dictionary<long, int> _positions = [];
+    private readonly HashSet<long> _newParents = [];
+
+    private ForeignKeyRecords(SystemView view, ImmutableArray<KeyWrite> writes)
+    {
+        TableRef[] names = [.. writes.Select(static write => NameOf(write.Key)).OfType<TableRef>()];
+        foreach (var table in view.Tables.Values.Where(table =>
+            !UnfinishedTables.IsName(table.Info.Spec.Name) && Array.Exists(names, name => name.Database == table.Info.Database)))
+        {
+            _before[table.Info.Id] = table;
+            if (!names.Contains(new(table.Info.Database, table.Info.Spec.Name)))
+            {
+                _after[table.Info.Id] = table.Info;
+            }
+        }
+
+        foreach (var (position, write) in writes.Index())
+        {
+            if (NameOf(write.Key) is { } name && !UnfinishedTables.IsName(name.Table) && TableOf(write) is { } table)
+            {
+                (_after[table.Id], _positions[table.Id]) = (table, position);
+            }
+        }
+    }
+
+    /// <summary>True if some writes change or drop a table that takes part in a foreign key.</summary>
+    public static bool AreConcerned(SystemView view, ImmutableArray<KeyWrite> writes) => writes.Any(write => NameOf(write.Key) is { } name
+        ? TakesPart(TableOf(write)) || TakesPart(view.FindTable(name)?.Info)
+        : write.Key.Span.StartsWith(SystemKeys.Dropped(0).Span[..2]) && TakesPart(TableOf(write)));
+
+    /// <summary>Returns writes together with those of the other tables, or the reason why a foreign key does not allow them.</summary>
+    /// <param name="view">The catalog, at least as new as the records from which the writes were made.</param>
+    /// <param name="writes">The writes.</param>
+    public static (CatalogPlan? Plan, GeoError? Error) Follow(SystemView view, ImmutableArray<KeyWrite> writes)
+    {
+        var records = new ForeignKeyRecords(view, writes);
+        foreach (var table in records._after.Values.Where(static table => !table.Spec.ForeignKeys.IsEmpty).ToArray())
+        {
+            if (records.FollowKeys(table) is { } error)
+            {
+                return (null, error);
+            }
+        }
+
+        return (new(records.Complete(writes)), null);
+    }
+
+    /// <summary>Returns a key with the current names of its columns and of its parent.</summary>
+    public static ForeignKeySpec WithNames(ForeignKeySpec key, TableInfo child, TableInfo parent) => key with
+    {
+        Columns = NamesOf(child, key.Link!.ColumnIds),
+        ReferencedTable = parent.Spec.Name,
+        ReferencedColumns = NamesOf(parent, key.Link.ParentColumnIds),
+    };
+
+    /// <summary>Returns the <see cref="TableInfo.Referrers"/> of each table that some tables refer to, by its id.</summary>
+    public static ILookup<long, Referrer> ReferrersIn(IEnumerable<TableInfo> tables) => tables
+        .SelectMany(static table => table.Spec.ForeignKeys, static (table, key) => (table.Id, Link: key.Link!))
+        .ToLookup(static one => one.Link.Parent, static one => new Referrer(one.Id, one.Link.ParentColumnIds));
+
+    private static ImmutableArray<string> NamesOf(TableInfo table, ImmutableArray<int> ids) =>
+        [.. RowReferences.PositionsOf(table, ids).Select(position => table.Spec.Columns[position].Name)];
+
+    private static bool TakesPart(TableInfo? table) => table is not (null or { Spec.ForeignKeys.IsEmpty: true, Referrers.IsEmpty: true });
+
+    private static TableRef? NameOf(Key key) =>
+        key.Span.StartsWith(SystemKeys.Table("", "").Span[..2])
+            && Encoding.UTF8.GetString(key.Span[2..]).Split('\0') is [var database, var table]
+            ? new(database, table)
+            : null;
+
+    private static TableInfo? TableOf(KeyWrite write) =>
+        write.Value.IsEmpty ? null : SystemRecords.DecodeTable(write.Value.Span, HlcTimestamp.Zero).Info;
+
+    private bool IsChanged(long table) => _positions.ContainsKey(table) || !_after.ContainsKey(table);
+
+    // As a check does, a key goes with any of its columns.
+    private GeoError? FollowKeys(TableInfo child)
+    {
+        var keys = new List<ForeignKeySpec>();
+        foreach (var given in child.Spec.ForeignKeys.Where(key => key.Link?.ColumnIds.All(child.ColumnIds.Contains) is not false))
+        {
+            var key = given;
+            var parent = key.Link is { } link ? _after.GetValueOrDefault(link.Parent)
+                : _after.Values.FirstOrDefault(table => table.Database == child.Database && table.Spec.Name == given.ReferencedTable);
+            if (key.Link is not null && !IsChanged(child.Id) && !IsChanged(key.Link.Parent))
+            {
+                keys.Add(key);
+                continue;
+            }
+
+            if ((key.Link is null ? ForeignKeyRules.TryLink(ref key, child, parent)
+                : ForeignKeyRules.CheckChange(key, ChangeOf(child), parent is null ? null : ChangeOf(parent))) is { } error)
+            {
+                return error;
+            }
+
+            if (parent!.Id != child.Id && (given.Link is null || !_before.ContainsKey(child.Id)))
+            {
+                _newParents.Add(parent.Id);
+            }
+
+            keys.Add(WithNames(key, child, parent));
+        }
+
+        _after[child.Id] = IsChanged(child.Id) || !keys.SequenceEqual(child.Spec.ForeignKeys) ? ForeignKeyStates.With(child, keys) : child;
+        return null;
+    }
+
+    private (TableInfo Before, TableInfo After) ChangeOf(TableInfo table) => (_before.GetValueOrDefault(table.Id)?.Info ?? table, table);
+
+    // Only the parent of a new key must refuse its earlier versions. After other changes, these cause at most reads that are not needed.
+    private ImmutableArray<KeyWrite> Complete(ImmutableArray<KeyWrite> writes)
+    {
+        var (all, referrers) = (writes.ToBuilder(), ReferrersIn(_after.Values));
+        var concerned = _after.Where(one => TakesPart(one.Value) || referrers.Contains(one.Key) || _positions.ContainsKey(one.Key));
+        foreach (var (id, table) in concerned)
+        {
+            var next = table with { Referrers = [.. referrers[id]] };
+            if (_positions.TryGetValue(id, out var position))
+            {
+                all[position] = all[position] with { Value = SystemRecords.Encode(next) };
+            }
+            else if (_newParents.Contains(id) || !TableLocalityChanges.AreSame(_before[id].Info, next))
+            {
+                var isFenced = _newParents.Contains(id) && !PlantedBug.Is(BugParentUnfenced);
+                all.Add(IndexRequests.Write(
+                    _before[id], isFenced ? IndexSteps.Newer(next) : next with { SchemaVersion = next.SchemaVersion + 1 }));
+            }
+        }
+
+        return all.ToImmutable();
+    }
+}

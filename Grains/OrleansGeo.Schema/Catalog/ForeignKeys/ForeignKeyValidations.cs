@@ -1,0 +1,58 @@
+namespace OrleansGeo.Schema;
+
+/// <summary>
+/// Makes the foreign keys of a table that is created or brought back wait for a test of its rows. Even a new table needs that: until the
+/// ranges of a parent refuse its earlier record, a node can delete the parent of a new row.
+/// </summary>
+internal static class ForeignKeyValidations
+{
+    private const string What = "validate the foreign keys";
+
+    /// <summary>Returns a new table with keys as a client has given them, and the write that begins their test if one is needed.</summary>
+    public static (TableInfo Table, KeyWrite[] Writes) OfNew(GatewayServices core, TableInfo table) => Begin(
+        core,
+        ForeignKeyStates.With(table, table.Spec.ForeignKeys.Select(static key => ForeignKeyRules.AsGiven(key) with { Valid = true })),
+        key => key.ReferencedTable != table.Spec.Name);
+
+    /// <summary>Does the same for a dropped table. It loses the keys whose parents were dropped, or no longer fit.</summary>
+    public static (TableInfo Table, KeyWrite[] Writes) OfUndropped(GatewayServices core, TableInfo table)
+    {
+        var view = core.View;
+        var kept = table.Spec.ForeignKeys.Where(key =>
+            !key.IsTentative && ForeignKey.Of(view, table, key) is { } linked && ForeignKeyRules.Fits(key, table, linked.Parent.Table));
+        return Begin(core, ForeignKeyStates.With(table, kept), static key => key.Valid || key.Validation is not null);
+    }
+
+    private static (TableInfo Table, KeyWrite[] Writes) Begin(GatewayServices core, TableInfo table, Func<ForeignKeySpec, bool> isTested)
+    {
+        if (!table.Spec.ForeignKeys.Any(isTested))
+        {
+            return (table, []);
+        }
+
+        var id = OperationRecords.NewId(core, table.Database, null);
+        var operation = new OperationRecord(id, table.Database, table.Spec.Name, OperationState.Running, core.Host.Clock, null)
+        {
+            Job = new(ValidationKinds.ValidateForeignKey, What, new ValidationState(table.Id, 0).Encode()),
+        };
+        return (ForeignKeyStates.Change(table, isTested, key => key with { Valid = false, Validation = id }),
+            [OperationRecords.Begin(operation)]);
+    }
+
+    /// <summary>Returns a new table when its keys were tested, or as it is if that takes long.</summary>
+    public static async Task<TableInfo> AwaitAsync(GatewayServices core, RequestState scope, TableInfo table)
+    {
+        if (table.Spec.ForeignKeys.FirstOrDefault(static key => key.Validation is not null)?.Validation is not { } id)
+        {
+            return table;
+        }
+
+        var part = ValidationRequests.ForkForEmptyTable(scope);
+        if (await ValidationRequests.AwaitEndAsync(core, part, id))
+        {
+            await CatalogAnnouncement.AwaitNodesAsync(core, part, core.View.Applied);
+        }
+
+        return core.View.TableOf(table.Id)?.Info is { } now && now.Spec.Name == table.Spec.Name ? now : table;
+    }
+}

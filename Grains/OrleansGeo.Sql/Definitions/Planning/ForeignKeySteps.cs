@@ -1,0 +1,103 @@
+using OrleansGeo.Requests;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Plans the steps that add and drop foreign keys, also those that are in the way of other drops.</summary>
+internal static class ForeignKeySteps
+{
+    /// <summary>Adds the step for a key that the draft has already.</summary>
+    public static void Add(TableSteps steps, ForeignKeySpec key) =>
+        steps.Plan.Add(AdditionOf(steps.Before, key) with { Undo = steps.StepOf(new TableAlteration.DropForeignKey(key.Name)) });
+
+    public static void Validate(TableSteps steps, string name) => steps.Plan.Add(steps.StepOf(
+        new ValidateForeignKey(steps.Table.Name, name), now => now.Spec.ForeignKeys.Any(key => key.Name == name && key.Valid)));
+
+    /// <summary>Drops some keys of the draft.</summary>
+    public static void Drop(TableSteps steps, Predicate<ForeignKeySpec> isDropped)
+    {
+        foreach (var key in steps.Table.Spec.ForeignKeys.Where(key => isDropped(key)))
+        {
+            Drop(steps.Plan, steps.Before, key);
+        }
+
+        steps.Table.Spec = steps.Table.Spec with { ForeignKeys = steps.Table.Spec.ForeignKeys.RemoveAll(isDropped) };
+    }
+
+    /// <summary>Drops the foreign keys that lose their referenced key when the draft changes; or fails, without CASCADE.</summary>
+    /// <param name="steps">The table.</param>
+    /// <param name="after">The draft after the change.</param>
+    /// <param name="what">The object that the change drops.</param>
+    /// <param name="cascades">The statement has CASCADE.</param>
+    public static void DropDependents(TableSteps steps, TableSpec after, string what, bool cascades)
+    {
+        var before = steps.Table.Spec;
+        foreach (var (child, key) in KeysTo(steps.Before, steps.Table.Catalog.Tables).Where(one => IsLost(one.Key)))
+        {
+            DropDependent(steps.Plan, child, key, what, cascades);
+        }
+
+        steps.Table.Spec = before with { ForeignKeys = before.ForeignKeys.RemoveAll(IsLost) };
+
+        bool IsLost(ForeignKeySpec key) => key.ReferencedTable == before.Name
+            && ForeignKeySpecs.HasKey(before, key.ReferencedColumns) && !ForeignKeySpecs.HasKey(after, key.ReferencedColumns);
+    }
+
+    /// <summary>
+    /// Drops the foreign keys that prevent the drop of some tables. Returns the tables in an order in which they can be dropped: children
+    /// come first, so that they keep their keys for an undo, unless they are in a cycle.
+    /// </summary>
+    public static List<TableInfo> ReleaseTables(DefinitionPlan plan, IEnumerable<TableInfo> all, List<TableInfo> dropped, bool cascades)
+    {
+        var others = all.ExceptBy(dropped.Select(static table => table.Id), static table => table.Id).ToList();
+        foreach (var table in dropped)
+        {
+            foreach (var (child, key) in KeysTo(table, others))
+            {
+                DropDependent(plan, child, key, $"table {table.Spec.Name}", cascades);
+            }
+        }
+
+        var (left, ordered) = (dropped.ToList(), new List<TableInfo>());
+        while (left.Count > 0)
+        {
+            var next = left.Find(table => !KeysTo(table, left).Any(one => one.Child.Id != table.Id)) ?? left[0];
+            left.RemoveAll(table => table.Id == next.Id);
+            ordered.Add(next);
+            foreach (var (child, key) in KeysTo(next, left))
+            {
+                Drop(plan, child, key);
+            }
+        }
+
+        return ordered;
+    }
+
+    private static IEnumerable<(TableInfo Child, ForeignKeySpec Key)> KeysTo(TableInfo parent, IEnumerable<TableInfo> tables) =>
+        parent.Referrers.IsEmpty ? []
+        : tables.SelectMany(child => child.Spec.ForeignKeys.Where(key => key.Link!.Parent == parent.Id).Select(key => (child, key)));
+
+    private static void DropDependent(DefinitionPlan plan, TableInfo child, ForeignKeySpec key, string what, bool cascades)
+    {
+        var dependent = $"constraint {key.Name} on table {child.Spec.Name}";
+        if (!plan.DroppedKeys.Contains((child.Id, key.Name)))
+        {
+            plan.Notices.Add(cascades ? $"drop cascades to {dependent}" : throw new SqlException(
+                SqlStates.DependentObjects, $"cannot drop {what} because {dependent} depends on it; use CASCADE to drop that too",
+                    plan.Offset));
+            Drop(plan, child, key);
+        }
+    }
+
+    private static void Drop(DefinitionPlan plan, TableInfo child, ForeignKeySpec key)
+    {
+        if (plan.DroppedKeys.Add((child.Id, key.Name)))
+        {
+            var call = new AlterTable(new(child.Database, child.Spec.Name), new TableAlteration.DropForeignKey(key.Name));
+            plan.Add(new DefinitionStep.OnTable(call) { Undo = AdditionOf(child, key) });
+        }
+    }
+
+    private static DefinitionStep.Operation AdditionOf(TableInfo child, ForeignKeySpec key) => new(
+        new AddForeignKey(new(child.Database, child.Spec.Name), key),
+        view => view.TableOf(child.Id)?.Info.Spec.ForeignKeys.Any(one => one.Name == key.Name && one.Valid == key.Valid) is true);
+}
