@@ -18,7 +18,7 @@ internal sealed class SqlServices
     public SqlServices(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
     {
         (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
-        (Preparer, _definitions) = (new(core, rows.Catalog), new(core));
+        (Preparer, _definitions, Discards) = (new(core, rows.Catalog), new(core), new(core));
         (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
     }
 
@@ -35,6 +35,8 @@ internal sealed class SqlServices
     public TransactionRunner Transactions { get; }
 
     public OpenBlocks Blocks { get; }
+
+    public BlockDiscards Discards { get; }
 
     public TableLocks TableLocks { get; }
 

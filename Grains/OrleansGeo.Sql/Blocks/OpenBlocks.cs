@@ -8,10 +8,15 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class OpenBlocks(SqlServices sql)
 {
+    private const int OvertakenMax = 1_000;
+
     private static readonly TimeSpan s_sweep = TimeSpan.FromMilliseconds(500);
 
     private readonly SortedDictionary<Key, Entry> _byId = [];
     private readonly OpenTransactionQuota _quota = new();
+
+    // The newest blocks whose rollback found nothing. Their first step may still arrive, and must not take locks.
+    private readonly Queue<Key> _overtaken = new();
     private bool _isSweeping;
 
     private IGatewayHost Host => sql.Core.Host;
@@ -31,18 +36,28 @@ internal sealed class OpenBlocks(SqlServices sql)
         var entry = _byId.GetValueOrDefault(id) is { } known && known.Block.Database == request.Database ? known : null;
         if (request is { Statements.IsEmpty: true, Step.End: SqlStepEnd.Discard })
         {
+            if (entry is null)
+            {
+                _overtaken.Enqueue(id);
+            }
+
+            if (_overtaken.Count > OvertakenMax)
+            {
+                _overtaken.Dequeue();
+            }
+
             End(id, entry);
             return new([], null, IsOpen: false);
         }
 
-        if (entry is null && step.Number == 0 && !_byId.ContainsKey(id))
+        if (entry is null && step.Number == 0 && !_byId.ContainsKey(id) && (step.From == Host.Self.Id.Value || !_overtaken.Contains(id)))
         {
             if (_quota.Check(step.Caller, Host.OpenTransactionBytesMax, step.CallerOpenMax) is { } refused)
             {
                 return new([], refused, IsOpen: false);
             }
 
-            _byId.Add(id, entry = new(new(sql, request.Database, scope.Began), step));
+            _byId.Add(id, entry = new(new(sql, request.Database, scope.Began), step, Host.IncarnationOf(new(step.From))));
             _quota.Add(step.Caller, 1, 0);
             _ = SweepAsync();
         }
@@ -137,15 +152,19 @@ internal sealed class OpenBlocks(SqlServices sql)
     }
 
     private bool IsAbandoned(Entry entry) => entry.Running is null
-        && (Host.Time.GetElapsedTime(entry.UsedAt) > entry.Block.IdleTimeout || (entry.From != Host.Self.Id && !Host.IsLive(entry.From)));
+        && (Host.Time.GetElapsedTime(entry.UsedAt) > entry.Block.IdleTimeout || !Host.IsLive(entry.From)
+            || (entry.Incarnation is not null && Host.IncarnationOf(entry.From) != entry.Incarnation));
 
-    private sealed class Entry(OpenBlock block, SqlStep first)
+    private sealed class Entry(OpenBlock block, SqlStep first, Incarnation? incarnation)
     {
         public OpenBlock Block => block;
 
         public string? Caller => first.Caller;
 
         public NodeId From => new(first.From);
+
+        /// <summary>That of the connection's node. It may restart so quickly that it never seems lost.</summary>
+        public Incarnation? Incarnation => incarnation;
 
         public int NextNumber { get; set; }
 

@@ -41,7 +41,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         return outcomes;
     }
 
-    /// <summary>Ends the open transaction, if there is one. If its node does not answer, the transaction ends there by itself.</summary>
+    /// <summary>Ends the open transaction, if there is one. If its node does not answer, it is asked again in the background.</summary>
     public async Task RollBackAsync()
     {
         if (state.Block.Transaction is { } handle)
@@ -49,7 +49,12 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             // The batch may have been cancelled, or have used all its time.
             var own =
                 new RequestState(_core.Host, scope.Options with { Timeout = s_rollbackTimeout }, scope.Session, CancellationToken.None);
-            await SendAsync(own, new(handle.Node), StepOf(handle, [], SqlStepEnd.Discard), []);
+            var discard = StepOf(handle, [], SqlStepEnd.Discard);
+            if ((await SendAsync(own, new(handle.Node), discard, [])).IsOpen)
+            {
+                sql.Discards.Repeat(new(handle.Node), discard);
+            }
+
             scope.AddHops(own.Path);
             state.Block = state.Block with { Transaction = null };
         }
@@ -132,9 +137,9 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             return (AnswerOf(part, home.Node, sent), there);
         }
 
-        // The other node may still execute the step, but it cannot commit it. It ends the transaction with this message, or when idle.
+        // The other node may still execute the step, but it cannot commit it. It ends the transaction with this message.
         _core.Router.Forget(home.Range, home.Node);
-        _ = AskAsync(part.Fork(s_rollbackTimeout), home.Node, StepOf(there, [], SqlStepEnd.Discard));
+        sql.Discards.Repeat(home.Node, StepOf(there, [], SqlStepEnd.Discard));
         handle = handle with { Id = _core.RandomId() };
         return (await sql.Blocks.StepAsync(part, StepOf(handle, queries, end), PartsOf(queries), mayLeave: false), handle);
     }

@@ -1,5 +1,6 @@
 using OrleansGeo.Localities;
 using OrleansGeo.Ranges;
+using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 using static OrleansGeo.Tests.Simulation.Sql.LockStory;
@@ -121,6 +122,36 @@ public sealed class RowLockTests
         story.Host.RunFor(4_000);
         Assert.True(waiter.IsCompleted, "the lock of a lost node has stayed");
         Assert.Equal("1", story.Finish(waiter).Text);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("lost rollback")]
+    [InlineData("late first step")]
+    [InlineData("quick restart")]
+    [ShowsPlantedBug(BlockDiscards.BugSendsOnce, "a block without a connection has kept its locks", "lost rollback")]
+    public void A_block_that_its_connection_has_left_releases_its_locks(string fault)
+    {
+        var (story, steps) = (new LockStory(), 0);
+        static bool IsStep(object message) => message is RangeRequest { Operation: RangeOperation.AskGateway };
+        if (fault == "late first step")
+        {
+            story.Host.Cluster.Net.Delays = message => IsStep(message) && steps++ == 0 ? 3_000_000 : 0;
+            Assert.Equal("57014", story.Send(story.Connect(Europe, timeoutSeconds: 1), $"BEGIN; {Increment}"));
+        }
+        else if (story.Begin(Europe, Serializable, Increment) is var remote && fault == "lost rollback")
+        {
+            story.Host.Cluster.Net.Loses = (_, message) => IsStep(message) && steps++ < 2;
+            Assert.Equal("", story.Send(remote, "ROLLBACK"));
+        }
+        else
+        {
+            story.Host.Crash([new(Europe)]);
+            story.Host.Restart([new(Europe)]);
+        }
+
+        story.Host.RunFor(4_000);
+        Assert.True(story.CountLocks() == 0, "a block without a connection has kept its locks");
     }
 
     [Theory]
