@@ -52,6 +52,9 @@ internal sealed class PreparedQuery
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
         Plan = options.Optimizes ? Optimizer.Optimize(bound) : Optimizer.AddResultProjection(bound);
+        ReadsDefinitions = bound.ReadsDefinitions
+            || (nodes.Exists(node => node is SystemScanNode)
+                && Plan.Descendants().Any(node => node is SystemScanNode { Table.ShowsDefinitions: true }));
 
         // A transaction that writes reads its rows without fragments.
         _pushed = options is { Optimizes: true, PushesDown: true } && written.Count == 0 && !bound.LocksRows
@@ -82,6 +85,9 @@ internal sealed class PreparedQuery
 
     /// <summary>Whether the statement has FOR UPDATE or FOR SHARE.</summary>
     public bool LocksRows { get; }
+
+    /// <summary>Whether the result depends on tables or databases that the statement does not name as its own.</summary>
+    public bool ReadsDefinitions { get; }
 
     /// <summary>The words of PostgreSQL's command tag.</summary>
     public string Command => _explain is not null ? "EXPLAIN" : Copy is not null ? "COPY" : _syntax switch

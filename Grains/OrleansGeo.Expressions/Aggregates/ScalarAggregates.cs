@@ -19,7 +19,7 @@ internal static class ScalarAggregates
         SqlType[] ordered =
         [
             SqlType.SmallInt, SqlType.Integer, SqlType.BigInt, SqlType.Real, SqlType.Double, SqlType.Numeric, SqlType.Text, SqlType.Char,
-            SqlType.Date, SqlType.Time, SqlType.Timestamp, SqlType.TimestampTz, SqlType.Interval, SqlType.AnyArray,
+            SqlType.Date, SqlType.Time, SqlType.Timestamp, SqlType.TimestampTz, SqlType.Interval, SqlType.Oid, SqlType.AnyArray,
         ];
         foreach (var type in ordered)
         {

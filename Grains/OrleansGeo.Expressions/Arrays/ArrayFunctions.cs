@@ -29,8 +29,9 @@ internal static class ArrayFunctions
         var (array, integer) = (SqlType.AnyArray, SqlType.Integer);
         catalog.Add("cardinality", array, integer, a => SqlValue.Int64(a.AsArray.Length));
         catalog.Add("array_ndims", array, integer, a => Bound(a, 1, 1));
-        catalog.Add("array_lower", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, 1));
-        catalog.Add("array_upper", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
+        catalog.Add("array_lower", [array, integer], integer, call => Bound(call[0], call[1].AsInt64, call.TypeOf(0).LowerBound));
+        catalog.Add("array_upper", [array, integer], integer,
+            call => Bound(call[0], call[1].AsInt64, call.TypeOf(0).LowerBound + call[0].AsArray.Length - 1));
         catalog.Add("array_length", array, integer, integer, (a, dimension) => Bound(a, dimension.AsInt64, a.AsArray.Length));
 
         static SqlValue Bound(SqlValue a, long dimension, int bound) =>
@@ -62,13 +63,13 @@ internal static class ArrayFunctions
     private static void AddSearches(FunctionCatalog catalog)
     {
         var (array, element, integer) = (SqlType.AnyCompatibleArray, SqlType.AnyCompatible, SqlType.Integer);
-        AddSearch(catalog, "array_position", [array, element], integer, (call, matches) => Positions(call[0], matches).FirstOrDefault());
+        AddSearch(catalog, "array_position", [array, element], integer, (call, matches) => Positions(call, matches).FirstOrDefault());
         AddSearch(catalog, "array_position", [array, element, integer], integer, (call, matches) =>
             call[2].IsNull && call[0].AsArray.Length > 0
                 ? throw new SqlException(SqlStates.NullNotAllowed, "initial position must not be null")
-                : Positions(call[0], matches).FirstOrDefault(position => position.AsInt64 >= call[2].AsInt64));
+                : Positions(call, matches).FirstOrDefault(position => position.AsInt64 >= call[2].AsInt64));
         AddSearch(catalog, "array_positions", [array, element], integer.ToArray(),
-            (call, matches) => SqlValue.Array([.. Positions(call[0], matches)]));
+            (call, matches) => SqlValue.Array([.. Positions(call, matches)]));
 
         ImmutableArray<SqlType> pair = [SqlType.AnyArray, SqlType.AnyArray];
         catalog.Add("@>", pair, SqlType.Boolean, call => SqlValue.Boolean(call[1].AsArray.All(MembershipIn(call, 0))));
@@ -87,8 +88,8 @@ internal static class ArrayFunctions
             return call[0].IsNull ? default : body(call, item => ArrayBehavior.CompareElements(behavior, item, sought) == 0);
         }, AcceptsNulls);
 
-    private static IEnumerable<SqlValue> Positions(SqlValue array, Func<SqlValue, bool> matches) =>
-        array.AsArray.Index().Where(entry => matches(entry.Item)).Select(entry => SqlValue.Int64(entry.Index + 1));
+    private static IEnumerable<SqlValue> Positions(Invocation call, Func<SqlValue, bool> matches) => call[0].AsArray.Index()
+        .Where(entry => matches(entry.Item)).Select(entry => SqlValue.Int64(entry.Index + call.TypeOf(0).LowerBound));
 
     // A null is a member of no array.
     private static Func<SqlValue, bool> MembershipIn(Invocation call, int index)

@@ -6,15 +6,15 @@ internal static class ArraySlice
     private static readonly ScalarFunction s_function = new(
         "slice", [SqlType.AnyArray, SqlType.Integer, SqlType.Integer], SqlType.AnyArray, FunctionTraits.None, _ => call =>
         {
-            var elements = call[0].AsArray;
-            var start = (int)Math.Clamp(call[1].AsInt64 - 1, 0, elements.Length);
-            return SqlValue.Array(elements[start..(int)Math.Clamp(call[2].AsInt64, start, elements.Length)]);
+            var (elements, first) = (call[0].AsArray, call.TypeOf(0).LowerBound);
+            var start = (int)Math.Clamp(call[1].AsInt64 - first, 0, elements.Length);
+            return SqlValue.Array(elements[start..(int)Math.Clamp(call[2].AsInt64 - first + 1, start, elements.Length)]);
         });
 
     public static Expression Resolve(Resolver resolver, Expression array, Expression? lower, Expression? upper)
     {
         return array.Type.Element is not null
-            ? new Call(s_function, [array, Bound(lower, 1), Bound(upper, int.MaxValue)], array.Type)
+            ? new Call(s_function, [array, Bound(lower, 0), Bound(upper, int.MaxValue)], array.Type with { IsVector = false })
             : throw new SqlException(SqlStates.DatatypeMismatch, $"cannot take a slice of type {array.Type.Name}");
 
         Expression Bound(Expression? given, int omitted) =>

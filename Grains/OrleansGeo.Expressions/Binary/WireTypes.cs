@@ -31,6 +31,17 @@ internal static class WireTypes
         _ => -1,
     };
 
+    /// <summary>The reverse of <see cref="ModifierOf"/>. It ignores a number that means nothing for the type.</summary>
+    public static SqlType WithModifier(SqlType type, int modifier) => type.Kind switch
+    {
+        TypeKind.Array => type with { Element = WithModifier(type.Element!, modifier) },
+        TypeKind.VarChar or TypeKind.Char when modifier > HeaderBytes => type with { Length = modifier - HeaderBytes },
+        TypeKind.Numeric when modifier >= HeaderBytes && ((modifier - HeaderBytes) & ScaleMask) is var scale =>
+            type with { Precision = (modifier - HeaderBytes) >> 16, Scale = scale > ScaleMask / 2 ? scale - ScaleMask - 1 : scale },
+        >= TypeKind.Time and <= TypeKind.Interval when modifier >= 0 => type with { Precision = modifier & ushort.MaxValue },
+        _ => type,
+    };
+
     /// <summary>Reads a parameter in binary format. The value has the type that <see cref="TypeOf"/> returns.</summary>
     public static SqlValue ReadParameter(int oid, ReadOnlySpan<byte> bytes, EvaluationContext context) => oid == Json
         ? SqlType.Jsonb.Parse(WireReader.Text(bytes), context)

@@ -31,8 +31,6 @@ internal static class ScalarCasts
 
         catalog.AddCast(SqlType.Boolean, SqlType.Integer, CastContext.Explicit, null);
         catalog.AddCast(SqlType.Integer, SqlType.Boolean, CastContext.Explicit, (value, _) => SqlValue.Boolean(value.AsInt64 != 0));
-        catalog.AddCast(SqlType.RegType, SqlType.Integer, CastContext.Assignment, null);
-        catalog.AddCast(SqlType.RegType, SqlType.BigInt, CastContext.Assignment, null);
     }
 
     private static Conversion ToInteger(SqlType from, IntegerBehavior to)

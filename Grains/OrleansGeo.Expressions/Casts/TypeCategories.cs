@@ -20,8 +20,9 @@ internal static class TypeCategories
     {
         TypeKind.Unknown => TypeCategory.Unknown,
         TypeKind.Boolean => TypeCategory.Boolean,
-        (>= TypeKind.SmallInt and <= TypeKind.Numeric) or TypeKind.RegType => TypeCategory.Number,
-        TypeKind.Text or TypeKind.VarChar or TypeKind.Char => TypeCategory.String,
+        (>= TypeKind.SmallInt and <= TypeKind.Numeric) or TypeKind.Oid => TypeCategory.Number,
+        TypeKind.RegType or TypeKind.RegClass or TypeKind.RegNamespace or TypeKind.RegProc => TypeCategory.Number,
+        TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Name => TypeCategory.String,
         >= TypeKind.Date and <= TypeKind.TimestampTz => TypeCategory.DateTime,
         TypeKind.Interval => TypeCategory.Timespan,
         TypeKind.Array => TypeCategory.Array,
@@ -30,7 +31,7 @@ internal static class TypeCategories
     };
 
     public static bool IsPreferred(this SqlType type) =>
-        type.Kind is TypeKind.Boolean or TypeKind.Double or TypeKind.Text or TypeKind.TimestampTz or TypeKind.Interval;
+        type.Kind is TypeKind.Boolean or TypeKind.Double or TypeKind.Text or TypeKind.TimestampTz or TypeKind.Interval or TypeKind.Oid;
 
     /// <summary>Chooses the type of a UNION or CASE, without modifiers. Returns null if the categories differ.</summary>
     public static SqlType? FindCommon(IEnumerable<SqlType> types)

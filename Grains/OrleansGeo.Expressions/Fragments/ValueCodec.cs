@@ -41,8 +41,12 @@ internal static class ValueCodec
         {
             case null:
                 break;
-            case TypeKind.Unknown or TypeKind.Text or TypeKind.VarChar or TypeKind.Char:
+            case TypeKind.Unknown or TypeKind.Text or TypeKind.VarChar or TypeKind.Char or (>= TypeKind.Name and <= TypeKind.Void):
                 WriteText(writer, value.AsText);
+                break;
+            case TypeKind.RegClass:
+                WriteText(writer, type.Format(value));
+                writer.WriteInt64(value.AsInt64);
                 break;
             case TypeKind.Jsonb:
                 WriteText(writer, type.Format(value));
@@ -80,6 +84,8 @@ internal static class ValueCodec
     public static SqlValue ReadValue(this ref CodecReader reader, SqlType type) => !reader.ReadBool() ? SqlValue.Null : type.Kind switch
     {
         TypeKind.Unknown or TypeKind.Text or TypeKind.VarChar or TypeKind.Char => SqlValue.Text(ReadText(ref reader)),
+        TypeKind.Name or TypeKind.Letter or TypeKind.Void => SqlValue.Text(ReadText(ref reader)),
+        TypeKind.RegClass => SqlValue.Object(ReadText(ref reader), reader.ReadInt64()),
         TypeKind.Jsonb => ParseJson(ReadText(ref reader)),
         TypeKind.Numeric => ReadNumeric(ref reader),
         TypeKind.Bytea => SqlValue.Bytea(reader.ReadBytes().ToArray()),

@@ -29,6 +29,11 @@ internal sealed class FunctionCatalog
         Series.AddTo(this);
         JsonFunctions.AddTo(this);
         ArrayFunctions.AddTo(this);
+
+        // The system tables.
+        SystemCasts.AddTo(this);
+        SessionFunctions.AddTo(this);
+        CatalogFunctions.AddTo(this);
     }
 
     public static FunctionCatalog BuiltIn { get; } = new();

@@ -31,8 +31,9 @@ internal static class Overloads
         }
 
         var binding = PolymorphicBinding.Find(chosen, arguments)!;
-        var parameters =
-            arguments.Select((type, i) => chosen.ParameterAt(i) == SqlType.Any ? type : binding.Replace(chosen.ParameterAt(i)));
+        var parameters = arguments.Select((type, i) => chosen.ParameterAt(i) == SqlType.Any ? type
+            : binding.Replace(chosen.ParameterAt(i)) is var parameter && type.IsVector && type.Element == parameter.Element ? type
+            : parameter);
         return (chosen, [.. parameters], binding.Replace(chosen.Result));
     }
 

@@ -7,6 +7,9 @@ namespace OrleansGeo.Expressions;
 /// <param name="context">Literals such as 'now' and those with a named time zone need it.</param>
 internal sealed class Resolver(EvaluationContext context)
 {
+    /// <summary>The traits of all functions that were resolved. A cast to regclass reads definitions too.</summary>
+    public FunctionTraits UsedTraits { get; private set; }
+
     /// <summary>Tells if the name is that of an aggregate.</summary>
     public static bool IsAggregate(string name) => FunctionCatalog.BuiltIn.Find(name).Any(routine => routine is AggregateFunction);
 
@@ -39,6 +42,7 @@ internal sealed class Resolver(EvaluationContext context)
             throw new SqlException(SqlStates.CannotCoerce, $"cannot cast type {operand.Type.Name} to {type.Name}");
         }
 
+        UsedTraits |= (type.Element ?? type).Kind == TypeKind.RegClass ? FunctionTraits.ReadsDefinitions : FunctionTraits.None;
         if (operand is Constant { Type.Kind: TypeKind.Unknown, Value: var literal })
         {
             var plain = type.WithoutModifiers;
@@ -248,6 +252,7 @@ internal sealed class Resolver(EvaluationContext context)
         string name, ImmutableArray<Expression> arguments)
     {
         var (routine, parameters, result) = Overloads.Choose(name, [.. arguments.Select(argument => argument.Type)], isOperator: false);
+        UsedTraits |= routine.Traits;
         return (routine, Pass(arguments, parameters), result);
     }
 

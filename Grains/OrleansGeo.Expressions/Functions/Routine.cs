@@ -11,6 +11,12 @@ internal enum FunctionTraits
 
     /// <summary>The last parameter takes one argument or more.</summary>
     Variadic = 8,
+
+    /// <summary>The function is stable, and needs the database, the user or the settings of a statement.</summary>
+    ReadsSession = 16,
+
+    /// <summary>The function is stable, and its result changes with the definitions of tables or databases.</summary>
+    ReadsDefinitions = 32,
 }
 
 /// <summary>The arguments of one call. The caller reuses the array, so a body must not keep it.</summary>
@@ -40,6 +46,8 @@ internal abstract class Routine(string name, ImmutableArray<SqlType> parameters,
 
     public SqlType Result => result;
 
+    public FunctionTraits Traits => traits;
+
     public bool IsOperator => !char.IsAsciiLetter(name[0]);
 
     public bool IsStrict => (traits & FunctionTraits.AcceptsNulls) == FunctionTraits.None;
@@ -47,7 +55,8 @@ internal abstract class Routine(string name, ImmutableArray<SqlType> parameters,
     public bool IsVariadic => (traits & FunctionTraits.Variadic) != FunctionTraits.None;
 
     public Volatility Volatility => traits.HasFlag(FunctionTraits.Volatile) ? Volatility.Volatile
-        : traits.HasFlag(FunctionTraits.Stable) ? Volatility.Stable : Volatility.Immutable;
+        : (traits & (FunctionTraits.Stable | FunctionTraits.ReadsSession | FunctionTraits.ReadsDefinitions)) != FunctionTraits.None
+            ? Volatility.Stable : Volatility.Immutable;
 
     public SqlType ParameterAt(int index) => parameters[Math.Min(index, parameters.Length - 1)];
 

@@ -96,7 +96,7 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
             throw SqlException.Unsupported($"a column of the type char with more than {PaddedCharsMax} characters"),
         TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Time or TypeKind.Interval => DatumType.String,
         TypeKind.Jsonb => DatumType.Json,
-        TypeKind.Array when StorageOf(type.Element!) != DatumType.Json => DatumType.Json,
+        TypeKind.Array when !type.IsVector && StorageOf(type.Element!) != DatumType.Json => DatumType.Json,
         _ => throw SqlException.Unsupported($"a column of the type {type.Name}"),
     };
 

@@ -57,9 +57,9 @@ internal sealed record Cast(Expression Operand, SqlType Type, bool Truncates = f
 {
     public override ImmutableArray<Expression> Children => [Operand];
 
-    /// <summary>The text of a time can be "now".</summary>
-    public override Volatility OwnVolatility =>
-        (Operand.Type.Element ?? Operand.Type).IsString && (Type.Element ?? Type).Kind is >= TypeKind.Date and <= TypeKind.TimestampTz
+    /// <summary>The text of a time can be "now", and a regclass has the present name of its relation.</summary>
+    public override Volatility OwnVolatility => (Type.Element ?? Type).Kind is var kind && (kind == TypeKind.RegClass
+        || ((Operand.Type.Element ?? Operand.Type).IsString && kind is >= TypeKind.Date and <= TypeKind.TimestampTz))
             ? Volatility.Stable : Volatility.Immutable;
 
     public override Expression WithChildren(ImmutableArray<Expression> children) => this with { Operand = children[0] };

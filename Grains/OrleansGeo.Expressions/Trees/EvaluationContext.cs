@@ -45,6 +45,18 @@ internal sealed class EvaluationContext
 
     public string GatewayRegion { get; init; } = "";
 
+    /// <summary>The result of current_database().</summary>
+    public string Database { get; init; } = "";
+
+    /// <summary>The result of current_user, and the owner of all objects in the system tables.</summary>
+    public string User { get; init; } = "geo";
+
+    /// <summary>Returns the value of a setting for current_setting, or null if there is no such setting.</summary>
+    public Func<string, string?> Settings { get; init; } = static _ => null;
+
+    /// <summary>Null where no statement runs, as in a check or at a replica.</summary>
+    public ISystemCatalog? Catalog { get; init; }
+
     /// <summary>The limit of <see cref="WorkBytes"/> for one evaluation.</summary>
     public long EvaluationBytesMax { get; init; } = ValueLimits.StepsMax;
 

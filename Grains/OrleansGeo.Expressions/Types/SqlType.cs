@@ -25,6 +25,26 @@ internal enum TypeKind
 
     /// <summary>The result of pg_typeof.</summary>
     RegType,
+
+    // No column can have the kinds from RegType to Void. They occur in the system tables.
+
+    /// <summary>The value is a number from 0 to 2^32 - 1, as for <see cref="Xid"/> and the kinds that begin with Reg.</summary>
+    Oid,
+    Xid,
+
+    /// <summary>The value also has the name of the relation, as its reference.</summary>
+    RegClass,
+    RegNamespace,
+    RegProc,
+
+    /// <summary>A text of at most 63 bytes.</summary>
+    Name,
+
+    /// <summary>The type "char". The value is a text of at most one ASCII character.</summary>
+    Letter,
+
+    /// <summary>The result of a function that returns nothing. The value is an empty text.</summary>
+    Void,
     Array,
 
     // The kinds below occur only in the signatures of functions.
@@ -62,6 +82,16 @@ internal sealed record SqlType(TypeKind Kind)
     public static readonly SqlType Interval = new(TypeKind.Interval);
     public static readonly SqlType Jsonb = new(TypeKind.Jsonb);
     public static readonly SqlType RegType = new(TypeKind.RegType);
+    public static readonly SqlType Oid = new(TypeKind.Oid);
+    public static readonly SqlType Xid = new(TypeKind.Xid);
+    public static readonly SqlType RegClass = new(TypeKind.RegClass);
+    public static readonly SqlType RegNamespace = new(TypeKind.RegNamespace);
+    public static readonly SqlType RegProc = new(TypeKind.RegProc);
+    public static readonly SqlType Identifier = new(TypeKind.Name);
+    public static readonly SqlType Letter = new(TypeKind.Letter);
+    public static readonly SqlType Void = new(TypeKind.Void);
+    public static readonly SqlType Int2Vector = new(TypeKind.Array) { Element = SmallInt, IsVector = true };
+    public static readonly SqlType OidVector = new(TypeKind.Array) { Element = Oid, IsVector = true };
 
     /// <summary>A parameter that takes each argument as it is, also an unknown literal.</summary>
     public static readonly SqlType Any = new(TypeKind.Any);
@@ -83,11 +113,17 @@ internal sealed record SqlType(TypeKind Kind)
     /// <summary>The type of an array's elements, with its modifiers.</summary>
     public SqlType? Element { get; init; }
 
+    /// <summary>Whether this is int2vector or oidvector: an array that begins at 0, and whose text is like "1 2".</summary>
+    public bool IsVector { get; init; }
+
+    /// <summary>The subscript of the first element of an array.</summary>
+    public int LowerBound => IsVector ? 0 : 1;
+
     public bool IsInteger => Kind is TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt;
 
     public bool IsFloat => Kind is TypeKind.Real or TypeKind.Double;
 
-    public bool IsString => Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Char;
+    public bool IsString => Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Name;
 
     public bool HasModifiers => Length is not null || Precision is not null || Element is { HasModifiers: true };
 
@@ -112,7 +148,7 @@ internal sealed record SqlType(TypeKind Kind)
     /// <summary>Tells if values of both types can be compared and hashed together without a cast.</summary>
     public bool SharesBehaviorWith(SqlType other) =>
         (IsInteger && other.IsInteger) || (IsFloat && other.IsFloat)
-        || (Kind is TypeKind.Text or TypeKind.VarChar && other.Kind is TypeKind.Text or TypeKind.VarChar)
+        || (IsString && other.IsString && Kind != TypeKind.Char && other.Kind != TypeKind.Char)
         || (Kind == other.Kind && (Element is null || Element.SharesBehaviorWith(other.Element!)));
 
     public int Compare(SqlValue left, SqlValue right) => Behavior.Compare(left, right);

@@ -8,8 +8,9 @@ internal static class TypeBehaviors
 
     private static readonly TypeBehavior[] s_ofArrays = [.. s_ofScalars.Select(CreateArray)];
 
-    public static TypeBehavior Of(SqlType type) =>
-        type.Element is { } element ? s_ofArrays[(int)element.Kind] : s_ofScalars[(int)type.Kind];
+    public static TypeBehavior Of(SqlType type) => type.Element is not { } element ? s_ofScalars[(int)type.Kind]
+        : type.IsVector ? new VectorBehavior(Of(element))
+        : s_ofArrays[(int)element.Kind];
 
     private static TypeBehavior Create(TypeKind kind) => kind switch
     {
@@ -21,7 +22,16 @@ internal static class TypeBehaviors
         TypeKind.Numeric => new NumericBehavior(),
         TypeKind.Bytea => new ByteaBehavior(),
         TypeKind.Uuid => new UuidBehavior(),
+
+        // Types of the system tables.
         TypeKind.RegType => new RegTypeBehavior(),
+        TypeKind.Oid or TypeKind.Xid => new OidBehavior(new(kind)),
+        TypeKind.RegClass => new RegClassBehavior(),
+        TypeKind.RegNamespace => new ListedOidBehavior(new(kind), BuiltInObjects.Schemas, "schema", SqlStates.UndefinedSchema),
+        TypeKind.RegProc => new ListedOidBehavior(new(kind), BuiltInObjects.Functions, "function", SqlStates.UndefinedFunction),
+        TypeKind.Name => new ShortTextBehavior(Identifiers.BytesMax),
+        TypeKind.Letter => new ShortTextBehavior(bytesMax: 1),
+        TypeKind.Void => new ShortTextBehavior(bytesMax: 0),
 
         // Types of time and JSON.
         TypeKind.Date => new DateBehavior(),

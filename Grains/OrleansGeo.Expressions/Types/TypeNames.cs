@@ -16,27 +16,33 @@ internal static class TypeNames
         ("character", "bpchar", 1042, 1014), ("bytea", "bytea", 17, 1001), ("uuid", "uuid", 2950, 2951), ("date", "date", 1082, 1182),
         ("time without time zone", "time", 1083, 1183), ("timestamp without time zone", "timestamp", 1114, 1115),
         ("timestamp with time zone", "timestamptz", 1184, 1185), ("interval", "interval", 1186, 1187), ("jsonb", "jsonb", 3802, 3807),
-        ("regtype", "regtype", 2206, 2211),
+        ("regtype", "regtype", 2206, 2211), ("oid", "oid", 26, 1028), ("xid", "xid", 28, 1011), ("regclass", "regclass", 2205, 2210),
+        ("regnamespace", "regnamespace", 4089, 4090), ("regproc", "regproc", 24, 1008), ("name", "name", 19, 1003),
+        ("\"char\"", "char", 18, 1002), ("void", "void", 2278, 0),
     ];
+
+    private static readonly (SqlType Type, string Name, int Oid)[] s_vectors =
+        [(SqlType.Int2Vector, "int2vector", 22), (SqlType.OidVector, "oidvector", 30)];
 
     private static readonly string[] s_unsupported =
     [
-        "aclitem", "bit", "bit varying", "box", "cid", "cidr", "circle", "cstring", "datemultirange", "daterange", "inet", "int2vector",
+        "aclitem", "bit", "bit varying", "box", "cid", "cidr", "circle", "cstring", "datemultirange", "daterange", "inet",
         "int4multirange", "int4range", "int8multirange", "int8range", "jsonpath", "line", "lseg", "macaddr", "macaddr8", "money",
-        "name", "nummultirange", "numrange", "oid", "oidvector", "path", "pg_lsn", "pg_snapshot", "point", "polygon", "record",
-        "refcursor", "regclass", "regcollation", "regconfig", "regdictionary", "regnamespace", "regoper", "regoperator", "regproc",
+        "nummultirange", "numrange", "path", "pg_lsn", "pg_snapshot", "point", "polygon", "record",
+        "refcursor", "regcollation", "regconfig", "regdictionary", "regoper", "regoperator",
         "regprocedure", "regrole", "tid", "time with time zone", "timetz", "tsmultirange", "tsquery", "tsrange", "tstzmultirange",
-        "tstzrange", "tsvector", "txid_snapshot", "unknown", "varbit", "void", "xid", "xid8", "xml",
+        "tstzrange", "tsvector", "txid_snapshot", "unknown", "varbit", "xid8", "xml",
     ];
 
-    public static string Short(SqlType type) => s_types[(int)(type.Element ?? type).Kind].Short;
+    public static string Short(SqlType type) => type.IsVector ? Display(type) : s_types[(int)(type.Element ?? type).Kind].Short;
 
-    public static int Oid(SqlType type) => type.Element is { } element ? s_types[(int)element.Kind].ArrayOid : s_types[(int)type.Kind].Oid;
+    public static int Oid(SqlType type) => type.IsVector ? Array.Find(s_vectors, vector => vector.Type == type).Oid
+        : type.Element is { } element ? s_types[(int)element.Kind].ArrayOid : s_types[(int)type.Kind].Oid;
 
     public static SqlType? FindByOid(long oid) =>
-        Array.FindIndex(s_types, type => type.Oid == oid || type.ArrayOid == oid) is >= 0 and var index
+        Array.FindIndex(s_types, type => type.Oid == oid || type.ArrayOid == oid) is >= 0 and var index && oid != 0
             ? s_types[index].Oid == oid ? new((TypeKind)index) : new SqlType((TypeKind)index).ToArray()
-            : null;
+            : Array.Find(s_vectors, vector => vector.Oid == oid).Type;
 
     /// <summary>Returns the type that has this name in pg_type, or null.</summary>
     public static SqlType? FindByShortName(string name) =>
@@ -46,7 +52,8 @@ internal static class TypeNames
     {
         if (type.Kind >= TypeKind.Array)
         {
-            return type.Element is { } element ? Display(element) + "[]" : type.Kind.ToString().ToLowerInvariant();
+            return type.IsVector ? Array.Find(s_vectors, vector => vector.Type == type).Name
+                : type.Element is { } element ? Display(element) + "[]" : type.Kind.ToString().ToLowerInvariant();
         }
 
         var name = s_types[(int)type.Kind].Display;
@@ -76,6 +83,7 @@ internal static class TypeNames
             "char varying" or "nchar varying" or "national character varying" or "national char varying" => SqlType.VarChar,
             "char" or "character" or "nchar" or "national character" or "national char" => SqlType.Char with { Length = 1 },
             _ when Array.FindIndex(s_types, known => known.Display == name) is > 0 and var index => new((TypeKind)index),
+            _ when Array.Find(s_vectors, vector => vector.Name == name).Type is { } vector => vector,
             ['_', .. var element] when FindByShortName(element) is { } found && modifiers.IsEmpty => found.ToArray(),
             _ => FindByShortName(name) ?? throw (s_unsupported.Contains(name) ? SqlException.Unsupported($"the type {name}")
                 : new SqlException(SqlStates.UndefinedObject, $"type \"{name}\" does not exist")),

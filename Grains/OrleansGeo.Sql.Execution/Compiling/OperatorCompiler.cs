@@ -30,6 +30,7 @@ internal sealed class OperatorCompiler
         var compiled = node switch
         {
             ScanNode scan => CompileScan(scan, outer),
+            SystemScanNode scan => new SystemScanOperator(context => scan.Table.Read(context, scan.Positions)),
             ValuesNode values when values.Rows.All(row => row.All(value => value is Constant)) =>
                 new ConstantRowsOperator([.. values.Rows.Select(row => row.Select(value => ((Constant)value).Value).ToArray())]),
             ValuesNode values => new ValuesOperator([.. values.Rows.Select(row => Calculate(row, [], outer))]),

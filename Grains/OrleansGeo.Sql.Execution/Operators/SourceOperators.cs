@@ -47,6 +47,19 @@ internal sealed class CopyOperator(CopyLayout layout) : Operator
     }
 }
 
+/// <summary>Computes the rows of a system table, only as far as they are needed.</summary>
+internal sealed class SystemScanOperator(Func<EvaluationContext, IEnumerable<SqlValue[]>> read) : Operator
+{
+    public override async IAsyncEnumerable<Batch> RunAsync(Frame frame, int goal)
+    {
+        foreach (var rows in read(frame.Run.Context).Chunk(BatchRowsMax))
+        {
+            await frame.Run.SpendAsync(rows.Sum(MemoryBudget.BytesOf) + (rows.Length * StatementRun.RowWorkBytes));
+            yield return [.. rows];
+        }
+    }
+}
+
 /// <summary>Runs table functions side by side, only as far as their rows are needed.</summary>
 /// <param name="arguments">The arguments of each call.</param>
 internal sealed class TableFunctionOperator(TableCall[] calls, Calculation[] arguments, bool hasOrdinality) : Operator

@@ -28,6 +28,7 @@ internal static class Binder
             SequenceTables = [.. binding.SequenceTables.Values],
             SetsSequences = binding.SetsSequences,
             LocksRows = binding.LocksRows,
+            ReadsDefinitions = binding.Resolver.UsedTraits.HasFlag(FunctionTraits.ReadsDefinitions),
         };
     }
 

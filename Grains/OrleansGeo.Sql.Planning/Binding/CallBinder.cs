@@ -64,6 +64,9 @@ internal static class CallBinder
             "current_timestamp" => Now("timestamptz"),
             "localtimestamp" => Now("timestamp"),
             "localtime" => Now("time"),
+            "current_user" or "current_role" or "session_user" or "user" => resolver.Function("current_user"),
+            "current_catalog" => resolver.Function("current_database"),
+            "current_schema" => resolver.Function("current_schema"),
             _ => throw SqlException.Unsupported(call.Keyword.ToUpperInvariant()),
         };
 

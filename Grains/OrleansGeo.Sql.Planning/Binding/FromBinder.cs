@@ -60,17 +60,26 @@ internal static class FromBinder
     {
         if (syntax.Schema is null && CommonTable.TryRead(syntax.Name, scope) is { } common)
             return new(common, [Expose(syntax.Name.Text, common.Columns, syntax.Alias, scope, syntax.Offset)]);
+        if (TableResolution.FindSystem(syntax, scope.Statement.Catalog) is { } system)
+            return BindSystemTable(system, syntax, scope);
         var table = TableResolution.Find(syntax, scope.Statement.Catalog);
         ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
         var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset, table) with
         {
-            IsTable = syntax.Alias is null,
+            Schema = syntax.Alias is null ? TableResolution.Schema : null,
             NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,
         };
         ImmutableArray<int> primaryKey = [.. (table.AddedPrimaryKey ?? table.PrimaryKey).Select(position => columns[position].Id)];
         foreach (var column in columns)
             scope.Columns[column.Id] = scope.Columns[column.Id] with { PrimaryKey = primaryKey };
         return new(new ScanNode(table, syntax.Alias?.Name.Text ?? table.Name, columns), [relation]);
+    }
+
+    private static BoundFrom BindSystemTable(SystemTable table, TableSyntax syntax, Scope scope)
+    {
+        ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
+        var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset);
+        return new(new SystemScanNode(table, columns), [relation with { Schema = syntax.Alias is null ? table.Schema : null }]);
     }
 
     private static BoundFrom BindDerived(DerivedTableSyntax syntax, Scope scope)

@@ -99,7 +99,7 @@ internal static class NameResolution
     {
         var name = qualifier[^1];
         var found = FindRelation(name, scope);
-        return found is not null && (qualifier.Length == 1 || (found.IsTable && qualifier[0].Text == TableResolution.Schema))
+        return found is not null && (qualifier.Length == 1 || qualifier[0].Text == found.Schema)
             ? found
             : throw new SqlException(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{name.Text}\"", qualifier[0].Offset);
     }

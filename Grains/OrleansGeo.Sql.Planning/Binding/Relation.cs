@@ -13,8 +13,8 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
 {
     private readonly ILookup<string, NamedValue> _byName = Columns.ToLookup(column => column.Name, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Whether the relation is a table under its own name, so that a schema may qualify it.</summary>
-    public bool IsTable { get; init; }
+    /// <summary>The schema that may qualify the name; null unless the relation is a table under its own name.</summary>
+    public string? Schema { get; init; }
 
     /// <summary>Whether its columns need its name, because a join with USING offers them instead.</summary>
     public bool NeedsQualifier { get; init; }

@@ -28,7 +28,7 @@ internal static class ResultNames
 
     private static string FallbackName(ExpressionSyntax syntax) => syntax switch
     {
-        CastSyntax cast => cast.Type.Name,
+        CastSyntax cast => cast.Type.Name.Trim('"'),
         CaseSyntax => "case",
         CollateSyntax collate => FallbackName(collate.Operand),
         SubscriptSyntax subscript => FallbackName(subscript.Operand),

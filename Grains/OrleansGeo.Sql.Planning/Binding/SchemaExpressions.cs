@@ -38,8 +38,14 @@ internal static class SchemaExpressions
 
     /// <summary>Binds the default of a column, with the cast to its type.</summary>
     /// <exception cref="SqlException">The expression is wrong.</exception>
-    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context) =>
-        ExpressionBinder.BindAs(value, Scope.Outermost(new(catalog: null, [], context)) with { Clause = s_default }, type, "DEFAULT");
+    public static Expression BindDefault(ExpressionSyntax value, SqlType type, EvaluationContext context)
+    {
+        // Writes without SQL compute defaults too.
+        var scope = Scope.Outermost(new(catalog: null, [], context)) with { Clause = s_default };
+        var bound = ExpressionBinder.BindAs(value, scope, type, "DEFAULT");
+        return (scope.Resolver.UsedTraits & (FunctionTraits.ReadsSession | FunctionTraits.ReadsDefinitions)) == FunctionTraits.None ? bound
+            : throw SqlException.Unsupported("a default that reads the session or the system tables", value.Offset);
+    }
 
     private static T Whole<T>(string text, Func<TokenCursor, T> parse)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using OrleansGeo.Sql.Planning.Catalog;
 using OrleansGeo.Sql.Planning.Plans;
 using OrleansGeo.Sql.Planning.Syntax;
@@ -17,7 +16,7 @@ internal static class SequenceBinder
     {
         { Name: "pg_get_serial_sequence" } => new Constant(
             FindOwned(call, scope) is { } found
-                ? SqlValue.Text($"{TableResolution.Schema}.{Quote(SequenceCall.NameOf(found.Table, found.Column))}") : default,
+                ? SqlValue.Text($"{TableResolution.Schema}.{Identifiers.Quote(SequenceCall.NameOf(found.Table, found.Column))}") : default,
             SqlType.Text),
         { Name: "nextval", Arguments.Length: 1 } or { Name: "setval", Arguments.Length: 2 or 3 } => BindChange(call, scope),
         { Name: "nextval" or "setval" } => throw Missing(call),
@@ -53,7 +52,7 @@ internal static class SequenceBinder
             throw Missing(call);
         if ((BindName(call, first, scope), BindName(call, second, scope)) is not ({ } tableName, { } columnName))
             return null;
-        var table = TableResolution.Find(ParseName(tableName, first.Offset), scope.Statement.Catalog);
+        var table = TableResolution.Find(RelationNames.Parse(tableName, first.Offset), scope.Statement.Catalog);
         var column = WriteTarget.FindColumn(table, new(columnName, IsQuoted: true, second.Offset));
         return table.Columns[column].Default is ColumnDefault.Sequence ? (table, column) : null;
     }
@@ -63,7 +62,9 @@ internal static class SequenceBinder
         var syntax = call.Arguments[0] is CastSyntax { Type: { Name: "regclass", IsArray: false } } cast ? cast.Operand : call.Arguments[0];
         if (BindName(call, syntax, scope) is not { } text)
             return null;
-        var (name, catalog) = (ParseName(text, syntax.Offset).Name.Text, scope.Statement.Catalog!);
+        var (parsed, catalog) = (RelationNames.Parse(text, syntax.Offset), scope.Statement.Catalog!);
+        var name = parsed.Schema is null or { Text: TableResolution.Schema } ? parsed.Name.Text
+            : $"{parsed.Schema?.Text}.{parsed.Name.Text}";
         return FindOwners(name, catalog).ToList() switch
         {
             [var single] => single,
@@ -97,45 +98,6 @@ internal static class SequenceBinder
         var value = scope.Statement.Evaluate(name, syntax.Offset);
         return value.IsNull ? null : value.AsText;
     }
-
-    // The rules of names in a statement, except that no word is reserved and no name is cut.
-    private static TableSyntax ParseName(string text, int offset)
-    {
-        var (parts, next) = (new List<Identifier>(), 0);
-        text = text.Trim();
-        do
-        {
-            var (part, isQuoted) = (new StringBuilder(), next < text.Length && text[next] == '"');
-            var isOpen = false;
-            for (; next < text.Length && (isOpen || text[next] != '.'); next++)
-            {
-                if (!isQuoted)
-                    part.Append(char.IsAsciiLetterUpper(text[next]) ? char.ToLowerInvariant(text[next]) : text[next]);
-                else if (text[next] != '"')
-                    part.Append(isOpen ? text[next] : throw InvalidName(offset));
-                else if ((isOpen = !isOpen) && next > 0 && text[next - 1] == '"')
-                    part.Append('"');
-            }
-
-            var name = isQuoted ? part.ToString() : part.ToString().Trim();
-            parts.Add(isOpen || name.Length == 0 ? throw InvalidName(offset) : new(name, isQuoted, offset));
-        }
-        while (next++ < text.Length);
-        return parts switch
-        {
-            [var single] => new(null, single, offset),
-            [{ Text: TableResolution.Schema } schema, var last] => new(schema, last, offset),
-            [var schema, _] => throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist", offset),
-            _ => throw SqlException.Unsupported("a name with a database", offset),
-        };
-    }
-
-    private static string Quote(string name) =>
-        !char.IsAsciiDigit(name[0]) && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
-            ? name
-            : $"\"{name.Replace("\"", "\"\"")}\"";
-
-    private static SqlException InvalidName(int offset) => new(SqlStates.InvalidName, "invalid name syntax", offset);
 
     private static SqlException Missing(CallSyntax call) =>
         new(SqlStates.UndefinedFunction, $"function {call.Name} with these arguments does not exist", call.Offset);

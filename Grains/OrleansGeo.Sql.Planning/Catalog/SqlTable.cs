@@ -5,6 +5,9 @@ internal interface ISqlCatalog
 {
     /// <summary>Returns the table with exactly this name, or null.</summary>
     SqlTable? FindTable(string name);
+
+    /// <summary>Returns a table of pg_catalog or information_schema, or null.</summary>
+    SystemTable? FindSystemTable(string schema, string name) => null;
 }
 
 internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)

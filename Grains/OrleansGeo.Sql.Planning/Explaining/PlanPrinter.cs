@@ -67,6 +67,7 @@ internal sealed class PlanPrinter
         ScanNode scan => $"Scan {scan.Table.Name}{(scan.Alias == scan.Table.Name ? "" : $" {scan.Alias}")} by "
             + (scan.Access.Index is { } index ? $"index {index.Name}" : "primary key"),
         ValuesNode values => $"Values: {values.Rows.Length} {(values.Rows.Length == 1 ? "row" : "rows")}",
+        SystemScanNode scan => $"System table {scan.Table.Name}",
         TableFunctionNode => "Table function",
         CopyNode => "Data of COPY",
         FilterNode => "Filter",

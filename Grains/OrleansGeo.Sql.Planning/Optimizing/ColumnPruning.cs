@@ -39,6 +39,11 @@ internal sealed class ColumnPruning
             Output = [.. scan.Output.Where(IsNeeded)],
             Positions = [.. scan.Positions.Where((_, index) => IsNeeded(scan.Output[index]))],
         },
+        SystemScanNode scan => scan with
+        {
+            Output = [.. scan.Output.Where(IsNeeded)],
+            Positions = [.. scan.Positions.Where((_, index) => IsNeeded(scan.Output[index]))],
+        },
         ProjectNode project => project with
         {
             Items = [.. project.Items.Where(item => IsNeeded(item.Column) || SequenceCall.IsIn(item.Value))],

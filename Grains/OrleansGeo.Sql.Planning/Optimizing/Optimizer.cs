@@ -25,7 +25,7 @@ internal static class Optimizer
         }
 
         plan = new ConstantFolding().Apply(plan);
-        plan = RewriteBottomUp(plan, node => LateProjection.Apply(SemiJoins.Apply(JoinForms.Apply(node))));
+        plan = RewriteBottomUp(plan, node => LateProjection.Apply(SemiJoins.Apply(JoinForms.Apply(CompositeTypeJoins.Apply(node)))));
         plan = RewriteBottomUp(plan, FilterPushdown.Apply);
         plan = new ColumnPruning().Apply(plan);
         return PhysicalPlanner.PlanStatement(plan);

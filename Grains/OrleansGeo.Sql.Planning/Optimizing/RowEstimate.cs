@@ -23,7 +23,7 @@ internal static class RowEstimate
         {
             ValuesNode { Rows.Length: <= 1 } or AggregateNode { Keys.IsEmpty: true } => Reach.One,
             ValuesNode or TableFunctionNode or WorkTableNode or LimitNode { Count: not null } => Reach.Few,
-            CteScanNode or CopyNode => Reach.Range,
+            CteScanNode or CopyNode or SystemScanNode => Reach.Range,
             FilterNode filter => Min(Of(filter.Input), Reach.Filtered),
             UnaryNode unary => Of(unary.Input),
             WithNode with => Of(with.Body),

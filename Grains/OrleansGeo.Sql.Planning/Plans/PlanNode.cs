@@ -60,4 +60,7 @@ internal sealed record BoundQuery(PlanNode Root, ImmutableArray<PlanColumn> Colu
 
     /// <summary>Whether the statement has FOR UPDATE or FOR SHARE.</summary>
     public bool LocksRows { get; init; }
+
+    /// <summary>Whether an expression has <see cref="FunctionTraits.ReadsDefinitions"/>.</summary>
+    public bool ReadsDefinitions { get; init; }
 }

@@ -38,6 +38,17 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
     }
 }
 
+/// <summary>Computes the rows of a system table.</summary>
+internal sealed record SystemScanNode(SystemTable Table, ImmutableArray<PlanColumn> Output) : PlanNode
+{
+    /// <summary>The position in the table of each column of <see cref="Output"/>.</summary>
+    public ImmutableArray<int> Positions { get; init; } = [.. Enumerable.Range(0, Output.Length)];
+
+    public override ImmutableArray<PlanColumn> Columns => Output;
+
+    public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) => this;
+}
+
 /// <summary>Rows of expressions, which have the types of the columns. A query without FROM has one row without columns.</summary>
 internal sealed record ValuesNode(ImmutableArray<PlanColumn> Output, ImmutableArray<ImmutableArray<Expression>> Rows) : PlanNode
 {

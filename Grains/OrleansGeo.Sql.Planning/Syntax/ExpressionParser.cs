@@ -132,8 +132,8 @@ internal static class ExpressionParser
                 tokens.Expect("time", "zone");
                 return new CallSyntax("timezone", [ParseAbove(tokens, precedence), left], token.Offset);
             case Precedence.Collate:
-                tokens.Accept("pg_catalog", ".");
-                return new CollateSyntax(left, tokens.TakeName().Text, token.Offset);
+                var collation = tokens.Accept("pg_catalog", ".") ? tokens.TakeLabel() : tokens.TakeName();
+                return new CollateSyntax(left, collation.Text, token.Offset);
             case Precedence.Cast:
                 return new CastSyntax(left, TypeParser.Parse(tokens), token.Offset);
             default:

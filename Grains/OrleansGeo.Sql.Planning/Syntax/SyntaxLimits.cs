@@ -9,7 +9,7 @@ internal static class SyntaxLimits
     public const int TokensMax = 250_000;
 
     /// <summary>Longer names are cut, as in PostgreSQL.</summary>
-    public const int NameBytesMax = 63;
+    public const int NameBytesMax = Identifiers.BytesMax;
 
     public const int ParametersMax = 65_535;
 }

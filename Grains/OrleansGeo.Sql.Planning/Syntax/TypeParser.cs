@@ -78,7 +78,7 @@ internal static class TypeParser
         {
             var first = tokens.Take();
             var name = tokens.Accept(".") ? BuiltInSchema.Resolve(first, tokens.TakeLabel().Text) : first.Text;
-            return name == "char" ? throw SqlException.Unsupported("the type \"char\"", offset) : Named(name, ParseModifiers(tokens));
+            return Named(name == "char" ? SqlType.Letter.Name : name, ParseModifiers(tokens));
         }
         if (tokens.Accept("national") && tokens.Current.Word is not ("character" or "char"))
             throw tokens.Unexpected();

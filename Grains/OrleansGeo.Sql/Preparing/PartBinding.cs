@@ -71,7 +71,12 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// <exception cref="SqlException">The statement is wrong.</exception>
     public SqlDescription Describe()
     {
-        var context = new EvaluationContext { TimeZones = SystemTimeZones.Instance, ParameterCasts = new(ParameterTypes.Length) };
+        var context = new EvaluationContext
+        {
+            TimeZones = SystemTimeZones.Instance,
+            ParameterCasts = new(ParameterTypes.Length),
+            Catalog = new CatalogSnapshot(node.View, request.Database, request.Sql.Rights),
+        };
         var query =
             new PreparedQuery(part.Statements[0], CatalogAt(ReadBound.Strong), ParameterTypes, context, new() { Optimizes = false });
         var columns = query.Copy is null ? query.Columns : [];
@@ -96,6 +101,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             TimeZones = SystemTimeZones.Instance,
             GatewayRegion = node.GatewayRegion,
             CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
+            Database = request.Database,
+            Catalog = new CatalogSnapshot(node.View, request.Database, request.Sql.Rights),
         };
         context.Parameters = StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);
         return context;

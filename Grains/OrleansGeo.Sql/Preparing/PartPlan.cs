@@ -27,7 +27,8 @@ internal sealed class PartPlan
         SetsSequences = Queries.Any(static query => query.SetsSequences);
         LocksRows = Queries.Any(static query => query.LocksRows);
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
-        IsLight = PlanWeight.AreLight(Queries);
+        ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions);
+        IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
         IsBlindUpdate = IsLight && BlindUpdate.Fits(Queries);
     }
 
@@ -59,6 +60,9 @@ internal sealed class PartPlan
 
     /// <summary>True if the statements cannot run on stale rows.</summary>
     public bool NeedsPresent { get; }
+
+    /// <summary>See <see cref="PreparedQuery.ReadsDefinitions"/>.</summary>
+    public bool ReadsDefinitions { get; }
 
     /// <summary>See <see cref="PlanWeight.AreLight"/>.</summary>
     public bool IsLight { get; }

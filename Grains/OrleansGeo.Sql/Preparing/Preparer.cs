@@ -8,6 +8,9 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
 {
+    /// <summary>Planted bug: the system tables show the node's view as it is.</summary>
+    public const string BugTrustsOldView = "sql.system-tables-trust-old-view";
+
     private const int KeptCharsMax = 4 << 10;
     private const int GenerationSize = 256;
 
@@ -44,7 +47,7 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
     /// <exception cref="StoreFailedException">The database does not exist, or the catalog could not be read.</exception>
     public ValueTask<PreparedPart> PrepareAsync(PartRequest request) =>
-        WithCatalogAsync(request, static (preparer, part) => preparer.BindAsync(part));
+        WithCatalogAsync(request, static (preparer, part) => preparer.BindWithDefinitionsAsync(part));
 
     /// <summary>Returns the types of the parameters and of the result of one statement. It fails like <see cref="PrepareAsync"/>.</summary>
     public ValueTask<SqlDescription> DescribeAsync(PartRequest request) => WithCatalogAsync(
@@ -52,7 +55,7 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
 
     /// <summary>Returns null if statements can be executed in a database.</summary>
     public async ValueTask<GeoError?> RefusalOfDatabaseAsync(RequestState scope, string database) =>
-        (await catalog.DatabaseAsync(scope, database)).Error;
+        database == CatalogSnapshot.DefaultDatabase ? null : (await catalog.DatabaseAsync(scope, database)).Error;
 
     private async ValueTask<T> WithCatalogAsync<T>(PartRequest request, Func<Preparer, PartRequest, ValueTask<T>> bind)
     {
@@ -89,6 +92,21 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
     {
         Bound: ReadBound.StrongRead or ReadBound.Bounded, Sql: { Text.Length: <= KeptCharsMax, Parameters.Length: <= KeptCharsMax },
     } && request.Part.Queries.All(static statement => statement is QueryStatement { AsOfSystemTime: null });
+
+    // No range checks the schema version for a system table, so the node must first learn of all changes that have returned.
+    private async ValueTask<PreparedPart> BindWithDefinitionsAsync(PartRequest request)
+    {
+        var known = core.View;
+        var prepared = await BindAsync(request);
+        if (!prepared.Plan.ReadsDefinitions || FixedTimestampReads.IsLocalOnly(prepared.Bound) || PlantedBug.Is(BugTrustsOldView))
+        {
+            return prepared;
+        }
+
+        return await core.RefreshSystemAsync(request.Scope) is { } late ? throw new StoreFailedException(late)
+            : ReferenceEquals(known.Tables, core.View.Tables) && ReferenceEquals(known.Databases, core.View.Databases) ? prepared
+            : await BindAsync(request);
+    }
 
     private (PartBinding Binding, NodeFacts Node) BindingOf(PartRequest request)
     {

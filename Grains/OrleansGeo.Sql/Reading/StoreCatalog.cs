@@ -25,6 +25,8 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         UnfinishedTables.IsName(name) || view.FindTable(new(database, name))?.Info is not { } table ? null
         : _used.GetValueOrDefault(table.Id) ?? (_used[table.Id] = Describe(table));
 
+    public SystemTable? FindSystemTable(string schema, string name) => SystemTables.Find(schema, name);
+
     private SqlTable Describe(TableInfo table)
     {
         var key = IndexOf(table, new("primary key", table.Spec.PrimaryKey, Unique: true));

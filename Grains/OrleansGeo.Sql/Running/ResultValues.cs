@@ -8,7 +8,7 @@ internal static class ResultValues
     /// <summary>Returns the conversion for the values of a type that are not null.</summary>
     public static Func<SqlValue, Datum> ConverterOf(SqlType type, EvaluationContext context)
     {
-        if (type.Kind == TypeKind.Array)
+        if (type is { Kind: TypeKind.Array, IsVector: false })
         {
             var toJson = ExpressionCompiler.Compile(new Resolver(context).Function("to_jsonb", new ColumnRef(0, type)), static _ => 0);
             return value => JsonOf(toJson([value], context)) ?? Datum.FromString(type.Format(value));
@@ -20,7 +20,8 @@ internal static class ResultValues
         }
 
         // A result keeps the padding of a char(n).
-        var stored = type.IsString || type.Kind is TypeKind.Unknown or TypeKind.RegType ? null : StoredType.Declared(type);
+        var stored = type.Kind is TypeKind.Oid or TypeKind.Xid ? StoredType.Of(DatumType.Int64)
+            : type.IsString || type.Kind is TypeKind.Unknown or >= TypeKind.RegType ? null : StoredType.Declared(type);
         return value => stored?.TryStore(value) is { } datum && HasAllDigits(datum, value) ? datum : Datum.FromString(type.Format(value));
     }
 

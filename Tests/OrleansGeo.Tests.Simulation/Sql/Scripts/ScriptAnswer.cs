@@ -36,9 +36,9 @@ internal sealed record ScriptAnswer(List<StatementResult> Results)
 
     private static string? TextOf(Datum value, string typeName)
     {
-        if (value.IsNull || value.Type == DatumType.String)
+        if (value.IsNull || value.Type is DatumType.String or DatumType.Int64)
         {
-            return value.IsNull ? null : value.AsString();
+            return value.IsNull ? null : value.ToString();
         }
 
         // Without a length, the name "character" would mean char(1).

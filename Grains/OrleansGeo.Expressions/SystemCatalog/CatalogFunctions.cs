@@ -1,0 +1,114 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>The functions that describe the objects of the system tables.</summary>
+internal static class CatalogFunctions
+{
+    private const FunctionTraits ReadsDefinitions = FunctionTraits.ReadsDefinitions;
+
+    private static readonly string[] s_sizeUnits = ["kB", "MB", "GB", "TB", "PB"];
+
+    public static ISystemCatalog CatalogOf(EvaluationContext context) =>
+        context.Catalog ?? throw SqlException.Unsupported("the name or definition of a relation in this place");
+
+    public static void AddTo(FunctionCatalog catalog)
+    {
+        var (oid, text) = (SqlType.Oid, SqlType.Text);
+        catalog.Add("format_type", [oid, SqlType.Integer], text, FormatType, FunctionTraits.AcceptsNulls);
+        catalog.Add("pg_type_is_visible", oid, SqlType.Boolean,
+            type => BuiltInObjects.FindType(type.AsInt64) is null ? default : SqlValue.True);
+        catalog.Add("quote_ident", text, text, name => SqlValue.Text(Identifiers.Quote(name.AsText)));
+        catalog.Add("pg_size_pretty", SqlType.BigInt, text, bytes => SqlValue.Text(FormatSize(bytes.AsInt64)));
+        AddDefinitions(catalog);
+        AddReceiveFunctions(catalog);
+        AddAbsentObjects(catalog);
+    }
+
+    private static void AddDefinitions(FunctionCatalog catalog)
+    {
+        var (oid, text, flag) = (SqlType.Oid, SqlType.Text, SqlType.Boolean);
+        Add("to_regclass", [text], SqlType.RegClass, (known, call) => ToRegClass(known, call[0].AsText));
+        Add("pg_table_is_visible", [oid], flag,
+            (known, call) => known.IsVisible(call[0].AsInt64) is { } visible ? SqlValue.Boolean(visible) : default);
+        Add("pg_get_indexdef", [oid], text, (known, call) => SqlValue.Text(known.DescribeIndex(call[0].AsInt64, 0, isPretty: false)));
+        Add("pg_get_indexdef", [oid, SqlType.Integer, flag], text,
+            (known, call) => SqlValue.Text(known.DescribeIndex(call[0].AsInt64, call[1].AsInt64, call[2].IsTrue)));
+        Add("pg_get_constraintdef", [oid], text,
+            (known, call) => SqlValue.Text(known.DescribeConstraint(call[0].AsInt64, isPretty: false)));
+        Add("pg_get_constraintdef", [oid, flag], text,
+            (known, call) => SqlValue.Text(known.DescribeConstraint(call[0].AsInt64, call[1].IsTrue)));
+        Add("has_database_privilege", [text, text], flag, (known, call) =>
+            call[1].AsText.Equals("connect", StringComparison.OrdinalIgnoreCase) ? SqlValue.Boolean(known.ListsDatabase(call[0].AsText))
+            : throw SqlException.Unsupported("a privilege other than CONNECT"));
+
+        // The system tables have the text of an expression where PostgreSQL has its tree.
+        catalog.Add("pg_get_expr", [text, oid], text, call => call[0]);
+        catalog.Add("pg_get_expr", [text, oid, flag], text, call => call[0]);
+
+        void Add(string name, ImmutableArray<SqlType> parameters, SqlType result, Func<ISystemCatalog, Invocation, SqlValue> body) =>
+            catalog.Add(name, parameters, result, call => body(CatalogOf(call.Context), call), ReadsDefinitions);
+    }
+
+    private static void AddReceiveFunctions(FunctionCatalog catalog)
+    {
+        Add("pg_function_is_visible", SqlType.Boolean, _ => SqlValue.True);
+        Add("pg_get_function_result", SqlType.Text, type => SqlValue.Text(type.Name[0] == '_' ? "anyarray" : type.Display));
+        Add("pg_get_function_arguments", SqlType.Text, _ => SqlValue.Text("internal"));
+
+        void Add(string name, SqlType result, Func<BuiltInType, SqlValue> describe) => catalog.Add(name, SqlType.Oid, result,
+            function => BuiltInObjects.Types.FirstOrDefault(type => type.Receive.Oid == function.AsInt64) is { } found
+                ? describe(found) : default);
+    }
+
+    // No database has comments, triggers, statistics objects, publications or partitioned tables. The catalog has no sizes either.
+    private static void AddAbsentObjects(FunctionCatalog catalog)
+    {
+        var (oid, name, text) = (SqlType.Oid, SqlType.Identifier, SqlType.Text);
+        AddNull("obj_description", [oid], text);
+        AddNull("obj_description", [oid, name], text);
+        AddNull("shobj_description", [oid, name], text);
+        AddNull("col_description", [oid, SqlType.Integer], text);
+        AddNull("pg_get_triggerdef", [oid], text);
+        AddNull("pg_get_triggerdef", [oid, SqlType.Boolean], text);
+        AddNull("pg_get_statisticsobjdef_columns", [oid], text);
+        AddNull("pg_table_size", [SqlType.RegClass], SqlType.BigInt);
+        AddNull("pg_database_size", [name], SqlType.BigInt);
+        catalog.Add("pg_relation_is_publishable", [SqlType.RegClass], SqlType.Boolean, _ => SqlValue.False, FunctionTraits.Stable);
+        catalog.AddTable("pg_partition_ancestors", [SqlType.RegClass], SqlType.RegClass, _ => [], "relid");
+
+        void AddNull(string function, ImmutableArray<SqlType> parameters, SqlType result) =>
+            catalog.Add(function, parameters, result, _ => SqlValue.Null, FunctionTraits.Stable);
+    }
+
+    private static SqlValue ToRegClass(ISystemCatalog known, string text)
+    {
+        try
+        {
+            return known.FindRelation(text) is { } oid ? SqlValue.Object(known.NameOfRelation(oid)!, oid) : default;
+        }
+        catch (SqlException missing) when (missing.State == SqlStates.UndefinedSchema)
+        {
+            return default;
+        }
+    }
+
+    // The name "character" would mean char(1), so a column without a length shows "bpchar".
+    private static SqlValue FormatType(Invocation call) => call[0].IsNull ? default : SqlValue.Text(
+        BuiltInObjects.FindType(call[0].AsInt64) is not { } known ? call[0].AsInt64 == 0 ? "-" : "???"
+        : call[1].IsNull ? known.Display
+        : WireTypes.WithModifier(known.Type, (int)call[1].AsInt64) is { HasModifiers: true } modified ? modified.ToString()
+        : (known.Type.Element ?? known.Type).Kind == TypeKind.Char ? known.Display.Replace("character", "bpchar")
+        : known.Display);
+
+    // The next unit begins at 10,240 of the former one.
+    private static string FormatSize(long bytes)
+    {
+        const long Limit = 10 << 10;
+        var (unit, halves) = (0, bytes / 512);
+        for (; unit < s_sizeUnits.Length - 1 && Math.Abs(halves) >= (2 * Limit) - 1; unit++)
+        {
+            halves /= 1_024;
+        }
+
+        return bytes is > -Limit and < Limit ? $"{bytes} bytes" : $"{(halves + Math.Sign(halves)) / 2} {s_sizeUnits[unit]}";
+    }
+}

@@ -1,0 +1,27 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>The definitions of one database at one moment, for the functions that describe them. An unknown oid gives null.</summary>
+internal interface ISystemCatalog
+{
+    /// <summary>Returns the oid of the table, index or sequence that a name means. The name may have quotes and a schema.</summary>
+    /// <exception cref="SqlException">The name is malformed, or its schema does not exist.</exception>
+    long? FindRelation(string text);
+
+    /// <summary>Returns the name of a relation as a statement must write it.</summary>
+    string? NameOfRelation(long oid);
+
+    /// <summary>Tells if the name of a relation finds it without a schema.</summary>
+    bool? IsVisible(long oid);
+
+    /// <summary>Returns the statement that creates an index, or one of its columns.</summary>
+    /// <param name="column">The number of the column from 1, or 0 for the statement.</param>
+    /// <param name="isPretty">Whether to leave out the schema.</param>
+    string? DescribeIndex(long oid, long column, bool isPretty);
+
+    /// <summary>Returns a constraint as CREATE TABLE declares it, without its name.</summary>
+    /// <param name="isPretty">Whether to leave out needless parentheses.</param>
+    string? DescribeConstraint(long oid, bool isPretty);
+
+    /// <summary>Tells if pg_database lists a database.</summary>
+    bool ListsDatabase(string name);
+}

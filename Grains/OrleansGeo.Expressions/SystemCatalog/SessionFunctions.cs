@@ -1,0 +1,36 @@
+namespace OrleansGeo.Expressions;
+
+/// <summary>The functions that describe the server and the session.</summary>
+internal static class SessionFunctions
+{
+    private const FunctionTraits ReadsSession = FunctionTraits.ReadsSession;
+
+    public static void AddTo(FunctionCatalog catalog)
+    {
+        var (name, text) = (SqlType.Identifier, SqlType.Text);
+        var version = SqlValue.Text($"PostgreSQL 15.0 (OrleansGeo {typeof(SessionFunctions).Assembly.GetName().Version!.ToString(3)})");
+        catalog.Add("version", [], text, _ => version, FunctionTraits.Stable);
+        catalog.Add("current_database", [], name, call => SqlValue.Text(call.Context.Database), ReadsSession);
+        catalog.Add("current_user", [], name, call => SqlValue.Text(call.Context.User), ReadsSession);
+        catalog.Add("pg_get_userbyid", [SqlType.Oid], name, call => SqlValue.Text(
+            call[0].AsInt64 == BuiltInObjects.RoleOid ? call.Context.User : $"unknown (OID={call[0].AsInt64})"), ReadsSession);
+        catalog.Add("current_setting", [text], text, Setting, ReadsSession);
+        catalog.Add("current_setting", [text, SqlType.Boolean], text, Setting, ReadsSession);
+
+        var (system, own) = (SqlValue.Text(BuiltInObjects.CatalogSchema), SqlValue.Text(BuiltInObjects.PublicSchema));
+        catalog.Add("current_schema", [], name, _ => own, FunctionTraits.Stable);
+        catalog.Add("current_schemas", [SqlType.Boolean], name.ToArray(),
+            call => SqlValue.Array(call[0].IsTrue ? [system, own] : [own]), FunctionTraits.Stable);
+        catalog.Add("pg_encoding_to_char", SqlType.Integer, name,
+            number => SqlValue.Text(number.AsInt64 == BuiltInObjects.Utf8 ? "UTF8" : ""));
+
+        // No function takes an advisory lock, so there is none to release.
+        catalog.Add("pg_advisory_unlock_all", [], SqlType.Void, _ => SqlValue.Text(""), FunctionTraits.Volatile);
+    }
+
+    private static SqlValue Setting(Invocation call) =>
+        call.Context.Settings(call[0].AsText) is var value && (value is not null || (call.Count == 2 && call[1].IsTrue))
+            ? SqlValue.Text(value)
+            : throw new SqlException(
+                SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{ValueLimits.Excerpt(call[0].AsText)}\"");
+}

@@ -1,0 +1,41 @@
+using System.Text;
+
+namespace OrleansGeo.Sql.Planning.Syntax;
+
+/// <summary>Parses the name of a relation in a text value, such as the argument of nextval.</summary>
+internal static class RelationNames
+{
+    /// <summary>Follows the rules of names in a statement, except that no word is reserved and no name is cut.</summary>
+    public static TableSyntax Parse(string text, int offset)
+    {
+        var (parts, next) = (new List<Identifier>(), 0);
+        text = text.Trim();
+        do
+        {
+            var (part, isQuoted) = (new StringBuilder(), next < text.Length && text[next] == '"');
+            var isOpen = false;
+            for (; next < text.Length && (isOpen || text[next] != '.'); next++)
+            {
+                if (!isQuoted)
+                    part.Append(char.IsAsciiLetterUpper(text[next]) ? char.ToLowerInvariant(text[next]) : text[next]);
+                else if (text[next] != '"')
+                    part.Append(isOpen ? text[next] : throw InvalidName(offset));
+                else if ((isOpen = !isOpen) && next > 0 && text[next - 1] == '"')
+                    part.Append('"');
+            }
+
+            var name = isQuoted ? part.ToString() : part.ToString().Trim();
+            parts.Add(isOpen || name.Length == 0 ? throw InvalidName(offset) : new(name, isQuoted, offset));
+        }
+        while (next++ < text.Length);
+        return parts switch
+        {
+            [var single] => new(null, single, offset),
+            [var schema, var last] when BuiltInObjects.Schemas.Any(known => known.Name == schema.Text) => new(schema, last, offset),
+            [var schema, _] => throw new SqlException(SqlStates.UndefinedSchema, $"schema \"{schema.Text}\" does not exist", offset),
+            _ => throw SqlException.Unsupported("a name with a database", offset),
+        };
+    }
+
+    private static SqlException InvalidName(int offset) => new(SqlStates.InvalidName, "invalid name syntax", offset);
+}

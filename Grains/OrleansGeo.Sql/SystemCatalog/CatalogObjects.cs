@@ -1,0 +1,108 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>The kinds of relations, with their letters in pg_class.</summary>
+internal enum RelationKind
+{
+    Table = 'r',
+    View = 'v',
+    Index = 'i',
+    Sequence = 'S',
+}
+
+/// <summary>The kinds of constraints, with their letters in pg_constraint.</summary>
+internal enum ConstraintKind
+{
+    PrimaryKey = 'p',
+    Unique = 'u',
+    Check = 'c',
+}
+
+/// <summary>A row of pg_class.</summary>
+internal abstract class CatalogRelation(long oid, string schema, string name, RelationKind kind)
+{
+    public long Oid => oid;
+
+    public string Schema => schema;
+
+    public string Name => name;
+
+    public RelationKind Kind => kind;
+
+    /// <summary>The columns. Most queries need those of few relations, so they are listed on demand.</summary>
+    public IReadOnlyList<CatalogColumn> Columns => field ??= [.. ListColumns()];
+
+    protected abstract IEnumerable<CatalogColumn> ListColumns();
+}
+
+/// <summary>A row of pg_attribute.</summary>
+/// <param name="Relation">The relation that has the column.</param>
+/// <param name="Number">From 1. A hidden column has a negative one, as the system columns of PostgreSQL have.</param>
+/// <param name="Name">The name.</param>
+/// <param name="Type">The type.</param>
+internal sealed record CatalogColumn(CatalogRelation Relation, int Number, string Name, SqlType Type)
+{
+    public bool IsRequired { get; init; }
+
+    /// <summary>Null unless this is a column of a table of the database.</summary>
+    public ColumnSpec? Spec { get; init; }
+
+    /// <summary>The rule of a computed region; null for other columns.</summary>
+    public RegionRule? Rule { get; init; }
+
+    /// <summary>The sequence of an identity; null for a serial and for other columns.</summary>
+    public ColumnSequence? Identity => Spec?.Sequence is { Kind: not SequenceKind.Serial } identity ? identity : null;
+
+    public bool HasDefault => Rule is not null
+        || Spec is { Sequence.Kind: SequenceKind.Serial } or { DefaultFunction: not null } or { Default.IsNull: false };
+}
+
+/// <summary>A row of pg_constraint.</summary>
+internal sealed record CatalogConstraint(long Oid, string Name, ConstraintKind Kind, CatalogTable Table)
+{
+    /// <summary>The index of a primary key or unique constraint.</summary>
+    public CatalogIndex? Index { get; init; }
+
+    public CheckSpec? Check { get; init; }
+
+    public IEnumerable<CatalogColumn> Columns => Check is null ? Index!.Keys : Table.Bind(Check).Columns.Select(Table.ColumnOf);
+}
+
+/// <summary>An index, or the primary key of a table.</summary>
+internal sealed class CatalogIndex(long oid, CatalogTable table, IndexSpec spec)
+    : CatalogRelation(oid, BuiltInObjects.PublicSchema, spec.Name, RelationKind.Index)
+{
+    public CatalogTable Table => table;
+
+    public IndexSpec Spec => spec;
+
+    /// <summary>The keys and then the stored columns, as <see cref="IndexSpec.Columns"/> writes them.</summary>
+    public ImmutableArray<string> Elements => [.. spec.Columns, .. spec.Storing];
+
+    /// <summary>The columns of the table by which the entries are ordered.</summary>
+    public IEnumerable<CatalogColumn> Keys => spec.ColumnNames().Select(table.ColumnOf);
+
+    protected override IEnumerable<CatalogColumn> ListColumns() => Elements.Select((element, i) => IndexSpec.IsLower(element)
+        ? new CatalogColumn(this, i + 1, "lower", SqlType.Text)
+        : new(this, i + 1, element, table.ColumnOf(element).Type));
+}
+
+/// <summary>The sequence of a column.</summary>
+internal sealed class CatalogSequence(long oid, CatalogTable table, ColumnSpec column)
+    : CatalogRelation(oid, BuiltInObjects.PublicSchema, NameOf(table, column.Name), RelationKind.Sequence)
+{
+    public CatalogColumn Owner => table.ColumnOf(column.Name);
+
+    public ColumnSequence Spec => column.Sequence!;
+
+    public static string NameOf(CatalogRelation table, string column) => $"{table.Name}_{column}_seq";
+
+    /// <summary>Returns the limits that PostgreSQL gives to a sequence that declares none, widened to include the first value.</summary>
+    public static (long Min, long Max) LimitsOf(CatalogColumn column)
+    {
+        var max = column.Type.Kind switch { TypeKind.SmallInt => short.MaxValue, TypeKind.Integer => int.MaxValue, _ => long.MaxValue };
+        var sequence = column.Spec!.Sequence!;
+        return sequence.Increment > 0 ? (Math.Min(1, sequence.Start), max) : (~max, Math.Max(-1, sequence.Start));
+    }
+
+    protected override IEnumerable<CatalogColumn> ListColumns() => [];
+}

@@ -1,0 +1,91 @@
+using OrleansGeo.Rights;
+using OrleansGeo.Sql.Planning.Catalog;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// The objects that the system tables show to one request. It reads only the node's immutable view, and only when it is asked, because
+/// every request has one.
+/// </summary>
+internal sealed class CatalogSnapshot(SystemView view, string database, SqlRights rights) : ISystemCatalog
+{
+    /// <summary>Clients connect to this database to create others. It seems to exist, without tables, unless it was created.</summary>
+    public const string DefaultDatabase = "postgres";
+
+    private const long DefaultDatabaseOid = 5;
+
+    public string Database => database;
+
+    public bool IsAdministrator => rights.Everywhere == RightLevel.Admin;
+
+    /// <summary>All databases if the caller may list them, and else that of the request.</summary>
+    public IEnumerable<BuiltInObject> Databases =>
+        view.Databases.Values.Select(static one => new BuiltInObject(ObjectOids.Of(one.Id), one.Spec.Name))
+            .Append(new(DefaultDatabaseOid, DefaultDatabase)).DistinctBy(static one => one.Name)
+            .Where(one => rights.Include(database, new(RightLevel.Read, one.Name)));
+
+    public IReadOnlyList<CatalogTable> Tables => field ??= ListTables();
+
+    public IEnumerable<CatalogIndex> Indexes => Tables.SelectMany(static table => table.Indexes);
+
+    public IEnumerable<CatalogSequence> Sequences => Tables.SelectMany(static table => table.Sequences);
+
+    public IEnumerable<CatalogConstraint> Constraints => Tables.SelectMany(static table => table.Constraints);
+
+    /// <summary>The relations, in the order in which a name without a schema finds them.</summary>
+    public IReadOnlyList<CatalogRelation> Relations =>
+        field ??= [.. Tables, .. SystemTables.All.Select(static table => new SystemRelation(table)), .. Indexes, .. Sequences];
+
+    private Dictionary<long, CatalogRelation> RelationsByOid => field ??= Relations.ToDictionary(static one => one.Oid);
+
+    private ILookup<string, CatalogRelation> RelationsByName =>
+        field ??= Relations.ToLookup(static one => one.Name, StringComparer.Ordinal);
+
+    private Dictionary<long, CatalogConstraint> ConstraintsByOid => field ??= Constraints.ToDictionary(static one => one.Oid);
+
+    public long? FindRelation(string text)
+    {
+        var name = RelationNames.Parse(text, offset: 0);
+        return RelationsByName[name.Name.Text]
+            .FirstOrDefault(one => name.Schema is { } schema ? one.Schema == schema.Text : IsOnPath(one))?.Oid;
+    }
+
+    public string? NameOfRelation(long oid) => RelationsByOid.GetValueOrDefault(oid) is not { } relation ? null
+        : $"{(IsOnPath(relation) ? "" : $"{relation.Schema}.")}{Identifiers.Quote(relation.Name)}";
+
+    public bool? IsVisible(long oid) => RelationsByOid.GetValueOrDefault(oid) is { } relation ? IsOnPath(relation) : null;
+
+    public string? DescribeIndex(long oid, long column, bool isPretty) =>
+        RelationsByOid.GetValueOrDefault(oid) is not CatalogIndex index ? null
+        : column == 0 ? DefinitionTexts.Of(index, isPretty)
+        : column > 0 && column <= index.Elements.Length ? DefinitionTexts.OfElement(index.Table, index.Elements[(int)column - 1], isPretty)
+        : "";
+
+    public string? DescribeConstraint(long oid, bool isPretty) =>
+        ConstraintsByOid.GetValueOrDefault(oid) is { } constraint ? DefinitionTexts.Of(constraint, isPretty) : null;
+
+    public bool ListsDatabase(string name) => (name == DefaultDatabase || view.Databases.ContainsKey(name))
+        && rights.Include(database, new(RightLevel.Read, name));
+
+    private static bool IsOnPath(CatalogRelation relation) => relation.Schema != BuiltInObjects.InformationSchema;
+
+    private List<CatalogTable> ListTables()
+    {
+        var oids = new ObjectOids();
+        return
+        [
+            .. view.Tables.Values.Select(static table => table.Info)
+                .Where(table => table.Database == database && !UnfinishedTables.IsName(table.Spec.Name))
+                .OrderBy(static table => table.Id).Select(table => new CatalogTable(table, oids)),
+        ];
+    }
+
+    // The oids of PostgreSQL's own tables are below 10,000. Higher ones are its views.
+    private sealed class SystemRelation(SystemTable table)
+        : CatalogRelation(table.Oid, table.Schema, table.Name, table.Oid < 10_000 ? RelationKind.Table : RelationKind.View)
+    {
+        protected override IEnumerable<CatalogColumn> ListColumns() =>
+            table.Columns.Select((column, i) => new CatalogColumn(this, i + 1, column.Name, column.Type));
+    }
+}

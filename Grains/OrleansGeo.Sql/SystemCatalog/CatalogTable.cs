@@ -1,0 +1,71 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>A table of the database with its indexes, sequences and constraints, as the system tables show them.</summary>
+internal sealed class CatalogTable : CatalogRelation
+{
+    // The system columns of PostgreSQL have the numbers -1 to -6.
+    private const int FirstHiddenNumber = -7;
+
+    public CatalogTable(TableInfo info, ObjectOids oids)
+        : base(ObjectOids.Of(info.Id), BuiltInObjects.PublicSchema, info.Spec.Name, RelationKind.Table)
+    {
+        var spec = Spec = (Info = info).Spec;
+        IEnumerable<(IndexSpec Spec, long Id)> indexes = spec.Indexes.Zip(info.IndexStates)
+            .Where(static index => index.Second.Phase == IndexPhase.Ready).Select(static index => (index.First, index.Second.Id));
+        if (PrimaryKeys.NameOfStored(spec) is { } key)
+        {
+            indexes = indexes.Prepend((new(key, spec.PrimaryKey, Unique: true) { Role = IndexRole.PrimaryKey }, -1));
+        }
+
+        Indexes = [.. indexes.Select(index => new CatalogIndex(oids.Take(info, $"index {index.Id}"), this, index.Spec))];
+        Sequences =
+        [
+            .. spec.Columns.Zip(info.ColumnIds).Where(static column => column.First.Sequence is not null)
+                .Select(column => new CatalogSequence(oids.Take(info, $"sequence {column.Second}"), this, column.First)),
+        ];
+        Constraints =
+        [
+            .. Indexes.Where(static index => index.Spec.Role != IndexRole.Index).Select(index => new CatalogConstraint(
+                oids.Take(info, $"key {index.Oid}"), index.Name,
+                index.Spec.Role == IndexRole.PrimaryKey ? ConstraintKind.PrimaryKey : ConstraintKind.Unique, this) { Index = index }),
+            .. spec.Checks.Select(check =>
+                new CatalogConstraint(oids.Take(info, $"check {check.Name}"), check.Name, ConstraintKind.Check, this) { Check = check }),
+        ];
+    }
+
+    public TableInfo Info { get; }
+
+    public TableSpec Spec { get; }
+
+    /// <summary>The primary key, if SQL sees one, and the indexes that are complete.</summary>
+    public ImmutableArray<CatalogIndex> Indexes { get; }
+
+    public ImmutableArray<CatalogSequence> Sequences { get; }
+
+    public ImmutableArray<CatalogConstraint> Constraints { get; }
+
+    public CatalogColumn ColumnOf(string name) => Columns[Info.IndexOf(name)];
+
+    /// <summary>Binds a check. The id of each column is its position in <see cref="CatalogRelation.Columns"/>.</summary>
+    public StoredExpression Bind(CheckSpec check) => StoredExpression.OfCheck(
+        check.Expression, Name, [.. Columns.Select(static column => new SqlColumn(column.Name, column.Type, !column.IsRequired))]);
+
+    // A dropped column leaves a gap in the numbers, as in PostgreSQL.
+    protected override IEnumerable<CatalogColumn> ListColumns()
+    {
+        var (hidden, byRow) = (0, Spec.Locality as TableLocality.RegionalByRow);
+        foreach (var (column, id) in Spec.Columns.Zip(Info.ColumnIds))
+        {
+            var isRegion = byRow?.Column == column.Name;
+            yield return new(this, column.Hidden ? FirstHiddenNumber - hidden++ : id - hidden, column.Name, RowLayout.TypeOf(column).Sql)
+            {
+                IsRequired = !column.Nullable || Info.IsKey(column.Name) || isRegion,
+                Spec = column,
+                Rule = isRegion ? byRow!.As : null,
+            };
+        }
+    }
+}

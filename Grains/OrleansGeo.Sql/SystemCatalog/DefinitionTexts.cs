@@ -1,0 +1,77 @@
+using OrleansGeo.Sql.Planning.Binding;
+using OrleansGeo.Sql.Planning.Syntax;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>Writes indexes, constraints and defaults as PostgreSQL does. The pretty form has fewer parentheses and no schema.</summary>
+internal static class DefinitionTexts
+{
+    public static string Of(CatalogIndex index, bool isPretty) =>
+        $"CREATE {(index.Spec.Unique ? "UNIQUE " : "")}INDEX {Identifiers.Quote(index.Name)} ON "
+        + $"{(isPretty ? "" : $"{index.Schema}.")}{Identifiers.Quote(index.Table.Name)} USING btree {ListsOf(index, isPretty)}";
+
+    public static string Of(CatalogConstraint constraint, bool isPretty) => $"{KeywordsOf(constraint.Kind)} "
+        + (constraint.Index is { } index ? ListsOf(index, isPretty) : $"({OfCondition(constraint, isPretty)})");
+
+    public static string KeywordsOf(ConstraintKind kind) => kind switch
+    {
+        ConstraintKind.PrimaryKey => "PRIMARY KEY",
+        ConstraintKind.Unique => "UNIQUE",
+        _ => "CHECK",
+    };
+
+    public static string OfElement(CatalogTable table, string element, bool isPretty) =>
+        !IndexSpec.IsLower(element) ? Identifiers.Quote(element)
+        : table.ColumnOf(IndexSpec.ColumnOf(element)) is var column && Identifiers.Quote(column.Name) is var name
+            && column.Type.Kind == TypeKind.Text ? $"lower({name})"
+        : isPretty ? $"lower({name}::text)" : $"lower(({name})::text)";
+
+    /// <summary>Returns the keys of an index that are not plain columns; null if there are none.</summary>
+    public static string? OfExpressions(CatalogIndex index) =>
+        index.Spec.Columns.Where(IndexSpec.IsLower).Select(element => OfElement(index.Table, element, isPretty: true)).ToList()
+            is [_, ..] all ? string.Join(", ", all) : null;
+
+    public static string OfCondition(CatalogConstraint check, bool isPretty) =>
+        new ExpressionTexts(check.Table.Columns, isPretty).TryPrint(check.Table.Bind(check.Check!).Bound) ?? check.Check!.Expression;
+
+    /// <summary>Returns the default of a column, or the expression that computes it; null if it has neither.</summary>
+    public static string? OfDefault(CatalogColumn column) => column switch
+    {
+        { Rule: { } rule, Relation: CatalogTable table } => TablePrinter.RuleOf(rule, table.Spec),
+        { Spec.Sequence.Kind: SequenceKind.Serial } =>
+            $"nextval('{Identifiers.Quote(CatalogSequence.NameOf(column.Relation, column.Name))}'::regclass)",
+        { Spec.DefaultFunction: { } text } => OfComputedDefault(text, column.Type),
+        { Spec: { Default: { IsNull: false } value } spec } => OfFixedDefault(RowLayout.TypeOf(spec).ToSql(value, new()), column.Type),
+        _ => null,
+    };
+
+    // The stored value has the modifiers of its column. Most likely it was written without the padding, and as a plain number.
+    private static string OfFixedDefault(SqlValue value, SqlType type) => ExpressionTexts.Print(type.Kind switch
+    {
+        TypeKind.Char => new(SqlValue.Text(value.AsText.TrimEnd(' ')), SqlType.Char),
+        TypeKind.Numeric when type.HasModifiers => Constant.Number(value.AsNumeric.WithoutTrailingZeros().ToString()),
+        >= TypeKind.SmallInt and <= TypeKind.Numeric => Constant.Number(type.Format(value)),
+        _ => new Constant(value, type.WithoutModifiers),
+    });
+
+    // Binding turns CURRENT_DATE and its like into now(), and adds a cast to the type of the column.
+    private static string OfComputedDefault(string text, SqlType type)
+    {
+        var syntax = SchemaExpressions.Parse(text);
+        if (Lexer.Split(text).Exists(CallParser.IsValueKeyword))
+        {
+            return syntax is KeywordCallSyntax { Arguments.IsEmpty: true } keyword ? keyword.Keyword.ToUpperInvariant() : text;
+        }
+
+        var bound = SchemaExpressions.BindDefault(syntax, type, new());
+        bound = bound is Cast cast && syntax is not CastSyntax ? cast.Operand : bound;
+        return new ExpressionTexts([], isPretty: true).TryPrint(bound) ?? text;
+    }
+
+    private static string ListsOf(CatalogIndex index, bool isPretty)
+    {
+        return ListOf(index.Spec.Columns) + (index.Spec.Storing.IsEmpty ? "" : $" INCLUDE {ListOf(index.Spec.Storing)}");
+
+        string ListOf(ImmutableArray<string> all) => $"({string.Join(", ", all.Select(one => OfElement(index.Table, one, isPretty)))})";
+    }
+}

@@ -1,0 +1,141 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The views of information_schema. Their columns have the base types of PostgreSQL's domains.</summary>
+internal static class InformationSchema
+{
+    private const int TextBytesMax = 1 << 30;
+    private const int CharacterBytesMax = 4;
+    private const int SecondDigits = 6;
+
+    public static SystemTable[] Create() => [Schemas(), Tables(), Columns(), Constraints(), Checks(), KeyColumns(), ConstraintColumns()];
+
+    private static string YesOrNo(bool value) => value ? "YES" : "NO";
+
+    private static SystemTableBuilder<T> WithTable<T>(this SystemTableBuilder<T> view, Func<T, CatalogRelation> table) => view
+        .WithContext("table_catalog", static (_, context) => context.Database)
+        .With("table_schema", item => table(item).Schema)
+        .With("table_name", item => table(item).Name);
+
+    private static SystemTableBuilder<T> WithConstraint<T>(
+        this SystemTableBuilder<T> view, Func<T, string?> name, string prefix = "") => view
+        .WithContext($"{prefix}constraint_catalog", (item, context) => name(item) is null ? null : context.Database)
+        .With($"{prefix}constraint_schema", item => name(item) is null ? null : BuiltInObjects.PublicSchema)
+        .With($"{prefix}constraint_name", name);
+
+    private static SystemTable Schemas() =>
+        new SystemTableBuilder<BuiltInObject>(13382, "information_schema.schemata", """
+            catalog_name schema_name schema_owner default_character_set_catalog default_character_set_schema
+            default_character_set_name:name sql_path:varchar
+            """)
+            .WithContext("catalog_name", static (_, context) => context.Database)
+            .With("schema_name", static schema => schema.Name)
+            .WithContext("schema_owner", static (_, context) => context.User)
+            .Of(BuiltInObjects.Schemas);
+
+    private static SystemTable Tables() =>
+        new SystemTableBuilder<CatalogRelation>(13425, "information_schema.tables", """
+            table_catalog table_schema table_name:name table_type:varchar self_referencing_column_name:name reference_generation:varchar
+            user_defined_type_catalog user_defined_type_schema user_defined_type_name:name is_insertable_into is_typed
+            commit_action:varchar
+            """)
+            .WithTable(static table => table)
+            .With("table_type", static table => table.Kind == RelationKind.Table ? "BASE TABLE" : "VIEW")
+            .With("is_insertable_into", static table => YesOrNo(table is CatalogTable))
+            .WithConstant("NO", "is_typed")
+            .Of(TablesOf);
+
+    private static IEnumerable<CatalogRelation> TablesOf(CatalogSnapshot catalog) =>
+        catalog.Relations.Where(static one => one.Kind is RelationKind.Table or RelationKind.View);
+
+    private static SystemTable Columns() =>
+        new SystemTableBuilder<CatalogColumn>(13295, "information_schema.columns", """
+            table_catalog table_schema table_name column_name:name ordinal_position:int4 column_default is_nullable data_type:varchar
+            character_maximum_length character_octet_length numeric_precision numeric_precision_radix numeric_scale
+            datetime_precision:int4 interval_type:varchar interval_precision:int4 character_set_catalog character_set_schema
+            character_set_name collation_catalog collation_schema collation_name domain_catalog domain_schema domain_name udt_catalog
+            udt_schema udt_name scope_catalog scope_schema scope_name:name maximum_cardinality:int4 dtd_identifier:name
+            is_self_referencing is_identity identity_generation identity_start identity_increment identity_maximum identity_minimum
+            identity_cycle is_generated generation_expression is_updatable:varchar
+            """)
+            .WithTable(static column => column.Relation)
+            .With("column_name", static column => column.Name)
+            .With("ordinal_position", static column => column.Number)
+            .With("column_default", static column => column.Rule is null ? DefinitionTexts.OfDefault(column) : null)
+            .With("is_nullable", static column => YesOrNo(!column.IsRequired))
+            .With("data_type", static column => column.Type.Element is null ? column.Type.Name : "ARRAY")
+            .With("character_maximum_length", static column => column.Type.Length)
+            .With("character_octet_length", static column => column.Type is { IsString: true, Kind: not TypeKind.Name } text
+                ? text.Length * CharacterBytesMax ?? TextBytesMax : null)
+            .With("numeric_precision", static column => DigitsOf(column.Type).Precision)
+            .With("numeric_precision_radix", static column => DigitsOf(column.Type).Radix)
+            .With("numeric_scale", static column => column.Type.IsInteger ? 0 : column.Type.Scale)
+            .With("datetime_precision", static column => column.Type.Kind == TypeKind.Date ? 0
+                : column.Type.Kind is >= TypeKind.Time and <= TypeKind.Interval ? column.Type.Precision ?? SecondDigits : null)
+            .WithContext("udt_catalog", static (_, context) => context.Database)
+            .With("udt_name", static column => BuiltInObjects.FindType(TypeNames.Oid(column.Type))!.Name)
+            .With("dtd_identifier", static column => $"{column.Number}")
+            .With("is_identity", static column => YesOrNo(column.Identity is not null))
+            .With("identity_generation", static column =>
+                column.Identity?.Kind switch { null => null, SequenceKind.Always => "ALWAYS", _ => "BY DEFAULT" })
+            .With("identity_start", static column => column.Identity is { } identity ? $"{identity.Start}" : null)
+            .With("identity_increment", static column => column.Identity is { } identity ? $"{identity.Increment}" : null)
+            .With("identity_maximum", static column => column.Identity is null ? null : $"{CatalogSequence.LimitsOf(column).Max}")
+            .With("identity_minimum", static column => column.Identity is null ? null : $"{CatalogSequence.LimitsOf(column).Min}")
+            .With("is_generated", static column => column.Rule is null ? "NEVER" : "ALWAYS")
+            .With("generation_expression", static column => column.Rule is null ? null : DefinitionTexts.OfDefault(column))
+            .With("is_updatable", static column => YesOrNo(column.Relation is CatalogTable))
+            .WithConstant(BuiltInObjects.CatalogSchema, "udt_schema").WithConstant("NO", "is_self_referencing", "identity_cycle")
+            .Of(static catalog => TablesOf(catalog).SelectMany(static table => table.Columns).Where(static column => column.Number > 0));
+
+    private static (int? Precision, int? Radix) DigitsOf(SqlType type) => type.Kind switch
+    {
+        TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => (8 * TypeFacts.LengthOf(type), 2),
+        TypeKind.Real => (24, 2),
+        TypeKind.Double => (53, 2),
+        TypeKind.Numeric => (type.Precision, 10),
+        _ => (null, null),
+    };
+
+    private static SystemTable Constraints() =>
+        new SystemTableBuilder<CatalogConstraint>(13411, "information_schema.table_constraints", """
+            constraint_catalog constraint_schema constraint_name table_catalog table_schema table_name:name constraint_type is_deferrable
+            initially_deferred enforced nulls_distinct:varchar
+            """)
+            .WithConstraint(static one => one.Name)
+            .WithTable(static one => one.Table)
+            .With("constraint_type", static one => DefinitionTexts.KeywordsOf(one.Kind))
+            .With("nulls_distinct", static one => one.Kind == ConstraintKind.Unique ? "YES" : null)
+            .WithConstant("NO", "is_deferrable", "initially_deferred").WithConstant("YES", "enforced")
+            .Of(static catalog => catalog.Constraints);
+
+    private static SystemTable Checks() =>
+        new SystemTableBuilder<CatalogConstraint>(13260, "information_schema.check_constraints", """
+            constraint_catalog constraint_schema constraint_name:name check_clause:varchar
+            """)
+            .WithConstraint(static one => one.Name)
+            .With("check_clause", static one => $"({DefinitionTexts.OfCondition(one, isPretty: false)})")
+            .Of(static catalog => catalog.Constraints.Where(static one => one.Check is not null));
+
+    private static SystemTable KeyColumns() =>
+        new SystemTableBuilder<(CatalogConstraint Key, CatalogColumn Column, int Place)>(13329, "information_schema.key_column_usage", """
+            constraint_catalog constraint_schema constraint_name table_catalog table_schema table_name column_name:name ordinal_position
+            position_in_unique_constraint:int4
+            """)
+            .WithConstraint(static use => use.Key.Name)
+            .WithTable(static use => use.Key.Table)
+            .With("column_name", static use => use.Column.Name)
+            .With("ordinal_position", static use => use.Place)
+            .Of(static catalog => catalog.Constraints.Where(static one => one.Check is null)
+                .SelectMany(static key => key.Columns.Select((column, i) => (key, column, i + 1))));
+
+    private static SystemTable ConstraintColumns() =>
+        new SystemTableBuilder<(string Constraint, CatalogColumn Column)>(13300, "information_schema.constraint_column_usage", """
+            table_catalog table_schema table_name column_name constraint_catalog constraint_schema constraint_name:name
+            """)
+            .WithTable(static use => use.Column.Relation)
+            .With("column_name", static use => use.Column.Name)
+            .WithConstraint(static use => use.Constraint)
+            .Of(static catalog => catalog.Constraints.SelectMany(static one => one.Columns.Select(column => (one.Name, column))));
+}

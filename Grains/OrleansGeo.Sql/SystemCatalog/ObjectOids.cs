@@ -1,0 +1,33 @@
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// Gives oids to the objects of one database. Every node computes the same ones, and they stay when other objects come and go. All are
+/// below 2^31, because clients cast them to integer.
+/// </summary>
+internal sealed class ObjectOids
+{
+    // PostgreSQL keeps the lower oids for its own objects.
+    private const long First = 16_384;
+    private const long FirstHashed = 1 << 30;
+
+    private readonly HashSet<long> _taken = [];
+
+    /// <summary>Returns the oid of a table or database.</summary>
+    public static long Of(long id) => First + id;
+
+    /// <summary>
+    /// Returns the oid of a part of a table. Not all parts have an id, so it is a hash (FNV-1a). After a collision it takes the next free
+    /// number; so call this for older tables first.
+    /// </summary>
+    public long Take(TableInfo table, string part)
+    {
+        var hash = $"{table.Id} {part}".Aggregate(2_166_136_261u, static (sum, next) => unchecked((sum ^ next) * 16_777_619u));
+        var oid = FirstHashed + (hash % FirstHashed);
+        while (!_taken.Add(oid))
+        {
+            oid = FirstHashed + ((oid + 1) % FirstHashed);
+        }
+
+        return oid;
+    }
+}

@@ -1,0 +1,153 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The tables of pg_catalog that describe the tables of the database and their parts.</summary>
+internal static class RelationTables
+{
+    private const long ClassesOid = 1259;
+
+    public static SystemTable[] Create() =>
+        [Classes(), Attributes(), Defaults(), Indexes(), Constraints(), Sequences(), Dependencies(), TableList(), IndexList()];
+
+    private static SystemTable Classes() =>
+        new SystemTableBuilder<CatalogRelation>(1259, "pg_class", """
+            oid:oid relname:name relnamespace reltype reloftype relowner relam relfilenode reltablespace:oid relpages:int4
+            reltuples:float4 relallvisible:int4 reltoastrelid:oid relhasindex relisshared:bool relpersistence relkind:char relnatts
+            relchecks:int2 relhasrules relhastriggers relhassubclass relrowsecurity relforcerowsecurity relispopulated:bool
+            relreplident:char relispartition:bool relrewrite:oid relfrozenxid relminmxid:xid relacl reloptions:_text relpartbound:text
+            """)
+            .With("oid", static one => one.Oid).WithRole("oid", SystemColumnRole.Relation)
+            .With("relname", static one => one.Name)
+            .With("relnamespace", static one => BuiltInObjects.OidOfSchema(one.Schema))
+            .With("relam", static one =>
+                one.Kind switch { RelationKind.Table => ServerTables.HeapOid, RelationKind.Index => ServerTables.BtreeOid, _ => 0 })
+            .With("relhasindex", static one => one is CatalogTable { Indexes.IsEmpty: false })
+            .With("relkind", static one => one.Kind)
+            .With("relnatts", static one => one.Columns.Select(static column => column.Number).Append(0).Max())
+            .With("relchecks", static one => (one as CatalogTable)?.Spec.Checks.Length ?? 0)
+            .With("relreplident", static one => one is CatalogTable ? 'd' : 'n')
+            .WithConstant(BuiltInObjects.RoleOid, "relowner").WithConstant(-1, "reltuples").WithConstant('p', "relpersistence")
+            .WithConstant(true, "relispopulated")
+            .Of(static catalog => catalog.Relations);
+
+    private static SystemTable Attributes() =>
+        new SystemTableBuilder<CatalogColumn>(1249, "pg_attribute", """
+            attrelid:oid attname:name atttypid:oid attstattarget:int4 attlen attnum:int2 attndims attcacheoff atttypmod:int4 attbyval:bool
+            attalign attstorage attcompression:char attnotnull atthasdef atthasmissing:bool attidentity attgenerated:char attisdropped
+            attislocal:bool attinhcount:int4 attcollation:oid attacl attoptions attfdwoptions:_text attmissingval:text
+            """)
+            .With("attrelid", static column => column.Relation.Oid).WithRole("attrelid", SystemColumnRole.Relation)
+            .With("attname", static column => column.Name)
+            .With("atttypid", static column => TypeNames.Oid(column.Type))
+            .With("attlen", static column => TypeFacts.LengthOf(column.Type))
+            .With("attnum", static column => column.Number)
+            .With("attndims", static column => column.Type.Element is null ? 0 : 1)
+            .With("atttypmod", static column => WireTypes.ModifierOf(column.Type))
+            .With("attbyval", static column => TypeFacts.IsPassedByValue(column.Type))
+            .With("attalign", static column => TypeFacts.AlignmentOf(column.Type))
+            .With("attstorage", static column => TypeFacts.StorageOf(column.Type))
+            .With("attnotnull", static column => column.IsRequired)
+            .With("atthasdef", static column => column.HasDefault)
+            .With("attidentity", static column => column.Identity?.Kind switch { null => "", SequenceKind.Always => "a", _ => "d" })
+            .With("attgenerated", static column => column.Rule is null ? "" : "s")
+            .With("attcollation", static column => TypeFacts.CollationOf(column.Type))
+            .WithConstant(-1, "attstattarget", "attcacheoff").WithConstant(true, "attislocal")
+            .Of(static catalog => catalog.Relations.SelectMany(static one => one.Columns));
+
+    private static SystemTable Defaults() =>
+        new SystemTableBuilder<(long Oid, CatalogColumn Column)>(2604, "pg_attrdef", "oid adrelid:oid adnum:int2 adbin:text")
+            .With("oid", static one => one.Oid)
+            .With("adrelid", static one => one.Column.Relation.Oid)
+            .With("adnum", static one => one.Column.Number)
+            .With("adbin", static one => DefinitionTexts.OfDefault(one.Column))
+            .Of(static catalog =>
+            {
+                var oids = new ObjectOids();
+                return catalog.Tables.SelectMany(table => table.Columns.Where(static column => column.HasDefault)
+                    .Select(column => (oids.Take(table.Info, $"default {column.Number}"), column)));
+            });
+
+    private static SystemTable Indexes() =>
+        new SystemTableBuilder<CatalogIndex>(2610, "pg_index", """
+            indexrelid indrelid:oid indnatts indnkeyatts:int2 indisunique indnullsnotdistinct indisprimary indisexclusion indimmediate
+            indisclustered indisvalid indcheckxmin indisready indislive indisreplident:bool indkey:int2vector indcollation
+            indclass:oidvector indoption:int2vector indexprs indpred:text
+            """)
+            .With("indexrelid", static index => index.Oid)
+            .With("indrelid", static index => index.Table.Oid)
+            .With("indnatts", static index => index.Elements.Length)
+            .With("indnkeyatts", static index => index.Spec.Columns.Length)
+            .With("indisunique", static index => index.Spec.Unique)
+            .With("indisprimary", static index => index.Spec.Role == IndexRole.PrimaryKey)
+            .With("indkey", static index => index.Elements.Select(one => IndexSpec.IsLower(one) ? 0 : index.Table.ColumnOf(one).Number))
+            .With("indcollation", static index => index.Keys.Select(static column => (int)TypeFacts.CollationOf(column.Type)))
+            .With("indclass", static index => index.Keys.Select(static _ => 0))
+            .With("indoption", static index => index.Keys.Select(static _ => 0))
+            .With("indexprs", static index => DefinitionTexts.OfExpressions(index))
+            .WithConstant(true, "indimmediate", "indisvalid", "indisready", "indislive")
+            .Of(static catalog => catalog.Indexes);
+
+    private static SystemTable Constraints() =>
+        new SystemTableBuilder<CatalogConstraint>(2606, "pg_constraint", """
+            oid:oid conname:name connamespace:oid contype:char condeferrable condeferred convalidated:bool conrelid contypid conindid
+            conparentid confrelid:oid confupdtype confdeltype confmatchtype:char conislocal:bool coninhcount:int4 connoinherit:bool conkey
+            confkey:_int2 conpfeqop conppeqop conffeqop:_oid confdelsetcols:_int2 conexclop:_oid conbin:text
+            """)
+            .With("oid", static one => one.Oid)
+            .With("conname", static one => one.Name)
+            .With("connamespace", static one => BuiltInObjects.OidOfSchema(one.Table.Schema))
+            .With("contype", static one => one.Kind)
+            .With("conrelid", static one => one.Table.Oid)
+            .With("conindid", static one => one.Index?.Oid ?? 0)
+            .With("connoinherit", static one => one.Check is null)
+            .With("conkey", static one => one.Columns.Select(static column => column.Number))
+            .With("conbin", static one => one.Check is null ? null : DefinitionTexts.OfCondition(one, isPretty: true))
+            .WithConstant(true, "convalidated", "conislocal").WithConstant(' ', "confupdtype", "confdeltype", "confmatchtype")
+            .Of(static catalog => catalog.Constraints);
+
+    private static SystemTable Sequences() =>
+        new SystemTableBuilder<CatalogSequence>(2224, "pg_sequence", """
+            seqrelid seqtypid:oid seqstart seqincrement seqmax seqmin seqcache:int8 seqcycle:bool
+            """)
+            .With("seqrelid", static one => one.Oid)
+            .With("seqtypid", static one => TypeNames.Oid(one.Owner.Type))
+            .With("seqstart", static one => one.Spec.Start)
+            .With("seqincrement", static one => one.Spec.Increment)
+            .With("seqmax", static one => CatalogSequence.LimitsOf(one.Owner).Max)
+            .With("seqmin", static one => CatalogSequence.LimitsOf(one.Owner).Min)
+            .With("seqcache", static one => one.Spec.Cache ?? 1)
+            .Of(static catalog => catalog.Sequences);
+
+    // Clients find the column of a sequence here. Other dependencies are not listed.
+    private static SystemTable Dependencies() =>
+        new SystemTableBuilder<CatalogSequence>(2608, "pg_depend", """
+            classid objid:oid objsubid:int4 refclassid refobjid:oid refobjsubid:int4 deptype:char
+            """)
+            .With("objid", static one => one.Oid)
+            .With("refobjid", static one => one.Owner.Relation.Oid)
+            .With("refobjsubid", static one => one.Owner.Number)
+            .With("deptype", static one => one.Spec.Kind == SequenceKind.Serial ? 'a' : 'i')
+            .WithConstant(ClassesOid, "classid", "refclassid")
+            .Of(static catalog => catalog.Sequences);
+
+    private static SystemTable TableList() =>
+        new SystemTableBuilder<CatalogRelation>(12033, "pg_tables", """
+            schemaname tablename tableowner tablespace:name hasindexes hasrules hastriggers rowsecurity:bool
+            """)
+            .With("schemaname", static table => table.Schema)
+            .With("tablename", static table => table.Name)
+            .WithContext("tableowner", static (_, context) => context.User)
+            .With("hasindexes", static table => table is CatalogTable { Indexes.IsEmpty: false })
+            .Of(static catalog => catalog.Relations.Where(static one => one.Kind == RelationKind.Table));
+
+    private static SystemTable IndexList() =>
+        new SystemTableBuilder<CatalogIndex>(12043, "pg_indexes", """
+            schemaname tablename indexname tablespace:name indexdef:text
+            """)
+            .With("schemaname", static index => index.Schema)
+            .With("tablename", static index => index.Table.Name)
+            .With("indexname", static index => index.Name)
+            .With("indexdef", static index => DefinitionTexts.Of(index, isPretty: false))
+            .Of(static catalog => catalog.Indexes);
+}

@@ -1,0 +1,104 @@
+using OrleansGeo.Sql.Planning.Catalog;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>The tables of pg_catalog that describe the server: its databases, and the objects that all of them have.</summary>
+internal static class ServerTables
+{
+    public const long HeapOid = 2;
+    public const long BtreeOid = 403;
+
+    private const long Role = BuiltInObjects.RoleOid;
+    private const long TablespaceOid = 1663;
+    private const long InternalLanguageOid = 12;
+    private const string Locale = "C.utf8";
+
+    private static readonly long s_catalog = BuiltInObjects.OidOfSchema(BuiltInObjects.CatalogSchema);
+
+    public static SystemTable[] Create() =>
+    [
+        Types(), Functions(), Databases(), Roles(), Collations(),
+        Named("nspname", 2615, "pg_namespace", "oid:oid nspname:name nspowner:oid nspacl:_text")
+            .WithConstant(Role, "nspowner").Of(BuiltInObjects.Schemas),
+        Named("amname", 2601, "pg_am", "oid:oid amname:name amhandler:regproc amtype:char")
+            .With("amtype", static method => method.Oid == HeapOid ? 't' : 'i').Of([new(HeapOid, "heap"), new(BtreeOid, "btree")]),
+        Named("spcname", 1213, "pg_tablespace", """
+            oid:oid spcname:name spcowner:oid spcacl spcoptions:_text
+            """)
+            .WithConstant(Role, "spcowner").Of([new(TablespaceOid, "pg_default")]),
+    ];
+
+    private static SystemTableBuilder<BuiltInObject> Named(string nameColumn, long oid, string name, string columns) =>
+        new SystemTableBuilder<BuiltInObject>(oid, name, columns)
+            .With("oid", static one => one.Oid).With(nameColumn, static one => one.Name);
+
+    private static SystemTable Types() =>
+        new SystemTableBuilder<BuiltInType>(1247, "pg_type", """
+            oid:oid typname:name typnamespace typowner:oid typlen:int2 typbyval:bool typtype typcategory:char typispreferred
+            typisdefined:bool typdelim:char typrelid:oid typsubscript:regproc typelem typarray:oid typinput typoutput typreceive typsend
+            typmodin typmodout typanalyze:regproc typalign typstorage:char typnotnull:bool typbasetype:oid typtypmod typndims:int4
+            typcollation:oid typdefaultbin typdefault:text typacl:_text
+            """)
+            .With("oid", static type => type.Oid)
+            .With("typname", static type => type.Name)
+            .With("typlen", static type => TypeFacts.LengthOf(type.Type))
+            .With("typbyval", static type => TypeFacts.IsPassedByValue(type.Type))
+            .With("typtype", static type => type.Type.Kind is TypeKind.Unknown or TypeKind.Void ? 'p' : 'b')
+            .With("typcategory", static type => TypeFacts.CategoryOf(type.Type))
+            .With("typispreferred", static type => type.Type.IsPreferred())
+            .With("typelem", static type => type.ElementOid)
+            .With("typarray", static type => type.ArrayOid)
+            .With("typreceive", static type => type.Receive.Oid)
+            .With("typalign", static type => TypeFacts.AlignmentOf(type.Type))
+            .With("typstorage", static type => TypeFacts.StorageOf(type.Type))
+            .With("typcollation", static type => TypeFacts.CollationOf(type.Type))
+            .WithConstant(s_catalog, "typnamespace").WithConstant(Role, "typowner").WithConstant(true, "typisdefined")
+            .WithConstant(',', "typdelim").WithConstant(-1, "typtypmod")
+            .WithRole("typrelid", SystemColumnRole.CompositeRelation)
+            .Of(BuiltInObjects.Types);
+
+    private static SystemTable Functions() =>
+        Named("proname", 1255, "pg_proc", """
+            oid:oid proname:name pronamespace proowner prolang:oid procost prorows:float4 provariadic:oid prosupport:regproc prokind:char
+            prosecdef proleakproof proisstrict proretset:bool provolatile proparallel:char pronargs pronargdefaults:int2 prorettype:oid
+            proargtypes:oidvector proallargtypes:_oid proargmodes:_char proargnames:_text proargdefaults:text protrftypes:_oid prosrc
+            probin prosqlbody:text proconfig proacl:_text
+            """)
+            .With("prosrc", static function => function.Name)
+            .WithConstant(s_catalog, "pronamespace").WithConstant(Role, "proowner").WithConstant(InternalLanguageOid, "prolang")
+            .WithConstant('f', "prokind").WithConstant(true, "proisstrict").WithConstant('i', "provolatile")
+            .WithConstant('s', "proparallel")
+            .Of(BuiltInObjects.Functions);
+
+    private static SystemTable Databases() =>
+        Named("datname", 1262, "pg_database", """
+            oid:oid datname:name datdba:oid encoding:int4 datlocprovider:char datistemplate datallowconn:bool datconnlimit:int4
+            datfrozenxid datminmxid:xid dattablespace:oid datcollate datctype daticulocale datcollversion:text datacl:_text
+            """)
+            .WithConstant(Role, "datdba").WithConstant(BuiltInObjects.Utf8, "encoding").WithConstant('c', "datlocprovider")
+            .WithConstant(true, "datallowconn").WithConstant(-1, "datconnlimit").WithConstant(TablespaceOid, "dattablespace")
+            .WithConstant(Locale, "datcollate", "datctype")
+            .Of(static catalog => catalog.Databases);
+
+    private static SystemTable Roles() =>
+        new SystemTableBuilder<long>(12000, "pg_roles", """
+            rolname:name rolsuper rolinherit rolcreaterole rolcreatedb rolcanlogin rolreplication:bool rolconnlimit:int4 rolpassword:text
+            rolvaliduntil:timestamptz rolbypassrls:bool rolconfig:_text oid:oid
+            """)
+            .With("oid", static oid => oid)
+            .WithContext("rolname", static (_, context) => context.User)
+            .WithContext("rolsuper", static (_, context) => ((CatalogSnapshot)context.Catalog!).IsAdministrator)
+            .WithContext("rolcreatedb", static (_, context) => ((CatalogSnapshot)context.Catalog!).IsAdministrator)
+            .WithConstant(true, "rolinherit", "rolcanlogin").WithConstant(-1, "rolconnlimit").WithConstant("********", "rolpassword")
+            .Of([Role]);
+
+    private static SystemTable Collations() =>
+        Named("collname", 3456, "pg_collation", """
+            oid:oid collname:name collnamespace collowner:oid collprovider:char collisdeterministic:bool collencoding:int4 collcollate
+            collctype colliculocale collversion:text
+            """)
+            .With("collprovider", static collation => collation.Oid == TypeFacts.DefaultCollationOid ? 'd' : 'c')
+            .WithConstant(s_catalog, "collnamespace").WithConstant(Role, "collowner").WithConstant(true, "collisdeterministic")
+            .WithConstant(-1, "collencoding")
+            .Of([new(TypeFacts.DefaultCollationOid, "default"), new(TypeFacts.CCollationOid, "C"), new(951, "POSIX")]);
+}
