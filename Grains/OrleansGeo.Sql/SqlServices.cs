@@ -64,8 +64,7 @@ internal sealed class SqlServices
         return _definitions.RunAsync(new(store, request.Scope, request.Whole.Database, key), statement);
     }
 
-    /// <summary>Returns null if all nodes understand the writes of SQL. A node that has just joined may not know that yet.</summary>
-    public async ValueTask<GeoError?> RefusalOfVersionAsync(RequestState scope) => Core.View.Version >= ClusterVersion.TaggedFields ? null
-        : await Core.RefreshSystemAsync(scope) ?? (Core.View.Version >= ClusterVersion.TaggedFields ? null
-            : ClusterVersions.Refusal("a statement of SQL writes", Core.Host.OlderNodes(), "sql"));
+    /// <summary>Returns null if all nodes understand the writes of SQL.</summary>
+    public ValueTask<GeoError?> RefusalOfVersionAsync(RequestState scope) =>
+        Core.RequireVersionAsync(scope, "a statement of SQL writes", "sql");
 }

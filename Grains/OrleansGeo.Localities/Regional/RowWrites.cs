@@ -210,10 +210,7 @@ internal sealed class RowWrites(
             RefusalReason.EntryTooLarge => TransactionRefusals.StoresTooMuch with { Field = null },
             RefusalReason.TooLarge when refused.Index != 0 => new(
                 GeoErrorKind.TooLarge, "key-too-large", $"an index entry of the row would take more than {GeoLimits.KeyBytesMax} bytes"),
-            RefusalReason.TooLarge => new(
-                GeoErrorKind.TooLarge,
-                "row-too-large",
-                $"the row or one of its index entries would take more than {GeoLimits.RowBytesMax} bytes"),
+            RefusalReason.TooLarge => TransactionRefusals.RowTooLarge,
             _ => new(
                 GeoErrorKind.PreconditionFailed,
                 "precondition-failed",

@@ -236,6 +236,9 @@ internal static class TransactionMapper
 /// <summary>Errors of transactions that the stored rows do not allow.</summary>
 internal static class TransactionRefusals
 {
+    public static GeoError RowTooLarge { get; } = new(
+        GeoErrorKind.TooLarge, "row-too-large", $"the row or one of its index entries would take more than {GeoLimits.RowBytesMax} bytes");
+
     /// <summary>A condition does not hold.</summary>
     /// <param name="position">Its position, from 0.</param>
     /// <param name="condition">The condition.</param>

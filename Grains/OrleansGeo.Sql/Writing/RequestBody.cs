@@ -25,9 +25,8 @@ internal sealed class RequestBody(OpenBody open) : ITransactionBody
 
     public Task<ReadOnlyRows> LoadReadOnlyRowsAsync(RequestState scope, HlcTimestamp at) => open.LoadReadOnlyRowsAsync(scope, at);
 
-    public GeoError Refusal(RangeOutcome.Refused refused) => refused.Reason == RefusalReason.TooLarge
-        ? new(GeoErrorKind.TooLarge, "row-too-large", $"the row would take more than {GeoLimits.RowBytesMax} bytes")
-        : open.Refusal(refused);
+    public GeoError Refusal(RangeOutcome.Refused refused) =>
+        refused.Reason == RefusalReason.TooLarge ? TransactionRefusals.RowTooLarge : open.Refusal(refused);
 
     public TransactionResult Replayed(HlcTimestamp at, ImmutableArray<byte> answer)
     {
