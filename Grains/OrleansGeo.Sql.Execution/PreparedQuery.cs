@@ -47,7 +47,7 @@ internal sealed class PreparedQuery
         Tables = [.. read.Concat(written).Concat(bound.SequenceTables).DistinctBy(table => table.Name)];
         (_syntax, WrittenTables) = (query.Query, Executes ? [.. written] : []);
         (UsesSequences, LocksRows) = (Executes && !bound.SequenceTables.IsEmpty, Executes && bound.LocksRows);
-        SetsSequences = Executes && bound.SetsSequences;
+        (SetsSequences, SequenceTables) = (Executes && bound.SetsSequences, bound.SequenceTables);
         Columns = _explain is null ? bound.Columns : [new(0, SqlType.Text, "QUERY PLAN")];
         Copy = query.Copy is not { } copy ? null
             : copy.IsFrom ? nodes.OfType<CopyNode>().Single().Layout : CopyBinder.LayoutOf(copy, Columns);
@@ -76,6 +76,9 @@ internal sealed class PreparedQuery
 
     /// <summary>The tables whose rows a run may change.</summary>
     public ImmutableArray<SqlTable> WrittenTables { get; }
+
+    /// <summary>The tables whose sequences the statement uses.</summary>
+    public ImmutableArray<SqlTable> SequenceTables { get; }
 
     /// <summary>Whether a run may take values from a sequence, or set one.</summary>
     public bool UsesSequences { get; }

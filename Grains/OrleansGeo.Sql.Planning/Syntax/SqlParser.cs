@@ -35,7 +35,7 @@ internal static class SqlParser
         if (Keywords.BeginsOtherStatement(tokens.Current))
             throw SqlException.Unsupported(NameStatement(tokens), start);
         var query = tokens.At("truncate") ? WriteParser.ParseTruncate(tokens) : QueryParser.Parse(tokens, allowsWrite: true);
-        return new(query, start, tokens.TakenEnd - start);
+        return new(query, start, tokens.TakenEnd - start) { SetsSequences = tokens.HasCallFrom(start, "setval") };
     }
 
     private static string NameStatement(TokenCursor tokens)

@@ -18,6 +18,9 @@ internal sealed record QueryStatement(QuerySyntax Query, int Offset, int Length)
     public ImmutableArray<WriteSyntax> Writes =>
         [.. (Query.With?.Tables ?? []).Select(table => table.Query).Append(Query).OfType<WriteSyntax>()];
 
+    /// <summary>True if the text calls setval.</summary>
+    public bool SetsSequences { get; init; }
+
     /// <summary>The first table that the text writes, or null.</summary>
     public TableSyntax? FirstWritten => Writes.FirstOrDefault()?.Table;
 

@@ -36,6 +36,17 @@ internal sealed class TokenCursor
     /// <summary>Returns the text from the offset to the end of the token that was taken last.</summary>
     public ReadOnlyMemory<char> TextFrom(int offset) => _text.AsMemory(offset, TakenEnd - offset);
 
+    /// <summary>Tells whether the tokens from the offset to the one that was taken last call a function.</summary>
+    public bool HasCallFrom(int offset, string function)
+    {
+        for (var i = _next - 2; i >= 0 && _tokens[i].Offset >= offset; i--)
+        {
+            if (_tokens[i] is { Kind: TokenKind.Word or TokenKind.QuotedName } name && name.Text == function && _tokens[i + 1].Is("("))
+                return true;
+        }
+        return false;
+    }
+
     public bool At(params ReadOnlySpan<string> sequence)
     {
         for (var i = 0; i < sequence.Length; i++)

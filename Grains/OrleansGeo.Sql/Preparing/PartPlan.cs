@@ -20,7 +20,9 @@ internal sealed class PartPlan
         Queries = [.. part.Queries.Select(statement => new PreparedQuery(statement, catalog, parameterTypes, context, options))];
         (Casts, CallerRegion) = (context.ParameterCasts, catalog.CallerRegion);
         Tables = TablesOf(Queries);
-        FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.Find(first, catalog)) : null;
+        FirstWritten = part.FirstWritten is { } first ? StoreCatalog.InfoOf(TableResolution.Find(first, catalog))
+            : Queries.FirstOrDefault(static query => query.SetsSequences) is { } setting ? StoreCatalog.InfoOf(setting.SequenceTables[0])
+            : null;
         ReadsRows = !Tables.IsEmpty && !part.Queries.All(static one => one is ExplainStatement { Analyze: false });
         ReadsAtMostOnce = Queries.Where(static query => !query.Tables.IsEmpty).ToArray() is [] or [{ ReadsAtMostOnce: true }];
         UsesSequences = Queries.Any(static query => query.UsesSequences);
@@ -42,7 +44,7 @@ internal sealed class PartPlan
 
     public ImmutableArray<TableInfo> Tables { get; }
 
-    /// <summary>See <see cref="ScriptPart.FirstWritten"/>.</summary>
+    /// <summary>See <see cref="ScriptPart.FirstWritten"/>. For statements that only set sequences, the table of the first.</summary>
     public TableInfo? FirstWritten { get; }
 
     public bool ReadsRows { get; }

@@ -23,8 +23,9 @@ internal sealed record ScriptPart(int First, ImmutableArray<SqlStatement> Statem
     /// <summary>The first table that it writes; null if it writes none.</summary>
     public TableSyntax? FirstWritten { get; } = Statements.Select(Script.WrittenBy).FirstOrDefault(static table => table is not null);
 
-    /// <summary>True if it leaves changes of rows or of the schema when it succeeds.</summary>
-    public bool Changes => (FirstWritten is not null && !IsRolledBack) || Statements is [DefinitionStatement { Changes: true }];
+    /// <summary>True if it leaves changes of rows or of the schema when it succeeds, or sets a sequence.</summary>
+    public bool Changes => ((FirstWritten is not null || Queries.Any(static one => one is QueryStatement { SetsSequences: true }))
+        && !IsRolledBack) || Statements is [DefinitionStatement { Changes: true }];
 }
 
 /// <summary>

@@ -50,7 +50,8 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         catch (SqlException failure)
         {
             // The statements may have been valid, and executed, before a table was changed.
-            return (request.Name.IsSome ? await _records.FindAnywhereAsync(request) : null) ?? request.Fail(failure);
+            return (request is { Name.IsSome: true, Part.FirstWritten: not null } ? await _records.FindAnywhereAsync(request) : null)
+                ?? request.Fail(failure);
         }
         catch (StoreFailedException failure)
         {
@@ -105,7 +106,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
         try
         {
-            return request.Part.FirstWritten is null && !part.Plan.LocksRows
+            return request.Part.FirstWritten is null && !part.Plan.LocksRows && !(request.Name.IsSome && part.Plan.SetsSequences)
                 ? await new QueryAttempts(run).RunAsync()
                 : await new WriteAttempts(run, _records).RunAsync();
         }

@@ -125,15 +125,13 @@ internal sealed class SqlSequences : SwarmFeature
             _ => "TRUNCATE numbers RESTART IDENTITY",
         };
 
-        // Only a request that writes a table has a record. Without one, a late repetition would set the sequence again.
-        var isRecorded = kind != MoveKind.SetValue || Prng.Chance(0.6);
-        text = kind == MoveKind.SetValue && isRecorded ? $"DELETE FROM numbers WHERE token = 0; {text}" : text;
+        text = kind == MoveKind.SetValue && Prng.Chance(0.6) ? $"DELETE FROM numbers WHERE token = 0; {text}" : text;
         var (key, sql, begin) = (NewKey(), new SqlText(text, []), Now);
         Run.Note(text);
         var isDone = IsSqlDone(await AskSqlAsync(Database, sql, key), text);
         _moves.Add(new(kind, next, begin, isDone ? Now : long.MaxValue));
         Run.World.Count(kind == MoveKind.Truncate ? Truncated : Moved, isDone ? 1 : 0);
-        if (isDone && isRecorded)
+        if (isDone)
         {
             _answered.Add((key, sql));
         }

@@ -53,6 +53,17 @@ public sealed class SqlRepetitionTests
 
     [Fact]
     [Long]
+    public void A_repetition_does_not_set_a_sequence_again()
+    {
+        Ok(_host.Define("CREATE TABLE numbers (id serial PRIMARY KEY)"));
+        const string Set = "SELECT setval('numbers_id_seq', 10)";
+        const string Insert = "INSERT INTO numbers DEFAULT VALUES RETURNING id";
+        Assert.Equal(("10", "11"), (Send(Europe, "a", Set).Text(), _host.Query(1, Insert).Text()));
+        Assert.Equal(("10", "12"), (Send(4, "a", Set).Text(), _host.Query(1, Insert).Text()));
+    }
+
+    [Fact]
+    [Long]
     [ShowsPlantedBug(RequestRecords.BugForgetsEarlierPlaces, "the request was executed twice")]
     public void A_repetition_finds_its_results_after_the_table_was_changed()
     {
