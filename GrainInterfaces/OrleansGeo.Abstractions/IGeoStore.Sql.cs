@@ -25,6 +25,11 @@ public partial interface IGeoStore
         int node, long key, RequestOptions options, CancellationToken cancellation) =>
         AskAsync(new CancelSql(node, key), options, cancellation);
 
+    /// <summary>Returns the next piece of a large result, or ends its query. See <see cref="SqlEncodedRows.Rest"/>.</summary>
+    internal sealed Task<GeoResult<SqlResult>> FetchSqlRowsAsync(
+        string database, ImmutableArray<byte> stream, bool ends, RequestOptions options, CancellationToken cancellation) =>
+        AskAsync(new FetchSqlRows(database, stream, ends), options, cancellation);
+
     /// <summary>Binds one statement. The types of parameters that are zero or missing are inferred.</summary>
     internal sealed Task<GeoResult<SqlDescription>> DescribeSqlAsync(
         string database, SqlSession session, string text, ImmutableArray<int> parameterTypes, RequestOptions options,

@@ -18,7 +18,7 @@ internal sealed class SqlServices
     public SqlServices(GatewayServices core, RowServices rows, IGeoStore gateway, Func<IRequestLog?> log)
     {
         (Core, Rows, _gateway, _log) = (core, rows, gateway, log);
-        (Preparer, _definitions, Discards) = (new(core, rows.Catalog), new(core), new(core));
+        (Preparer, _definitions, Discards, Streams) = (new(core, rows.Catalog), new(core), new(core), new(this));
         (Transactions, Blocks, TableLocks) = (new(core, rows, Preparer, Memory), new(this), new(core, rows.Catalog));
     }
 
@@ -40,14 +40,18 @@ internal sealed class SqlServices
 
     public TableLocks TableLocks { get; }
 
+    public ResultStreams Streams { get; }
+
     public void AddTo(RequestHandlers handlers)
     {
         handlers.Add<ExecuteSql, SqlResults>("sql", new SqlRequests(this).ExecuteAsync);
         var batches = new CancelableBatches(Core);
         handlers.Add<CancelSql, SqlCancelAnswer>("sql-cancel", batches.CancelAsync);
         handlers.Add("sql-batch", (RequestState scope, ExecuteSqlBatch request) => Running.RunAsync(
-            scope, () => batches.RunAsync(scope, new(this, scope, request)),
+            scope, () => batches.RunAsync(scope, new BatchRun(this, scope, request).RunAsync),
             isAdmitted: request.Batch.Session.Block is { Transaction: not null } or { TableLocks: not null }));
+        handlers.Add("sql-fetch", (RequestState scope, FetchSqlRows request) =>
+            batches.RunAsync(scope, () => Streams.FetchAsync(scope, request)));
         handlers.Add("sql-step", (RequestState scope, StepSqlBlock request) =>
             Running.RunAsync(scope, () => Blocks.AnswerAsync(scope, request), isAdmitted: request.Step.Number > 0));
         handlers.Add("sql-describe", (RequestState scope, DescribeSql request) =>

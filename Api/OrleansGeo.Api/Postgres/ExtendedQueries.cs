@@ -240,6 +240,11 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
             return Failed(PostgresError.Of(
                 PostgresError.InFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block"));
         }
+        else if (result.Encoded is { Rest.IsEmpty: false })
+        {
+            portal.SentRows = null;
+            return await writer.WriteStreamAsync(session, result, rowsMax) is { } error ? Failed(error) : default;
+        }
         else
         {
             portal.SentRows = await writer.WriteResultAsync(result, sent, rowsMax);

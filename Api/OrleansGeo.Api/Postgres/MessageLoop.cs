@@ -162,6 +162,12 @@ internal sealed class MessageLoop
                 _writer.RowDescription(result.Columns, []);
             }
 
+            if (result.Encoded is { Rest.IsEmpty: false })
+            {
+                answer = answer with { Error = await _writer.WriteStreamAsync(_session, result) };
+                continue;
+            }
+
             await _writer.WriteResultAsync(result);
             _steps.Follow(result);
         }

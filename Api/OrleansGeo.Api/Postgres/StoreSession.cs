@@ -76,6 +76,15 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         }
     }
 
+    /// <summary>Returns the next piece of a large result, or ends its query.</summary>
+    public async Task<GeoResult<SqlResult>> FetchAsync(ImmutableArray<byte> stream, bool ends)
+    {
+        caller.CheckCredential();
+        var piece = EndCall(await store.FetchSqlRowsAsync(database, stream, ends, _options, BeginCall()));
+        caller.CountAnswer(new(_session, [new(piece.IsOk ? [piece.Value] : [])]));
+        return piece;
+    }
+
     /// <summary>Makes the open transaction fail, after an error that no statement has caused.</summary>
     public async Task FailBlockAsync()
     {

@@ -41,6 +41,17 @@ internal sealed partial record StepSqlBlock(string Database, ImmutableArray<SqlT
 internal sealed partial record DescribeSql(string Database, SqlSession Session, string Text, ImmutableArray<int> ParameterTypes)
     : DatabaseRequest<SqlDescription>(Database);
 
+/// <summary>Only the node that has answered with the first piece knows the others.</summary>
+[StoreOperation(104, StoreArea.Read, RightLevel.Read)]
+internal sealed partial record FetchSqlRows(string Database, ImmutableArray<byte> Stream, bool Ends) : DatabaseRequest<SqlResult>(Database)
+{
+    public override bool IsRepeatable => false;
+
+    public override bool IsBulk => true;
+
+    public override bool IsLong => true;
+}
+
 /// <summary>The secret key is the only protection, as in PostgreSQL.</summary>
 [StoreOperation(110, StoreArea.Cluster, RightLevel.Observe)]
 internal sealed partial record CancelSql(int Node, long Key) : StoreRequest<SqlCancelAnswer>;

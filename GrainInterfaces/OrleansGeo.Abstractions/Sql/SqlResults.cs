@@ -40,7 +40,11 @@ internal sealed record SqlResult(ImmutableArray<SqlResultColumn> Columns, Immuta
 /// <param name="Messages">The content of each DataRow, or for a COPY of each CopyData.</param>
 /// <param name="Copy">The form of the data of a COPY TO STDOUT; else null.</param>
 [Encoded]
-internal sealed record SqlEncodedRows(ImmutableArray<ImmutableArray<byte>> Messages, SqlCopyRequest? Copy);
+internal sealed record SqlEncodedRows(ImmutableArray<ImmutableArray<byte>> Messages, SqlCopyRequest? Copy)
+{
+    /// <summary>The id with which the next piece of the result is fetched; empty for the last piece.</summary>
+    public ImmutableArray<byte> Rest { get; init; } = [];
+}
 
 /// <summary>The outcome of a transaction of SQL, as it is recorded for a repetition.</summary>
 /// <param name="Results">Null after an error, and if they could not be recorded.</param>

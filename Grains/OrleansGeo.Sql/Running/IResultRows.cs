@@ -13,6 +13,13 @@ internal interface IResultRows
     SqlResult ToResult();
 }
 
+/// <summary>Rows that can be sent in pieces. <see cref="IResultRows.ToResult"/> has the last piece.</summary>
+internal interface IDivisibleRows : IResultRows
+{
+    /// <summary>Returns and removes the rows so far. They still count.</summary>
+    SqlResult TakePiece();
+}
+
 /// <summary>The rows for REST and C#.</summary>
 internal sealed class RequestRows((string Name, SqlType Type)[] columns, EvaluationContext context) : IResultRows
 {
@@ -33,7 +40,7 @@ internal sealed class RequestRows((string Name, SqlType Type)[] columns, Evaluat
 
 /// <summary>The rows for a connection of PostgreSQL's protocol.</summary>
 internal sealed class ConnectionRows((string Name, SqlType Type)[] columns, ImmutableArray<bool> binaryColumns, bool returnsRows)
-    : IResultRows
+    : IDivisibleRows
 {
     private const int RowOverheadBytes = 32;
 
@@ -44,7 +51,7 @@ internal sealed class ConnectionRows((string Name, SqlType Type)[] columns, Immu
         : throw new SqlException(
             SqlStates.ProtocolViolation, $"the statement has {columns.Length} columns, but {binaryColumns.Length} formats of results");
 
-    public int Count => _rows.Count;
+    public int Count { get; private set; }
 
     public static SqlResultColumn ColumnOf(string name, SqlType type) =>
         new(name, type.Name) { TypeOid = TypeNames.Oid(type), TypeModifier = WireTypes.ModifierOf(type) };
@@ -70,33 +77,50 @@ internal sealed class ConnectionRows((string Name, SqlType Type)[] columns, Immu
 
     public long Add(SqlValue[] row)
     {
+        Count++;
         _rows.Add(_encoder.Encode(row));
         return _rows[^1].Length + RowOverheadBytes;
     }
 
+    public SqlResult TakePiece() => ToResult();
+
     public SqlResult ToResult() => new([.. columns.Select(static one => ColumnOf(one.Name, one.Type))], [])
     {
-        Encoded = returnsRows ? new(_rows.ToImmutable(), Copy: null) : null,
+        Encoded = returnsRows ? new(_rows.DrainToImmutable(), Copy: null) : null,
     };
 }
 
 /// <summary>The data of a COPY TO STDOUT.</summary>
-internal sealed class CopyRows(CopyLayout layout) : IResultRows
+internal sealed class CopyRows : IDivisibleRows
 {
     private const int RowOverheadBytes = 32;
 
-    private readonly CopyEncoder _encoder = new(layout);
-    private readonly List<ImmutableArray<byte>> _rows = [];
+    private readonly ImmutableArray<ImmutableArray<byte>>.Builder _messages = ImmutableArray.CreateBuilder<ImmutableArray<byte>>();
+    private readonly CopyEncoder _encoder;
+    private readonly SqlCopyRequest _form;
 
-    public int Count => _rows.Count;
+    public CopyRows(CopyLayout layout)
+    {
+        (_encoder, _form) = (new(layout), FormOf(layout));
+        _messages.AddRange(_encoder.Header());
+    }
+
+    public int Count { get; private set; }
 
     public static SqlCopyRequest FormOf(CopyLayout layout) => new(layout.Columns.Length, layout.IsBinary);
 
     public long Add(SqlValue[] row)
     {
-        _rows.Add(_encoder.Encode(row));
-        return _rows[^1].Length + RowOverheadBytes;
+        Count++;
+        _messages.Add(_encoder.Encode(row));
+        return _messages[^1].Length + RowOverheadBytes;
     }
 
-    public SqlResult ToResult() => new([], []) { Encoded = new([.. _encoder.Header(), .. _rows, .. _encoder.Trailer()], FormOf(layout)) };
+    public SqlResult TakePiece() => new([], []) { Encoded = new(_messages.DrainToImmutable(), _form) };
+
+    public SqlResult ToResult()
+    {
+        _messages.AddRange(_encoder.Trailer());
+        return TakePiece();
+    }
 }

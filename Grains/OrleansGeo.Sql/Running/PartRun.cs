@@ -12,6 +12,11 @@ internal sealed record PartRun(
     /// <summary>Whether an attempt may end with a <see cref="RowsElsewhereException"/>.</summary>
     public bool MayLeave { get; init; }
 
+    /// <summary>
+    /// Takes a piece of a large result on the node's thread, and returns the error that ends the query. Null to keep all rows.
+    /// </summary>
+    public Func<SqlResult, Task<GeoError?>>? Emit { get; init; }
+
     public TakenValues Taken { get; } = new();
 
     public RequestState Scope => Request.Scope;

@@ -48,7 +48,8 @@ internal sealed class QueryAttempts(PartRun run)
         }
     }
 
-    private async Task<GeoResult<SqlResults>> ReadAsync(bool isOneCall)
+    /// <summary>Makes one attempt at one timestamp. Unless it is one call, it never has to begin again.</summary>
+    public async Task<GeoResult<SqlResults>> ReadAsync(bool isOneCall)
     {
         var snapshot = new Snapshot(run.Core, run.Rows, run.Scope, run.Prepared.Bound, run.Prepared.Plan.Tables)
         {

@@ -11,6 +11,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     /// <summary>Test builds only: replicas get no work but their spans. This must change no result.</summary>
     public const string WithoutPushdown = "sql.without-pushdown";
 
+    private const long PieceBytes = 1L << 20;
+
     private readonly QueryThread _thread = new(run.Core.Host, run.Prepared.IsLight);
     private readonly EvaluationContext _context = run.Prepared.Context;
     private readonly SqlTransaction? _transaction = reads as SqlTransaction;
@@ -83,7 +85,12 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             {
                 var bytes = rows.Add(row);
                 (ResultBytes, _context.WorkBytes) = (ResultBytes + bytes, _context.WorkBytes + bytes);
-                if (ResultBytes > ResultBytesMax)
+                if (ResultBytes > PieceBytes && run.Emit is { } emit && rows is IDivisibleRows divisible)
+                {
+                    var piece = divisible.TakePiece();
+                    ResultBytes = await _thread.OnNodeAsync(() => emit(piece)) is { } error ? throw new StoreFailedException(error) : 0;
+                }
+                else if (ResultBytes > ResultBytesMax)
                 {
                     throw ResultTooLarge();
                 }

@@ -235,7 +235,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
         SessionQuery[] queries = [.. _queued];
         _queued.Clear();
-        var (results, error) = await Transaction.RunAsync(queries, commits: commitIn is not null);
+        var (results, error) = await Transaction.RunAsync(queries, commits: commitIn is not null, isLast: commitIn == BatchResults.AtEnd);
         _results.Add(queries, results, error is null ? null : Reported(error), commitIn);
         if (error is not null && commitIn is not null && endsBlock
             && (results.Length == queries.Length || SqlErrors.State(error) == SqlStates.OutcomeUnknown))

@@ -7,14 +7,14 @@ internal sealed class CancelableBatches(GatewayServices core)
 {
     private readonly Dictionary<long, SqlCancelTarget> _running = [];
 
-    /// <summary>Executes a batch, which a cancel request can find until it ends.</summary>
-    public async Task<GeoResult<SqlBatchAnswer>> RunAsync(RequestState scope, BatchRun batch)
+    /// <summary>Executes a request of a connection, which a cancel request can find until it ends.</summary>
+    public async Task<T> RunAsync<T>(RequestState scope, Func<Task<T>> execute)
     {
         var target = scope.Options.CancelTarget;
         var isAdded = target is not null && _running.TryAdd(target.Key, target);
         try
         {
-            return await batch.RunAsync();
+            return await execute();
         }
         finally
         {

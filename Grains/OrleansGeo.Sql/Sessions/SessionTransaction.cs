@@ -23,7 +23,10 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private readonly GatewayServices _core = sql.Core;
 
     /// <summary>Executes statements in the block, and then perhaps commits it.</summary>
-    public async Task<QueryOutcomes> RunAsync(SessionQuery[] queries, bool commits)
+    /// <param name="queries">The statements.</param>
+    /// <param name="commits">True to commit after them.</param>
+    /// <param name="isLast">True if the batch ends with the commit, so that an error may still follow the rows of a result.</param>
+    public async Task<QueryOutcomes> RunAsync(SessionQuery[] queries, bool commits, bool isLast)
     {
         if (commits && state.Block.TableLocks is { Held.IsEmpty: false } locks
             && await sql.TableLocks.ConfirmAsync(scope, locks) is { } lost)
@@ -34,7 +37,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         var isWhole = commits && state.Block.Transaction is null;
         var outcomes = await LimitedAsync(part =>
             !isWhole ? StepAsync(part, queries, commits)
-            : queries is [var only] ? RunAloneAsync(part, only)
+            : queries is [var only] ? RunAloneAsync(part, only, isLast)
             : RepeatAsync(part, queries));
         state.Block = state.Block with { HasQueried = state.Block.HasQueried || queries.Length > 0 };
         state.Session = state.Session with { RoundTrips = CausalPath.RoundTrips(scope.Path) };
@@ -75,11 +78,21 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         }
     }
 
-    private async Task<QueryOutcomes> RunAloneAsync(RequestState part, SessionQuery query)
+    // Only a query that has met a limit runs again as a stream, because that is neither forwarded nor repeated after a conflict.
+    private async Task<QueryOutcomes> RunAloneAsync(RequestState part, SessionQuery query, bool mayStream)
     {
-        var done =
-            await sql.Transactions.RunAsync(new(part, new(request.Database, query.Sql, ReadBound.Strong), query.Part, RequestName.None));
-        return done.IsOk ? new(done.Value.Items, null) : new([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
+        var alone = new PartRequest(part, new(request.Database, query.Sql, ReadBound.Strong), query.Part, RequestName.None);
+        var done = await sql.Transactions.RunAsync(alone);
+        if (done.IsOk)
+        {
+            return new(done.Value.Items, null);
+        }
+
+        var timeout = SessionSettings.DurationOf(state.Changed, SessionSettings.StatementTimeout);
+        return mayStream && !query.Writes && SqlErrors.State(done.Error) == SqlStates.LimitExceeded
+            && await sql.Streams.TryBeginAsync(alone, timeout) is { } first
+            ? new(first.IsOk ? [first.Value] : [], first.Error)
+            : new([], SqlErrors.InText(done.Error, query.Sql.Text, query.Part.Offset));
     }
 
     // The client has seen nothing of this transaction, so it need not see its conflicts.

@@ -165,6 +165,31 @@ public sealed class SqlSessionTests
         Assert.Equal(("ROLLBACK", "BEGIN; 55P03"), (_far.Run("END"), _far.Run("BEGIN; LOCK items NOWAIT")));
     }
 
+    [Fact]
+    [Long]
+    public void A_large_result_arrives_in_pieces_of_one_timestamp()
+    {
+        const string Large = "SELECT id, repeat('x', 10000) FROM items";
+        Ok(_host.Query(1, "INSERT INTO items (id) SELECT generate_series(1, 2000)"));
+        Assert.Equal(("BEGIN; 54000", "ROLLBACK"), (_far.Run($"BEGIN; {Large}"), _far.Run("END")));
+
+        var (piece, forgotten) = (_far.Query(Large).Results.Single(), _far.Query(Large).Results.Single());
+        Ok(_host.Query(1, "DELETE FROM items WHERE id > 1500"));
+        var rows = piece.Encoded!.Messages.Length;
+        while (!piece.Encoded!.Rest.IsEmpty)
+        {
+            piece = Ok(Fetch(piece));
+            rows += piece.Encoded!.Messages.Length;
+        }
+
+        Assert.Equal((2000, 2000L), (rows, piece.RowCount));
+        _host.RunFor(61_000);
+        Assert.Equal("57014", Fetch(forgotten).Error?.Facts?[SqlFacts.State]);
+
+        GeoResult<SqlResult> Fetch(SqlResult after) =>
+            _host.Ask(Europe, store => store.FetchSqlRowsAsync(SqlHost.Database, after.Encoded!.Rest, false, SqlHost.Patient, default));
+    }
+
     private static string Insert(int id) => $"INSERT INTO items (id) VALUES ({id})";
 
     private string Stored() => _host.Query(1, "SELECT id FROM items ORDER BY id").Text();

@@ -38,13 +38,9 @@ internal static class ResultMessages
             writer.CopyOutResponse(copy);
         }
 
-        for (var row = sent; row < end; row++)
+        if (result.Encoded is { } encoded)
         {
-            writer.Write(copy is null ? 'D' : 'd', rows[row].AsSpan());
-            if (writer.IsFull)
-            {
-                await writer.FlushAsync();
-            }
+            await writer.WriteRowsAsync(encoded, sent, end);
         }
 
         if (isSuspended)
@@ -53,12 +49,31 @@ internal static class ResultMessages
             return end;
         }
 
-        if (copy is not null)
+        writer.WriteEnd(result, sent);
+        return null;
+    }
+
+    /// <summary>Writes the rows from one position up to another.</summary>
+    public static async ValueTask WriteRowsAsync(this MessageWriter writer, SqlEncodedRows rows, int start, int end)
+    {
+        for (var row = start; row < end; row++)
+        {
+            writer.Write(rows.Copy is null ? 'D' : 'd', rows.Messages[row].AsSpan());
+            if (writer.IsFull)
+            {
+                await writer.FlushAsync();
+            }
+        }
+    }
+
+    /// <summary>Writes the messages after the last row. The rows that an earlier Execute has sent do not count.</summary>
+    public static void WriteEnd(this MessageWriter writer, SqlResult result, int sent)
+    {
+        if (result.Encoded?.Copy is not null)
         {
             writer.CopyDone();
         }
 
         writer.CommandComplete(result.Command, result.RowCount - sent);
-        return null;
     }
 }

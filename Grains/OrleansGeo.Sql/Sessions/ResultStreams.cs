@@ -1,0 +1,149 @@
+using OrleansGeo.Requests;
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Sql;
+
+/// <summary>
+/// The queries of connections whose results are too large for one answer. Such a query runs on the called node at one timestamp. It pauses
+/// after each piece of its result, until the connection asks for the next.
+/// </summary>
+internal sealed class ResultStreams(SqlServices sql)
+{
+    private const int CountMax = 32;
+
+    private static readonly TimeSpan s_idleMax = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<Key, Stream> _byId = [];
+
+    /// <summary>Begins a query, and returns its first piece. Returns null if the statement does more than read.</summary>
+    /// <param name="request">The statement.</param>
+    /// <param name="timeout">The time for the whole result. Tables keep their old versions for at least the default.</param>
+    public async Task<GeoResult<SqlResult>?> TryBeginAsync(PartRequest request, TimeSpan? timeout)
+    {
+        PreparedPart prepared;
+        try
+        {
+            prepared = await sql.Preparer.PrepareAsync(request);
+        }
+        catch (Exception failure) when (failure is SqlException or StoreFailedException)
+        {
+            return null;
+        }
+
+        if (prepared.Plan.NeedsPresent)
+        {
+            return null;
+        }
+
+        if (_byId.Count >= CountMax)
+        {
+            return request.Scope.Fail<SqlResult>(new(
+                GeoErrorKind.Overloaded, "overloaded", $"this node is sending {CountMax} large results, which is the limit",
+                RetryAfterMs: 1_000));
+        }
+
+        var stream = new Stream(sql.Core.RandomId(), request.Whole.Database);
+        var options = request.Scope.Options with
+        {
+            Timeout = timeout < GeoLimits.KeepVersionsMin ? timeout.Value : GeoLimits.KeepVersionsMin,
+        };
+        _byId.Add(new([.. stream.Id]), stream);
+        _ = RunAsync(stream, request with { Scope = new(sql.Core.Host, options, request.Scope.Session, stream.Ending.Token) }, prepared);
+        return await TakeAsync(request.Scope, stream);
+    }
+
+    /// <summary>Returns the next piece of a result, or ends its query.</summary>
+    public async Task<GeoResult<SqlResult>> FetchAsync(RequestState scope, FetchSqlRows request)
+    {
+        if (_byId.GetValueOrDefault(new([.. request.Stream])) is not { Asked.Task.IsCompleted: false } stream
+            || stream.Database != request.Database)
+        {
+            return scope.Fail<SqlResult>(SqlErrors.WithState(GatewayServices.Deadline(
+                $"the query was ended, because its client has read no rows for {s_idleMax.TotalSeconds} seconds")));
+        }
+
+        stream.Piece = new();
+        stream.Asked.SetResult(!request.Ends);
+        return request.Ends ? scope.Ok(new SqlResult([], [])) : await TakeAsync(scope, stream);
+    }
+
+    private async Task<GeoResult<SqlResult>> TakeAsync(RequestState scope, Stream stream)
+    {
+        try
+        {
+            var (piece, error) = await stream.Piece.Task.WaitAsync(scope.Remaining.Duration(), sql.Core.Host.Time, scope.Cancellation);
+            return error is null ? scope.Ok(piece!) : scope.Fail<SqlResult>(SqlErrors.WithState(error));
+        }
+        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
+        {
+            stream.Ending.Cancel();
+            return scope.Fail<SqlResult>(SqlErrors.WithState(SqlErrors.OutOfTime));
+        }
+    }
+
+    private async Task RunAsync(Stream stream, PartRequest request, PreparedPart prepared)
+    {
+        (SqlResult?, GeoError?) last = (null, SqlErrors.OutOfTime);
+        using var memory = sql.Memory.Open();
+        try
+        {
+            var run =
+                new PartRun(sql.Core, sql.Rows, request, prepared, memory) { Emit = piece => EmitAsync(stream, request.Scope, piece) };
+            last = ((await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!.Items[0], null);
+            last = await RemoveExpiredAsync(request.Scope) is { } error ? (null, error) : last;
+        }
+        catch (SqlException failure)
+        {
+            last = (null, SqlErrors.InText(request.ErrorOf(failure), request.Whole.Sql.Text, request.Part.Offset));
+        }
+        catch (StoreFailedException failure)
+        {
+            last = (null, GatewayServices.IsOutdated(failure.Error) ? BlockErrors.TableChanged : failure.Error);
+        }
+        finally
+        {
+            _byId.Remove(new([.. stream.Id]));
+            stream.Piece.TrySetResult(last);
+        }
+    }
+
+    private async Task<GeoError?> EmitAsync(Stream stream, RequestState scope, SqlResult piece)
+    {
+        if (await RemoveExpiredAsync(scope) is { } error)
+        {
+            return error;
+        }
+
+        stream.Asked = new();
+        stream.Piece.SetResult((piece with { Encoded = piece.Encoded! with { Rest = stream.Id } }, null));
+        try
+        {
+            return await stream.Asked.Task.WaitAsync(s_idleMax, sql.Core.Host.Time, scope.Cancellation) ? null : SqlErrors.OutOfTime;
+        }
+        catch (Exception late) when (late is TimeoutException or OperationCanceledException)
+        {
+            return SqlErrors.OutOfTime;
+        }
+    }
+
+    private async Task<GeoError?> RemoveExpiredAsync(RequestState scope) => scope.RowsToRemove is null ? null
+        : (await sql.Rows.Removal.RemoveBeforeAnswerAsync(scope, scope.Ok(new SqlResults([])))).Error;
+
+    private sealed class Stream(ImmutableArray<byte> id, string database)
+    {
+        public ImmutableArray<byte> Id => id;
+
+        public string Database => database;
+
+        // It has no timer and no wait handle, so it needs no disposal.
+        public CancellationTokenSource Ending { get; } = new();
+
+        /// <summary>Completes with the piece for which the connection waits.</summary>
+        public TaskCompletionSource<(SqlResult? Piece, GeoError? Error)> Piece { get; set; } = new();
+
+        /// <summary>
+        /// Completes when the connection asks for the next piece, or with false if it wants no more. Null before the first.
+        /// </summary>
+        public TaskCompletionSource<bool>? Asked { get; set; }
+    }
+}
