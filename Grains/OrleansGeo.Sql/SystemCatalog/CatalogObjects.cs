@@ -15,6 +15,7 @@ internal enum ConstraintKind
     PrimaryKey = 'p',
     Unique = 'u',
     Check = 'c',
+    ForeignKey = 'f',
 }
 
 /// <summary>A row of pg_class.</summary>
@@ -64,7 +65,20 @@ internal sealed record CatalogConstraint(long Oid, string Name, ConstraintKind K
 
     public CheckSpec? Check { get; init; }
 
-    public IEnumerable<CatalogColumn> Columns => Check is null ? Index!.Keys : Table.Bind(Check).Columns.Select(Table.ColumnOf);
+    public CatalogReference? Reference { get; init; }
+
+    public IEnumerable<CatalogColumn> Columns => Check is not null ? Table.Bind(Check).Columns.Select(Table.ColumnOf)
+        : Index?.Keys ?? Reference!.Key.Link!.ColumnIds.Select(Table.ColumnWithId);
+}
+
+/// <summary>The parent's side of a foreign key.</summary>
+internal sealed record CatalogReference(ForeignKeySpec Key, CatalogTable Parent)
+{
+    public IEnumerable<CatalogColumn> Columns => Key.Link!.ParentColumnIds.Select(Parent.ColumnWithId);
+
+    /// <summary>The unique index of the referenced columns; null if they are the stored key, and SQL has dropped its constraint.</summary>
+    public CatalogIndex? Index => Parent.Indexes.FirstOrDefault(index =>
+        index.Spec.Unique && index.Spec.Columns.ToHashSet(StringComparer.Ordinal).SetEquals(Columns.Select(static one => one.Name)));
 }
 
 /// <summary>An index, or the primary key of a table.</summary>

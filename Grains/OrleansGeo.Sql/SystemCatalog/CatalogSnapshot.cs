@@ -31,11 +31,14 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     public IEnumerable<CatalogSequence> Sequences => Tables.SelectMany(static table => table.Sequences);
 
-    public IEnumerable<CatalogConstraint> Constraints => Tables.SelectMany(static table => table.Constraints);
+    public IReadOnlyList<CatalogConstraint> Constraints =>
+        field ??= [.. Tables.SelectMany(static table => table.Constraints), .. ListForeignKeys()];
 
     /// <summary>The relations, in the order in which a name without a schema finds them.</summary>
     public IReadOnlyList<CatalogRelation> Relations =>
         field ??= [.. Tables, .. SystemTables.All.Select(static table => new SystemRelation(table)), .. Indexes, .. Sequences];
+
+    private ObjectOids Oids => field ??= new();
 
     private Dictionary<long, CatalogRelation> RelationsByOid => field ??= Relations.ToDictionary(static one => one.Oid);
 
@@ -70,16 +73,22 @@ internal sealed class CatalogSnapshot(SystemView view, string database, SqlRight
 
     private static bool IsOnPath(CatalogRelation relation) => relation.Schema != BuiltInObjects.InformationSchema;
 
-    private List<CatalogTable> ListTables()
-    {
-        var oids = new ObjectOids();
-        return
-        [
-            .. view.Tables.Values.Select(static table => table.Info)
-                .Where(table => table.Database == database && !UnfinishedTables.IsName(table.Spec.Name))
-                .OrderBy(static table => table.Id).Select(table => new CatalogTable(table, oids)),
-        ];
-    }
+    private List<CatalogTable> ListTables() =>
+    [
+        .. view.Tables.Values.Select(static table => table.Info)
+            .Where(table => table.Database == database && !UnfinishedTables.IsName(table.Spec.Name))
+            .OrderBy(static table => table.Id).Select(table => new CatalogTable(table, Oids)),
+    ];
+
+    private IEnumerable<CatalogConstraint> ListForeignKeys() =>
+        from table in Tables
+        from key in table.Spec.ForeignKeys
+        let parent = key is { IsTentative: false, Link: { } link } ? RelationsByOid.GetValueOrDefault(ObjectOids.Of(link.Parent)) : null
+        where parent is not null
+        select new CatalogConstraint(Oids.Take(table.Info, $"reference {key.Name}"), key.Name, ConstraintKind.ForeignKey, table)
+        {
+            Reference = new(key, (CatalogTable)parent),
+        };
 
     // The oids of PostgreSQL's own tables are below 10,000. Higher ones are its views.
     private sealed class SystemRelation(SystemTable table)

@@ -45,9 +45,15 @@ internal sealed class CatalogTable : CatalogRelation
 
     public ImmutableArray<CatalogSequence> Sequences { get; }
 
+    /// <summary>All but the foreign keys.</summary>
     public ImmutableArray<CatalogConstraint> Constraints { get; }
 
+    /// <summary>In PostgreSQL both tables of a foreign key have triggers, and psql looks for such keys only then.</summary>
+    public bool HasTriggers => !Spec.ForeignKeys.IsEmpty || !Info.Referrers.IsEmpty;
+
     public CatalogColumn ColumnOf(string name) => Columns[Info.IndexOf(name)];
+
+    public CatalogColumn ColumnWithId(int id) => Columns[Info.ColumnIds.IndexOf(id)];
 
     /// <summary>Binds a check. The id of each column is its position in <see cref="CatalogRelation.Columns"/>.</summary>
     public StoredExpression Bind(CheckSpec check) => StoredExpression.OfCheck(

@@ -9,7 +9,8 @@ internal static class InformationSchema
     private const int CharacterBytesMax = 4;
     private const int SecondDigits = 6;
 
-    public static SystemTable[] Create() => [Schemas(), Tables(), Columns(), Constraints(), Checks(), KeyColumns(), ConstraintColumns()];
+    public static SystemTable[] Create() =>
+        [Schemas(), Tables(), Columns(), Constraints(), Checks(), References(), KeyColumns(), ConstraintColumns()];
 
     private static string YesOrNo(bool value) => value ? "YES" : "NO";
 
@@ -118,6 +119,18 @@ internal static class InformationSchema
             .With("check_clause", static one => $"({DefinitionTexts.OfCondition(one, isPretty: false)})")
             .Of(static catalog => catalog.Constraints.Where(static one => one.Check is not null));
 
+    private static SystemTable References() =>
+        new SystemTableBuilder<CatalogConstraint>(13339, "information_schema.referential_constraints", """
+            constraint_catalog constraint_schema constraint_name unique_constraint_catalog unique_constraint_schema
+            unique_constraint_name:name match_option update_rule delete_rule:varchar
+            """)
+            .WithConstraint(static one => one.Name)
+            .WithConstraint(static one => one.Reference!.Index?.Spec is { Role: not IndexRole.Index } key ? key.Name : null, "unique_")
+            .With("update_rule", static one => DefinitionTexts.KeywordsOf(one.Reference!.Key.OnUpdate))
+            .With("delete_rule", static one => DefinitionTexts.KeywordsOf(one.Reference!.Key.OnDelete))
+            .WithConstant("NONE", "match_option")
+            .Of(static catalog => catalog.Constraints.Where(static one => one.Reference is not null));
+
     private static SystemTable KeyColumns() =>
         new SystemTableBuilder<(CatalogConstraint Key, CatalogColumn Column, int Place)>(13329, "information_schema.key_column_usage", """
             constraint_catalog constraint_schema constraint_name table_catalog table_schema table_name column_name:name ordinal_position
@@ -127,6 +140,8 @@ internal static class InformationSchema
             .WithTable(static use => use.Key.Table)
             .With("column_name", static use => use.Column.Name)
             .With("ordinal_position", static use => use.Place)
+            .With("position_in_unique_constraint", static use => use.Key.Reference is { Index: { } index } reference
+                ? index.Spec.Columns.IndexOf(reference.Columns.ElementAt(use.Place - 1).Name, StringComparer.Ordinal) + 1 : null)
             .Of(static catalog => catalog.Constraints.Where(static one => one.Check is null)
                 .SelectMany(static key => key.Columns.Select((column, i) => (key, column, i + 1))));
 
@@ -137,5 +152,6 @@ internal static class InformationSchema
             .WithTable(static use => use.Column.Relation)
             .With("column_name", static use => use.Column.Name)
             .WithConstraint(static use => use.Constraint)
-            .Of(static catalog => catalog.Constraints.SelectMany(static one => one.Columns.Select(column => (one.Name, column))));
+            .Of(static catalog => catalog.Constraints
+                .SelectMany(static one => (one.Reference?.Columns ?? one.Columns).Select(column => (one.Name, column))));
 }

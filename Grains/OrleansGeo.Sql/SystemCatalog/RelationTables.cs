@@ -26,6 +26,7 @@ internal static class RelationTables
             .With("relkind", static one => one.Kind)
             .With("relnatts", static one => one.Columns.Select(static column => column.Number).Append(0).Max())
             .With("relchecks", static one => (one as CatalogTable)?.Spec.Checks.Length ?? 0)
+            .With("relhastriggers", static one => one is CatalogTable { HasTriggers: true })
             .With("relreplident", static one => one is CatalogTable ? 'd' : 'n')
             .WithConstant(BuiltInObjects.RoleOid, "relowner").WithConstant(-1, "reltuples").WithConstant('p', "relpersistence")
             .WithConstant(true, "relispopulated")
@@ -99,12 +100,27 @@ internal static class RelationTables
             .With("connamespace", static one => BuiltInObjects.OidOfSchema(one.Table.Schema))
             .With("contype", static one => one.Kind)
             .With("conrelid", static one => one.Table.Oid)
-            .With("conindid", static one => one.Index?.Oid ?? 0)
+            .With("conindid", static one => (one.Index ?? one.Reference?.Index)?.Oid ?? 0)
             .With("connoinherit", static one => one.Check is null)
             .With("conkey", static one => one.Columns.Select(static column => column.Number))
             .With("conbin", static one => one.Check is null ? null : DefinitionTexts.OfCondition(one, isPretty: true))
-            .WithConstant(true, "convalidated", "conislocal").WithConstant(' ', "confupdtype", "confdeltype", "confmatchtype")
+            .With("convalidated", static one => one.Reference?.Key.Valid ?? true)
+            .With("confrelid", static one => one.Reference?.Parent.Oid ?? 0)
+            .With("confkey", static one => one.Reference?.Columns.Select(static column => column.Number))
+            .With("confupdtype", static one => LetterOf(one.Reference?.Key.OnUpdate))
+            .With("confdeltype", static one => LetterOf(one.Reference?.Key.OnDelete))
+            .With("confmatchtype", static one => one.Reference is null ? ' ' : 's')
+            .WithConstant(true, "conislocal")
             .Of(static catalog => catalog.Constraints);
+
+    private static char LetterOf(ForeignKeyAction? action) => action switch
+    {
+        null => ' ',
+        ForeignKeyAction.Restrict => 'r',
+        ForeignKeyAction.Cascade => 'c',
+        ForeignKeyAction.SetNull => 'n',
+        _ => 'a',
+    };
 
     private static SystemTable Sequences() =>
         new SystemTableBuilder<CatalogSequence>(2224, "pg_sequence", """
@@ -139,6 +155,7 @@ internal static class RelationTables
             .With("tablename", static table => table.Name)
             .WithContext("tableowner", static (_, context) => context.User)
             .With("hasindexes", static table => table is CatalogTable { Indexes.IsEmpty: false })
+            .With("hastriggers", static table => table is CatalogTable { HasTriggers: true })
             .Of(static catalog => catalog.Relations.Where(static one => one.Kind == RelationKind.Table));
 
     private static SystemTable IndexList() =>

@@ -202,6 +202,46 @@ SELECT concat_ws(' ', constraint_name, table_name, column_name) FROM information
 SELECT check_clause::text FROM information_schema.check_constraints WHERE constraint_name = 'rooms_area_check';
 > check_clause: text
 > ((area >= (0)::numeric))
+-- Foreign keys follow the names of their tables and columns.
+CREATE TABLE bills (
+    id int PRIMARY KEY, stay bigint, room int REFERENCES rooms ON DELETE SET NULL ON UPDATE CASCADE, former int REFERENCES bills,
+    label text, FOREIGN KEY (stay, room) REFERENCES "Stays" ("Id", room) ON DELETE RESTRICT
+);
+> CREATE TABLE
+ALTER TABLE bills ADD CONSTRAINT by_user FOREIGN KEY (label) REFERENCES rooms ("user") NOT VALID;
+> ALTER TABLE
+ALTER TABLE "Stays" RENAME "Id" TO number;
+> ALTER TABLE
+SELECT conname, confrelid::regclass, conindid::regclass, conkey, confkey, confupdtype, confdeltype, confmatchtype, convalidated,
+    pg_get_constraintdef(oid) FROM pg_constraint WHERE contype = 'f';
+> conname: name | confrelid: regclass | conindid: regclass | conkey: smallint[] | confkey: smallint[] | confupdtype: "char" | confdeltype: "char" | confmatchtype: "char" | convalidated: boolean | pg_get_constraintdef: text
+> bills_former_fkey | bills | bills_pkey | {4} | {1} | a | a | s | t | FOREIGN KEY (former) REFERENCES bills(id)
+> bills_room_fkey | rooms | rooms_pkey | {3} | {1} | c | n | s | t | FOREIGN KEY (room) REFERENCES rooms(id) ON UPDATE CASCADE ON DELETE SET NULL
+> bills_stay_room_fkey | "Stays" | "PK_Stays" | {2,3} | {1,2} | a | r | s | t | FOREIGN KEY (stay, room) REFERENCES "Stays"(number, room) ON DELETE RESTRICT
+> by_user | rooms | rooms_user_key | {5} | {7} | a | a | s | f | FOREIGN KEY (label) REFERENCES rooms("user") NOT VALID
+SELECT relname, relhastriggers FROM pg_class WHERE relnamespace = 2200 AND relkind = 'r';
+> relname: name | relhastriggers: boolean
+> Stays | t
+> bills | t
+> notes | f
+> rooms | t
+SELECT concat_ws(' ', constraint_name, unique_constraint_name, match_option, update_rule, delete_rule, column_name, ordinal_position,
+    position_in_unique_constraint)
+FROM information_schema.referential_constraints JOIN information_schema.key_column_usage USING (constraint_name);
+> concat_ws: text
+> bills_former_fkey bills_pkey NONE NO ACTION NO ACTION former 1 1
+> bills_room_fkey rooms_pkey NONE CASCADE SET NULL room 1 1
+> bills_stay_room_fkey PK_Stays NONE NO ACTION RESTRICT room 2 1
+> bills_stay_room_fkey PK_Stays NONE NO ACTION RESTRICT stay 1 2
+> by_user rooms_user_key NONE NO ACTION NO ACTION label 1 1
+SELECT concat_ws(' ', constraint_name, u.table_name, column_name) FROM information_schema.constraint_column_usage u
+JOIN information_schema.table_constraints USING (constraint_name) WHERE constraint_type = 'FOREIGN KEY';
+> concat_ws: text
+> bills_former_fkey bills id
+> bills_room_fkey rooms id
+> bills_stay_room_fkey Stays number
+> bills_stay_room_fkey Stays room
+> by_user rooms user
 -- The types.
 SELECT 7::oid, (-1)::oid, '4294967295'::oid::int, 'abc'::"char", length(repeat('é', 40)::name), 0::regclass, 1::regclass, 1::regtype,
     'information_schema.tables'::regclass, 11::regnamespace, 'array_recv'::regproc::oid, '12'::xid = 12, '1  2'::int2vector;
