@@ -14,6 +14,9 @@ internal sealed partial class Replica
     /// <summary>True while this leader transfers its leadership; it then serves and proposes nothing.</summary>
     public bool IsTransferring => _transfer is not null;
 
+    /// <summary>The node to which it transfers its leadership; none if it does not.</summary>
+    public NodeId TransferTarget => _transfer?.To ?? NodeId.None;
+
     private bool TimeoutNowSent => _transfer is { TimeoutNowSent: true };
 
     /// <summary>

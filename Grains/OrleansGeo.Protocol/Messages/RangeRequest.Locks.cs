@@ -50,6 +50,10 @@ internal abstract partial record RangeOperation
     /// <summary>Asks the gateway of the receiving node which of some transactions still need their locks, or the lock on one key.</summary>
     [Encoded(163)]
     public sealed record FindLockOwners(ImmutableArray<TransactionId> Owners, Key? Key) : RangeOperation;
+
+    /// <summary>Gives the receiving node the locks of a range whose lease it is about to get.</summary>
+    [Encoded(164)]
+    public sealed record AdoptLocks(ImmutableArray<RowLock> Locks) : RangeOperation;
 }
 
 internal abstract partial record RangeOutcome

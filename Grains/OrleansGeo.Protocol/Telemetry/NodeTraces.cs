@@ -92,6 +92,7 @@ internal static class NodeTraces
         RangeOperation.AskGateway => "ask-gateway",
         RangeOperation.LockRows => "lock-rows",
         RangeOperation.UnlockRows => "unlock-rows",
+        RangeOperation.AdoptLocks => "adopt-locks",
         RangeOperation.FindLockOwners => "find-lock-owners",
         RangeOperation.Refresh => "refresh",
         RangeOperation.FindIntents => "find-intents",

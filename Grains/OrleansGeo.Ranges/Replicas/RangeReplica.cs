@@ -410,6 +410,11 @@ internal sealed class RangeReplica
             LoseLeadership();
         }
 
+        if (_core.IsTransferring)
+        {
+            _node.IncomingRequests.RowLocks.HandOver(Descriptor!.Span, _core.TransferTarget);
+        }
+
         _node.Closed.Touch(this);
 
         // Do not retry them now: storage does not show yet what this turn applied, and an evaluation must see all of it.

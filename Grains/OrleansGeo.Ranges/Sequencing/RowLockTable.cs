@@ -133,6 +133,9 @@ internal sealed class RowLockTable(long bytesMax)
 
         public Key? WaitsFor { get; set; }
 
+        /// <summary>The nodes that have got some of its locks with a lease. Its own node may not know them.</summary>
+        public ImmutableSortedSet<NodeId> Heirs { get; set; } = [];
+
         /// <summary>Its request that waits for an answer; null between two requests.</summary>
         public PostponedOperation? Request { get; set; }
 

@@ -5,6 +5,7 @@ namespace OrleansGeo.Ranges;
 /// <summary>
 /// Grants the row locks of the ranges that this node leads. They only order the work of transactions, whose commits still check all that
 /// they have read. So they are kept in memory, and any of them may be lost. They belong to the node, and so outlast splits and merges.
+/// A leader that transfers its lease sends them to its successor.
 /// <para>
 /// A short transaction sends no message to keep its locks. When one has been silent for a second, this node asks its gateway, and drops
 /// its locks if it has ended or if no answer comes.
@@ -21,12 +22,18 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
     /// <summary>Test builds only: locks expire although their transaction is alive.</summary>
     public const string BugNeverConfirmed = "locks.never-confirmed";
 
+    /// <summary>Test builds only: locks stay behind when a lease is transferred.</summary>
+    public const string BugStayBehind = "locks.stay-behind";
+
     private const long BytesMax = 64 << 20;
     private const int HoldersMax = 20_000;
     private const int ReportedMax = 1_000;
+    private const int HandedOverMax = 2_000;
     private const long CheckMs = 500;
     private const int ChecksBeforeAsking = 2;
     private const int SilentChecksMax = 6;
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMilliseconds(CheckMs * SilentChecksMax);
 
     private readonly RowLockTable _table = new(BytesMax);
     private bool _isCheckScheduled;
@@ -75,8 +82,53 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
         return false;
     }
 
-    /// <inheritdoc cref="RangeOperation.UnlockRows"/>
-    public void Unlock(TransactionId owner, ImmutableArray<Key> keys)
+    /// <summary>Sends the locks in a span to the next leaseholder. They also stay here, because the transfer may fail.</summary>
+    public void HandOver(KeySpan span, NodeId heir)
+    {
+        ImmutableArray<RowLock> locks =
+        [
+            .. _table.Holders.SelectMany(holder => holder.Keys.Select(key => new RowLock(key, holder.Owner)))
+                .Where(one => span.Contains(one.Key)).Take(HandedOverMax),
+        ];
+        if (!locks.IsEmpty && !PlantedBug.Is(BugStayBehind))
+        {
+            foreach (var holder in locks.Select(one => _table.Find(one.Owner.Id)!))
+            {
+                holder.Heirs = holder.Heirs.Add(heir);
+            }
+
+            _ = CallAsync(heir, new RangeOperation.AdoptLocks(locks));
+        }
+    }
+
+    /// <summary>Executes an <see cref="RangeOperation.AdoptLocks"/> or an <see cref="RangeOperation.UnlockRows"/>.</summary>
+    public void Receive(RangeOperation operation)
+    {
+        if (operation is RangeOperation.AdoptLocks adopted)
+        {
+            foreach (var (key, owner) in adopted.Locks.Where(one => _table.Against([one.Key], one.Owner.Id).IsEmpty))
+            {
+                _table.Lock(owner, [key]);
+            }
+
+            ScheduleCheck();
+        }
+        else if (operation is RangeOperation.UnlockRows unlock && _table.Find(unlock.Owner) is { } holder)
+        {
+            // Two nodes may be each other's heirs, so only a message that releases something is passed on.
+            var heirs = unlock.Keys.IsEmpty || holder.Keys.Overlaps(unlock.Keys) ? holder.Heirs : [];
+            Unlock(unlock.Owner, unlock.Keys);
+            foreach (var heir in heirs)
+            {
+                _ = CallAsync(heir, unlock);
+            }
+        }
+    }
+
+    private Task<CallResult> CallAsync(NodeId to, RangeOperation operation) =>
+        node.CallAsync(to, SystemKeys.RangeId, operation, s_timeout, CancellationToken.None);
+
+    private void Unlock(TransactionId owner, ImmutableArray<Key> keys)
     {
         if (_table.Find(owner) is not { } holder)
         {
@@ -143,9 +195,7 @@ internal sealed class RowLocks(Node node, NodeScheduler scheduler)
 
     private async Task ConfirmAsync(NodeId gateway, ImmutableArray<TransactionId> owners)
     {
-        var timeout = TimeSpan.FromMilliseconds(CheckMs * SilentChecksMax);
-        var answer = await node.CallAsync(
-            gateway, SystemKeys.RangeId, new RangeOperation.FindLockOwners(owners, null), timeout, CancellationToken.None);
+        var answer = await CallAsync(gateway, new RangeOperation.FindLockOwners(owners, null));
         if (answer.Outcome is not RangeOutcome.LockOwnersFound found)
         {
             return;

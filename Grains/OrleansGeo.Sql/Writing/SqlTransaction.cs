@@ -158,7 +158,8 @@ internal sealed class SqlTransaction : IStoreReads
     public async Task<bool> EndStatementAsync()
     {
         var fault = await new ForeignKeyEnforcer(_core, _rows.TransactionReads, _rows.Reads).EnforceAsync(_scope, _state, _caller);
-        return fault is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(fault.Whole));
+        var error = fault?.Whole ?? (Locks is null ? null : await Locks.LockEntriesAsync(_scope));
+        return error is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(error));
     }
 
     /// <summary>Lets the commit apply the patch of a <see cref="BlindUpdate"/>.</summary>

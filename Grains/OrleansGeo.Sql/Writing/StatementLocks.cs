@@ -80,7 +80,7 @@ internal sealed class StatementLocks(GatewayServices core, RowServices services,
             ?? (inserts.Count == 0 ? null : (await Transaction.LockAsync(scope, Named(inserts), LockWaiting.Wait, isNeeded: true)).Error);
     }
 
-    /// <summary>Locks the other keys that the applied writes have read and changed, such as new unique values.</summary>
+    /// <summary>Locks the other keys that the applied writes have read and changed: new unique values, and cascaded rows.</summary>
     public async Task<GeoError?> LockEntriesAsync(RequestState scope)
     {
         var keys = !Transaction.HasRoom ? [] : state.Statement!.Rows.Where(key => state.Writes.ContainsKey(key) && !holder.Has(key))

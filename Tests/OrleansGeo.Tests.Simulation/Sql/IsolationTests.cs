@@ -69,6 +69,21 @@ public sealed class IsolationTests
         Assert.Equal(("", "9"), (story.Send(undone, "ROLLBACK"), story.Finish(next).Text));
     }
 
+    [Fact]
+    public void Read_committed_keeps_the_reads_of_foreign_keys_and_locks_cascaded_rows()
+    {
+        var story = new LockStory();
+        Ok(story.Host.Define("CREATE TABLE parts (id int PRIMARY KEY, item bigint REFERENCES items ON DELETE CASCADE, n int)"));
+        story.Host.RunFor(3_000);
+        Ok(story.Host.Query(1, "INSERT INTO parts VALUES (1, 1, 0)"));
+        var remover = story.Begin(1, ReadCommitted, "DELETE FROM items WHERE id = 1; SELECT FROM items");
+        Assert.Equal("55P03", story.Send(story.Connect(2), "SELECT FROM parts FOR UPDATE NOWAIT"));
+
+        // A child does not wait for the lock on its parent.
+        Ok(story.Host.Query(2, "INSERT INTO parts VALUES (2, 1, 0)"));
+        Assert.Equal(("40001", "0; 0; 0; 0"), (story.Send(remover, "COMMIT"), story.Values()));
+    }
+
     [Theory]
     [InlineData(Serializable, Next)]
     [InlineData(ReadCommitted, "SELECT id FROM items WHERE n = 0 ORDER BY -u DESC FOR UPDATE SKIP LOCKED LIMIT 1")]

@@ -206,6 +206,28 @@ public sealed class RowLockTests
 
     [Fact]
     [Long]
+    [ShowsPlantedBug(RowLocks.BugStayBehind, "the lock was lost with the lease")]
+    public void Locks_follow_a_lease_that_is_transferred()
+    {
+        var story = new LockStory();
+        var (heir, node) = (new NodeId(story.Followers[0]), story.Followers[1]);
+        var holder = story.Begin(node, ReadCommitted, $"{Increment}; UPDATE items SET n = 1 WHERE id = 2");
+        var waiter = story.StartWaiting(story.Begin(node, ReadCommitted), $"{Increment}; COMMIT");
+        var range = story.Host.RangeOf(Items).Id;
+        var name = story.Host.NodeOf(heir).Self.Name;
+        Ok(story.Host.Ask(node, store => store.TransferLeaderAsync(range.Value, name, SqlHost.Patient, default)));
+        story.Host.RunFor(1_000);
+        Assert.Equal(heir, story.Host.LeaseholderOf(Items));
+        Assert.False(waiter.IsCompleted, "the lock was lost with the lease");
+
+        Assert.Equal("", story.Send(holder, "COMMIT"));
+        story.Host.RunFor(20);
+        Assert.Equal("1", story.Send(story.Connect(node), "SELECT n FROM items WHERE id = 2 FOR UPDATE NOWAIT"));
+        Assert.Equal("2", story.Finish(waiter).Text);
+    }
+
+    [Fact]
+    [Long]
     public void Locks_outlast_a_split()
     {
         var story = new LockStory();

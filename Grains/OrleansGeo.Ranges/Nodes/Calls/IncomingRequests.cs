@@ -70,9 +70,9 @@ internal sealed class IncomingRequests(Node node, NodeScheduler scheduler)
         {
             _ = NodeTimestamps.AnswerAsync(node, caller, latest.Parts);
         }
-        else if (operation is RangeOperation.UnlockRows unlock)
+        else if (operation is RangeOperation.UnlockRows or RangeOperation.AdoptLocks)
         {
-            RowLocks.Unlock(unlock.Owner, unlock.Keys);
+            RowLocks.Receive(operation);
             Reply(caller, new RangeOutcome.ConditionChecked(true));
         }
         else if (operation is RangeOperation.FindLockOwners owners)
