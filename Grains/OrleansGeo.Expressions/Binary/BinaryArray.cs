@@ -2,13 +2,16 @@ using System.Buffers;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>The binary format of an array: its dimensions, a flag for nulls, the type of its elements, its bounds, and the elements.</summary>
+/// <summary>
+/// The binary format of an array: its dimensions, a flag for nulls, the type of its elements, its bounds, and the elements.
+/// </summary>
 internal static class BinaryArray
 {
     private const int DimensionsMax = 6;
 
-    public static SqlValue Read(ref WireReader reader, int elementOid, EvaluationContext context)
+    public static SqlValue Read(ref WireReader reader, SqlType type, EvaluationContext context)
     {
+        var elementOid = TypeNames.Oid(type.Element!);
         var (dimensions, flags, oid) = (reader.Read<int>(), reader.Read<int>(), reader.Read<int>());
         if (dimensions is < 0 or > DimensionsMax || flags is not (0 or 1))
         {
@@ -17,12 +20,13 @@ internal static class BinaryArray
 
         if (WireTypes.TypeOf(oid) != WireTypes.TypeOf(elementOid))
         {
-            throw new SqlException(SqlStates.DatatypeMismatch, $"binary data has array element type {oid} instead of expected {elementOid}");
+            throw new SqlException(
+                SqlStates.DatatypeMismatch, $"binary data has array element type {oid} instead of expected {elementOid}");
         }
 
         var (length, lowerBound) = dimensions switch
         {
-            0 => (0, 1),
+            0 => (0, type.LowerBound),
             1 => (reader.Read<int>(), reader.Read<int>()),
             _ => throw SqlException.Unsupported("an array with more than one dimension"),
         };
@@ -31,19 +35,23 @@ internal static class BinaryArray
             throw WireReader.Malformed($"the data cannot hold an array of {length} elements");
         }
 
-        return length == 0 || lowerBound == 1 ? ReadElements(ref reader, oid, ValueLimits.CheckArrayLength(length), context)
-            : throw SqlException.Unsupported("an array whose lower bound is not 1");
+        var array = length == 0 || lowerBound == type.LowerBound
+            ? ReadElements(ref reader, oid, ValueLimits.CheckArrayLength(length), context)
+            : throw SqlException.Unsupported($"an array whose lower bound is not {type.LowerBound}");
+        return type.IsVector && array.AsArray.Contains(SqlValue.Null) ? throw WireReader.Malformed($"{type.Name} cannot have nulls")
+            : array;
     }
 
-    public static void Write(IBufferWriter<byte> output, SqlType element, SqlValue[] values)
+    public static void Write(IBufferWriter<byte> output, SqlType type, SqlValue[] values)
     {
-        output.WriteNumber(values.Length == 0 ? 0 : 1);
+        var (element, hasDimension) = (type.Element!, values.Length > 0 || type.IsVector);
+        output.WriteNumber(hasDimension ? 1 : 0);
         output.WriteNumber(Array.Exists(values, value => value.IsNull) ? 1 : 0);
         output.WriteNumber(TypeNames.Oid(element));
-        if (values.Length > 0)
+        if (hasDimension)
         {
             output.WriteNumber(values.Length);
-            output.WriteNumber(1);
+            output.WriteNumber(type.LowerBound);
         }
 
         var field = new ArrayBufferWriter<byte>();

@@ -2,7 +2,9 @@ using System.Buffers;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>PostgreSQL's binary format of values, as its functions <c>*_send</c> and <c>*_recv</c> define it. No value may be null.</summary>
+/// <summary>
+/// PostgreSQL's binary format of values, as its functions <c>*_send</c> and <c>*_recv</c> define it. No value may be null.
+/// </summary>
 internal static class BinaryFormat
 {
     private const byte JsonbVersion = 1;
@@ -28,7 +30,11 @@ internal static class BinaryFormat
             case TypeKind.SmallInt:
                 output.WriteNumber((short)value.AsInt64);
                 break;
-            case TypeKind.Integer or TypeKind.RegType:
+            case TypeKind.Letter:
+                output.WriteNumber((byte)value.AsText.FirstOrDefault());
+                break;
+            case TypeKind.Integer or TypeKind.Oid or TypeKind.Xid or TypeKind.RegType or TypeKind.RegClass or TypeKind.RegNamespace
+                or TypeKind.RegProc:
                 output.WriteNumber((int)value.AsInt64);
                 break;
             case TypeKind.BigInt or TypeKind.Time:
@@ -66,7 +72,7 @@ internal static class BinaryFormat
                 output.WriteText(type.Format(value));
                 break;
             case TypeKind.Array:
-                BinaryArray.Write(output, type.Element!, value.AsArray);
+                BinaryArray.Write(output, type, value.AsArray);
                 break;
             default:
                 Invariant.Holds(IsSentAsText(type));
@@ -75,7 +81,7 @@ internal static class BinaryFormat
         }
     }
 
-    private static bool IsSentAsText(SqlType type) => type.IsString || type.Kind == TypeKind.Unknown;
+    private static bool IsSentAsText(SqlType type) => type.IsString || type.Kind is TypeKind.Unknown or TypeKind.Void;
 
     private static SqlValue ReadWithoutModifiers(SqlType type, ref WireReader reader, EvaluationContext context) => type.Kind switch
     {
@@ -97,9 +103,10 @@ internal static class BinaryFormat
         TypeKind.Jsonb => reader.Read<byte>() is var version and not JsonbVersion
             ? throw WireReader.Malformed($"unsupported jsonb version number {version}")
             : type.Parse(reader.ReadText(), context),
-        TypeKind.RegType => reader.Read<uint>() is > 0 and var oid && TypeNames.FindByOid(oid) is not null ? SqlValue.Int64(oid)
-            : throw SqlException.Unsupported("a regtype that names no known type"),
-        TypeKind.Array => BinaryArray.Read(ref reader, TypeNames.Oid(type.Element!), context),
+        TypeKind.Letter => SqlValue.Text(reader.Take(1) is [not 0] letter ? WireReader.Text(letter) : ""),
+        TypeKind.Oid or TypeKind.Xid => SqlValue.Int64(reader.Read<uint>()),
+        TypeKind.Array => BinaryArray.Read(ref reader, type, context),
+        _ when type.Behavior is NamedOidBehavior named => named.FromOid(reader.Read<uint>(), context),
         _ when IsSentAsText(type) => type.Behavior.Parse(reader.ReadText(), context),
         _ => throw SqlException.Unsupported($"the binary format of the type {type.Name}"),
     };
@@ -108,7 +115,10 @@ internal static class BinaryFormat
     private static SqlValue Float(double value) => SqlValue.Double(double.IsNaN(value) ? double.NaN : value);
 
     private static long Date(int days) =>
-        days switch { int.MaxValue => Calendar.Infinity, int.MinValue => Calendar.MinusInfinity, _ => Calendar.AddDays(DaysUntil2000, days) };
+        days switch
+        {
+            int.MaxValue => Calendar.Infinity, int.MinValue => Calendar.MinusInfinity, _ => Calendar.AddDays(DaysUntil2000, days),
+        };
 
     private static long Timestamp(long microseconds) =>
         Calendar.IsInfinite(microseconds) ? microseconds : Calendar.CheckedTimestamp((Int128)microseconds + Calendar.Year2000);

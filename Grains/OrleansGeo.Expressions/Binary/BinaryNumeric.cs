@@ -4,7 +4,9 @@ using System.Numerics;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>The binary format of numeric: the count of its groups of four digits, the weight of the first, sign, scale, and groups.</summary>
+/// <summary>
+/// The binary format of numeric: the count of its groups of four digits, the weight of the first, sign, scale, and groups.
+/// </summary>
 internal static class BinaryNumeric
 {
     private const int GroupDigits = 4;

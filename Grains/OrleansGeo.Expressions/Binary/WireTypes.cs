@@ -25,7 +25,8 @@ internal static class WireTypes
     public static int ModifierOf(SqlType type) => (type.Element ?? type) switch
     {
         { Length: { } length } => length + HeaderBytes,
-        { Kind: TypeKind.Numeric, Precision: { } precision } number => ((precision << 16) | ((number.Scale ?? 0) & ScaleMask)) + HeaderBytes,
+        { Kind: TypeKind.Numeric, Precision: { } precision } number =>
+            ((precision << 16) | ((number.Scale ?? 0) & ScaleMask)) + HeaderBytes,
         { Kind: TypeKind.Interval, Precision: { } precision } => (AllIntervalFields << 16) | precision,
         { Precision: { } precision } => precision,
         _ => -1,

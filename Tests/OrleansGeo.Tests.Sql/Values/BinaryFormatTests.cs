@@ -73,6 +73,24 @@ public sealed class BinaryFormatTests
     });
 
     [Theory]
+    [InlineData(18, "a", "61")]
+    [InlineData(18, "", "00")]
+    [InlineData(19, "ab", "6162")]
+    [InlineData(26, "4294967295", "ffffffff")]
+    [InlineData(28, "7", "00000007")]
+    [InlineData(24, "array_recv", "00000960")]
+    [InlineData(4089, "pg_catalog", "0000000b")]
+    [InlineData(2278, "", "")]
+    [InlineData(22, "1 2", "0000000100000000000000150000000200000000000000020001000000020002")]
+    [InlineData(30, "", "00000001000000000000001a0000000000000000")]
+    public void Values_of_the_system_tables_have_the_bytes_that_PostgreSQL_sends(int oid, string text, string hex)
+    {
+        var type = WireTypes.TypeOf(oid)!;
+        Assert.Equal(hex, Convert.ToHexStringLower(Write(type, type.Parse(text, new()))));
+        Assert.Equal(text, type.Format(WireTypes.ReadParameter(oid, Convert.FromHexString(hex), new())));
+    }
+
+    [Theory]
     [InlineData("int4", "000001", "22P03")]
     [InlineData("int4", "0000000100", "22P03")]
     [InlineData("text", "61c3", "22021")]
