@@ -144,10 +144,10 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
                 return answer.Error is { Code: RangeRequestSender.TableDropped };
             }
 
-            resolve = resolved.AreAnyLeft ? resolve : resolve with
+            if (!resolved.AreAnyLeft)
             {
-                Route = PlantedBug.Is(BugResolvesFirstRange) ? end : resolved.Span.End,
-            };
+                resolve = resolve with { Route = PlantedBug.Is(BugResolvesFirstRange) ? end : resolved.Span.End };
+            }
         }
 
         return true;

@@ -11,8 +11,7 @@ internal static class CopyBinder
     public static ImmutableArray<int> ColumnsOf(SqlTable table, ImmutableArray<Identifier> listed)
     {
         if (listed.IsEmpty)
-            return [.. table.Columns.Index().Where(one => one.Item is { IsHidden: false, Default: not ColumnDefault.Computed }).Select(
-                one => one.Index)];
+            return [.. Enumerable.Range(0, table.Columns.Length).Where(column => IsCopied(table.Columns[column]))];
         var columns = new List<int>();
         foreach (var name in listed)
         {
@@ -30,6 +29,8 @@ internal static class CopyBinder
 
     public static SelectSyntax QueryOf(CopyTableSyntax syntax, Scope scope)
     {
+        if (TableResolution.FindSystem(syntax.Table, scope.Statement.Catalog) is not null)
+            throw SqlException.Unsupported("COPY of a system table without a query", syntax.Table.Offset);
         var table = TableResolution.Find(syntax.Table, scope.Statement.Catalog);
         var names = ColumnsOf(table, syntax.Columns).Select(column => new Identifier(table.Columns[column].Name, true, syntax.Offset));
 
@@ -58,4 +59,6 @@ internal static class CopyBinder
             columns.FirstOrDefault(column => column.Name == name.Text) ?? throw new SqlException(
                 SqlStates.InvalidColumnReference, $"the column \"{name.Text}\" of an option is not referenced by COPY", name.Offset))];
     }
+
+    private static bool IsCopied(SqlColumn column) => column is { IsHidden: false, Default: not ColumnDefault.Computed };
 }

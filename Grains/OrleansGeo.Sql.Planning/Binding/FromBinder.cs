@@ -67,6 +67,7 @@ internal static class FromBinder
         var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset, table) with
         {
             Schema = syntax.Alias is null ? TableResolution.Schema : null,
+            IsStored = true,
             NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,
         };
         ImmutableArray<int> primaryKey = [.. (table.AddedPrimaryKey ?? table.PrimaryKey).Select(position => columns[position].Id)];

@@ -127,7 +127,7 @@ internal static class NameResolution
         new(SqlStates.AmbiguousColumn, $"column reference \"{name.Text}\" is ambiguous", name.Offset);
 
     private static SqlException Missing(ColumnSyntax column, string label) =>
-        column.Name.Text is "ctid" or "xmin" or "xmax" or "cmin" or "cmax" or "tableoid"
+        column.Name.Text is "ctid" or "xmax" or "cmin" or "cmax" or "tableoid"
             ? SqlException.Unsupported($"the system column {column.Name.Text}", column.Offset)
             : new(SqlStates.UndefinedColumn, $"column {label} does not exist", column.Offset);
 }

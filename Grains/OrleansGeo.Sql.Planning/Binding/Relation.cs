@@ -31,5 +31,11 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
     /// <summary>A column that is null only where an outer join has found no row; null if none is known.</summary>
     public Expression? NotNull { get; init; }
 
-    public IEnumerable<NamedValue> Find(string name, bool ignoresCase) => _byName[name].Where(column => ignoresCase || column.Name == name);
+    /// <summary>Whether these are all columns of a stored row, which then also has a <see cref="RowVersion"/>.</summary>
+    public bool IsStored { get; init; }
+
+    public IEnumerable<NamedValue> Find(string name, bool ignoresCase) =>
+        IsStored && name == RowVersion.ColumnName && !Columns.Any(column => column.Name == name)
+            ? [new(name, RowVersion.Of(Columns.Select(column => column.Value)))]
+            : _byName[name].Where(column => ignoresCase || column.Name == name);
 }

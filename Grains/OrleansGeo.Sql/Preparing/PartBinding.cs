@@ -83,8 +83,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         return new(
             [.. request.Sql.Connection!.ParameterTypes.Select((oid, i) =>
                 ParameterTypes[i].Kind != TypeKind.Unknown ? oid : TypeNames.Oid(context.ParameterCasts.TypeOf(i) ?? SqlType.Text))],
-            [.. columns.Select(static column => ConnectionRows.ColumnOf(column.Name, column.Type))], query.ReturnsRows
-                && query.Copy is null);
+            [.. columns.Select(static column => ConnectionRows.ColumnOf(column.Name, column.Type))],
+            ReturnsRows: query is { ReturnsRows: true, Copy: null });
     }
 
     private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound) =>

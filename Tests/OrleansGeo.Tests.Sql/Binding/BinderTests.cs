@@ -27,7 +27,7 @@ public sealed class BinderTests
     [InlineData("SELECT id FROM orders ORDER BY 1, §2", "42P10")]
     [InlineData("SELECT 1 UNION §SELECT 1, 2", "42601")]
     [InlineData("SELECT §$1", "42P02")]
-    [InlineData("SELECT §xmin FROM orders", "0A000")]
+    [InlineData("SELECT §xmax FROM orders", "0A000")]
     [InlineData("SELECT (SELECT 1 FROM orders AS OF SYSTEM TIME §'-1s')", "0A000")]
     [InlineData("SELECT §\"createdat\" FROM \"Users\"", "42703")]
     [InlineData("SELECT * FROM §\"users\"", "42P01")]

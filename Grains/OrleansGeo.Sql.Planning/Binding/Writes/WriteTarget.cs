@@ -52,8 +52,11 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     }
 
     /// <summary>Makes a row visible under the name that the statement gives to the table.</summary>
-    public Relation Expose(ImmutableArray<Expression> row) =>
-        Expose(row, syntax.Alias?.Name.Text ?? Table.Name) with { Schema = syntax.Alias is null ? TableResolution.Schema : null };
+    public Relation Expose(ImmutableArray<Expression> row) => Expose(row, syntax.Alias?.Name.Text ?? Table.Name) with
+    {
+        Schema = syntax.Alias is null ? TableResolution.Schema : null,
+        IsStored = true,
+    };
 
     public Relation Expose(ImmutableArray<Expression> row, string name) =>
         new(name, [.. Table.Columns.Zip(row, (column, value) => new NamedValue(column.Name, value) { IsHidden = column.IsHidden })]);
