@@ -18,7 +18,7 @@ internal sealed record RowLock(Key Key, LockOwner Owner);
 [Encoded]
 internal sealed record LockOwnerState(TransactionId Id, HlcTimestamp Began, bool IsRepeatable, RowLock? WaitsFor);
 
-// The operations and outcomes of row locks, all from ClusterVersion.TaggedFields. See docs/adr/0042.
+// The operations of row locks, all from ClusterVersion.TaggedFields. See docs/adr/0042.
 internal abstract partial record RangeOperation
 {
     /// <summary>
@@ -54,15 +54,4 @@ internal abstract partial record RangeOperation
     /// <summary>Gives the receiving node the locks of a range whose lease it is about to get.</summary>
     [Encoded(164)]
     public sealed record AdoptLocks(ImmutableArray<RowLock> Locks) : RangeOperation;
-}
-
-internal abstract partial record RangeOutcome
-{
-    /// <summary>Other transactions have locked these keys. This copy of the operation has read and written nothing.</summary>
-    [Encoded(160)]
-    public sealed record RowsLocked(ImmutableArray<RowLock> Locks) : RangeOutcome;
-
-    /// <summary>The answer to <see cref="RangeOperation.FindLockOwners"/>. It leaves out the others.</summary>
-    [Encoded(161)]
-    public sealed record LockOwnersFound(ImmutableArray<LockOwnerState> Owners) : RangeOutcome;
 }

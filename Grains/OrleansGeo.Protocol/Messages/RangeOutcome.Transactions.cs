@@ -1,0 +1,86 @@
+using OrleansGeo.Transactions;
+
+namespace OrleansGeo.Protocol;
+
+// The outcomes of transactions and of their row locks.
+internal abstract partial record RangeOutcome
+{
+    /// <summary>
+    /// This copy of a write was not executed, because the stored rows of its keys are too large to evaluate at once. From
+    /// <see cref="ClusterVersion.TaggedFields"/>.
+    /// </summary>
+    /// <param name="Keys">About so many keys fit into one part; at least one.</param>
+    [Encoded(91)]
+    public sealed record TooHeavy(int Keys) : RangeOutcome;
+
+    /// <summary>The intents are written.</summary>
+    /// <param name="Timestamp">The keys are locked from this timestamp on.</param>
+    /// <param name="Keys">The effects of the writes.</param>
+    /// <param name="Checked">The value found for each check.</param>
+    /// <param name="Staged">Whether the record was staged for that timestamp.</param>
+    /// <param name="QuorumPath">The hops of the acknowledgement that made them durable.</param>
+    [Encoded(17)]
+    public sealed record IntentsWritten(
+        HlcTimestamp Timestamp, ImmutableArray<KeyWritten> Keys, ImmutableArray<FoundValue> Checked, bool Staged, WanPath? QuorumPath)
+        : RangeOutcome;
+
+    /// <summary>The current transaction record; null when there is none.</summary>
+    [Encoded(18)]
+    public sealed record CurrentRecord(TransactionRecord? Record, WanPath? QuorumPath) : RangeOutcome;
+
+    /// <summary>The cleanup is done.</summary>
+    /// <param name="CommittedAt">For each record to commit, its commit timestamp; null when it was aborted instead.</param>
+    /// <param name="Span">The span of the range. The intents of those transactions on all keys in it are resolved too.</param>
+    [Encoded(25)]
+    public sealed record Finished(ImmutableArray<HlcTimestamp?> CommittedAt, KeySpan Span) : RangeOutcome;
+
+    /// <summary>Intents of a transaction are resolved.</summary>
+    /// <param name="Span">The span of the range.</param>
+    /// <param name="AreAnyLeft">The transaction has further intents in this span.</param>
+    [Encoded(170)]
+    public sealed record IntentsResolved(KeySpan Span, bool AreAnyLeft) : RangeOutcome;
+
+    /// <summary>The result of a transactional read.</summary>
+    /// <param name="Rows">The keys in the order of the request, or the rows of the span.</param>
+    /// <param name="Resume">The part of the span not read, or null.</param>
+    /// <param name="ReadAt">The timestamp at which all of it is valid.</param>
+    /// <param name="Held">A part of the range in which everything acknowledged so far is at or below the clock. It may be empty.</param>
+    [Encoded(23, 41)]
+    public sealed record TransactionalRows(ImmutableArray<FoundValue> Rows, KeySpan? Resume, HlcTimestamp ReadAt, KeySpan Held)
+        : RangeOutcome
+    {
+        /// <summary>
+        /// The clock of the answering node. Everything that is written to <see cref="Held"/> later is above it. The highest timestamp if
+        /// the node does not report its clock.
+        /// </summary>
+        [NotEncoded]
+        public HlcTimestamp Clock { get; init; } = HlcTimestamp.Max;
+    }
+
+    /// <summary>Another attempt is executing the same request.</summary>
+    [Encoded(19)]
+    public sealed record Claimed(TransactionTag By) : RangeOutcome;
+
+    /// <summary>The answer of the node's gateway, in the format of <see cref="Wire.StoreWire"/>.</summary>
+    [Encoded(22)]
+    public sealed record GatewayAnswered(ImmutableArray<byte> Answer) : RangeOutcome;
+
+    /// <summary>Whether the condition of the request holds.</summary>
+    /// <param name="Holds">True if it holds.</param>
+    /// <param name="MayHoldLater">True if it does not hold only because a transaction is undecided. It may hold later.</param>
+    [Encoded(20)]
+    public sealed record ConditionChecked(bool Holds, bool MayHoldLater = false) : RangeOutcome
+    {
+        /// <summary>For a refresh that does not hold, a key that another transaction has written or is writing, if one is known.</summary>
+        [Since(2)]
+        internal Key? Changed { get; init; }
+    }
+
+    /// <summary>Other transactions have locked these keys. This copy of the operation has read and written nothing.</summary>
+    [Encoded(160)]
+    public sealed record RowsLocked(ImmutableArray<RowLock> Locks) : RangeOutcome;
+
+    /// <summary>The answer to <see cref="RangeOperation.FindLockOwners"/>. It leaves out the others.</summary>
+    [Encoded(161)]
+    public sealed record LockOwnersFound(ImmutableArray<LockOwnerState> Owners) : RangeOutcome;
+}
