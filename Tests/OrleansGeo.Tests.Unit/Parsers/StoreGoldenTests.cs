@@ -20,7 +20,7 @@ public sealed class StoreGoldenTests
     [
         "Checks: []", "ColumnHistories: []", "Expiry: null", "FailureSqlState: null", "FormerNames: []", "Hidden: False",
         "HighestDroppedColumnId: 0", "KeepVersions: null", "PrimaryKeyName: null", "Sequence: null", "SqlType: null", "WithDrops: False",
-        "Role: Index",
+        "Role: Index", "ForeignKeys: []",
     ];
 
     [Fact]
