@@ -18,6 +18,9 @@ internal static class SqlFacts
     /// <summary>The name of the violated check, key or unique index.</summary>
     public const string Constraint = "constraint";
 
+    /// <summary>The sentence that PostgreSQL's protocol has in the field of this name. It shows values of a row.</summary>
+    public const string Detail = "detail";
+
     /// <summary>The number of statements from the beginning of the text whose changes stay, if there are any.</summary>
     public const string Completed = "completed";
 

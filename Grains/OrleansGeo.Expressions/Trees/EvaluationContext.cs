@@ -10,6 +10,9 @@ internal interface ITimeZones
 /// <summary>All that an expression can read besides its row. It belongs to one execution of one statement.</summary>
 internal sealed class EvaluationContext
 {
+    /// <summary>The user of requests, which name none.</summary>
+    public const string DefaultUser = "geo";
+
     private SqlValue[] _outer = [];
     private long _workLeftBytes = long.MaxValue;
 
@@ -49,7 +52,7 @@ internal sealed class EvaluationContext
     public string Database { get; init; } = "";
 
     /// <summary>The result of current_user, and the owner of all objects in the system tables.</summary>
-    public string User { get; init; } = "geo";
+    public string User { get; init; } = DefaultUser;
 
     /// <summary>Returns the value of a setting for current_setting, or null if there is no such setting.</summary>
     public Func<string, string?> Settings { get; init; } = static _ => null;

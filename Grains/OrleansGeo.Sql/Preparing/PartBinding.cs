@@ -93,6 +93,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
 
     private EvaluationContext CreateContext()
     {
+        var (user, settings) = request.Sql.Connection is { } connection ? (connection.User, connection.Settings)
+            : (EvaluationContext.DefaultUser, SqlSession.NoSettings);
         var context = new EvaluationContext
         {
             NowUnixMicroseconds = (request.Sql.Connection?.NowUnixMs ?? node.Now.WallMillis) * 1_000,
@@ -102,6 +104,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             GatewayRegion = node.GatewayRegion,
             CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
             Database = request.Database,
+            User = user,
+            Settings = name => name == SessionSettings.User ? user : SessionSettings.ValueOf(settings, name.ToLowerInvariant()),
             Catalog = new CatalogSnapshot(node.View, request.Database, request.Sql.Rights),
         };
         context.Parameters = StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);

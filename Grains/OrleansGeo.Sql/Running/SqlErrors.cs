@@ -107,11 +107,13 @@ internal static class SqlErrors
         var index = error.Facts?.GetValueOrDefault("index") is { } name ? layout.IndexOf(name)?.Spec : null;
         var (constraint, columns) = (index?.Name ?? StoreCatalog.KeyNameOf(table), index?.Columns ?? table.Spec.PrimaryKey);
         var row = layout.Decode(write.Row.Key.AsSpan(), write.Write.Value.Span);
-        var values = columns.Select(column => DatumText.Quote(row[layout.PositionOf(IndexSpec.ColumnOf(column))].ToString()));
-        var duplicate = Make(
-            SqlStates.UniqueViolation,
-            $"duplicate key value violates unique constraint \"{constraint}\": "
-            + $"({string.Join(", ", columns)})=({string.Join(", ", values)})");
+        var values = columns.Select(column => layout.PositionOf(IndexSpec.ColumnOf(column)))
+            .Select(position => layout.Types[position] is var type && type.ToSql(row[position], new()) is { IsNull: false } value
+                ? ValueLimits.Excerpt(type.Sql.Format(value)) : "null");
+        var key = $"({string.Join(", ", columns)})=({string.Join(", ", values)})";
+        var duplicate = With(
+            Make(SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{constraint}\": {key}"), SqlFacts.Detail,
+            $"Key {key} already exists.");
         return With(With(duplicate, SqlFacts.Table, table.Spec.Name), SqlFacts.Constraint, constraint);
     }
 

@@ -39,7 +39,8 @@ internal sealed class RequestRecords(GatewayServices core, RowServices rows)
     {
         if (outcome.Error is { } error && (!mayShowRows || error.Detail.Length > DetailCharsMax))
         {
-            outcome = outcome with { Error = error with { Detail = mayShowRows ? DatumText.Quote(error.Detail) : WithheldDetail } };
+            var detail = mayShowRows ? DatumText.Quote(error.Detail) : WithheldDetail;
+            outcome = outcome with { Error = error with { Detail = detail, Facts = error.Facts?.Remove(SqlFacts.Detail) } };
         }
 
         return resultBytes <= (mayShowRows ? ResultBytesMax : 0)

@@ -72,6 +72,7 @@ public sealed class SqlSessionTests
         Assert.Equal(("57014", "DISCARD ALL"), (_far.Run("SELECT pg_sleep(2)"), _far.Run("DISCARD ALL")));
         Assert.Equal("0", _far.Run("SHOW statement_timeout"));
 
+        Assert.Equal("SET; tester 7", _far.Run("SET app.tenant = 7; SELECT current_user, current_setting('app.tenant')"));
         _far.Run("BEGIN");
         var now = _far.Run("SELECT now()");
         Assert.Equal(now, _far.Run($"{Insert(1)} RETURNING now()"));
@@ -86,6 +87,7 @@ public sealed class SqlSessionTests
         Assert.Equal([1, 0, 0], answer.Batch.Commands.Select(static command => command.Items.Length));
         Assert.Equal(("42703", "10"), (answer.State, answer.Batch.Error!.Facts![SqlFacts.Position]));
         Assert.Equal("19", _far.Query("SELECT 1;  SELECT nothing").Batch.Error!.Facts![SqlFacts.Position]);
+        Assert.Equal("Key (id)=(1) already exists.", _far.Query($"{Insert(1)}; {Insert(1)}").Batch.Error!.Facts![SqlFacts.Detail]);
         Assert.Equal("42601", _far.Send(Command("SELECT 1; SELECT 2")).State);
 
         // Flush leaves the implicit block open, and an error of the protocol ends it.

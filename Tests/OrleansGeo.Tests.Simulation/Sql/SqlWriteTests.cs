@@ -53,7 +53,7 @@ public sealed class SqlWriteTests
 
         var refused = _host.Query(Europe, "DELETE FROM items WHERE id = 2; INSERT INTO items (id, u) VALUES (3, 7), (4, 7)");
         Assert.Equal(("23505", "byU", "items"), (refused.State(), refused.Error!.Facts!["constraint"], refused.Error.Facts["table"]));
-        Assert.Contains("(u)=(\"7\")", refused.Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("(u)=(7)", refused.Error.Detail, StringComparison.Ordinal);
         Assert.Equal("23505", _host.Query(1, "INSERT INTO items (id) VALUES (2); SELECT 1 / (n - n) FROM items WHERE id = 2").State());
         Assert.Equal("23502", _host.Query(1, "INSERT INTO items (id) VALUES (NULL)").State());
         Assert.Equal("2 51", _host.Query(1, "SELECT id, n FROM items").Text());

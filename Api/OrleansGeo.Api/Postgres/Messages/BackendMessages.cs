@@ -9,7 +9,7 @@ internal static class BackendMessages
     private const int TagCharsMax = 40;
 
     private static readonly (char Field, string Fact)[] s_errorFields =
-        [('P', SqlFacts.Position), ('t', SqlFacts.Table), ('c', SqlFacts.Column), ('n', SqlFacts.Constraint)];
+        [('D', SqlFacts.Detail), ('P', SqlFacts.Position), ('t', SqlFacts.Table), ('c', SqlFacts.Column), ('n', SqlFacts.Constraint)];
 
     public static void AuthenticationOk(this MessageWriter writer) => writer.AddInt32(0).End('R');
 
