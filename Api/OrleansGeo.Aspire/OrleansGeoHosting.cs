@@ -22,13 +22,9 @@ public static partial class OrleansGeoHosting
         this IDistributedApplicationBuilder builder, [ResourceName] string name, string database = "app", int port = 0,
         params ImmutableArray<string> regions)
     {
-        var given = builder.Configuration.GetConnectionString(name);
-        if (given is not null || builder.ExecutionContext.IsPublishMode)
+        if (builder.Configuration.GetConnectionString(name) is not null || builder.ExecutionContext.IsPublishMode)
         {
-            var secret = given is null
-                ? builder.AddParameter($"{name}-connection", secret: true)
-                : builder.AddParameter($"{name}-connection", given, secret: true);
-            return Add(builder, name, ReferenceExpression.Create($"{secret.Resource}"), static (_, _) => Task.FromResult<string?>(null));
+            return AddExisting(builder, name);
         }
 
         regions = regions.IsDefaultOrEmpty ? ["local"] : regions;
@@ -36,9 +32,39 @@ public static partial class OrleansGeoHosting
 
         // The container disposes the services that a function has returned.
         builder.Services.AddKeyedSingleton(name, (_, _) => server);
-        return Add(
-            builder, name, ReferenceExpression.Create($"Endpoints={server};Region={regions[0]};Database={database}"),
+        var geo = Add(
+            builder, name, ReferenceExpression.Create($"Endpoints={server.Address};Region={regions[0]};Database={database}"),
             async (services, cancellation) => await services.GetRequiredKeyedService<MemoryServer>(name).StartAsync(cancellation));
+        geo.Resource.Server = server;
+        return geo;
+    }
+
+    /// <summary>
+    /// Adds a connection string for Npgsql to a database. With an existing cluster, it is the app host's connection string with this name,
+    /// or else a secret parameter.
+    /// </summary>
+    /// <param name="geo">The database.</param>
+    /// <param name="name">The name of the new resource and of its connection string.</param>
+    public static IResourceBuilder<OrleansGeoResource> AddSqlConnection(
+        this IResourceBuilder<OrleansGeoResource> geo, [ResourceName] string name)
+    {
+        var builder = geo.ApplicationBuilder;
+        if (geo.Resource.Server is not { } server || builder.Configuration.GetConnectionString(name) is not null)
+        {
+            return AddExisting(builder, name);
+        }
+
+        return Add(
+            builder, name, ReferenceExpression.Create($"Host=127.0.0.1;Port={server.SqlPort};Database={server.Database};Username=app"),
+            async (_, cancellation) => await server.Address.GetValueAsync(cancellation));
+    }
+
+    private static IResourceBuilder<OrleansGeoResource> AddExisting(IDistributedApplicationBuilder builder, string name)
+    {
+        var secret = builder.Configuration.GetConnectionString(name) is { } given
+            ? builder.AddParameter($"{name}-connection", given, secret: true)
+            : builder.AddParameter($"{name}-connection", secret: true);
+        return Add(builder, name, ReferenceExpression.Create($"{secret.Resource}"), static (_, _) => Task.FromResult<string?>(null));
     }
 
     // The function starts the resource, and returns the address of its console if it has one.

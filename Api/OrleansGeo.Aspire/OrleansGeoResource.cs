@@ -8,6 +8,9 @@ public sealed class OrleansGeoResource : Resource, IResourceWithConnectionString
     internal OrleansGeoResource(string name, ReferenceExpression connectionString)
         : base(name) => ConnectionStringExpression = connectionString;
 
+    /// <summary>The cluster in memory; null for an existing one.</summary>
+    internal MemoryServer? Server { get; set; }
+
     /// <inheritdoc />
     public ReferenceExpression ConnectionStringExpression { get; }
 }

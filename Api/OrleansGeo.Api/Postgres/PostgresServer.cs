@@ -57,10 +57,14 @@ internal sealed partial class PostgresServer
                 await transport.Writer.FlushAsync();
             }
         }
-        catch (Exception lost) when (lost is IOException or OperationCanceledException or AuthenticationException)
+        catch (IOException)
         {
-            // The client has left, does not read, or has not completed the handshake of TLS.
+            // Otherwise the server would keep the connection until a client that does not read has got all bytes.
             connection.Abort();
+        }
+        catch (Exception lost) when (lost is OperationCanceledException or AuthenticationException)
+        {
+            // The client has left, or has not completed its startup.
         }
     }
 

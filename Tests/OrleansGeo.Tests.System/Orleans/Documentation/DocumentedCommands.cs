@@ -23,6 +23,7 @@ public static partial class DocumentedCommands
     private const string Chart = $"{SystemTier}/Deployment/Kubernetes/ChartTests.cs";
     private const string Server = $"{SystemTier}/Deployment/Packages/ServerToolTests.cs";
     private const string Written = $"{SystemTier}/Deployment/Kubernetes/DeployedProcessTests.cs";
+    private const string Psql = $"{SystemTier}/Api/Postgres/PsqlTests.cs";
     private const string Optional = $"{SystemTier}/Deployment/Kubernetes/OptionalManifestTests.cs";
 
     /// <summary>All commands that are not run. If several match a command, the first counts.</summary>
@@ -46,6 +47,8 @@ public static partial class DocumentedCommands
         new("./geo packages", Installs),
         new("dotnet test", Builds),
         new("psql -h pg.", "needs the servers of a cluster", Written, "[\"-h\", \"127.0.0.1\""),
+        new("psql -h localhost -p 7500", "needs the default ports of the demo", Psql, "DemoBanner.Print("),
+        new("psql \"host=geo.example", "needs a cluster with a certificate", Psql, "sslmode=verify-full"),
         new("helm ", NoCluster, Chart, "Documented_values_render"),
         new("kubectl --context us-east1", NoCluster),
         new("kubectl -n geo delete statefulset -l app.kubernetes.io/name=orleansgeo --cascade=orphan", NoCluster),

@@ -1,0 +1,195 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using OrleansGeo.Api.Access;
+using OrleansGeo.Api.Access.Callers;
+using OrleansGeo.Api.Observability;
+using OrleansGeo.Api.Postgres;
+using OrleansGeo.Security;
+using OrleansGeo.Silo;
+using OrleansGeo.Tests.Api.Access;
+using OrleansGeo.Tests.Deployment.Certificates;
+
+namespace OrleansGeo.Tests.Api.Postgres;
+
+/// <summary>The start of a connection: negotiation, TLS, passwords, rights and limits.</summary>
+public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>, IDisposable
+{
+    private readonly KeyFile _keys = new();
+    private readonly TestAuthority _authority = new();
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose()
+    {
+        _keys.Dispose();
+        _authority.Dispose();
+    }
+
+    [Fact]
+    public async Task Startup_negotiates_encryption_the_version_and_settings()
+    {
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await RawClient.OpenAsync(host.Port);
+        Assert.Equal(('N', 'N'), (await client.AskAsync(RawClient.GssCode), await client.AskAsync(RawClient.TlsCode)));
+        client.Packet(
+            (3 << 16) + 2, "user", "shop", "_pq_.new", "1", "DateStyle", "ISO",
+            "options", @"-c application_name=a\ b --statement-timeout=5s", "");
+        Assert.Equal("version 30000 1 _pq_.new, ok, ready I", await client.ReadAsync());
+        Assert.Equal(("a b", "UTF8"), (client.Settings["application_name"], client.Settings["client_encoding"]));
+        Assert.Contains("row 5s", await client.Query("SHOW statement_timeout").ReadAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("ok, FATAL 3D000", "user", "ann")]
+    [InlineData("ok, FATAL 42704", "user", "shop", "nothing", "1")]
+    [InlineData("FATAL 28000", "database", "shop")]
+    [InlineData("FATAL 42601", "user", "shop", "options", "-x")]
+    public async Task Wrong_startup_message_is_refused(string answers, params string[] parameters)
+    {
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var client = await RawClient.OpenAsync(host.Port);
+        Assert.Equal($"{answers}, closed", await client.Startup(parameters).ReadAsync());
+    }
+
+    [Fact]
+    public async Task Other_protocols_are_refused_and_silent_clients_are_closed()
+    {
+        await using var host = await PostgresHost.StartAsync(shop);
+        await using var http = await RawClient.OpenAsync(host.Port);
+        await using var old = await RawClient.OpenAsync(host.Port);
+        Assert.Equal("FATAL 08P01, closed", await http.Bytes("GET / HTTP/1.1").ReadAsync());
+        Assert.Equal("FATAL 0A000, closed", await old.Packet(2 << 16).ReadAsync());
+        await using var impatient = await PostgresHost.StartAsync(
+            shop, static services => services.AddSingleton(new PostgresLimits { StartupTimeout = TimeSpan.FromMilliseconds(1) }));
+        await using var silent = await RawClient.OpenAsync(impatient.Port);
+        Assert.Equal("closed", await silent.ReadAsync());
+    }
+
+    [Theory]
+    [InlineData(1, 100)]
+    [InlineData(100, 1)]
+    public async Task Connections_are_limited_for_the_node_and_for_an_address(int ofNode, int ofAddress)
+    {
+        await using var host = await PostgresHost.StartAsync(shop, services => services
+            .AddSingleton(new PostgresLimits { ConnectionsMax = ofNode }).AddSingleton(new CallerLimits { ConnectionsMax = ofAddress }));
+        var metrics = host.App.Services.GetRequiredService<MetricsCollector>();
+        await using var first = await host.ConnectAsync();
+        await using var second = await RawClient.OpenAsync(host.Port);
+        Assert.EndsWith("FATAL 53300, closed", await second.Startup("user", "shop").ReadAsync(), StringComparison.Ordinal);
+        Assert.Contains("\norleansgeo_sql_connections 1\n", metrics.Render(), StringComparison.Ordinal);
+        Assert.Contains("\norleansgeo_sql_connection_errors_total{sqlstate=\"53300\"} 1\n", metrics.Render(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Announced_message_counts_for_the_memory_of_its_caller()
+    {
+        await using var host = await PostgresHost.StartAsync(
+            shop, static services => services.AddSingleton(new CallerLimits { BytesMax = 1 << 20 }));
+        await using var client = await host.ConnectAsync();
+        Assert.Equal("FATAL 53000, closed", await client.Bytes('Q', 2 << 20).ReadAsync());
+        await using var next = await host.ConnectAsync();
+        Assert.Equal("empty, ready I", await next.Query("").ReadAsync());
+    }
+
+    [Fact]
+    public async Task Password_is_asked_only_inside_TLS_and_must_allow_the_database()
+    {
+        var (reader, stranger) = (_keys.Add("reader", "read:shop"), _keys.Add("stranger", "admin:other"));
+        await using var host = await StartWithKeysAsync();
+        await using var plain = await RawClient.OpenAsync(host.Port);
+        Assert.Equal("FATAL 28000, closed", await plain.Startup("user", "shop").ReadAsync());
+        await using var unknown = await SignInAsync(host, reader + "x", "FATAL 28P01, closed");
+        await using var empty = await SignInAsync(host, "", "FATAL 28P01, closed");
+        await using var forbidden = await SignInAsync(host, stranger, "FATAL 42501, closed");
+        Assert.Empty(host.Requests);
+
+        await using var client = await SignInAsync(host, reader);
+        Assert.Equal("ERROR 42501, ready I", await client.Query($"DELETE FROM {await shop.NewTableAsync()}").ReadAsync());
+        Assert.Equal("reader", host.Requests.Last().Options.Source!.Key);
+    }
+
+    [Fact]
+    public async Task Removed_key_fails_its_next_statement()
+    {
+        var key = _keys.Add("leaving", "read:shop");
+        await using var host = await StartWithKeysAsync();
+        await using var client = await SignInAsync(host, key);
+        await File.WriteAllTextAsync(_keys.Path, "", Cancellation);
+        _keys.Add("staying", "read:shop");
+        host.App.Services.GetRequiredService<Reloaded<ApiKeyRing>>().Reload();
+        Assert.Equal("FATAL 28P01, closed", await client.Query("SELECT 1").ReadAsync());
+    }
+
+    [Fact]
+    public async Task Key_above_its_rate_can_still_end_its_transaction()
+    {
+        var key = _keys.Add("slow", ["read:shop"], ["requests-per-second=1"]);
+        await using var host = await StartWithKeysAsync(new HandTime());
+        await using var client = await SignInAsync(host, key);
+        Assert.Equal("BEGIN, ready T", await client.Query("BEGIN").ReadAsync());
+        Assert.Equal("ERROR 53000, ready E", await client.Query("SELECT 1").ReadAsync());
+        Assert.Equal("ERROR 53000, ready E", await client.Query("ROLLBACK; SELECT 1").ReadAsync());
+        Assert.Equal("ROLLBACK, ready I", await client.Query("ROLLBACK").ReadAsync());
+    }
+
+    [Fact]
+    public async Task Token_is_a_password_until_it_expires()
+    {
+        var clock = new HandClock();
+        await using var issuer = await LoopbackIssuer.StartAsync(clock);
+        await using var host = await PostgresHost.StartAsync(
+            shop,
+            services => new SecuritySettings { Tokens = TokenHost.SettingsOf(issuer) }.AddTo(services.AddSingleton<TimeProvider>(clock)),
+            _authority.Issue("sql"));
+        await using var client = await SignInAsync(host, issuer.Token("""{"grants":["read:shop"]}"""));
+        clock.Advance(TimeSpan.FromDays(1));
+        Assert.Equal("FATAL 28P01, closed", await client.Query("SELECT 1").ReadAsync());
+    }
+
+    [Fact]
+    public async Task Npgsql_runs_batches_and_prepared_statements_over_TLS()
+    {
+        var (key, t) = (_keys.Add("app", "write:shop"), await shop.NewTableAsync());
+        await using var host = await StartWithKeysAsync();
+        await using var source = NpgsqlDataSource.Create(
+            $"Host=localhost;Port={host.Port};Database=shop;Username=app;Password={key};SSL Mode=VerifyFull;"
+            + $"Root Certificate={_authority.Path};Timeout=120;Command Timeout=120");
+        await using (var connection = await source.OpenConnectionAsync(Cancellation))
+        {
+            await using var transaction = await connection.BeginTransactionAsync(Cancellation);
+            await using var insert = new NpgsqlCommand(
+                $"INSERT INTO {t} VALUES (@id, @name); UPDATE {t} SET name = name || '!'", connection);
+            insert.Parameters.AddWithValue("id", 7);
+            insert.Parameters.AddWithValue("name", new string('é', 40_000));
+            await insert.PrepareAsync(Cancellation);
+            Assert.Equal(2, await insert.ExecuteNonQueryAsync(Cancellation));
+            await transaction.CommitAsync(Cancellation);
+            var duplicate = await Assert.ThrowsAsync<PostgresException>(() => insert.ExecuteNonQueryAsync(Cancellation));
+            Assert.Equal(("23505", $"{t}_pkey"), (duplicate.SqlState, duplicate.ConstraintName));
+        }
+
+        await using var select = source.CreateCommand($"SELECT name FROM {t}");
+        Assert.Equal(new string('é', 40_000) + "!", await select.ExecuteScalarAsync(Cancellation));
+    }
+
+    [Fact]
+    public void Silo_with_keys_needs_a_certificate_for_its_SQL_port() => Assert.Contains(
+        new SiloSettings { SqlPort = 7500, Security = new() { ApiKeys = "keys", Insecure = true } }.Wrong(),
+        static wrong => wrong.StartsWith("--sql-port needs --https-certificate", StringComparison.Ordinal));
+
+    private Task<PostgresHost> StartWithKeysAsync(TimeProvider? time = null) => PostgresHost.StartAsync(
+        shop, services => services.AddSingleton(time ?? new HandTime()).AddGeoApiKeys(_keys.Path), _authority.Issue("sql"));
+
+    private async Task<RawClient> SignInAsync(PostgresHost host, string password, string answers = "ok, ready I")
+    {
+        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        trust.CustomTrustStore.ImportFromPemFile(_authority.Path);
+        var client = await RawClient.OpenAsync(host.Port);
+        await client.EncryptAsync(new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = trust });
+        Assert.Equal("password", await client.Startup("user", "shop").ReadAsync());
+        Assert.Equal(answers, await client.Message('p', password).ReadAsync());
+        return client;
+    }
+}
