@@ -10,10 +10,12 @@ internal static class DefinitionTexts
         $"CREATE {(index.Spec.Unique ? "UNIQUE " : "")}INDEX {Identifiers.Quote(index.Name)} ON "
         + $"{(isPretty ? "" : $"{index.Schema}.")}{Identifiers.Quote(index.Table.Name)} USING btree {ListsOf(index, isPretty)}";
 
-    public static string Of(CatalogConstraint constraint, bool isPretty) => $"{KeywordsOf(constraint.Kind)} "
-        + (constraint.Index is { } index ? ListsOf(index, isPretty)
-            : constraint.Reference is { } reference ? $"({NamesOf(constraint.Columns)}) {OfReference(reference)}"
-            : $"({OfCondition(constraint, isPretty)})");
+    public static string Of(CatalogConstraint constraint, bool isPretty) => constraint switch
+    {
+        { Reference.Key: { } key } => TablePrinter.ForeignKeyOf(key),
+        { Index: { } index } => $"{KeywordsOf(constraint.Kind)} {ListsOf(index, isPretty)}",
+        _ => $"{KeywordsOf(constraint.Kind)} ({OfCondition(constraint, isPretty)})",
+    };
 
     public static string KeywordsOf(ConstraintKind kind) => kind switch
     {
@@ -78,18 +80,6 @@ internal static class DefinitionTexts
         bound = bound is Cast cast && syntax is not CastSyntax ? cast.Operand : bound;
         return new ExpressionTexts([], isPretty: true).TryPrint(bound) ?? text;
     }
-
-    private static string OfReference(CatalogReference reference)
-    {
-        return $"REFERENCES {Identifiers.Quote(reference.Parent.Name)}({NamesOf(reference.Columns)})"
-            + $"{On("UPDATE", reference.Key.OnUpdate)}{On("DELETE", reference.Key.OnDelete)}{(reference.Key.Valid ? "" : " NOT VALID")}";
-
-        static string On(string change, ForeignKeyAction action) =>
-            action == ForeignKeyAction.NoAction ? "" : $" ON {change} {KeywordsOf(action)}";
-    }
-
-    private static string NamesOf(IEnumerable<CatalogColumn> columns) =>
-        string.Join(", ", columns.Select(static column => Identifiers.Quote(column.Name)));
 
     private static string ListsOf(CatalogIndex index, bool isPretty)
     {

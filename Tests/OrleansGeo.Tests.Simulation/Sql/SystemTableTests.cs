@@ -1,4 +1,5 @@
 using OrleansGeo.Consensus;
+using OrleansGeo.Hosting;
 using OrleansGeo.Rights;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
@@ -11,7 +12,6 @@ namespace OrleansGeo.Tests.Simulation.Sql;
 public sealed class SystemTableTests
 {
     private const int Europe = 9;
-    private const long Hour = 3_600_000_000;
     private const string OwnTables = "SELECT table_name FROM information_schema.tables WHERE table_name LIKE 'own%' ORDER BY 1";
 
     private readonly ScenarioHost _host = new(880_039, syncMicros: 200);
@@ -20,17 +20,23 @@ public sealed class SystemTableTests
     [InlineData(OwnTables, "", "own")]
     [InlineData("SELECT to_regclass('own')", "null", "own")]
     [ShowsPlantedBug(Preparer.BugTrustsOldView, "the node did not show the new table", OwnTables, "", "own")]
-    public void A_node_that_is_behind_shows_a_table_of_another_node(string sql, string before, string after)
+    public void A_node_that_was_cut_off_shows_a_table_of_another_node(string sql, string before, string after)
     {
         Assert.Equal(before, _host.Query(Europe, sql).Text());
-        _host.Cluster.Net.Delays = static message =>
-            message is Message { Kind: MessageKind.Append or MessageKind.SnapshotOffer, To.Value: Europe } sent
-            && sent.Range == SystemKeys.RangeId ? Hour : 0;
+
+        // A change of the catalog waits for all live nodes.
+        _host.Cluster.Net.Model.Partition(WanSide.Regions("europe-west1"), CutDirection.Both);
+        _host.RunFor(10_000);
         Ok(_host.Ask(1, static store => store.CreateTableAsync(
             SqlHost.Database, new("own", [new("id", DatumType.Int64)], ["id"], new TableLocality.Regional()), SqlHost.Patient, default)));
-        Assert.Null(_host.NodeOf(new(Europe)).System.FindTable(new(SqlHost.Database, "own")));
 
-        _host.Cluster.Net.Delays = null;
+        // The node hears the others again before it gets the change.
+        _host.Cluster.Net.Delays = static message =>
+            message is Message { Kind: MessageKind.Append or MessageKind.SnapshotOffer, To.Value: Europe } sent
+            && sent.Range == SystemKeys.RangeId ? 3_000_000 : 0;
+        _host.Cluster.Net.Model.HealAll();
+        _host.RunFor(2_000);
+        Assert.Null(_host.NodeOf(new(Europe)).System.FindTable(new(SqlHost.Database, "own")));
         Assert.True(_host.Query(Europe, sql).Text() == after, "the node did not show the new table");
     }
 
@@ -52,6 +58,7 @@ public sealed class SystemTableTests
     }
 
     [Fact]
+    [Long]
     public void Oids_are_the_same_on_all_nodes_and_after_other_changes()
     {
         const string Oids = """
@@ -68,6 +75,7 @@ public sealed class SystemTableTests
     }
 
     [Fact]
+    [Long]
     public void Hidden_columns_have_negative_numbers_and_no_row_of_information_schema()
     {
         Ok(_host.Query(1, "CREATE TABLE visits (page text) LOCALITY REGIONAL BY ROW; ALTER TABLE visits ADD n int"));

@@ -43,13 +43,8 @@ internal static class TablePrinter
         $"FOREIGN KEY {ListOf(key.Columns)} REFERENCES {Name(key.ReferencedTable)}{ListOf(key.ReferencedColumns)}"
         + $"{ActionOf("UPDATE", key.OnUpdate)}{ActionOf("DELETE", key.OnDelete)}{(key.Valid ? "" : " NOT VALID")}";
 
-    private static string ActionOf(string change, ForeignKeyAction action) => action switch
-    {
-        ForeignKeyAction.Restrict => $" ON {change} RESTRICT",
-        ForeignKeyAction.Cascade => $" ON {change} CASCADE",
-        ForeignKeyAction.SetNull => $" ON {change} SET NULL",
-        _ => "",
-    };
+    private static string ActionOf(string change, ForeignKeyAction action) =>
+        action == ForeignKeyAction.NoAction ? "" : $" ON {change} {DefinitionTexts.KeywordsOf(action)}";
 
     private static string ColumnOf(ColumnSpec column, TableSpec table)
     {
@@ -133,9 +128,7 @@ internal static class TablePrinter
     private static string ElementOf(string element) =>
         IndexSpec.IsLower(element) ? $"lower({Name(IndexSpec.ColumnOf(element))})" : Name(element);
 
-    private static string Name(string name) =>
-        !char.IsAsciiDigit(name[0]) && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
-        && Keywords.IsName(new(TokenKind.Word, name, 0, 0)) ? name : $"\"{name.Replace("\"", "\"\"")}\"";
+    private static string Name(string name) => Identifiers.Quote(name);
 
     private static string Quoted(string text) => $"'{text.Replace("'", "''")}'";
 }

@@ -1,0 +1,59 @@
+using Npgsql;
+using OrleansGeo.Silo;
+using OrleansGeo.Tests.Orleans.Clustering;
+
+namespace OrleansGeo.Tests.Api.Postgres;
+
+/// <summary>Tests the system tables with the queries that psql and Npgsql really send, on a silo process.</summary>
+public sealed class CatalogClientTests(ReferenceServer server) : IClassFixture<ReferenceServer>, IDisposable
+{
+    private const string Schema = """
+        CREATE TABLE rooms (
+            id serial PRIMARY KEY, label varchar(9) NOT NULL DEFAULT 'new' UNIQUE, area numeric(5,1) CHECK (area > 0), tags text[]);
+        CREATE TABLE "Stays" (
+            "Id" bigint GENERATED ALWAYS AS IDENTITY, room int REFERENCES rooms ON DELETE CASCADE, guest text,
+            at timestamptz DEFAULT now());
+        CREATE INDEX by_guest ON "Stays" (lower(guest), room) INCLUDE (at);
+        """;
+
+    private static readonly string[] s_commands =
+        [@"\d", @"\dt", @"\di", @"\dv", @"\df", @"\d rooms", @"\d+ ""Stays""", @"\d by_guest", @"\d rooms_pkey", @"\d rooms_id_seq"];
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("geo-catalog-");
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task Psql_describes_tables_as_on_PostgreSQL_and_Npgsql_loads_the_types()
+    {
+        await using var reference = await ReferenceDatabase.CreateAsync(server.Connect(), Schema);
+        var port = FreePorts.Next();
+        var settings = DevCommand.Prepare(new() { HttpPort = FreePorts.Next(), GatewayPort = 0 }, _folder.FullName, null);
+        using var silo = GeoSiloProcess.Start(settings, [], new Dictionary<string, string> { ["GEO_SQL_PORT"] = $"{port}" });
+        var address = $"Host=127.0.0.1;Port={port};Username=app";
+        var (first, own) = ($"{address};Database=postgres", $"{address};Database=inn");
+        await silo.UntilAsync("psql lists the databases", () => Task.FromResult(Psql(first, @"\l").Contains("postgres|")));
+        Assert.Equal("CREATE DATABASE", Psql(first, "CREATE DATABASE inn"));
+        Assert.Equal("CREATE TABLE\nCREATE TABLE\nCREATE INDEX", Psql(own, Schema));
+
+        var (theirs, ours) = (Psql(reference.ConnectionString, "SELECT user").Split('\n')[1], Psql(own, "SELECT user").Split('\n')[1]);
+        Assert.Equal(Psql(reference.ConnectionString, s_commands).Replace($"|{theirs}", $"|{ours}"), Psql(own, s_commands));
+        Assert.Contains($"\ninn|{ours}|UTF8|", Psql(own, @"\l+"));
+        Assert.Contains($"\npublic|{ours}|", Psql(own, @"\dn+"));
+        Assert.Contains($"\n{ours}|Superuser, Create DB|", Psql(own, @"\du+"));
+
+        await using var source = NpgsqlDataSource.Create(own);
+        await using var command = source.CreateCommand("SELECT array_agg(indexname::text ORDER BY indexname) FROM pg_indexes");
+        Assert.Equal(["by_guest", "rooms_label_key", "rooms_pkey"], (string[])(await command.ExecuteScalarAsync())!);
+    }
+
+    private static string Psql(string connection, params string[] commands)
+    {
+        var to = new NpgsqlConnectionStringBuilder(connection);
+        var target = $"host={to.Host} port={to.Port} user={to.Username} dbname={to.Database} password='{to.Password}'";
+        var (_, output, errors) = InstalledTool.Run(
+            "psql", ["-X", "-A", "-w", target, .. commands.SelectMany(static command => new[] { "-c", command })],
+            "the commands of psql were not compared");
+        return (output + errors).Trim();
+    }
+}
