@@ -55,7 +55,7 @@ internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQu
         _stayingExpiry = Stays && expiresAt < _stayingExpiry.At ? (expiresAt, key) : _stayingExpiry;
 
     /// <summary>Returns the rows that the statement has read for the first time.</summary>
-    public IEnumerable<Key> Rows => _staysByRow.Keys;
+    public IReadOnlyCollection<Key> Rows => _staysByRow.Keys;
 
     public bool HasAdded(Key key) => _staysByRow.ContainsKey(key);
 
