@@ -106,7 +106,7 @@ internal sealed class RowDeletionJob(
         }
 
         var (ranges, left) = (whole.PlacesOf(all).Sum(CountRanges), rest.IsEmpty ? 0 : whole.PlacesOf(rest).Sum(CountRanges));
-        
+
         // A foreign key refuses the same rows again.
         var isRefused = error is { Kind: GeoErrorKind.Unprocessable or GeoErrorKind.TooLarge } && !table.Referrers.IsEmpty;
         return new(job with

@@ -24,7 +24,8 @@ internal sealed class OperationServices
         var deletion = new RowDeletionJob(core, reader, commit, rows.Scans, rows.Removal);
         IOperationJob[] jobs =
         [
-            new IndexJob(core, fences, new(core, rows.TransactionReads, rows.Resolver, rows.Removal), new(core, rows.Reads, rows.FixedReads)),
+            new IndexJob(
+                core, fences, new(core, rows.TransactionReads, rows.Resolver, rows.Removal), new(core, rows.Reads, rows.FixedReads)),
             .. ValidationKinds.All.Select(kind => new ValidationJob(kind, core, fences, rows.FixedReads, rows.Reads)),
             .. Backups.Jobs,
             deletion,

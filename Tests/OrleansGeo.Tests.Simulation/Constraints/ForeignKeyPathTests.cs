@@ -81,7 +81,7 @@ public sealed class ForeignKeyPathTests
     [Fact]
     [ShowsPlantedBug(RequiredParents.BugTrustsParents, "child: ok")]
     [ShowsPlantedBug(ChildScans.BugForgetsSpan, "parent: ok")]
-    [ShowsPlantedBug(RequiredParents.BugNeedsVersions, "update: deadline-exceeded")]
+    [ShowsPlantedBug(RequiredParents.BugNeedsVersions, "update: transaction-conflict")]
     public void Of_a_child_and_the_deletion_of_its_parent_only_the_first_commits()
     {
         _family.Create("parents");
