@@ -60,7 +60,7 @@ internal static class SessionSettings
         new("integer_datetimes", "on") { IsReported = true },
         OneOf("IntervalStyle", "postgres") with { IsReported = true },
         new("is_superuser", "off") { IsReported = true },
-        new("lc_collate", "C"),
+        new("lc_collate", "C.utf8"),
         Duration(LockTimeout, "0"),
         new("max_identifier_length", "63"),
         new("search_path", "\"$user\", public", ReadSearchPath, "a list with public, which is the only schema"),

@@ -73,7 +73,7 @@ public sealed class DefinitionParserTests
     [InlineData("§CREATE TEMP TABLE t ()", "0A000", "CREATE TEMP TABLE")]
     [InlineData("§CREATE OR REPLACE VIEW v AS SELECT 1", "0A000", "CREATE OR REPLACE VIEW")]
     [InlineData("§DROP SCHEMA s", "0A000", "DROP SCHEMA")]
-    [InlineData("§SHOW timezone", "0A000", "SHOW timezone")]
+    [InlineData("§SHOW survival", "0A000", "SHOW survival")]
     [InlineData("CREATE TABLE t §AS SELECT 1", "0A000", "AS")]
     [InlineData("CREATE TABLE t (a, b) §AS SELECT 1, 2", "0A000", "AS")]
     [InlineData("CREATE TABLE t (a int,§)", "42601", "\")\"")]
