@@ -154,7 +154,8 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         Key[] keys = [.. transaction.LockedRows.Where(key => !transaction.IsCheckedByWrite(key)).Order()];
         if (PlantedBug.Is(BugTrustsLocks))
         {
-            Array.ForEach([.. transaction.LockedRows], transaction.ForgetRow);
+            Array.ForEach(
+                [.. transaction.LockedRows.Where(key => transaction.Writes.Find(key) is not { Value: null })], transaction.ForgetRow);
             return null;
         }
 
