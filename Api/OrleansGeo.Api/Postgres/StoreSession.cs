@@ -163,11 +163,16 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     private async ValueTask<SqlBatchAnswer> SendAsync(SqlBatch batch)
     {
-        var result = EndCall(await store.ExecuteSqlBatchAsync(database, batch, _options, BeginCall()));
+        var cancellation = BeginCall();
+        var result = EndCall(await store.ExecuteSqlBatchAsync(database, batch, _options, cancellation));
         if (result.IsOk)
         {
             caller.CountAnswer(result.Value);
-            return Accept(result.Value);
+
+            // The store has one error for a deadline and for a cancellation.
+            return Accept(cancellation.IsCancellationRequested && result.Value.Error is { Kind: GeoErrorKind.DeadlineExceeded } error
+                ? result.Value with { Error = error with { Detail = "canceling statement due to user request" } }
+                : result.Value);
         }
 
         // The batch may have committed. A connection that continued would confirm a ROLLBACK of it.
