@@ -72,7 +72,15 @@ internal static class CatalogFunctions
         AddNull("pg_get_statisticsobjdef_columns", [oid], text);
         AddNull("pg_table_size", [SqlType.RegClass], SqlType.BigInt);
         AddNull("pg_database_size", [name], SqlType.BigInt);
-        catalog.Add("pg_relation_is_publishable", [SqlType.RegClass], SqlType.Boolean, _ => SqlValue.False, FunctionTraits.Stable);
+        foreach (var (function, parameters) in new (string, ImmutableArray<SqlType>)[]
+        {
+            ("pg_relation_is_publishable", [SqlType.RegClass]),
+            ("pg_is_in_recovery", []), // No node is a standby. Drivers with several hosts ask for this.
+        })
+        {
+            catalog.Add(function, parameters, SqlType.Boolean, _ => SqlValue.False, FunctionTraits.Stable);
+        }
+
         catalog.AddTable("pg_partition_ancestors", [SqlType.RegClass], SqlType.RegClass, _ => [], "relid");
 
         void AddNull(string function, ImmutableArray<SqlType> parameters, SqlType result) =>
