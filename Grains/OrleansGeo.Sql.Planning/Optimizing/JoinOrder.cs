@@ -106,15 +106,20 @@ internal sealed class JoinOrder
         while (remaining.Count > 0)
         {
             var next = remaining.Count == 1 ? remaining[0] : Competitors(remaining, joined).MinBy(input => Rank(input, joined, start))!;
+            remaining.Remove(next);
+            if (!start.IsOneRow && next.Reach != Reach.One && FindReady(next, joined).Count == 0)
+            {
+                next = JoinConnected(next, remaining);
+            }
+
             var conjuncts = FindReady(next, joined);
             start = start with
             {
                 Planned = JoinMethod.Plan(JoinKind.Inner, start, next.Node, conjuncts),
                 IsOneRow = start.IsOneRow && next.Reach == Reach.One,
             };
-            _conjuncts.RemoveAll(new HashSet<Expression>(conjuncts, ReferenceEqualityComparer.Instance).Contains);
+            Remove(conjuncts);
             joined.UnionWith(next.Columns);
-            remaining.Remove(next);
         }
 
         return start.Planned with { Node = Conjuncts.Attach(start.Planned.Node, _last) };
@@ -137,6 +142,26 @@ internal sealed class JoinOrder
             .SelectMany(ids => ids).ToHashSet();
         return [.. remaining.OrderBy(input => !connected.Overlaps(input.Columns)).Take(CandidatesMax)];
     }
+
+    /// <summary>
+    /// Joins an input with the remaining ones that conjuncts connect to it, and removes them. After a cross product with the input alone,
+    /// these joins would be repeated for each row of the other side.
+    /// </summary>
+    private Candidate JoinConnected(Candidate input, List<Candidate> remaining)
+    {
+        while (remaining.Find(other => FindReady(other, input.Columns).Count > 0) is { } connected)
+        {
+            var conjuncts = FindReady(connected, input.Columns);
+            input = new(new JoinNode(JoinKind.Inner, input.Node, connected.Node, Conjuncts.Combine(conjuncts)));
+            Remove(conjuncts);
+            remaining.Remove(connected);
+        }
+
+        return input;
+    }
+
+    private void Remove(List<Expression> conjuncts) =>
+        _conjuncts.RemoveAll(new HashSet<Expression>(conjuncts, ReferenceEqualityComparer.Instance).Contains);
 
     private List<Expression> FindReady(Candidate input, HashSet<int> joined) =>
         _conjuncts.FindAll(item => Array.TrueForAll(_columnsOf[item], id => joined.Contains(id) || input.Columns.Contains(id)));

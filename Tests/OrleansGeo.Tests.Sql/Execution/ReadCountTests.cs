@@ -49,6 +49,11 @@ public sealed class ReadCountTests
         CheckAsync(sql, expected, reads, rowsMax);
 
     [Fact]
+    public Task Connected_tables_are_joined_before_a_cross_product() => CheckAsync(
+        "SELECT count(*) FROM users a, users b, posts p WHERE a.id < 50 AND p.id = b.age AND p.topic = b.id", "300", reads: 3,
+            rowsMax: 3350);
+
+    [Fact]
     public Task A_long_chain_of_joins_is_followed_from_its_restricted_table()
     {
         var tables = string.Join(", ", Enumerable.Range(0, 12).Select(i => $"users u{i}"));
