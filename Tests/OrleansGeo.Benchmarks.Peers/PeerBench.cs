@@ -1,5 +1,6 @@
 using System.Globalization;
 using OrleansGeo.Benchmarks.Peers.Clients;
+using OrleansGeo.Benchmarks.Peers.Pgbench;
 using OrleansGeo.Benchmarks.Peers.Servers;
 
 namespace OrleansGeo.Benchmarks.Peers;
@@ -13,7 +14,7 @@ internal static class PeerBench
         Directory.CreateDirectory(folder.Path);
         var sync = DiskSync.Measure(folder.Path);
         var (results, imports) = (new PeerResults(), new ImportBench(options.ImportRows));
-        var sql = new SqlBench(options.Bench, options.ImportRows);
+        var (sql, pgbench) = (new SqlBench(options.Bench, options.ImportRows), new PgbenchComparison(options.Bench, options.Pgbench));
         var versions = new SortedSet<string>(StringComparer.OrdinalIgnoreCase);
         for (var round = 1; round <= options.Rounds; round++)
         {
@@ -46,18 +47,19 @@ internal static class PeerBench
                         await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: SQL on {one.System}");
                         await sql.MeasureAsync(one, servers, cancellation);
                     }
+
+                    foreach (var one in system.Where(one => options.RunsPgbench && ImportBench.RunsOn(one)))
+                    {
+                        await Console.Error.WriteLineAsync($"round {round} of {options.Rounds}: pgbench on {one.System}");
+                        await pgbench.MeasureAsync(one.System, servers, cancellation);
+                    }
                 }
 
                 Directory.Delete(data, true);
             }
         }
 
-        var rounds = options.Rounds == 1 ? "One round." : $"Medians of {options.Rounds} rounds, the systems in turns.";
-        Report.Title("peers", options.Bench, string.Create(
-            CultureInfo.InvariantCulture,
-            $"{string.Join(", ", versions)}; three servers each, every commit synced by a majority. {options.Bench.Rows:N0} rows with "
-            + $"{BenchCluster.ValueBytes}-byte values. The disk syncs in {sync.Median.TotalMilliseconds:F2} ms (p99 "
-            + $"{sync.P99.TotalMilliseconds:F2} ms). {rounds}"));
+        WriteTitle(options, versions, sync);
         if (!options.Loads.IsEmpty)
         {
             PeerReport.Write(results.Rows, Console.Out);
@@ -65,9 +67,20 @@ internal static class PeerBench
 
         imports.Write(Console.Out);
         sql.Write(Console.Out);
+        pgbench.Write(Console.Out);
         if (options.Plot is { } plot && !options.Loads.IsEmpty)
         {
             PeerChart.Create(results.Rows).Save(plot);
         }
+    }
+
+    private static void WriteTitle(PeerOptions options, SortedSet<string> versions, (TimeSpan Median, TimeSpan P99) sync)
+    {
+        var rounds = options.Rounds == 1 ? "One round." : $"Medians of {options.Rounds} rounds, the systems in turns.";
+        Report.Title("peers", options.Bench, string.Create(
+            CultureInfo.InvariantCulture,
+            $"{string.Join(", ", versions)}; three servers each, every commit synced by a majority. {options.Bench.Rows:N0} rows with "
+            + $"{BenchCluster.ValueBytes}-byte values. The disk syncs in {sync.Median.TotalMilliseconds:F2} ms (p99 "
+            + $"{sync.P99.TotalMilliseconds:F2} ms). {rounds}"));
     }
 }

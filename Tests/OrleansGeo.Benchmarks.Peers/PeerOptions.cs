@@ -1,3 +1,5 @@
+using OrleansGeo.Benchmarks.Peers.Pgbench;
+
 namespace OrleansGeo.Benchmarks.Peers;
 
 /// <summary>The options of the command line.</summary>
@@ -11,12 +13,15 @@ internal sealed record PeerOptions(BenchOptions Bench)
           then SQL by key beside the rows interface, and aggregates and joins beside PostgreSQL
           --seconds N          length of each measurement after the warm-up (5)
           --warmup N           seconds before it (2)
-          --clients A,B,...    closed-loop clients (1,64,1000)
+          --clients A,B,...    closed-loop clients (1,64,1000; with pgbench 8,64)
           --rows N             rows, and as many accounts for transfers (10000)
           --import-rows N      rows of the CSV file, and of the table that SQL aggregates (1000000)
           --rounds N           how often each system is measured, in turns (3)
           --only A,B,...       systems: orleansgeo, etcd, postgresql; interfaces: orleans, tls, rest, grpc, json, npgsql;
-                               loads: put, get, mix, transfer, import, sql (alone, it has one round)
+                               loads: put, get, mix, transfer, import, sql (alone, it has one round);
+                               pgbench, which runs only if it is named: PostgreSQL's program with select-only and TPC-B
+          --pgbench-mode M     simple, extended or prepared (prepared)
+          --pgbench-scale N    branches of pgbench, each with 100000 accounts (1)
           --plot FILE          also write a bar chart as SVG
           --dir DIR            where the servers keep their data; emptied folders are deleted at the end (artifacts/bench)
         """;
@@ -35,6 +40,11 @@ internal sealed record PeerOptions(BenchOptions Bench)
 
     /// <summary>Whether SQL is measured last.</summary>
     public bool Sql { get; private init; } = true;
+
+    /// <summary>Whether pgbench runs after all other loads.</summary>
+    public bool RunsPgbench { get; private init; }
+
+    public PgbenchOptions Pgbench { get; private init; } = new();
 
     public int ImportRows { get; private init; } = 1_000_000;
 
@@ -62,6 +72,17 @@ internal sealed record PeerOptions(BenchOptions Bench)
             return null;
         }
 
+        if (own.RunsPgbench && !args.Contains("--clients"))
+        {
+            bench = bench with { Clients = PgbenchOptions.DefaultClients };
+        }
+
+        if (own.RunsPgbench && bench.Clients.Max() > PgbenchOptions.ClientsMax)
+        {
+            error.WriteLine($"--clients must be at most {PgbenchOptions.ClientsMax} for pgbench, because each client has a connection.");
+            return null;
+        }
+
         if (bench.Rows < Math.Max(2, bench.Clients.Max()))
         {
             error.WriteLine($"--rows must be at least the number of clients, {bench.Clients.Max()}, because each writes rows of its own.");
@@ -76,6 +97,8 @@ internal sealed record PeerOptions(BenchOptions Bench)
         "--rounds" when int.TryParse(value, out var rounds) && rounds > 0 => this with { Rounds = rounds },
         "--import-rows" when int.TryParse(value, out var rows) && rows is > 0 and <= 10_000_000 => this with { ImportRows = rows },
         "--plot" when value.Length > 0 && Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(value))) => this with { Plot = value },
+        "--pgbench-mode" when value is "simple" or "extended" or "prepared" => this with { Pgbench = Pgbench with { Mode = value } },
+        "--pgbench-scale" when int.TryParse(value, out var scale) && scale > 0 => this with { Pgbench = Pgbench with { Scale = scale } },
         "--only" => WithOnly(value.Split(',')),
         _ => null,
     };
@@ -86,10 +109,11 @@ internal sealed record PeerOptions(BenchOptions Bench)
         var systems = PeerInterface.All.Where(one => words.Contains(SystemWord(one))).ToList();
         var interfaces = PeerInterface.All.Where(one => words.Contains(one.Word)).ToList();
         var loads = PeerLoad.Names.Where(words.Contains).ToList();
-        var (imports, sql) = (words.Contains(ImportBench.Name), words.Contains(SqlBench.Name));
-        var namesLoads = loads.Count > 0 || imports || sql;
+        var (imports, sql, pgbench) =
+            (words.Contains(ImportBench.Name), words.Contains(SqlBench.Name), words.Contains(PgbenchComparison.Name));
+        var namesLoads = loads.Count > 0 || imports || sql || pgbench;
         var known = systems.Select(SystemWord).Concat(interfaces.Select(static one => one.Word)).Concat(loads)
-            .Concat([ImportBench.Name, SqlBench.Name]);
+            .Concat([ImportBench.Name, SqlBench.Name, PgbenchComparison.Name]);
         var chosen = PeerInterface.All
             .Where(one => (systems.Count == 0 || systems.Contains(one)) && (interfaces.Count == 0 || interfaces.Contains(one)))
             .Where(one => loads.Count > 0 || !namesLoads || ImportBench.RunsOn(one));
@@ -101,7 +125,8 @@ internal sealed record PeerOptions(BenchOptions Bench)
                 Loads = namesLoads ? [.. loads] : Loads,
                 Imports = imports || !namesLoads,
                 Sql = sql || !namesLoads,
-                Rounds = sql && !imports && loads.Count == 0 ? 1 : Rounds,
+                RunsPgbench = pgbench,
+                Rounds = sql && !imports && !pgbench && loads.Count == 0 ? 1 : Rounds,
             };
     }
 

@@ -16,12 +16,14 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
 {
     private const string Region = "local";
 
+    private static readonly RequestOptions s_patient = new(TimeSpan.FromSeconds(60));
+
     private readonly string[] _program = programFolder is null
         ? [ServerProcess.Dotnet, "exec", Path.Combine(AppContext.BaseDirectory, "OrleansGeo.Silo.dll")]
         : ["env", $"DOTNET_ROOT={Path.GetDirectoryName(ServerProcess.Dotnet)}", Path.Combine(programFolder, "OrleansGeo.Silo")];
     private readonly List<Node> _nodes =
         [.. "abc".Select(static (zone, i) => new Node(
-            $"n{i + 1}", $"{Region}-{zone}", FreePorts.Next(), FreePorts.Next(), FreePorts.Next()))];
+            $"n{i + 1}", $"{Region}-{zone}", FreePorts.Next(), FreePorts.Next(), FreePorts.Next(), FreePorts.Next()))];
     private readonly List<ServerProcess> _processes = [];
     private readonly TestAuthority? _authority = hasTls ? new() : null;
     private string _clusterId = "";
@@ -33,9 +35,23 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
     /// <summary>For Orleans clients, the id of the cluster follows the addresses.</summary>
     public override ImmutableArray<string> Silos => ClientCertificate is null ? [.. _nodes.Select(static node => node.Url)] : [];
 
+    public override string SqlConnection => $"Host=127.0.0.1;Port={_nodes[0].SqlPort};Username=bench;Database={BenchCluster.Database}";
+
     public override ImmutableArray<string> AddressesOf(PeerInterface one) =>
         one.Word != "rest" ? [.. _nodes.Select(static node => $"127.0.0.1:{node.GatewayPort}"), _clusterId]
         : [.. _nodes.Select(static node => node.Url)];
+
+    public override async Task LeadOnFirstAsync(string table, CancellationToken cancellation)
+    {
+        using var client = GeoClient.Connect(_nodes[0].Url);
+        while (Of(await client.Store.ListRangesAsync(new(BenchCluster.Database, table), s_patient, cancellation)).Items
+            .FirstOrDefault(range => range.Leaseholder != _nodes[0].Name) is { } elsewhere)
+        {
+            // The range rejects this while its replicas are being created.
+            await client.Store.TransferLeaderAsync(elsewhere.Id, _nodes[0].Name, s_patient, cancellation);
+            await Task.Delay(50, cancellation);
+        }
+    }
 
     public override void Dispose()
     {
@@ -56,12 +72,14 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
             : [];
         foreach (var node in _nodes)
         {
+            // A published program may be of a release without this option.
+            string[] sql = programFolder is null ? ["--sql-port", Text(node.SqlPort)] : [];
             _processes.Add(new(node.Name, Path.Combine(folder, $"{node.Name}.log"),
             [
                 .. _program, "run", "--name", node.Name, "--region", Region, "--zone", node.Zone,
                 "--data", Path.Combine(folder, node.Name), "--cluster-file", clusterFile, "--first-start",
                 "--silo-port", Text(node.SiloPort), "--gateway-port", Text(node.GatewayPort), "--http-port", Text(node.HttpPort),
-                "--primary-silo-port", Text(_nodes[0].SiloPort), .. tls,
+                "--primary-silo-port", Text(_nodes[0].SiloPort), .. tls, .. sql,
             ]));
         }
 
@@ -77,25 +95,13 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
     // All REST clients ask n1 first, so it leads.
     private async Task CreateTableAsync(CancellationToken cancellation)
     {
-        var options = new RequestOptions(TimeSpan.FromSeconds(60));
         using var client = GeoClient.Connect(_nodes[0].Url);
-        var cluster = Of(await client.Store.GetClusterAsync(options, cancellation));
+        var cluster = Of(await client.Store.GetClusterAsync(s_patient, cancellation));
         (_clusterId, Version) = (cluster.ClusterId, cluster.Version);
         await client.EnsureDatabaseAsync(new(BenchCluster.Database, Region, [Region]), cancellation);
         Of(await client.Store.CreateTableAsync(
-            BenchCluster.Database, BenchCluster.SpecOf(new TableLocality.Regional()), options, cancellation));
-        while (true)
-        {
-            var range = Of(await client.Store.ListRangesAsync(BenchCluster.Table, options, cancellation)).Items.Single();
-            if (range.Leaseholder == _nodes[0].Name)
-            {
-                return;
-            }
-
-            // The range rejects this while its replicas are being created.
-            await client.Store.TransferLeaderAsync(range.Id, _nodes[0].Name, options, cancellation);
-            await Task.Delay(50, cancellation);
-        }
+            BenchCluster.Database, BenchCluster.SpecOf(new TableLocality.Regional()), s_patient, cancellation));
+        await LeadOnFirstAsync(BenchCluster.Table.Table, cancellation);
     }
 
     private static async Task<bool> IsHealthyAsync(HttpClient http, Node node, CancellationToken cancellation)
@@ -120,7 +126,7 @@ internal sealed class GeoServers(bool hasTls, string? programFolder = null) : Pe
 
     private static string Text(int port) => port.ToString(CultureInfo.InvariantCulture);
 
-    private sealed record Node(string Name, string Zone, int SiloPort, int GatewayPort, int HttpPort)
+    private sealed record Node(string Name, string Zone, int SiloPort, int GatewayPort, int HttpPort, int SqlPort)
     {
         public string Url => $"http://127.0.0.1:{HttpPort}";
     }

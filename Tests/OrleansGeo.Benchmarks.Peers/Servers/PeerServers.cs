@@ -17,6 +17,9 @@ internal abstract class PeerServers : IDisposable
     /// <summary>The certificate of clients; null without TLS.</summary>
     public virtual CertificateFiles? ClientCertificate => null;
 
+    /// <summary>The connection string of Npgsql for the first server.</summary>
+    public virtual string SqlConnection => throw new NotSupportedException("These servers do not speak PostgreSQL's protocol.");
+
     /// <summary>
     /// Starts the servers for an interface with their data in a folder. Returns when they are ready for clients.
     /// </summary>
@@ -46,6 +49,9 @@ internal abstract class PeerServers : IDisposable
 
     /// <summary>Returns what clients of an interface need to connect. The leader comes first.</summary>
     public abstract ImmutableArray<string> AddressesOf(PeerInterface one);
+
+    /// <summary>Makes the first server the leader of a table, in a system whose tables have leaders of their own.</summary>
+    public virtual Task LeadOnFirstAsync(string table, CancellationToken cancellation) => Task.CompletedTask;
 
     public abstract void Dispose();
 

@@ -14,7 +14,9 @@ internal sealed class PostgresServers : PeerServers
 
     public override ImmutableArray<int> Processes => [.. _servers.Select(static server => server.Id)];
 
-    public override ImmutableArray<string> AddressesOf(PeerInterface one) => [_servers[0].ConnectionString];
+    public override string SqlConnection => _servers[0].ConnectionString;
+
+    public override ImmutableArray<string> AddressesOf(PeerInterface one) => [SqlConnection];
 
     public override void Dispose() => _servers.ForEach(static server => server.Dispose());
 

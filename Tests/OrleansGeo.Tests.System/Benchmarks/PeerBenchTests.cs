@@ -39,6 +39,22 @@ public sealed class PeerBenchTests : IDisposable
         Assert.Contains("| PostgreSQL | shuffled | ", bench.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Pgbench_runs_on_OrleansGeo_and_PostgreSQL()
+    {
+        Assert.SkipWhen(PostgresServer.Missing is not null, PostgresServer.Missing ?? "");
+        using var bench = new BenchProcess(
+            typeof(PeerBench),
+            "--only", "pgbench", "--clients", "8", "--seconds", "2", "--warmup", "1", "--rounds", "1", "--dir", _folder.FullName);
+        Assert.True(await bench.EndAsync() == 0, bench.Output);
+        foreach (var system in new[] { "OrleansGeo", "PostgreSQL" })
+        {
+            Assert.Contains($"| select-only | 8 | {system} | ", bench.Output, StringComparison.Ordinal);
+            Assert.Contains($"| tpcb-like | 8 | {system} | ", bench.Output, StringComparison.Ordinal);
+            Assert.Contains($" s on {system}.", bench.Output, StringComparison.Ordinal);
+        }
+    }
+
     [Theory]
     [InlineData("orleansgeo")]
     [InlineData("postgresql")]

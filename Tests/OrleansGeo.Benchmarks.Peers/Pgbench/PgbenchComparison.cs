@@ -1,0 +1,103 @@
+using System.Diagnostics;
+using System.Globalization;
+using OrleansGeo.Benchmarks.Peers.Servers;
+
+namespace OrleansGeo.Benchmarks.Peers.Pgbench;
+
+/// <summary>Measures OrleansGeo and PostgreSQL with the same calls of pgbench.</summary>
+internal sealed class PgbenchComparison(BenchOptions bench, PgbenchOptions options)
+{
+    /// <summary>The word of <c>--only</c> for these loads.</summary>
+    public const string Name = "pgbench";
+
+    private const string SelectOnly = "select-only";
+    private const string TpcB = "tpcb-like";
+
+    private static readonly string[] s_tables = ["pgbench_accounts", "pgbench_tellers", "pgbench_branches", "pgbench_history"];
+
+    private readonly List<(string System, double Seconds)> _initializations = [];
+    private readonly List<Result> _results = [];
+
+    /// <summary>Creates and fills the tables, measures one round, and checks the sums.</summary>
+    public async Task MeasureAsync(string system, PeerServers servers, CancellationToken cancellation)
+    {
+        var (program, cpu) = (new PgbenchProgram(servers.SqlConnection), new ProcessTimes(servers.Processes));
+        var clock = Stopwatch.StartNew();
+        await program.RunAsync(["-i", "-q", "-s", $"{options.Scale}"], cancellation);
+        _initializations.Add((system, clock.Elapsed.TotalSeconds));
+        foreach (var table in s_tables)
+        {
+            await servers.LeadOnFirstAsync(table, cancellation);
+        }
+
+        var written = 0L;
+        foreach (var script in new[] { SelectOnly, TpcB })
+        {
+            foreach (var clients in bench.Clients)
+            {
+                if (bench.WarmupSeconds > 0)
+                {
+                    await RunAsync(script, clients, bench.WarmupSeconds);
+                }
+
+                var before = cpu.Total();
+                var run = await RunAsync(script, clients, bench.Seconds);
+                _results.Add(new(script, clients, system, run, (cpu.Total() - before).TotalMicroseconds / Math.Max(1, run.Transactions)));
+            }
+        }
+
+        (await PgbenchTotals.ReadAsync(servers.SqlConnection, cancellation)).Check(system, written);
+
+        // Without -n, each run would empty the history.
+        async Task<PgbenchRun> RunAsync(string script, int clients, int seconds)
+        {
+            var run = PgbenchRun.Parse(await program.RunAsync(
+                ["-n", "-b", script, "-M", options.Mode, "-c", $"{clients}", "-T", $"{seconds}"], cancellation));
+            written += script == TpcB ? run.Transactions : 0;
+            return run;
+        }
+    }
+
+    /// <summary>Writes the medians as a markdown table, if there are any.</summary>
+    public void Write(TextWriter output)
+    {
+        if (_results.Count == 0)
+        {
+            return;
+        }
+
+        output.WriteLine();
+        output.WriteLine(
+            $"| pgbench -s {options.Scale} -M {options.Mode} | clients | system | per second | average ms | server CPU us each "
+            + "| × PostgreSQL |");
+        output.WriteLine("|---|---:|---|---:|---:|---:|---:|");
+        foreach (var load in _results.GroupBy(static one => (one.Script, one.Clients)))
+        {
+            var medians = load.GroupBy(static one => one.System)
+                .Select(static rounds => Median(rounds, static one => one.Run.PerSecond)).ToList();
+            var postgres = medians.Find(static one => one.System == PeerInterface.PostgreSql);
+            foreach (var (script, clients, system, run, cpuMicros) in medians)
+            {
+                output.WriteLine(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"| {script} | {clients} | {system} | {run.PerSecond:N0} | {run.AverageMs:F2} | {cpuMicros:N0} "
+                    + $"| {run.PerSecond / postgres?.Run.PerSecond:F2} |"));
+            }
+        }
+
+        output.WriteLine();
+        foreach (var rounds in _initializations.GroupBy(static one => one.System, static one => one.Seconds))
+        {
+            output.WriteLine(string.Create(
+                CultureInfo.InvariantCulture, $"pgbench -i took {Median(rounds, static seconds => seconds):F1} s on {rounds.Key}."));
+        }
+    }
+
+    private static T Median<T>(IEnumerable<T> rounds, Func<T, double> figure)
+    {
+        var sorted = rounds.OrderBy(figure).ToList();
+        return sorted[sorted.Count / 2];
+    }
+
+    private sealed record Result(string Script, int Clients, string System, PgbenchRun Run, double CpuMicros);
+}
