@@ -31,11 +31,11 @@ build_sample() {
   wait $! || die $EXIT_FAILED "the build failed; its errors are above." # Unlike a build in the foreground, this ends at once on Ctrl-C.
 }
 
-# Starts the demo on a port, unless it is running there.
+# Starts the demo on a port, with further options, unless it is running there.
 need_demo() {
   answers "$1/livez" && return
   say "starting the demo"
-  "$samples/../geo" demo --http-port "$1" >/dev/null &
+  "$samples/../geo" demo --http-port "$@" >/dev/null &
   await $! "$1/v1/cluster/health"
 }
 

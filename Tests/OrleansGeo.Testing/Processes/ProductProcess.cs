@@ -52,6 +52,9 @@ public abstract class ProductProcess : IDisposable
 
     protected static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    /// <summary>The standard input, if the start has redirected it.</summary>
+    protected StreamWriter Input => _process.StandardInput;
+
     /// <summary>Waits until a condition holds. Fails if the process ends before.</summary>
     public async Task UntilAsync(string what, Func<Task<bool>> holds)
     {

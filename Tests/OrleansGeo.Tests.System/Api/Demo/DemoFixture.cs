@@ -29,8 +29,8 @@ public sealed class DemoFixture : IAsyncLifetime
     }
 
     /// <summary>Starts a separate demo. An internal error of a node fails the test that uses the demo.</summary>
-    internal static Task<DemoHost> StartAsync(string? data) =>
-        DemoHost.StartAsync(new() { HttpPort = NextPort(), Data = data }, static text => TestContext.Current.SendDiagnosticMessage(text));
+    internal static Task<DemoHost> StartAsync(string? data) => DemoHost.StartAsync(
+        new() { HttpPort = NextPort(), SqlPort = NextPort(), Data = data }, static text => TestContext.Current.SendDiagnosticMessage(text));
 
     /// <summary>Returns the first of the ten consecutive ports that a demo needs.</summary>
     public static int NextPort() => FreePorts.Next(10);
