@@ -19,7 +19,7 @@ internal sealed class TableLocks(GatewayServices core, CatalogReader catalog)
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_silenceMax = TimeSpan.FromSeconds(10);
     private static readonly RequestOptions s_release = new(TimeSpan.FromSeconds(5));
-    private static readonly GeoError s_held = new(GeoErrorKind.Conflict, "table-locked", "another transaction has locked the table");
+    private static readonly GeoError s_held = OpenTransactionErrors.Conflict("another transaction has locked the table");
 
     private readonly CatalogCommit _commit = new(core);
 
