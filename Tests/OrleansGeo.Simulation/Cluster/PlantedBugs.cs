@@ -90,6 +90,7 @@ internal static class PlantedBugs
         new("scans.misses-concurrent-rows", Scenario.Swarm),
         new(DigestRead.BugIgnoresLag, Scenario.Swarm),
         new(Protocol.RowConstraints.BugSkipsResults, Scenario.Swarm),
+        new(Localities.RequiredParents.BugTrustsParents, Scenario.Swarm, 104_108),
         new(Schema.ColumnChanges.BugKeepsCounter, Scenario.Swarm),
         new(Sql.StatementOrigins.BugPlansAgain, Scenario.Swarm),
         new(Sql.Snapshot.BugReadsAtManyTimestamps, Scenario.Swarm),
