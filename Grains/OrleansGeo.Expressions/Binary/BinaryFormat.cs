@@ -117,7 +117,9 @@ internal static class BinaryFormat
     private static long Date(int days) =>
         days switch
         {
-            int.MaxValue => Calendar.Infinity, int.MinValue => Calendar.MinusInfinity, _ => Calendar.AddDays(DaysUntil2000, days),
+            int.MaxValue => Calendar.Infinity,
+            int.MinValue => Calendar.MinusInfinity,
+            _ => Calendar.AddDays(DaysUntil2000, days),
         };
 
     private static long Timestamp(long microseconds) =>
