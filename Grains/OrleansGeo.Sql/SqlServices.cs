@@ -61,11 +61,14 @@ internal sealed class SqlServices
     /// <summary>
     /// Executes a statement about the catalog with the rights of its caller. See <see cref="DefinitionRunner.RunAsync"/>.
     /// </summary>
-    public Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
+    public Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement) =>
+        _definitions.RunAsync(DefinitionOf(request), statement);
+
+    public DefinitionRequest DefinitionOf(PartRequest request)
     {
         var store = new CallerStore(_gateway, request.Whole, request.Scope.Options.Source, _log());
         var key = request.Name.IsSome ? Convert.ToHexStringLower(request.Name.Id.AsSpan()) : null;
-        return _definitions.RunAsync(new(store, request.Scope, request.Whole.Database, key), statement);
+        return new(store, request.Scope, request.Whole.Database, key);
     }
 
     /// <summary>Returns null if all nodes understand the writes of SQL.</summary>

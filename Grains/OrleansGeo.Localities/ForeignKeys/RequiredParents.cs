@@ -10,6 +10,7 @@ internal sealed class RequiredParents
     public const string BugNeedsVersions = "foreign-keys.needs-versions";
 
     private readonly SortedSet<Key> _keys = [];
+    private readonly List<Key> _added = [];
     private HlcTimestamp _confirmedAt;
 
     public int Count => _keys.Count;
@@ -28,8 +29,23 @@ internal sealed class RequiredParents
     /// <summary>Adds a key that had a version when it was read at a timestamp.</summary>
     public void Add(Key key, HlcTimestamp version, HlcTimestamp readAt)
     {
-        Bytes += _keys.Add(key) ? HeapSize.EntryBytes + HeapSize.Of(key) : 0;
+        if (_keys.Add(key))
+        {
+            _added.Add(key);
+            Bytes += HeapSize.EntryBytes + HeapSize.Of(key);
+        }
+
         (SeenFrom, SeenUntil) = (HlcTimestamp.Later(SeenFrom, version), HlcTimestamp.Earlier(SeenUntil, readAt));
+    }
+
+    /// <summary>Removes the keys that were added after the first so many, because the writes of their children are undone.</summary>
+    public void KeepFirst(int count)
+    {
+        for (; _added.Count > count; _added.RemoveAt(_added.Count - 1))
+        {
+            _keys.Remove(_added[^1]);
+            Bytes -= HeapSize.EntryBytes + HeapSize.Of(_added[^1]);
+        }
     }
 
     /// <summary>Returns the parents for one commit; null for none. The transaction itself decides about those that it writes.</summary>

@@ -18,7 +18,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Test builds only: the writes after a savepoint stay when the block returns to it.</summary>
     public const string BugKeepsWritesAfterSavepoint = "sql.keeps-writes-after-savepoint";
 
-    private readonly SortedDictionary<int, (WriteBuffer Writes, int Locks)> _savepoints = [];
+    private readonly SortedDictionary<int, (WriteMark Mark, int Locks)> _savepoints = [];
     private readonly LockHolder _holder = new(sql.Core, began);
     private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
 
@@ -37,7 +37,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         && set < GeoLimits.IdleTimeoutMax ? set : GeoLimits.IdleTimeoutMax;
 
     /// <summary>The estimated memory. Savepoints count where they may hold writes that the transaction has replaced.</summary>
-    public long Bytes => State.Bytes + (_savepoints.Count == 0 ? 0 : _savepoints.Values.Max(static one => one.Writes.HeapBytes));
+    public long Bytes => State.Bytes + (_savepoints.Count == 0 ? 0 : Math.Min(
+        _savepoints.Values.Sum(static one => one.Mark.Writes.HeapBytes),
+        State.Writes.ReplacedHeapBytes - _savepoints.Values.Min(static one => one.Mark.Writes.ReplacedHeapBytes)));
 
     /// <summary>Executes the statements of a step until one fails, and then its end.</summary>
     /// <param name="scope">The state of the request.</param>
@@ -97,15 +99,15 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
 
         foreach (var savepoint in step.Savepoints.Take(GeoLimits.SavepointsMax))
         {
-            _savepoints.TryAdd(savepoint, (State.Writes, Locks.Transaction.Count));
+            _savepoints.TryAdd(savepoint, (State.Mark, Locks.Transaction.Count));
         }
     }
 
-    private void ReturnTo((WriteBuffer Writes, int Locks) savepoint)
+    private void ReturnTo((WriteMark Mark, int Locks) savepoint)
     {
         if (!PlantedBug.Is(BugKeepsWritesAfterSavepoint))
         {
-            State.Writes = savepoint.Writes;
+            State.ReturnTo(savepoint.Mark);
             Locks.Transaction.ReleaseAfter(savepoint.Locks);
         }
     }

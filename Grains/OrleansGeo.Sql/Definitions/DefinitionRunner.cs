@@ -18,6 +18,17 @@ internal sealed record DefinitionRequest(IGeoStore Store, RequestState Scope, st
 /// </summary>
 internal sealed class DefinitionRunner(GatewayServices core)
 {
+    /// <summary>
+    /// Returns null if the caller has the right for a change. Otherwise a caller that may only drop tables would lose all of them in a
+    /// DROP DATABASE that is refused at its end.
+    /// </summary>
+    public static GeoError? RefusalOf(DefinitionRequest request, DefinitionStatement statement)
+    {
+        var database = DatabaseOf(request, statement);
+        var needed = new StoreRight(RightLevel.Admin, statement is CreateDatabaseStatement or DropDatabaseStatement ? null : database);
+        return (request.Store as GuardedStore)?.RefusalOf(needed, new("executeSql", database));
+    }
+
     /// <summary>Executes a statement, and waits for its operations. Call it on the node's thread.</summary>
     /// <exception cref="SqlException">The statement is wrong, or existing rows violate it.</exception>
     /// <exception cref="StoreFailedException">The store has refused or failed. After a change, the outcome is unknown.</exception>
@@ -29,16 +40,12 @@ internal sealed class DefinitionRunner(GatewayServices core)
             return await new CatalogQueries(core, calls, request.Database).RunAsync(statement) with { Command = statement.Command };
         }
 
-        var database = (statement as DatabaseStatement)?.Name.Text ?? request.Database;
-
-        // Without this, a caller that may only drop tables would lose all of them in a DROP DATABASE that is refused at its end.
-        var needed = new StoreRight(RightLevel.Admin, statement is CreateDatabaseStatement or DropDatabaseStatement ? null : database);
-        if ((request.Store as GuardedStore)?.RefusalOf(needed, new("executeSql", database)) is { } refusal)
+        if (RefusalOf(request, statement) is { } refusal)
         {
             throw new StoreFailedException(refusal);
         }
 
-        var origin = await new StatementOrigins(core, request).FindAsync(statement, database);
+        var origin = await new StatementOrigins(core, request).FindAsync(statement, DatabaseOf(request, statement));
         var context = new EvaluationContext
         {
             NowUnixMicroseconds = origin.At.WallMillis * 1_000,
@@ -49,4 +56,7 @@ internal sealed class DefinitionRunner(GatewayServices core)
         await new PlanRun(core, calls, request.Scope, plan).RunAsync();
         return new([], []) { Command = statement.Command, Notices = [.. plan.Notices] };
     }
+
+    private static string DatabaseOf(DefinitionRequest request, DefinitionStatement statement) =>
+        (statement as DatabaseStatement)?.Name.Text ?? request.Database;
 }

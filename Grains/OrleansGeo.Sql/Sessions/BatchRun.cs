@@ -183,10 +183,14 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
     private async Task DefineAsync(int index, ScriptPart parsed, DefinitionStatement definition)
     {
+        var command = _batch.Commands[index];
+        var defining = new PartRequest(scope, RequestOf(TextOf(command, command.Text)), parsed, RequestName.None);
         if (definition.Changes)
         {
-            await CheckChangeAsync(definition, refusal: null);
-            if (_state.Block.IsExplicit && _state[SessionSettings.CommitsBeforeDefinition] == "off")
+            // A statement that cannot run must not commit the writes before it.
+            await CheckChangeAsync(definition, DefinitionRunner.RefusalOf(sql.DefinitionOf(defining), definition));
+            var wouldDivide = _state.Block.IsExplicit || _state.Block.HasWritten || _queued.Exists(static query => query.Writes);
+            if (wouldDivide && _state[SessionSettings.CommitsBeforeDefinition] == "off")
             {
                 throw new SqlException(
                     SqlStates.ActiveTransaction, $"{definition.Command} is not transactional, and autocommit_before_ddl is off");
@@ -198,9 +202,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             return;
         }
 
-        var command = _batch.Commands[index];
-        var result = await Transaction.LimitedAsync(part =>
-            sql.DefineAsync(new(part, RequestOf(TextOf(command, command.Text)), parsed, RequestName.None), definition));
+        var result = await Transaction.LimitedAsync(part => sql.DefineAsync(defining with { Scope = part }, definition));
         if (definition.Changes)
         {
             _state.Block = _state.Block with { HasDefined = true };

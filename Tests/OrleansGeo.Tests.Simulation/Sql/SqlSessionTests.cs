@@ -192,6 +192,27 @@ public sealed class SqlSessionTests
             _host.Ask(Europe, store => store.FetchSqlRowsAsync(SqlHost.Database, after.Encoded!.Rest, false, SqlHost.Patient, default));
     }
 
+    [Fact]
+    [Long]
+    public void A_refused_change_of_the_schema_commits_nothing()
+    {
+        _far.Run($"BEGIN; {Insert(1)}");
+        var writer = new SqlBatch(_far.Session, [Command("DROP TABLE items")]) { Rights = new(RightLevel.Write, null) };
+        Assert.Equal(("42501", "ROLLBACK"), (_far.Send(writer).State, _far.Run("END")));
+        Assert.Equal("SET; INSERT 1; 25001", _far.Run($"SET autocommit_before_ddl = off; {Insert(2)}; DROP TABLE nothing"));
+        Assert.Equal("", Stored());
+    }
+
+    [Fact]
+    [Long]
+    public void A_child_that_was_rolled_back_needs_no_parent()
+    {
+        _far.Run($"{Insert(1)}; CREATE TABLE children (id int PRIMARY KEY, item bigint REFERENCES items)");
+        Assert.Null(_far.Query($"BEGIN; {Insert(2)}; SAVEPOINT a; INSERT INTO children VALUES (1, 1); ROLLBACK TO a").State);
+        Ok(_host.Query(1, "DELETE FROM items WHERE id = 1"));
+        Assert.Equal(("COMMIT", "2"), (_far.Run("COMMIT"), Stored()));
+    }
+
     private static string Insert(int id) => $"INSERT INTO items (id) VALUES ({id})";
 
     private string Stored() => _host.Query(1, "SELECT id FROM items ORDER BY id").Text();

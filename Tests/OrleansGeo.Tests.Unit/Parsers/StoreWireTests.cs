@@ -72,12 +72,12 @@ public sealed class StoreWireTests
             StoreSamples.ErrorWithoutAnswer(operation, new(1)).Kind == GeoErrorKind.OutcomeUnknown);
         Assert.Equal(
             [
-                "AddCheck", "AlterTable", "BackUp", "ChangeDatabase", "ChangeNode", "ChangeRestartPermit",
+                "AddCheck", "AddForeignKey", "AlterTable", "BackUp", "ChangeDatabase", "ChangeNode", "ChangeRestartPermit",
                 "ChangeTable", "CopyTable", "CreateDatabase", "CreateTable",
                 "DeleteBackup", "DeleteRows", "DropBackupSchedule", "DropDatabase", "DropTable", "ForbidNull", "ImportRows",
                 "MoveTable", "PurgeTable",
                 "RestoreBackup", "SetBackupSchedule", "SetExpiry", "SetSqlType", "SplitRange", "SteerOperation", "Transact",
-                "TransferLeader", "UndropTable", "VerifyBackup", "WorkOnIndex", "WriteRow", "WriteRows",
+                "TransferLeader", "UndropTable", "ValidateForeignKey", "VerifyBackup", "WorkOnIndex", "WriteRow", "WriteRows",
             ],
             unknown.Select(static operation => operation.Name[..^"Async".Length]));
     }

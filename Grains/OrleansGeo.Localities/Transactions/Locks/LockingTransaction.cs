@@ -31,7 +31,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     // In the order of the statements. READ COMMITTED may forget a row again that it had not read before it locked it.
     private readonly List<(Key Key, bool MayForget)> _kept = [];
     private GeoError? _lost;
-    private WriteBuffer _writesBefore = WriteBuffer.Empty;
+    private WriteMark _before;
     private bool _isReadCommitted;
 
     /// <summary>The number of locks that its statements have kept. A savepoint can return to it.</summary>
@@ -45,7 +45,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     /// <param name="isReadCommitted">It sees all that is committed now, and its plain reads are forgotten afterwards.</param>
     public void BeginStatement(bool isReadCommitted)
     {
-        (_isReadCommitted, _writesBefore, _lost) = (isReadCommitted, transaction.Writes, null);
+        (_isReadCommitted, _before, _lost) = (isReadCommitted, transaction.Mark, null);
         transaction.Statement = new(transaction, isReadCommitted);
         if (isReadCommitted && !PlantedBug.Is(BugKeepsSnapshot))
         {
@@ -95,7 +95,8 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
     public async Task<GeoError?> RestartStatementAsync(RequestState scope)
     {
         transaction.Statement!.ForgetAll();
-        (transaction.Writes, transaction.Statement) = (_writesBefore, new(transaction, _isReadCommitted));
+        transaction.ReturnTo(_before);
+        transaction.Statement = new(transaction, _isReadCommitted);
         _needed.Clear();
         _skipped.Clear();
         foreach (var key in _asked)
@@ -122,7 +123,8 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
             statement.ForgetPlain();
         }
 
-        (transaction.Writes, transaction.Statement) = (hasFailed ? _writesBefore : transaction.Writes, null);
+        transaction.ReturnTo(hasFailed ? _before : transaction.Mark);
+        transaction.Statement = null;
         var isKept = _asked.Order().ToLookup(key => !hasFailed && _needed.Contains(key));
         foreach (var key in isKept[true])
         {

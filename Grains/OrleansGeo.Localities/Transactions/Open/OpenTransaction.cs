@@ -16,6 +16,9 @@ internal sealed record ReadRow(string Table, ImmutableArray<Datum> Key, HlcTimes
     public byte[]? Value { get; init; }
 }
 
+/// <summary>The writes of an open transaction at one moment, and the number of parents that they require.</summary>
+internal readonly record struct WriteMark(WriteBuffer Writes, int Parents);
+
 /// <summary>
 /// The reads and the pending writes of an open transaction. Its reads are checked again at the commit. No other request has to wait for it
 /// before, unless a <see cref="LockingTransaction"/> takes locks for it. Pure.
@@ -38,7 +41,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     private long _readBytes;
     private long _keptBytes;
 
-    private readonly List<(string Name, WriteBuffer Writes)> _savepoints = [];
+    private readonly List<(string Name, WriteMark Mark)> _savepoints = [];
 
     public TransactionHandle Handle => handle;
 
@@ -116,7 +119,18 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public KeyWrite? Patch { get; set; }
 
     /// <summary>The estimated memory of all its keys and values. Savepoints count as if they shared nothing.</summary>
-    public long Bytes => _readBytes + Parents.Bytes + Writes.HeapBytes + _savepoints.Sum(static savepoint => savepoint.Writes.HeapBytes);
+    public long Bytes =>
+        _readBytes + Parents.Bytes + Writes.HeapBytes + _savepoints.Sum(static savepoint => savepoint.Mark.Writes.HeapBytes);
+
+    /// <summary>The moment to which <see cref="ReturnTo"/> can return.</summary>
+    public WriteMark Mark => new(Writes, Parents.Count);
+
+    /// <summary>Undoes the writes since a moment. The reads stay.</summary>
+    public void ReturnTo(WriteMark mark)
+    {
+        Writes = mark.Writes;
+        Parents.KeepFirst(mark.Parents);
+    }
 
     /// <summary>Adds a row that was read; the version that was found first stays.</summary>
     public void AddRow(Key key, ReadRow row, byte[]? value = null)
@@ -281,12 +295,12 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     {
         _savepoints.RemoveAll(savepoint => string.Equals(savepoint.Name, name, StringComparison.Ordinal));
         if (_savepoints.Count >= GeoLimits.SavepointsMax
-            || _savepoints.Sum(static savepoint => savepoint.Writes.Bytes) + Writes.Bytes > SavepointBytesMax)
+            || _savepoints.Sum(static savepoint => savepoint.Mark.Writes.Bytes) + Writes.Bytes > SavepointBytesMax)
         {
             return false;
         }
 
-        _savepoints.Add((name, Writes));
+        _savepoints.Add((name, Mark));
         return true;
     }
 
@@ -301,7 +315,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
             return false;
         }
 
-        Writes = _savepoints[place].Writes;
+        ReturnTo(_savepoints[place].Mark);
         _savepoints.RemoveRange(place + 1, _savepoints.Count - place - 1);
         return true;
     }

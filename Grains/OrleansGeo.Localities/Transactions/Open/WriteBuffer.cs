@@ -46,6 +46,9 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
     /// <summary>The estimated memory.</summary>
     public long HeapBytes { get; private init; }
 
+    /// <summary>The estimated memory of all writes that later ones have replaced. Earlier buffers may still hold them.</summary>
+    public long ReplacedHeapBytes { get; private init; }
+
     /// <summary>An <see cref="WrittenRow.Order"/> above all others.</summary>
     public int NextOrder { get; private init; }
 
@@ -67,6 +70,7 @@ internal sealed class WriteBuffer : IEnumerable<KeyValuePair<Key, WrittenRow>>
             Rows = Rows + added.Rows - removed.Rows,
             Bytes = Bytes + added.Bytes - removed.Bytes,
             HeapBytes = HeapBytes + added.HeapBytes - removed.HeapBytes,
+            ReplacedHeapBytes = ReplacedHeapBytes + removed.HeapBytes,
             NextOrder = Math.Max(NextOrder, row.Order + 1),
             Unchecked = Unchecked,
         };
