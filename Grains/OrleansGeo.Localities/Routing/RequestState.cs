@@ -12,11 +12,11 @@ namespace OrleansGeo.Localities;
 internal sealed class RequestState
 {
     private readonly IGatewayHost _host;
-    private readonly TimeSpan _timeout;
     private readonly long _started;
 
     // The request without its forks, which adds up the calls and pauses of all.
     private readonly RequestState _whole;
+    private TimeSpan _timeout;
     private long _finished;
     private TableInfo? _firstTable;
     private TableInfo? _shortestKept;
@@ -138,6 +138,9 @@ internal sealed class RequestState
 
     /// <summary>Makes a part of this request that runs in parallel with others.</summary>
     public RequestState Fork() => new(this, _timeout);
+
+    /// <summary>Moves the deadline. The records of writes are kept for a limited time, so no write may use a longer one.</summary>
+    public void SetRemaining(TimeSpan remaining) => _timeout = _host.Time.GetElapsedTime(_started) + remaining;
 
     /// <summary>Makes a part that another token cancels.</summary>
     public RequestState Fork(CancellationToken cancellation) => new(this, _timeout) { Cancellation = cancellation };

@@ -163,7 +163,7 @@ internal sealed class OpenBlocks(SqlServices sql)
 
         public NodeId From => new(first.From);
 
-        /// <summary>That of the connection's node. It may restart so quickly that it never seems lost.</summary>
+        /// <summary>The incarnation of the connection's node, which may restart so quickly that it never seems lost.</summary>
         public Incarnation? Incarnation => incarnation;
 
         public int NextNumber { get; set; }

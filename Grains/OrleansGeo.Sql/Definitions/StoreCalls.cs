@@ -25,7 +25,7 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
 
         var options = _scope.Options with
         {
-            Timeout = remaining,
+            Timeout = remaining < _scope.Options.Timeout ? remaining : _scope.Options.Timeout,
             IdempotencyKey = name is not null && request.IdempotencyKey is { } key
                 ? Convert.ToHexStringLower(RequestIds.Hash($"{request.Database} {name} {key}").AsSpan()) : null,
             DroppedId = droppedId,

@@ -202,7 +202,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
             return;
         }
 
-        var result = await Transaction.LimitedAsync(part => sql.DefineAsync(defining with { Scope = part }, definition));
+        var result = await Transaction.DefineAsync(defining, definition);
         if (definition.Changes)
         {
             _state.Block = _state.Block with { HasDefined = true };

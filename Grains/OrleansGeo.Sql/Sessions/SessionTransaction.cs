@@ -1,4 +1,5 @@
 using OrleansGeo.Requests;
+using OrleansGeo.Sql.Planning.Syntax;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Sql;
@@ -19,6 +20,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     // The node of the transaction ends this much before its answer must leave, so that its error arrives in time.
     private static readonly TimeSpan s_margin = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_rollbackTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_definitionTimeout = TimeSpan.FromHours(12);
 
     private readonly GatewayServices _core = sql.Core;
 
@@ -75,6 +77,23 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
         finally
         {
             scope.Join([part]);
+        }
+    }
+
+    /// <summary>
+    /// Runs a change of the schema, which may wait for the build of a large index. Its time does not count for the batch.
+    /// </summary>
+    public async Task<SqlResult> DefineAsync(PartRequest request, DefinitionStatement statement)
+    {
+        var remaining = scope.Remaining;
+        scope.SetRemaining(s_definitionTimeout);
+        try
+        {
+            return await LimitedAsync(part => sql.DefineAsync(request with { Scope = part }, statement));
+        }
+        finally
+        {
+            scope.SetRemaining(remaining);
         }
     }
 

@@ -82,7 +82,7 @@ public sealed class ForeignKeyPathTests
     [ShowsPlantedBug(RequiredParents.BugTrustsParents, "child: ok")]
     [ShowsPlantedBug(ChildScans.BugForgetsSpan, "parent: ok")]
     [ShowsPlantedBug(RequiredParents.BugNeedsVersions, "update: transaction-conflict")]
-    public void Of_a_child_and_the_deletion_of_its_parent_only_the_first_commits()
+    public void A_child_and_the_deletion_of_its_parent_never_both_commit()
     {
         _family.Create("parents");
         Assert.Equal("child: transaction-conflict", Race("child", Children, Child(1, 1), Parents, Delete(1)));

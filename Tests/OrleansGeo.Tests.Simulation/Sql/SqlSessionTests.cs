@@ -1,5 +1,6 @@
 using OrleansGeo.Hosting;
 using OrleansGeo.Rights;
+using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Sql;
 using OrleansGeo.Tests.Simulation.Seeds;
@@ -31,7 +32,7 @@ public sealed class SqlSessionTests
         Assert.Equal(("23505", "25P02"), (_far.Run(Insert(1)), _far.Run("SELECT 1")));
         Assert.Equal(SqlSessionStatus.Failed, _far.Session.Status);
 
-        // The second savepoint is made before the node of the transaction has heard of the rollback.
+        // The second savepoint is made before the rollback has reached the node of the transaction.
         Assert.Equal("ROLLBACK; SAVEPOINT; ROLLBACK", _far.Run("ROLLBACK TO a; SAVEPOINT b; ROLLBACK TO b"));
         Assert.Equal("RELEASE; INSERT 1; COMMIT", _far.Run($"RELEASE a; {Insert(3)}; COMMIT"));
         Assert.True(Stored() == "1; 3", "a write after the savepoint has stayed");
@@ -211,6 +212,16 @@ public sealed class SqlSessionTests
         Assert.Null(_far.Query($"BEGIN; {Insert(2)}; SAVEPOINT a; INSERT INTO children VALUES (1, 1); ROLLBACK TO a").State);
         Ok(_host.Query(1, "DELETE FROM items WHERE id = 1"));
         Assert.Equal(("COMMIT", "2"), (_far.Run("COMMIT"), Stored()));
+    }
+
+    [Fact]
+    [Long]
+    public void A_change_of_the_schema_may_take_longer_than_its_batch()
+    {
+        var hurried = new SimSqlConnection(_host.StoreOf(new(Europe))!, SqlHost.Database) { Options = new(TimeSpan.FromSeconds(1)) };
+        var (answer, ms) = _host.Measure(() =>
+            _host.Ask(Europe, _ => hurried.QueryAsync($"CREATE INDEX ON items (n); CREATE INDEX ON items (n, u); {Insert(1)}")));
+        Assert.Equal(("CREATE INDEX; CREATE INDEX; INSERT 1", true), (answer.ToString(), ms > 1_000));
     }
 
     private static string Insert(int id) => $"INSERT INTO items (id) VALUES ({id})";

@@ -31,7 +31,7 @@ internal sealed class MessageWriter(PipeWriter output, CancellationToken abandon
         _unflushedBytes += HeaderBytes + content.Length;
     }
 
-    /// <summary>Writes the answer to a request for encryption, which is no message.</summary>
+    /// <summary>Writes the answer to a request for encryption, which has no type and no length.</summary>
     public void WriteUnframed(char answer) => output.Write([(byte)answer]);
 
     public MessageWriter AddByte(int value)
