@@ -79,7 +79,9 @@ internal abstract class GuardedStore(IGeoStore store) : IForwardingStore
         {
             Batch = batch with
             {
-                Rights = batch.Rights.LimitedTo(one.Database, Has), Caller = begin.Caller, CallerOpenMax = begin.CallerOpenMax,
+                Rights = batch.Rights.LimitedTo(one.Database, Has),
+                Caller = begin.Caller,
+                CallerOpenMax = begin.CallerOpenMax,
             },
         },
         StepSqlBlock one when WithCaller(new()) is var begin => one with

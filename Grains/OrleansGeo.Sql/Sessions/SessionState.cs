@@ -84,7 +84,10 @@ internal sealed class SessionState(SqlSession session)
     /// <summary>Continues the block with a new transaction, because a change of the schema has committed the earlier one.</summary>
     public void ForgetTransaction() => Block = Block with
     {
-        Transaction = null, Steps = 0, RollBackTo = null, HasWritten = false,
+        Transaction = null,
+        Steps = 0,
+        RollBackTo = null,
+        HasWritten = false,
         Savepoints = [.. Block.Savepoints.Select(static one => one with { Steps = 0, IsBeforeDefinition = true })],
     };
 
@@ -207,7 +210,10 @@ internal sealed class SessionState(SqlSession session)
         Session = Session with { Settings = found.Settings };
         Block = Block with
         {
-            Savepoints = all[..(position + 1)], RollBackTo = found.Steps, LocalSettings = found.LocalSettings, HasFailed = false,
+            Savepoints = all[..(position + 1)],
+            RollBackTo = found.Steps,
+            LocalSettings = found.LocalSettings,
+            HasFailed = false,
         };
         return Done(statement.Tag, found.IsBeforeDefinition && Block.HasDefined ? DefinitionsStay : null);
     }

@@ -19,6 +19,7 @@ internal sealed class PgbenchProgram(string connectionString)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            UseShellExecute = false,
         })!;
         try
         {

@@ -77,6 +77,7 @@ public sealed class EfCoreSampleTests(DemoFixture demo)
                 SourceTree.AssemblyOf("samples/ef-core", "OrleansGeo.Samples.EfCore")])
         {
             RedirectStandardInput = true,
+            UseShellExecute = false,
         };
 
         // Each line of progress has the number of payments of each region.

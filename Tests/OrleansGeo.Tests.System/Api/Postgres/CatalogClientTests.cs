@@ -44,7 +44,8 @@ public sealed class CatalogClientTests(ReferenceServer server) : IClassFixture<R
 
         await using var source = NpgsqlDataSource.Create(own);
         await using var command = source.CreateCommand("SELECT array_agg(indexname::text ORDER BY indexname) FROM pg_indexes");
-        Assert.Equal(["by_guest", "rooms_label_key", "rooms_pkey"], (string[])(await command.ExecuteScalarAsync())!);
+        var names = (string[])(await command.ExecuteScalarAsync(TestContext.Current.CancellationToken))!;
+        Assert.Equal(["by_guest", "rooms_label_key", "rooms_pkey"], names);
     }
 
     private static string Psql(string connection, params string[] commands)
