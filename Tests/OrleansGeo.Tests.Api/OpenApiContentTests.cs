@@ -19,7 +19,8 @@ public sealed partial class OpenApiContentTests
     private static readonly string[] s_withoutBody =
     [
         "addRegion", "cancelOperation", "commitTransaction", "decommissionNode", "drainNode", "pauseOperation", "resumeOperation",
-        "deleteRows", "purgeTable", "recoverRanges", "startAnew", "takeRestartPermit", "verifyBackup", "verifyIndex", "verifyReplicas",
+        "deleteRows", "purgeTable", "recoverRanges", "startAnew", "takeRestartPermit", "validateForeignKey", "verifyBackup",
+        "verifyIndex", "verifyReplicas",
     ];
 
     [Fact]

@@ -241,11 +241,11 @@ public sealed class ResourceTests : IAsyncLifetime
         counter.Add(2, new KeyValuePair<string, object?>("node", "n\"1"));
         counter.Add(3, new KeyValuePair<string, object?>("node", "n\"1"));
         using var foreign = new System.Diagnostics.Metrics.Meter("Foreign");
-        foreign.CreateCounter<long>("foreign").Add(1);
+        foreign.CreateCounter<long>("outsider").Add(1);
         var text = (await _api.SendAsync("GET", "/metrics")).Is(200).Text;
         Assert.Contains("# TYPE orleansgeo_queue_length gauge\norleansgeo_queue_length 3\n", text, StringComparison.Ordinal);
         Assert.Contains(
             "# TYPE orleansgeo_commits_total counter\norleansgeo_commits_total{node=\"n\\\"1\"} 5\n", text, StringComparison.Ordinal);
-        Assert.DoesNotContain("foreign", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("outsider", text, StringComparison.Ordinal);
     }
 }

@@ -25,6 +25,9 @@ public static class GeoPostgres
     private static ListenOptions Use(ListenOptions listen, Func<SslServerAuthenticationOptions>? tls)
     {
         var server = new Lazy<PostgresServer>(listen.ApplicationServices.GetRequiredService<PostgresServer>);
+
+        // Its metrics must not wait for the first connection.
+        listen.ApplicationServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => _ = server.Value);
         listen.Protocols = HttpProtocols.Http1;
         listen.Run(connection => server.Value.ServeAsync(connection, tls));
         return listen;

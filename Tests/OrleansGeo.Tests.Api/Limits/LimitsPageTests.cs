@@ -26,6 +26,8 @@ public sealed class LimitsPageTests
         [nameof(GeoLimits.KeyColumnsMax)] = "columns of a key, and of an index",
         [nameof(GeoLimits.IndexesMax)] = "indexes of a table",
         [nameof(GeoLimits.ChecksMax)] = "checks of a table",
+        [nameof(GeoLimits.ForeignKeysMax)] = "foreign keys of a table",
+        [nameof(GeoLimits.CascadeDepthMax)] = "levels through which the actions of foreign keys pass",
         [nameof(GeoLimits.ExpressionBytesMax)] = "expressions of the checks and defaults of a table, together",
         [nameof(GeoLimits.IndexFindingsMax)] = "rows that the verification of an index names",
         [nameof(GeoLimits.TransactionStepsMax)] = "reads, conditions and writes of a transaction, or of a step, each",

@@ -133,7 +133,8 @@ public sealed partial class ModelGeoStore
                 return SchemaRules.Wrong(name, "unknown-column", $"There is no column {name} to set.");
             }
 
-            if (!value.IsNull && value.Type != table.Spec.Columns[at].Type)
+            if ((!value.IsNull && value.Type != table.Spec.Columns[at].Type)
+                || (value.NeedsDeclaredType && table.Spec.Columns[at].SqlType is null))
             {
                 return SchemaRules.Wrong(name, "wrong-type", $"{name} needs a {table.Spec.Columns[at].Type}.");
             }

@@ -118,8 +118,7 @@ public sealed class MetricsPageTests(DemoFixture demo) : IClassFixture<DemoFixtu
 
     private static void Check(ListedMetric listed, Sample sample)
     {
-        var own = listed.Name.StartsWith("orleansgeo_", StringComparison.Ordinal)
-            && !listed.Name.StartsWith("orleansgeo_membership", StringComparison.Ordinal);
+        var own = MetricsList.IsOfNode(listed.Name);
         var labels = sample.Labels.Select(static label => label.Name).Where(static name => name != "le")
             .Except(listed.OptionalLabels, StringComparer.Ordinal);
         Assert.Equal((own ? MetricsList.NodeLabels : []).Concat(listed.Labels).Order(), labels.Order());

@@ -48,7 +48,6 @@ public static partial class DocumentedCommands
         new("dotnet test", Builds),
         new("psql -h pg.", "needs the servers of a cluster", Written, "[\"-h\", \"127.0.0.1\""),
         new("psql -h localhost -p 7500", "needs the default ports of the demo", Psql, "DemoBanner.Print("),
-        new("psql \"host=geo.example", "needs a cluster with a certificate", Psql, "sslmode=verify-full"),
         new("helm ", NoCluster, Chart, "Documented_values_render"),
         new("kubectl --context us-east1", NoCluster),
         new("kubectl -n geo delete statefulset -l app.kubernetes.io/name=orleansgeo --cascade=orphan", NoCluster),
