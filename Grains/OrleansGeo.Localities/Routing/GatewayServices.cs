@@ -8,6 +8,7 @@ internal sealed class GatewayServices
 
     private const int AgesBeforeMax = 1_024;
     private const long UnknownRttMicros = 200_000;
+    private static readonly TimeSpan s_upgradeTimeout = TimeSpan.FromSeconds(10);
     private uint _agesBefore;
 
     public GatewayServices(IGatewayHost host)
@@ -132,9 +133,26 @@ internal sealed class GatewayServices
     /// <param name="scope">The state of the request.</param>
     /// <param name="need">The reason why the request needs that version, for the message.</param>
     /// <param name="field">The field of the request that causes it, or null.</param>
-    public async ValueTask<GeoError?> RequireVersionAsync(RequestState scope, string need, string? field) =>
-        await RefreshOldVersionAsync(scope)
-        ?? (View.Version >= ClusterVersion.TaggedFields ? null : ClusterVersions.Refusal(need, Host.OlderNodes(), field));
+    public async ValueTask<GeoError?> RequireVersionAsync(RequestState scope, string need, string? field)
+    {
+        if (await RefreshOldVersionAsync(scope) is { } late)
+        {
+            return late;
+        }
+
+        // A new cluster gets its version some seconds after it answers requests.
+        RequestState? wait = null;
+        while (View.Version < ClusterVersion.TaggedFields)
+        {
+            if (!Host.OlderNodes().IsEmpty || PlantedBug.Is(BugTrustsOldVersion)
+                || await AwaitViewAsync(wait ??= scope.Fork(s_upgradeTimeout), View.Applied.Next) is not null)
+            {
+                return ClusterVersions.Refusal(need, Host.OlderNodes(), field);
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>
     /// Refreshes the view if it has an old cluster version: a node that has just joined, or was cut off, may have missed the upgrade.
