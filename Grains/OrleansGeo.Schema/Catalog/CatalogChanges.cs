@@ -84,7 +84,10 @@ internal sealed class CatalogChanges(GatewayServices core, CatalogReader catalog
         }
 
         var table = SystemRecords.DecodeTable(end.Record, end.Version).Info;
-        Key[] prefixes = [.. table.Partitions.Select(partition => TableKeys.Prefix(partition.Id)).Where(MayHaveLeaseholder)];
+
+        // A repeated request may come after its table, or some partitions of it, were removed.
+        var partitions = table.Partitions.Where(partition => core.View.TableOf(partition.Id) is not null);
+        Key[] prefixes = [.. partitions.Select(static partition => TableKeys.Prefix(partition.Id)).Where(MayHaveLeaseholder)];
         GeoError? unread = null;
         var error = await KeysByRange.AskAsync(
             core, scope, prefixes, static _ => new RangeOperation.Get([], null),

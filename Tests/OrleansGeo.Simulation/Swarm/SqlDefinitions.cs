@@ -96,8 +96,12 @@ internal sealed class SqlDefinitions : SwarmFeature
             return;
         }
 
-        var spec = (await MustAsync((store, options) =>
-            store.GetTableAsync(new(Database, table.Name), ReadBound.Strong, options, default))).Spec;
+        // A node describes a table from its own copy of the catalog, which may be old. A query of a system table brings it up to date.
+        var spec = (await MustAsync(async (store, options) =>
+            await store.ExecuteSqlAsync(Database, new("SELECT count(*) FROM pg_class", []), ReadBound.Strong, options, default)
+                is { IsOk: false } late
+                ? new GeoResult<TableInfo>(null, late.Error, late.Meta)
+                : await store.GetTableAsync(new(Database, table.Name), ReadBound.Strong, options, default))).Spec;
         var rows = await AskSqlAsync(Database, new($"SELECT * FROM {table.Name}", []));
         if (rows.Error?.Kind == GeoErrorKind.TooOld)
         {
