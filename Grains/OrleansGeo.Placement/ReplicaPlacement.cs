@@ -15,6 +15,10 @@ internal static class ReplicaPlacement
     // The number of zones that the zone goal needs.
     private const int FewestZones = 3;
 
+    /// <summary>True if a cluster has too few zones for any goal, even with all its nodes.</summary>
+    public static bool IsSmall(ImmutableArray<PlacementNode> nodes) =>
+        nodes.DistinctBy(static node => (node.Region, node.Zone)).Count() < FewestZones;
+
     /// <summary>Places one range.</summary>
     public static PlacementResult Place(PlacementRequest request)
     {
@@ -52,7 +56,7 @@ internal static class ReplicaPlacement
             return KeepCurrent(request, today, shares, missing);
         }
 
-        var isSmall = request.Nodes.DistinctBy(static node => (node.Region, node.Zone)).Count() < FewestZones;
+        var isSmall = IsSmall(request.Nodes);
         if (request.Today is null && isSmall && voters.Count > 0 && !FallbackVoters.Fill(request, zones, voters, wanted))
         {
             // Two voters stop when either is lost. A single voter stops only when it is lost itself.

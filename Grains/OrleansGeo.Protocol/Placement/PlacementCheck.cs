@@ -20,6 +20,10 @@ internal sealed class PlacementCheck(SystemView view, ImmutableArray<PlacementNo
     public string? Difference(RangeDescriptor range) =>
         Check(range).Difference is { } difference && !MovesForBalance(range) ? difference : null;
 
+    /// <summary>The same, but null also if the range has all that a cluster of too few zones for any goal can give it.</summary>
+    public string? CurableDifference(RangeDescriptor range) =>
+        Difference(range) is { } difference && !(difference == MissingFor(range) && ReplicaPlacement.IsSmall(nodes)) ? difference : null;
+
     /// <summary>Describes which replicas are missing for the goal of a range; null when none is.</summary>
     public string? MissingFor(RangeDescriptor range) => Check(range).Missing;
 

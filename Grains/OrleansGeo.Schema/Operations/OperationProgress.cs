@@ -175,12 +175,7 @@ internal sealed class OperationProgress(GatewayServices core)
         MergeRules.IsOfferedToLost(range, core.View) ? "it was being merged into a lost range"
         : operation.Change is DatabaseChange.StartAnew
             ? core.Availability.LossOf(range.Configuration) == RangeLoss.None ? null : "it has no quorum"
-        : Misplacement(range, placement)
+        : placement.CurableDifference(range)
         ?? (PlacementCheck.NeedsOf(core.View, range)?.HomeRegion is { } home && range.LeasePreferences.FirstOrDefault() != home
             ? $"its home region must become {home}" : null);
-
-    // A cluster of one node, as for development, meets no goal. Its operations would wait for other zones without end.
-    private string? Misplacement(RangeDescriptor range, PlacementCheck placement) =>
-        placement.Difference(range) is { } difference && (core.View.Nodes.Count > 1 || difference != placement.MissingFor(range))
-            ? difference : null;
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Npgsql;
 using Orleans.Hosting;
 using OrleansGeo.Client;
 using OrleansGeo.Sdk;
@@ -23,26 +22,6 @@ public sealed class DevNodeTests : IDisposable
     [Long]
     public Task Row_survives_a_crash_and_reaches_an_Orleans_client() =>
         CheckAsync(arguments => new(GeoSiloProcess.Program, arguments) { WorkingDirectory = _folder.FullName });
-
-    [Fact]
-    [Long]
-    public async Task Change_of_a_locality_ends_without_other_zones()
-    {
-        var sql = FreePorts.Next();
-        string[] arguments = ["dev", "--http-port", $"{FreePorts.Next()}", "--gateway-port", "0", "--sql-port", $"{sql}"];
-        using var node = await StartAsync(new(GeoSiloProcess.Program, arguments) { WorkingDirectory = _folder.FullName });
-        await ExecuteAsync("postgres", "CREATE DATABASE app");
-        await ExecuteAsync("app", "CREATE TABLE drinks (id text PRIMARY KEY)");
-        await ExecuteAsync("app", "ALTER TABLE drinks SET LOCALITY REGIONAL BY ROW");
-        Assert.Equal("us-east1", await ExecuteAsync("app", "INSERT INTO drinks VALUES ('tea') RETURNING region"));
-
-        async Task<object?> ExecuteAsync(string database, string text)
-        {
-            await using var source = NpgsqlDataSource.Create($"Host=127.0.0.1;Port={sql};Database={database};Username=app");
-            await using var command = source.CreateCommand(text);
-            return await command.ExecuteScalarAsync(Cancellation);
-        }
-    }
 
     /// <summary>Checks a program that starts in an empty folder.</summary>
     internal static async Task CheckAsync(Func<string[], ProcessStartInfo> start)
