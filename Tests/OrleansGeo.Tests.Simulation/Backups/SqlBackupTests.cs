@@ -1,0 +1,43 @@
+using OrleansGeo.Tests.Simulation.Sql;
+using static OrleansGeo.Tests.Simulation.Backups.BackupStory;
+
+namespace OrleansGeo.Tests.Simulation.Backups;
+
+/// <summary>Backups of tables that SQL has defined.</summary>
+[Long]
+public sealed class SqlBackupTests
+{
+    private const string Rows = "SELECT * FROM spans ORDER BY n; SELECT * FROM parts ORDER BY id";
+
+    private readonly BackupStory _story = new(23);
+
+    [Fact]
+    public void A_restore_has_the_values_and_the_constraints_of_SQL()
+    {
+        _story.Host.Expect("""
+            ok CREATE TABLE spans (day date PRIMARY KEY, at timestamptz, n numeric UNIQUE CHECK (n <> 0))
+            ok CREATE TABLE parts (id serial, day date REFERENCES spans ON DELETE CASCADE)
+            ok INSERT INTO spans VALUES ('-infinity', 'infinity', 1e300 + 0.50), ('2024-01-01', '-infinity', 1)
+            ok INSERT INTO parts (day) VALUES ('-infinity'), ('2024-01-01')
+            ok ALTER TABLE parts ADD PRIMARY KEY (id)
+            """);
+        _story.BackUp(Spec("full"));
+        _story.Host.Expect("ok INSERT INTO spans VALUES ('infinity', NULL, -1e-90); INSERT INTO parts (day) VALUES ('infinity')");
+        _story.BackUp(Spec("later", based: "full"));
+        _story.End(_story.BeginRestore("later", "copy"));
+
+        Assert.Equal(_story.Host.Define(Rows).Text(), _story.Host.Define(Rows, "copy").Text());
+        Assert.Equal(_story.Host.ShowCreate("parts"), _story.Host.ShowCreate("parts", "copy"));
+        _story.Host.Expect(
+            """
+            23505 INSERT INTO spans VALUES ('2025-01-01', NULL, 1e300 + 0.5)
+            23514 INSERT INTO spans VALUES ('2025-01-01', NULL, 0)
+            23503 INSERT INTO parts (day) VALUES ('2025-01-01')
+            23505 INSERT INTO parts VALUES (1, NULL)
+            ok INSERT INTO parts (day) VALUES ('2024-01-01'); DELETE FROM spans WHERE day <> '2024-01-01'
+            """,
+            "copy");
+        Assert.Equal("2", _story.Host.Define("SELECT count(*) FROM parts", "copy").Text());
+        Assert.Equal("3", _story.Host.Define("SELECT count(*) FROM parts").Text());
+    }
+}
