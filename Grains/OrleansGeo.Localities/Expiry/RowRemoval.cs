@@ -35,21 +35,33 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
         return null;
     }
 
-    /// <summary>Returns the result of a request after its <see cref="RequestState.RowsToRemove"/> are removed.</summary>
-    public async Task<GeoResult<T>> RemoveBeforeAnswerAsync<T>(RequestState scope, GeoResult<T> result)
-        where T : class
+    /// <summary>Removes the <see cref="RequestState.RowsToRemove"/> of a request, if it has any. Returns null, or an error.</summary>
+    public async ValueTask<GeoError?> RemoveFoundAsync(RequestState scope)
     {
-        (var rows, scope.RowsToRemove) = (scope.RowsToRemove!, null);
-        if (result.Error is { Kind: >= GeoErrorKind.Overloaded })
+        (var rows, scope.RowsToRemove) = (scope.RowsToRemove, null);
+        if (rows is null)
         {
-            return result;
+            return null;
         }
 
         // A dropped table can be read, but never changes.
         scope.PassesLocks = core.View.Version >= ClusterVersion.TaggedFields;
         var error = await RemoveExpiredAsync(scope, rows.Where(one => !core.View.Dropped.ContainsKey(one.Table.Id)));
         scope.PassesLocks = false;
-        return error is not null
+        return error;
+    }
+
+    /// <summary>Returns the result of a request after its <see cref="RequestState.RowsToRemove"/> are removed.</summary>
+    public async Task<GeoResult<T>> RemoveBeforeAnswerAsync<T>(RequestState scope, GeoResult<T> result)
+        where T : class
+    {
+        if (result.Error is { Kind: >= GeoErrorKind.Overloaded })
+        {
+            scope.RowsToRemove = null;
+            return result;
+        }
+
+        return await RemoveFoundAsync(scope) is { } error
             ? scope.Fail<T>(error)
             : result with { Meta = scope.Meta(result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs) };
     }

@@ -32,6 +32,10 @@ internal sealed class RequestForwarder(GatewayServices core)
     /// <summary>Returns the name under which a write without an idempotency key is forwarded.</summary>
     public static RequestName NameOf(ImmutableArray<byte> randomId) => new(randomId, RowWrites.EmptyBodyHash, RetainMs);
 
+    /// <summary>Returns the time that another node has for the rest of a request.</summary>
+    public TimeSpan TimeoutFor(RequestState scope, NodeId node) =>
+        scope.Remaining - TimeSpan.FromMicroseconds(core.RttMicros(node)) - TimeSpan.FromMilliseconds(MarginMs);
+
     /// <summary>Executes a read at its home, if it has one, or else here.</summary>
     public Task<GeoResult<T>> ReadAsync<T>(
         RequestState scope, TableRequest<T> request, Func<TableInfo, RequestHome?> findHome, Func<Task<GeoResult<T>>> readHere)
@@ -56,7 +60,7 @@ internal sealed class RequestForwarder(GatewayServices core)
         where T : class
     {
         var rtt = TimeSpan.FromMicroseconds(core.RttMicros(home.Node));
-        var timeout = scope.Remaining - rtt - TimeSpan.FromMilliseconds(MarginMs);
+        var timeout = TimeoutFor(scope, home.Node);
         if (timeout <= TimeSpan.Zero || scope.IsOver || VersionsOf(tables) is not { } versions)
         {
             return await executeHere(false);

@@ -47,6 +47,8 @@ internal sealed class GatewayServices
 
     public GeneratedDefaults Defaults { get; }
 
+    public OpenTransactionQuota OpenQuota { get; } = new();
+
     public SmallStatements SmallStatements { get; } = new();
 
     public SystemView View => Host.System;

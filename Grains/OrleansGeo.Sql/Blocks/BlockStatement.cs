@@ -135,8 +135,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
 
     private async Task RemoveExpiredAsync()
     {
-        if (scope.RowsToRemove is not null
-            && await sql.Rows.Removal.RemoveBeforeAnswerAsync(scope, scope.Ok(new SqlResults([]))) is { Error: { } error })
+        if (await sql.Rows.Removal.RemoveFoundAsync(scope) is { } error)
         {
             throw new StoreFailedException(error);
         }

@@ -8,15 +8,15 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class OpenBlocks(SqlServices sql)
 {
-    private const int OvertakenMax = 1_000;
+    private const int OvertakenMin = 1_000;
 
     private static readonly TimeSpan s_sweep = TimeSpan.FromMilliseconds(500);
 
     private readonly SortedDictionary<Key, Entry> _byId = [];
-    private readonly OpenTransactionQuota _quota = new();
+    private readonly OpenTransactionQuota _quota = sql.Core.OpenQuota;
 
     // The newest blocks whose rollback found nothing. Their first step may still arrive, and must not take locks.
-    private readonly Queue<Key> _overtaken = new();
+    private readonly RecentItems<Key, bool> _overtaken = new(OvertakenMin);
     private bool _isSweeping;
 
     private IGatewayHost Host => sql.Core.Host;
@@ -38,19 +38,14 @@ internal sealed class OpenBlocks(SqlServices sql)
         {
             if (entry is null)
             {
-                _overtaken.Enqueue(id);
-            }
-
-            if (_overtaken.Count > OvertakenMax)
-            {
-                _overtaken.Dequeue();
+                _overtaken.Set(id, true);
             }
 
             End(id, entry);
             return new([], null, IsOpen: false);
         }
 
-        if (entry is null && step.Number == 0 && !_byId.ContainsKey(id) && (step.From == Host.Self.Id.Value || !_overtaken.Contains(id)))
+        if (entry is null && step.Number == 0 && !_byId.ContainsKey(id) && !_overtaken.TryGet(id, out _))
         {
             if (_quota.Check(step.Caller, Host.OpenTransactionBytesMax, step.CallerOpenMax) is { } refused)
             {

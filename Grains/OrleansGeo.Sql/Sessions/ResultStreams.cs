@@ -90,7 +90,7 @@ internal sealed class ResultStreams(SqlServices sql)
             var run =
                 new PartRun(sql.Core, sql.Rows, request, prepared, memory) { Emit = piece => EmitAsync(stream, request.Scope, piece) };
             last = ((await new QueryAttempts(run).ReadAsync(isOneCall: false)).Value!.Items[0], null);
-            last = await RemoveExpiredAsync(request.Scope) is { } error ? (null, error) : last;
+            last = await sql.Rows.Removal.RemoveFoundAsync(request.Scope) is { } error ? (null, error) : last;
         }
         catch (SqlException failure)
         {
@@ -109,7 +109,7 @@ internal sealed class ResultStreams(SqlServices sql)
 
     private async Task<GeoError?> EmitAsync(Stream stream, RequestState scope, SqlResult piece)
     {
-        if (await RemoveExpiredAsync(scope) is { } error)
+        if (await sql.Rows.Removal.RemoveFoundAsync(scope) is { } error)
         {
             return error;
         }
@@ -125,9 +125,6 @@ internal sealed class ResultStreams(SqlServices sql)
             return SqlErrors.OutOfTime;
         }
     }
-
-    private async Task<GeoError?> RemoveExpiredAsync(RequestState scope) => scope.RowsToRemove is null ? null
-        : (await sql.Rows.Removal.RemoveBeforeAnswerAsync(scope, scope.Ok(new SqlResults([])))).Error;
 
     private sealed class Stream(ImmutableArray<byte> id, string database)
     {

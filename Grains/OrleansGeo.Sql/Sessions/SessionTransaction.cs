@@ -17,8 +17,6 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     /// <summary>Test builds only: a commit without an answer is reported as rolled back.</summary>
     public const string BugLostCommitIsRollback = "sql.lost-commit-is-rollback";
 
-    // The node of the transaction ends this much before its answer must leave, so that its error arrives in time.
-    private static readonly TimeSpan s_margin = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_rollbackTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_definitionTimeout = TimeSpan.FromHours(12);
 
@@ -195,7 +193,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
     private Task<GeoResult<SqlStepAnswer>> AskAsync(RequestState part, NodeId node, StepSqlBlock step)
     {
-        var timeout = part.Remaining - TimeSpan.FromMicroseconds(_core.RttMicros(node)) - s_margin;
+        var timeout = _core.Forwarder.TimeoutFor(part, node);
         return !_core.Host.IsLive(node) || timeout <= TimeSpan.Zero || part.IsOver
             ? Task.FromResult(step.Unanswered("the step was not sent", isSent: false))
             : PeerStore.AskAsync(

@@ -73,10 +73,9 @@ internal sealed class WriteAttempts(PartRun run, RequestRecords records)
 
             _mayAssume = false;
             run.Core.Host.Metrics?.Retried("transaction");
-            if (run.Scope.RowsToRemove is not null
-                && await run.Rows.Removal.RemoveBeforeAnswerAsync(run.Scope, run.Scope.Ok(new SqlResults([]))) is { IsOk: false } unremoved)
+            if (await run.Rows.Removal.RemoveFoundAsync(run.Scope) is { } unremoved)
             {
-                return unremoved;
+                return run.Scope.Fail<SqlResults>(unremoved);
             }
 
             if (round >= RoundsWithoutPause)

@@ -13,7 +13,7 @@ internal sealed class OpenTransactions(GatewayServices core, OpenSteps steps)
     private static readonly TimeSpan s_endedKept = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_sweep = TimeSpan.FromSeconds(1);
     private readonly Dictionary<Key, Entry> _byId = [];
-    private readonly OpenTransactionQuota _quota = new();
+    private readonly OpenTransactionQuota _quota = core.OpenQuota;
     private ulong? _incarnation;
     private bool _isSweeping;
 
