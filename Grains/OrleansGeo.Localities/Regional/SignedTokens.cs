@@ -13,13 +13,17 @@ internal static class SignedTokens
 {
     private const int MacBytes = 16;
 
+    // Nearly every answer has a token, and setting up a key takes several times as long as signing with it.
+    [ThreadStatic]
+    private static (byte[] Secret, IncrementalHash Hash)? s_lastKey;
+
     /// <summary>Returns the token of a body.</summary>
     public static string Seal(ReadOnlySpan<byte> secret, ReadOnlySpan<byte> body)
     {
         Span<byte> token = stackalloc byte[body.Length + MacBytes];
         body.CopyTo(token);
         Span<byte> mac = stackalloc byte[HMACSHA256.HashSizeInBytes];
-        HMACSHA256.HashData(secret, body, mac);
+        Sign(secret, body, mac);
         mac[..MacBytes].CopyTo(token[body.Length..]);
         return Base64Url.EncodeToString(token);
     }
@@ -40,7 +44,7 @@ internal static class SignedTokens
         }
 
         Span<byte> mac = stackalloc byte[HMACSHA256.HashSizeInBytes];
-        HMACSHA256.HashData(secret, token.AsSpan(0, token.Length - MacBytes), mac);
+        Sign(secret, token.AsSpan(0, token.Length - MacBytes), mac);
         if (!CryptographicOperations.FixedTimeEquals(mac[..MacBytes], token.AsSpan(token.Length - MacBytes)))
         {
             return false;
@@ -72,6 +76,18 @@ internal static class SignedTokens
         {
             return null;
         }
+    }
+
+    private static void Sign(ReadOnlySpan<byte> secret, ReadOnlySpan<byte> body, Span<byte> mac)
+    {
+        if (s_lastKey is not { } key || !secret.SequenceEqual(key.Secret))
+        {
+            s_lastKey?.Hash.Dispose();
+            s_lastKey = key = (secret.ToArray(), IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, secret));
+        }
+
+        key.Hash.AppendData(body);
+        key.Hash.GetHashAndReset(mac);
     }
 
     // Enough for two keys and the other fields, and well below the size of a stack.

@@ -26,6 +26,7 @@ internal sealed class RequestState
     private TimeSpan _slowestCallTime;
     private TimeSpan _pauses;
     private GeoError? _lastError;
+    private (HlcTimestamp Seen, string Text) _token;
     private int _calls;
 
     public RequestState(
@@ -325,11 +326,15 @@ internal sealed class RequestState
             CausalPath.RoundTrips(Path),
             _host.Time.GetElapsedTime(_started).TotalMilliseconds,
             CausalPath.OutboundLegs(Path, view),
-            Seen == HlcTimestamp.Zero ? null : SessionToken.Seal(TokenKeys.Current(_host), Seen))
+            Seen == HlcTimestamp.Zero ? null : _whole.TokenOf(Seen))
         {
             Route = Route,
         };
     }
+
+    // The layers of a request each make an answer, usually for the same timestamp, and a signature is costly.
+    private string TokenOf(HlcTimestamp seen) =>
+        (_token = _token.Seen == seen ? _token : (seen, SessionToken.Seal(TokenKeys.Current(_host), seen))).Text;
 
     /// <summary>A call to a replica, whose duration is measured until the value is disposed.</summary>
     public readonly struct CallTimer(RequestState request, RangeOperation operation, RangeId range, NodeId node) : IDisposable
