@@ -200,6 +200,9 @@ internal sealed class ScanPageBuilder
         return rows;
     }
 
+    /// <summary>True if a row that was read for an entry of the index still has that entry.</summary>
+    public bool HasEntry(FoundValue row, Key entry) => row.Value is not null && _index!.EntryOf(row).Key == entry;
+
     /// <summary>
     /// Shortens the answer of a range, so that a strong scan of a global table has about one batch of expired rows to remove before it
     /// answers. Returns the rows that stay, and the part of the span after them.

@@ -6,6 +6,8 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
     private const int RowsOnThreadMax = 256;
     private const int BytesOnThreadMax = 256 << 10;
 
+    private readonly UniqueReads _uniqueReads = new(core);
+
     public ScanTimestamps Timestamps { get; } = new(core, fixedReads);
 
     public Task<GeoResult<ScanPage>> ScanAsync(RequestState scope, TableRef name, ScanRequest scan, ReadBound bound) =>
@@ -60,7 +62,8 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
                 return near;
             }
 
-            return await FirstPageAsync(scope, page, span, bound);
+            return (bound is ReadBound.StrongRead ? await _uniqueReads.TryReadAsync(scope, page, span) : null)
+                ?? await FirstPageAsync(scope, page, span, bound);
         }
 
         if (PlantedBug.Is("gateway.page-timestamp-not-pinned"))

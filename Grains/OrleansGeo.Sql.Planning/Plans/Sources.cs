@@ -20,6 +20,10 @@ internal sealed record ScanNode(SqlTable Table, string Alias, ImmutableArray<Pla
     /// <summary>Whether each span is a whole primary key, and so has at most one row.</summary>
     public bool IsByKey => Access is { Index: null, Prefix.IsEmpty: false } && Access.Prefix.Length == Table.PrimaryKey.Length;
 
+    /// <summary>Whether each span is a whole value of a unique index, and so has at most one row.</summary>
+    public bool IsByUniqueValue => Access is { Index: { IsUnique: true } index, Prefix: var prefix }
+        && prefix.Length == index.Columns.Length && prefix.All(static one => one.Form != KeyForm.Null);
+
     public override ImmutableArray<PlanColumn> Columns => Output;
 
     public override PlanNode Map(Func<PlanNode, PlanNode> input, Func<Expression, Expression> expression) =>

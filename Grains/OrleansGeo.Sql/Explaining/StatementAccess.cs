@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 /// <summary>A read of a plan. Each key stands for a partition.</summary>
 /// <param name="Table">The table.</param>
 /// <param name="Places">The partitions.</param>
-/// <param name="IsByKey">It names whole primary keys.</param>
+/// <param name="IsByKey">It names single rows, and the commit checks only those.</param>
 /// <param name="LooksUpRows">It reads an index, and then the rows of the entries.</param>
 /// <param name="IsRepeated">It may run once for each batch of other rows.</param>
 internal sealed record PlannedRead(TableInfo Table, Key[] Places, bool IsByKey, bool LooksUpRows, bool IsRepeated)
@@ -61,12 +61,15 @@ internal sealed class StatementAccess
             index is { Spec.Unique: true, IsUniqueInPartition: false } && IsNew(index.Spec.ColumnNames().Select(layout.PositionOf))));
     }
 
-    private PlannedRead ReadOf(ScanNode scan, bool isRepeated) => new(
-        StoreCatalog.InfoOf(scan.Table), PlacesOf(ScanRegions.Of(scan, _context)), scan.IsByKey,
-        !StoreFragments.AreTakenBy(scan), isRepeated)
+    private PlannedRead ReadOf(ScanNode scan, bool isRepeated)
     {
-        IsByIndex = scan.Access.Index is not null,
-    };
+        var (table, looksUpRows) = (StoreCatalog.InfoOf(scan.Table), !StoreFragments.AreTakenBy(scan));
+        var isByKey = scan.IsByKey || (scan.IsByUniqueValue && looksUpRows && table.Spec.Expiry is null);
+        return new(table, PlacesOf(ScanRegions.Of(scan, _context)), isByKey, looksUpRows, isRepeated)
+        {
+            IsByIndex = scan.Access.Index is not null,
+        };
+    }
 
     private Key[] WrittenBy(WriteNode write) => PlacesOf(write is InsertNode insert ? ScanRegions.Of(insert, _context)
         : write.Descendants().OfType<ScanNode>().Where(scan => scan.Positions.Contains(scan.Table.RowHandle) && scan.Table == write.Table)

@@ -14,8 +14,8 @@ internal static class PlanWeight
     public static bool IsSmall(IEnumerable<PreparedQuery> queries) => PartsOf(NodesOf(queries)) <= KeptPartsMax;
 
     /// <summary>
-    /// True if the statements access a few rows by key, and use only comparisons and arithmetic. The node's thread runs such
-    /// statements, because switching threads would cost more than executing them.
+    /// True if the statements access a few rows by unique values, and use only comparisons and arithmetic. The node's thread runs
+    /// such statements, because switching threads would cost more than executing them.
     /// </summary>
     public static bool AreLight(IEnumerable<PreparedQuery> queries) => NodesOf(queries) is var nodes
         && nodes.All(static node => IsLight(node) && node.Expressions().SelectMany(PlanTraversal.Descendants).All(IsLight))
@@ -30,7 +30,7 @@ internal static class PlanWeight
 
     private static bool IsLight(PlanNode node) => node switch
     {
-        ScanNode { IsByKey: true } scan =>
+        ScanNode scan when scan.IsByKey || scan.IsByUniqueValue =>
             scan.Access.Prefix.All(static one => one.IsSingleValue) && scan.Output.All(static column => IsPlain(column.Type)),
         _ => node is ValuesNode or FilterNode or ProjectNode or LimitNode or LockNode or WriteNode,
     };

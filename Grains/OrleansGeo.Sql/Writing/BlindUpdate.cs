@@ -14,10 +14,10 @@ internal static class BlindUpdate
 
     private static readonly byte[] s_emptyRow = RowCodec.Encode([]);
 
-    /// <summary>True if light plans, whose scans read one key each, are such an UPDATE and nothing else.</summary>
+    /// <summary>True if light plans, whose scans read one row each, are such an UPDATE and nothing else.</summary>
     public static bool Fits(ImmutableArray<PreparedQuery> queries) => queries is [{ Command: "UPDATE", UsesSequences: false } query]
         && query.Plan.Descendants().Where(static node => node is ScanNode or WriteNode).ToArray() is [UpdateNode update, ScanNode scan]
-        && scan.Positions.All(position => position == scan.Table.RowHandle || scan.Table.PrimaryKey.Contains(position))
+        && scan.IsByKey && scan.Positions.All(position => position == scan.Table.RowHandle || scan.Table.PrimaryKey.Contains(position))
         && CanPatch(RowLayout.Of(StoreCatalog.InfoOf(update.Table)), update.Update.Columns);
 
     /// <summary>Returns a row that has only its key.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using OrleansGeo.Expressions;
 using OrleansGeo.Simulation.Cluster;
 using OrleansGeo.Sql;
@@ -8,7 +9,8 @@ namespace OrleansGeo.Simulation.Swarm;
 /// <summary>
 /// Connections transfer money in transactions of several requests, at both isolation levels, beside transfers in one request. They lock
 /// the accounts in any order, and write balances that they have computed. Each balance is the sum of its entries in the ledger, a
-/// committed transfer is in the ledger, and a failed one is not, unless its error was 40003. No lock stays behind.
+/// committed transfer is in the ledger, and a failed one is not, unless its error was 40003. No lock stays behind. Accounts also
+/// exchange their cards, and a search by its unique number always finds a card.
 /// </summary>
 internal sealed class SqlTransfers : SwarmFeature
 {
@@ -38,9 +40,9 @@ internal sealed class SqlTransfers : SwarmFeature
         var (number, region) = (DatumType.Int64, new ColumnSpec("region", DatumType.String));
         TableSpec[] specs =
         [
-            new("accounts", [new("id", number), new("u", number), new("v", number), region], ["id"], Pick(localities))
+            new("accounts", [new("id", number), new("u", number), new("v", number), new("card", number), region], ["id"], Pick(localities))
             {
-                Indexes = [new("byU", ["u"], Unique: true)],
+                Indexes = [new("byU", ["u"], Unique: true), new("byCard", ["card"], Unique: true)],
             },
             new("ledger", [new("id", number), new("source", number), new("target", number), new("v", number), region], ["id"],
                 Pick(localities)),
@@ -50,13 +52,13 @@ internal sealed class SqlTransfers : SwarmFeature
             await MustAsync((store, options) => store.CreateTableAsync(Database, spec, options, default));
         }
 
-        await ExecuteAsync($"INSERT INTO accounts (id, u, v) SELECT n, n, 0 FROM generate_series(1, {Accounts}) n");
+        await ExecuteAsync($"INSERT INTO accounts (id, u, v, card) SELECT n, n, 0, n FROM generate_series(1, {Accounts}) n");
     }
 
     public override Task RunAsync() => Task.WhenAll(
     [
         .. Enumerable.Range(0, Clients).Select(_ => RepeatAsync(400, TransferAsync)), RepeatAsync(1_500, TransferAtOnceAsync),
-        RepeatAsync(900, AuditAsync),
+        RepeatAsync(900, AuditAsync), RepeatAsync(1_500, ExchangeCardsAsync), RepeatAsync(500, FindCardAsync),
     ]);
 
     public override string? FirstUnsettled() =>
@@ -113,15 +115,20 @@ internal sealed class SqlTransfers : SwarmFeature
         var reply = await connection.QueryAsync($"BEGIN ISOLATION LEVEL {(isSerializable ? "SERIALIZABLE" : "READ COMMITTED")}; "
             + $"SELECT v FROM accounts WHERE {Row(source)} {Pick(locks)}");
         var isFound = long.TryParse(reply.Rows.FirstOrDefault()?[0], CultureInfo.InvariantCulture, out var balance);
-        string[] steps = !isFound ? [] :
+        var copy = SimSqlConnection.Command("COPY ledger (id, source, target, v) FROM STDIN (FORMAT csv)") with
+        {
+            CopyData = new([.. Encoding.UTF8.GetBytes($"{id},{source},{target},{amount}\n")]),
+        };
+        SqlCommand[] steps = !isFound ? [] :
         [
-            $"UPDATE accounts SET v = {balance - amount} WHERE {Row(source)}",
-            $"UPDATE accounts SET v = v + {amount} WHERE {Row(target)}", entry,
+            SimSqlConnection.Command($"UPDATE accounts SET v = {balance - amount} WHERE {Row(source)}"),
+            SimSqlConnection.Command($"UPDATE accounts SET v = v + {amount} WHERE {Row(target)}"),
+            Pick([copy, SimSqlConnection.Command(entry)]),
         ];
         foreach (var step in steps)
         {
             await DelayAsync(1, Prng.Chance(0.05) ? 1_500 : 30);
-            reply = reply.Error is null ? await connection.QueryAsync(step) : reply;
+            reply = reply.Error is null ? await connection.SendAsync(new(connection.Session, [step])) : reply;
         }
 
         if (isFound && reply.Error is null && Prng.Chance(0.9))
@@ -130,25 +137,54 @@ internal sealed class SqlTransfers : SwarmFeature
             return;
         }
 
-        RequireExpected(id, reply);
+        RequireExpected($"transfer {id}", reply);
         _outcomes[id] = (false, reply.State ?? "ROLLBACK");
+        await connection.QueryAsync("ROLLBACK");
+    }
+
+    private async Task ExchangeCardsAsync()
+    {
+        var (one, other) = (Prng.Between(1, 2), Prng.Between(3, Accounts));
+        if (Connect() is { } connection)
+        {
+            RequireExpected("an exchange of cards", await connection.QueryAsync($"UPDATE accounts SET card = 0 WHERE card = {one}; "
+                + $"UPDATE accounts SET card = {one} WHERE card = {other}; UPDATE accounts SET card = {other} WHERE card = 0"));
+        }
+    }
+
+    private async Task FindCardAsync()
+    {
+        if (Connect() is not { } connection)
+        {
+            return;
+        }
+
+        var query = $"{Pick(["", "BEGIN;", "BEGIN ISOLATION LEVEL READ COMMITTED;"])} "
+            + $"SELECT v FROM accounts WHERE card = {Prng.Between(1, Accounts)} {Pick(["", "FOR UPDATE"])}";
+        var reply = await connection.QueryAsync(query);
+        RequireExpected(query, reply);
+        if (reply.Error is null && reply.Rows.Count() != 1)
+        {
+            Fail($"{reply.Rows.Count()} accounts have a card: {query}");
+        }
+
         await connection.QueryAsync("ROLLBACK");
     }
 
     private void Note(long id, SimSqlAnswer commit)
     {
-        RequireExpected(id, commit);
+        RequireExpected($"transfer {id}", commit);
         if (commit.State != SqlStates.OutcomeUnknown)
         {
             _outcomes[id] = (commit.Error is null, commit.Error?.ToString() ?? "COMMIT");
         }
     }
 
-    private void RequireExpected(long id, SimSqlAnswer reply)
+    private void RequireExpected(string request, SimSqlAnswer reply)
     {
         if (reply.State is not (null or ['4', '0', ..] or ['5', '3' or '7', ..] or SqlStates.LockNotAvailable or SqlStates.SnapshotTooOld))
         {
-            Fail($"transfer {id} was refused: {reply.Error}");
+            Fail($"{request} was refused: {reply.Error}");
         }
     }
 

@@ -3,9 +3,16 @@ namespace OrleansGeo.Localities;
 /// <summary>
 /// Scans for open transactions, at the timestamp that <see cref="OpenReads"/> explains. All partitions of all scans are asked at once. If
 /// one answers at a later timestamp than another, the transaction moves up, and the other is asked again.
+/// <para>
+/// An entry of a unique index that leads to a row is not among the reads, because the row is. While it is unchanged it has the value, and
+/// so no other row does. This saves the refreshes of the entry, also the one before the commit.
+/// </para>
 /// </summary>
 internal sealed class OpenScans(GatewayServices core, OpenReads reads)
 {
+    /// <summary>Test builds only: the row behind a unique entry counts although it has lost the value at a later timestamp.</summary>
+    public const string BugTrustsEntry = "transactions.trusts-unique-entry";
+
     private const int OwnWritesMax = 1_024;
 
     /// <summary>Runs before the rows behind index entries are read, and may lock them. It returns null, or an error.</summary>
@@ -84,9 +91,35 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         }
 
         var (there, unread) = await reads.ReadAsync(scope, transaction, behind);
-        var seen = there?.ToDictionary(static row => row.Key, row => transaction.Seen(row.Value));
-        return seen is null ? (null, unread)
-            : ([.. scans.Zip(answers, (scan, answer) => scan.Page.Take(answer.Rows, answer.Resume, scan.Span, seen))], null);
+        if ((unread ?? ConfirmEntries(transaction, places.SelectMany(static all => all), there!)) is { } error)
+        {
+            return (null, error);
+        }
+
+        var seen = there!.ToDictionary(static row => row.Key, row => transaction.Seen(row.Value));
+        return ([.. scans.Zip(answers, (scan, answer) => scan.Page.Take(answer.Rows, answer.Resume, scan.Span, seen))], null);
+    }
+
+    // At the timestamp of its entry, a row lacks the value only if the transaction has not read it there: it was locked or assumed.
+    private GeoError? ConfirmEntries(OpenTransaction transaction, IEnumerable<Place> places, Dictionary<Key, FoundValue> rows)
+    {
+        foreach (var place in places)
+        {
+            if (place.UniqueRow is not { } key || PlantedBug.Is(BugTrustsEntry)
+                || (rows.TryGetValue(key, out var row) && place.Page.HasEntry(row, place.Rows[0].Key)))
+            {
+                continue;
+            }
+
+            if (place.Answer.ReadAt != transaction.ReadAt)
+            {
+                return OpenTransactionErrors.RowChanged(core.View, transaction, key);
+            }
+
+            transaction.AddSpan(place.Covered, place.Rows.Length);
+        }
+
+        return null;
     }
 
     // Each round completes at least the place with the latest answer, or moves past the expiry of its rows once.
@@ -169,6 +202,13 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
             place.EndAt(bound);
         }
 
+        if (place is { Rows.Length: 1, Page: { IsOfOneRow: true, Table.Spec.Expiry: null } }
+            && transaction.Writes.CountIn(place.Covered) == 0 && place.Page.ToLookUp(place.Rows) is { Count: 1 } behind)
+        {
+            place.UniqueRow = behind.Keys.First();
+            return true;
+        }
+
         transaction.AddSpan(place.Covered, place.Rows.Length);
         place.Rows = transaction.Overlay(place.Page.WithoutExpired(scope, place.Rows, read.ReadAt), place.Covered, place.Page.Descending);
         return true;
@@ -193,6 +233,9 @@ internal sealed class OpenScans(GatewayServices core, OpenReads reads)
         public HlcTimestamp Missed { get; set; }
 
         public bool HasMoved { get; set; }
+
+        // The row that stands for the span among the reads, once it is confirmed.
+        public Key? UniqueRow { get; set; }
 
         public KeySpan Covered => Resume is not { } left ? span : page.Descending ? new(left.End, span.End) : new(span.Start, left.Start);
 
