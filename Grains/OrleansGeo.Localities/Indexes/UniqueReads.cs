@@ -2,7 +2,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Answers a strong scan for one value of a unique index with two reads by key, which need no common timestamp. The entry only leads to the
-/// row. If the newest row still has the value, no other row has it at that moment.
+/// row. If the newest row still has the value, no other row has it at that moment. See docs/adr/0046.
 /// </summary>
 internal sealed class UniqueReads(GatewayServices core)
 {

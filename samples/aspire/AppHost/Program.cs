@@ -10,6 +10,8 @@ builder.Configuration["ASPIRE_RESOURCE_SERVICE_ENDPOINT_URL"] = "http://localhos
 builder.Configuration["DcpPublisher:WaitForResourceCleanup"] = "true"; // End only when all programs have ended.
 
 var geo = builder.AddOrleansGeo("geo", database: "walks", port: port + 1);
+geo.AddSqlConnection("sql").OnResourceReady(static async (sql, _, cancellation) =>
+    Console.WriteLine($"For Npgsql: {await sql.ConnectionStringExpression.GetValueAsync(cancellation)}"));
 builder.AddProject<Projects.OrleansGeo_Samples_Walks>("walks")
     .WithReference(geo)
     .WaitFor(geo)

@@ -1,3 +1,5 @@
+using Npgsql;
+
 namespace OrleansGeo.Tests.Orleans.Applications;
 
 /// <summary>The app host of <c>samples/aspire</c>, started as its documentation describes.</summary>
@@ -14,6 +16,12 @@ public sealed class AspireSampleTests
             async () => (await host.SendAsync(HttpMethod.Get, 2, "/board"))?.Contains("\"ann\":500", StringComparison.Ordinal) == true);
         Assert.Contains("grain_state", await host.SendAsync(HttpMethod.Get, 1, "/v1/databases/walks"), StringComparison.Ordinal);
         Assert.Contains("<html", await host.SendAsync(HttpMethod.Get, 1, "/"), StringComparison.Ordinal);
+        await using (var source = NpgsqlDataSource.Create(host.Output.Split("For Npgsql: ")[1].Split('\n')[0]))
+        {
+            await using var count = source.CreateCommand("SELECT count(*) > 0 FROM grain_state");
+            Assert.Equal(true, await count.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+        }
+
         Assert.Equal(0, await host.TerminateAsync());
     }
 
