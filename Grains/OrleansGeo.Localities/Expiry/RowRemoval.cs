@@ -14,6 +14,9 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
     /// <summary>The maximum number of rows that one transaction deletes.</summary>
     public const int BatchRows = 200;
 
+    // Several parents are deleted in halves if their actions change more rows, so that each commit is short.
+    private static readonly TransactionLimits s_severalParents = TransactionLimits.OfStatements with { RowsMax = 4_000 };
+
     /// <summary>True when a request has so many rows to remove before its answer that it should read no further.</summary>
     public static bool IsBatchFull(RequestState scope) => scope.RowsToRemove is { Count: >= BatchRows };
 
@@ -118,14 +121,14 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
             foreach (var partition in places.Select(place => found[place]).Where(row => row.Value is not null && isWanted(row, at))
                 .GroupBy(static row => TableKeys.TableOf(row.Key.Span)))
             {
-                var (isDone, error) = await DeleteAsync(scope, table, [.. partition]);
+                var (deleted, error) = await DeleteAsync(scope, table, [.. partition]);
+                removed += deleted;
                 if (error is not null)
                 {
                     return (removed, error);
                 }
 
-                removed += isDone ? partition.Count() : 0;
-                hasConflict |= !isDone;
+                hasConflict |= deleted < partition.Count();
             }
 
             if (!hasConflict)
@@ -146,10 +149,11 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
             plan,
             Array.ConvertAll(
                 rows, row => new RowLocations(table, RowMapper.KeyOf(row.Key), RowLayout.Of(table).Regions?.NameOf(row.Key) ?? row.Key)),
-            rows.ToDictionary(static row => row.Key));
+            rows.ToDictionary(static row => row.Key),
+            rows.Length > 1 ? s_severalParents : null);
 
-    // Neither done nor an error if a row has changed.
-    private async Task<(bool IsDone, GeoError? Error)> DeleteAsync(RequestState scope, TableInfo table, FoundValue[] rows)
+    // It deletes fewer rows, without an error, if a row has changed.
+    private async Task<(int Deleted, GeoError? Error)> DeleteAsync(RequestState scope, TableInfo table, FoundValue[] rows)
     {
         var plan = new RegionalByRowPlan();
         foreach (var row in rows)
@@ -168,7 +172,7 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
             : await reads.ReadAsync(scope, incomplete, core.Host.Clock, false);
         if (entries is null)
         {
-            return (false, unread);
+            return (0, unread);
         }
 
         // Only a new entry can be refused.
@@ -181,18 +185,20 @@ internal sealed class RowRemoval(GatewayServices core, TransactionReads reads, I
             isTooLarge = fault?.Error.Kind == GeoErrorKind.TooLarge && rows.Length > 1;
             if (!isTooLarge)
             {
-                return (false, fault?.Error);
+                return (0, fault?.Error);
             }
         }
 
         if (isTooLarge)
         {
-            var half = await DeleteAsync(scope, table, rows[..(rows.Length / 2)]);
-            return half.IsDone ? await DeleteAsync(scope, table, rows[(rows.Length / 2)..]) : half;
+            var first = await DeleteAsync(scope, table, rows[..(rows.Length / 2)]);
+            var (deleted, error) = first.Deleted < rows.Length / 2 ? (0, first.Error)
+                : await DeleteAsync(scope, table, rows[(rows.Length / 2)..]);
+            return (first.Deleted + deleted, error);
         }
 
         var body = new RegionalByRowBody(reads, plan, null, entries, at, core.Host.ClosedTargetMs / 2) { IsStrict = false };
         var made = await new TransactionCoordinator(core, resolver, reads, scope, body, RowWrites.Unnamed(core), false).RunAsync();
-        return (made.IsOk, body.HasConflict ? null : made.Error);
+        return (made.IsOk ? rows.Length : 0, body.HasConflict ? null : made.Error);
     }
 }

@@ -46,24 +46,27 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
     public async Task<ForeignKeyFault?> EnforceAsync(RequestState scope, OpenTransaction transaction, string caller)
     {
         var (effects, losses) = (new List<RowEffect>(), new List<(ForeignKey Key, LostParent[] Parents)>());
-        for (var depth = 0; transaction.Writes is { Unchecked: [var first, ..] } writes; depth++)
+
+        // Two keys may change one row in turn. Its children must follow both changes, so the writes of each action are a step of their own.
+        var steps = new Queue<(WriteBuffer Writes, int Depth)>();
+        TakeStep(depth: 0);
+        while (steps.TryDequeue(out var step))
         {
-            if (depth > GeoLimits.CascadeDepthMax)
+            if (step.Depth > GeoLimits.CascadeDepthMax)
             {
-                return ForeignKeyFault.TooDeep(first.Cause);
+                return ForeignKeyFault.TooDeep(step.Writes.Unchecked[0].Cause);
             }
 
-            // Replicas of this node answer at once. Without a pause, all levels would be one piece of work.
-            if (depth > 0)
+            // Replicas of this node answer at once. Without a pause, all steps would be one piece of work.
+            if (step.Depth > 0)
             {
                 await Task.Yield();
             }
 
-            var (view, isCostly) = (core.View, writes.Unchecked.Count > RowsOnThreadMax);
-            var level = await core.RunAsync(isCostly, () => RowEffect.Of(writes));
-            transaction.Writes = writes.With([]);
-            effects.AddRange(level);
-            foreach (var (key, parents) in await core.RunAsync(isCostly, () => LossesOf(view, level)))
+            var (view, isCostly) = (core.View, step.Writes.Unchecked.Count > RowsOnThreadMax);
+            var made = await core.RunAsync(isCostly, () => RowEffect.Of(step.Writes));
+            effects.AddRange(made);
+            foreach (var (key, parents) in await core.RunAsync(isCostly, () => LossesOf(view, made)))
             {
                 key.AddTo(scope);
                 losses.Add((key, parents));
@@ -71,6 +74,8 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
                 {
                     return refused;
                 }
+
+                TakeStep(step.Depth + 1);
             }
         }
 
@@ -83,6 +88,15 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         }
 
         return effects.Count == 0 ? null : await RequireParentsAsync(scope, transaction, effects);
+
+        void TakeStep(int depth)
+        {
+            if (!transaction.Writes.Unchecked.IsEmpty)
+            {
+                steps.Enqueue((transaction.Writes, depth));
+                transaction.Writes = transaction.Writes.With([]);
+            }
+        }
     }
 
     private static List<(ForeignKey Key, LostParent[] Parents)> LossesOf(SystemView view, RowEffect[] effects) =>

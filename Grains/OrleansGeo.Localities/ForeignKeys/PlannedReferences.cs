@@ -18,14 +18,16 @@ internal sealed class PlannedReferences(GatewayServices core, TransactionReads t
     /// <param name="plan">The plan.</param>
     /// <param name="rows">The row of each write of the request.</param>
     /// <param name="found">The stored rows from which the plan was made.</param>
+    /// <param name="limits">The limits of its writes, if they are not those of SQL.</param>
     /// <returns>Whether the plan can be written. If not, the fault; or none if rows have changed, and a new plan is needed.</returns>
     public async Task<(bool IsDone, ForeignKeyFault? Fault)> ExtendAsync(
-        RequestState scope, RegionalByRowPlan plan, RowLocations[] rows, IReadOnlyDictionary<Key, FoundValue> found)
+        RequestState scope, RegionalByRowPlan plan, RowLocations[] rows, IReadOnlyDictionary<Key, FoundValue> found,
+        TransactionLimits? limits = null)
     {
         var planned = await core.RunAsync(rows.Length > 32, () => BufferOf(plan, rows, found));
         var transaction = new OpenTransaction(new(core.Host.Self.Id, 0, []), rows[0].Table.Database, new())
         {
-            Limits = TransactionLimits.OfStatements,
+            Limits = limits ?? TransactionLimits.OfStatements,
             Writes = planned,
         };
         var fault = await _enforcer.EnforceAsync(scope, transaction, scope.Region ?? core.Host.Self.Region);

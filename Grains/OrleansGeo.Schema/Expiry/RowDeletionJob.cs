@@ -16,6 +16,9 @@ internal sealed class RowDeletionJob(
 
     private const int PageRows = 1_000;
 
+    // One parent may have as many children as a transaction can write. This is the longest time that a write may take.
+    private static readonly TimeSpan s_cascadeTimeout = TimeSpan.FromMinutes(1);
+
     // The result of a step is not recorded if the operation was paused or cancelled meanwhile. The next step adds its deleted rows.
     private readonly Dictionary<string, long> _deleted = new(StringComparer.Ordinal);
 
@@ -96,6 +99,11 @@ internal sealed class RowDeletionJob(
     {
         scope.AddTable(table);
         scope.ReliesOnSchema = true;
+        if (!table.Referrers.IsEmpty)
+        {
+            scope.SetRemaining(s_cascadeTimeout);
+        }
+
         var (throttle, deleted, error) = (new JobThrottle(core), 0L, default(GeoError));
         TryPlan(table, state.Rows, out var whole, out var all);
         var rest = all with { Start = state.Next ?? all.Start };

@@ -203,6 +203,46 @@ public sealed class ForeignKeyPathTests
         Assert.Empty(Ok(Host.Ask(1, store => store.ImportRowsAsync(chain, rows, Patient, default))).Failures);
     }
 
+    [Theory]
+    [Long]
+    [InlineData(1)]
+    [InlineData(1_000)]
+    public void Children_follow_a_parent_that_two_keys_change_in_turn(int shift)
+    {
+        _family.Run("""
+            CREATE TABLE users (id int PRIMARY KEY);
+            CREATE TABLE pairs (a int REFERENCES users ON UPDATE CASCADE, b int REFERENCES users ON UPDATE CASCADE, PRIMARY KEY (a, b));
+            CREATE TABLE notes (id int PRIMARY KEY, a int, b int, FOREIGN KEY (a, b) REFERENCES pairs ON UPDATE CASCADE ON DELETE CASCADE);
+            INSERT INTO users VALUES (1), (2); INSERT INTO pairs VALUES (1, 2), (2, 2); INSERT INTO notes VALUES (7, 1, 2), (8, 2, 2)
+            """);
+        _family.Run($"UPDATE users SET id = id + {shift}");
+        Assert.Equal("7 1 2; 8 2 2", _family.Run($"SELECT id, a - {shift}, b - {shift} FROM notes ORDER BY id"));
+    }
+
+    [Fact]
+    [Long]
+    public void A_deletion_by_a_filter_commits_large_cascades_in_parts()
+    {
+        _family.Create("parents ON DELETE CASCADE");
+        _family.Run("CREATE INDEX ON children (up); INSERT INTO children SELECT n, 1 + n % 3 FROM generate_series(1, 4500) n");
+        var deletion = _family.Cluster.End(
+            _family.Cluster.Do((store, options) => store.DeleteRowsAsync(Parents, RowSelection.All, options, default)));
+        Assert.Equal((3, "0"), (deletion.Examined, _family.Run("SELECT count(*) FROM children")));
+
+        var feed = new ChangeRequest(Parents.Database, Parents.Table, new ChangeStart.Since(deletion.Begun));
+        var commits = new List<HlcTimestamp>();
+        Host.RunUntil(
+            () =>
+            {
+                var page = Ok(Host.Ask(1, store => store.ReadChangesAsync(feed, Patient, default)));
+                feed = feed with { Start = new ChangeStart.After(page.Cursor) };
+                commits.AddRange(page.Changes.Select(static change => change.Version));
+                return commits.Count == 3;
+            },
+            30_000, "the feed lacks deletions");
+        Assert.Equal(2, commits.Distinct().Count());
+    }
+
     // Node 7 is in another region than a regional table, so it forwards requests of several steps.
     private (string Name, Func<RowWrite, GeoError?> Send)[] Paths(TableRef table) =>
     [
