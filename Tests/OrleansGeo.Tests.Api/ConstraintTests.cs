@@ -68,6 +68,19 @@ public sealed class ConstraintTests(EngineApi engine) : IClassFixture<EngineApi>
         (await SendAsync("POST", $"{Staff}/foreign-keys/other/validate")).IsProblem(404, "foreign-key-not-found", "name");
     }
 
+    [Fact]
+    [Long]
+    public async Task An_import_of_many_batches_writes_parents_before_their_children()
+    {
+        (await SendAsync("POST", Tables, """
+            {"name": "chain", "primaryKey": ["id"], "columns": [{"name": "id", "type": "int64"}, {"name": "up", "type": "int64"}],
+             "foreignKeys": [{"name": "up", "columns": ["up"], "referencedTable": "chain"}]}
+            """)).Is(201);
+        var csv = "id,up\n" + string.Concat(Enumerable.Range(0, 1_200).Select(static id => $"{id},{Math.Max(0, id - 1)}\n"));
+        var report = (await SendAsync("POST", $"{Tables}/chain/rows:import?format=csv&mode=insert", csv)).Is(200).Json;
+        Assert.Equal(1_200, report.GetProperty("written").GetInt32());
+    }
+
     [Theory]
     [InlineData("\"sqlType\": \"varchar(3)\"", "wrong-type", "n")]
     [InlineData("\"sqlType\": \"money\"", "bad-sql-type", "n")]

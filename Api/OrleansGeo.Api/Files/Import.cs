@@ -142,7 +142,10 @@ internal sealed class Import(HttpContext http, IGeoStore store, TableRef name)
 
         var identity = $"{_request.Options.IdempotencyKey ?? Guid.NewGuid().ToString()} {table.Value!.Id} {upload.Hash} "
             + string.Join('&', ImportOptions.All.Select(option => OptionOf(option.Name)));
-        var run = new ImportRun(http, store, name, report, identity);
+        var run = new ImportRun(http, store, name, report, identity)
+        {
+            KeepsOrder = table.Value.Spec.ForeignKeys.Any(key => key.ReferencedTable == table.Value.Spec.Name),
+        };
         return await run.WriteAsync(file, Enum.Parse<WriteKind>(options.Mode, ignoreCase: true), StopsAtFailure) is { } stop
             ? await report.StopAsync(stop)
             : await report.EndAsync();

@@ -24,12 +24,15 @@ internal sealed class ImportRun(HttpContext http, IGeoStore store, TableRef tabl
     private readonly Queue<(ImportChunk Chunk, Task<ChunkResult> Result)> _sent = [];
     private GeoError? _stop;
 
+    /// <summary>True if rows may need those of earlier lines as their parents. Then only one chunk is sent at a time.</summary>
+    public bool KeepsOrder { get; init; }
+
     /// <summary>Writes all rows. Returns null, or the error at which the import stopped.</summary>
     public async Task<GeoError?> WriteAsync(RowFile file, WriteKind kind, bool stopsAtFailure)
     {
         foreach (var chunk in ImportChunk.Of(file, kind))
         {
-            while (_sent.Count == (stopsAtFailure ? 1 : SentMax) || _sent.Any(sent => sent.Chunk.Overlaps(chunk)))
+            while (_sent.Count == (stopsAtFailure || KeepsOrder ? 1 : SentMax) || _sent.Any(sent => sent.Chunk.Overlaps(chunk)))
             {
                 await ReportOldestAsync(stopsAtFailure);
             }

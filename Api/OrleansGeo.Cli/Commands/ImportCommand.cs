@@ -238,7 +238,8 @@ internal static class ImportCommand
                 return;
             }
 
-            await CountAsync(progress, () => _sent.Count == SentMax || _sent.Any(sent => sent.Batch.Rows.Overlaps(batch.Rows)));
+            var sentMax = schema.RefersToItself ? 1 : SentMax;
+            await CountAsync(progress, () => _sent.Count == sentMax || _sent.Any(sent => sent.Batch.Rows.Overlaps(batch.Rows)));
             if (!IsStopped)
             {
                 _sent.Enqueue(new(batch, session.RepeatAsync(request with { IsBatch = true })));

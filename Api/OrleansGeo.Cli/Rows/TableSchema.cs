@@ -30,6 +30,7 @@ internal sealed class TableSchema
             }),
         ];
         Key = [.. table.Items("primaryKey").Select(name => Columns.First(column => name.ValueEquals(column.Name)))];
+        RefersToItself = table.Items("foreignKeys").Any(key => key.Text("referencedTable") == table.Text("name"));
         ForFiles = new(name.ToString(), Columns, [.. Key.Select(column => Columns.IndexOf(column))]);
     }
 
@@ -41,6 +42,9 @@ internal sealed class TableSchema
     public ImmutableArray<FileColumn> Columns { get; }
 
     public ImmutableArray<FileColumn> Key { get; }
+
+    /// <summary>True if a row may need another one as its parent.</summary>
+    public bool RefersToItself { get; }
 
     /// <summary>The table as the reader of files needs it.</summary>
     public FileTable ForFiles { get; }

@@ -5,11 +5,16 @@ using Microsoft.Extensions.Logging;
 
 namespace OrleansGeo.Tests.Api.Cli;
 
-/// <summary>A node on a port of this machine that has the table <c>shop.t</c> and gives prepared answers to all other requests.</summary>
+/// <summary>A node on a port of this machine with the tables <c>shop.t</c> and <c>shop.tree</c>, and prepared answers for the rest.</summary>
 internal sealed class PreparedNode : IAsyncDisposable
 {
     private const string Table = """
         {"id":"1","columns":[{"name":"id","type":"string"},{"name":"n","type":"int64","nullable":true}],"primaryKey":["id"]}
+        """;
+
+    private const string Tree = """
+        {"id":"2","name":"tree","columns":[{"name":"id","type":"string"},{"name":"n","type":"string"}],"primaryKey":["id"],
+         "foreignKeys":[{"name":"up","columns":["n"],"referencedTable":"tree"}]}
         """;
 
     private readonly WebApplication _app;
@@ -32,6 +37,7 @@ internal sealed class PreparedNode : IAsyncDisposable
         builder.Logging.ClearProviders();
         var app = builder.Build();
         app.MapGet("/v1/databases/shop/tables/t", static () => Results.Text(Table, "application/json"));
+        app.MapGet("/v1/databases/shop/tables/tree", static () => Results.Text(Tree, "application/json"));
         app.MapFallback("{**path}", answer);
         await app.StartAsync(TestContext.Current.CancellationToken);
         return new(app);
