@@ -230,6 +230,10 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         {
             writer.EmptyQueryResponse();
         }
+        else if (portal.IsCutOff)
+        {
+            return Failed(PostgresError.Of(PostgresError.LimitExceeded, "a result above 16 MiB must be read with one Execute"));
+        }
         else if (portal.SentRows is not { } sent)
         {
             // An error would look like a rollback, but the batch of this message may have committed.
@@ -243,7 +247,8 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
         else if (result.Encoded is { Rest.IsEmpty: false })
         {
             portal.SentRows = null;
-            return await writer.WriteStreamAsync(session, result, rowsMax) is { } error ? Failed(error) : default;
+            (portal.IsCutOff, var error) = await writer.WriteStreamAsync(session, result, rowsMax);
+            return error is null ? default : Failed(error);
         }
         else
         {

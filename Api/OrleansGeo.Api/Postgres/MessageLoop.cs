@@ -164,7 +164,7 @@ internal sealed class MessageLoop
 
             if (result.Encoded is { Rest.IsEmpty: false })
             {
-                answer = answer with { Error = await _writer.WriteStreamAsync(_session, result) };
+                answer = answer with { Error = (await _writer.WriteStreamAsync(_session, result)).Error };
                 continue;
             }
 

@@ -57,6 +57,9 @@ internal sealed class Portal(FrontendMessage.Bind bind, PreparedStatement statem
     /// <summary>The number of rows that the client has got; null after the end of the result.</summary>
     public int? SentRows { get; set; } = 0;
 
+    /// <summary>True if it was suspended in a result that the store does not keep.</summary>
+    public bool IsCutOff { get; set; }
+
     /// <summary>Returns whether a parameter is binary and has no type, so that its bytes have no meaning yet.</summary>
     public bool NeedsTypes()
     {

@@ -6,12 +6,13 @@ namespace OrleansGeo.Api.Postgres;
 /// <summary>Writes results that the store returns in pieces. The transaction of such a result has ended, and its portal with it.</summary>
 internal static class StreamedResults
 {
-    /// <summary>Writes all rows, and the message that ends them. Returns null, or the error that the caller must write instead.</summary>
+    /// <summary>Writes all rows, and the message that ends them. The caller must write an error instead of that message.</summary>
     /// <param name="writer">The connection.</param>
     /// <param name="session">Fetches the pieces.</param>
     /// <param name="piece">The first piece.</param>
     /// <param name="rowsMax">The number of rows after which the portal is suspended; 0 for no limit.</param>
-    public static async Task<GeoError?> WriteStreamAsync(this MessageWriter writer, StoreSession session, SqlResult piece, int rowsMax = 0)
+    public static async Task<(bool IsSuspended, GeoError? Error)> WriteStreamAsync(
+        this MessageWriter writer, StoreSession session, SqlResult piece, int rowsMax = 0)
     {
         var copy = piece.Encoded!.Copy;
         var left = copy is null && rowsMax > 0 ? rowsMax : long.MaxValue;
@@ -28,19 +29,19 @@ internal static class StreamedResults
             if ((left -= count) == 0)
             {
                 writer.PortalSuspended();
-                return rows.Rest.IsEmpty ? null : (await session.FetchAsync(rows.Rest, ends: true)).Error;
+                return (true, rows.Rest.IsEmpty ? null : (await session.FetchAsync(rows.Rest, ends: true)).Error);
             }
 
             if (rows.Rest.IsEmpty)
             {
                 writer.WriteEnd(piece, sent: 0);
-                return null;
+                return (false, null);
             }
 
             var next = await session.FetchAsync(rows.Rest, ends: false);
             if (!next.IsOk)
             {
-                return next.Error;
+                return (false, next.Error);
             }
 
             piece = next.Value;

@@ -101,6 +101,14 @@ public sealed class QueryProtocolTests(ShopCluster shop) : IClassFixture<ShopClu
     }
 
     [Fact]
+    [Long]
+    public async Task Suspended_portal_of_a_large_result_does_not_seem_complete()
+    {
+        _client.Parse("SELECT n, repeat('x', 10000) FROM generate_series(1, 2000) n").Bind().Execute("", 1).Execute().Sync();
+        Assert.EndsWith("suspended, ERROR 54000, ready I", await _client.ReadAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Messages_after_an_error_neither_create_nor_close_statements()
     {
         await ExpectAsync("parsed, ready I", _client.Parse("SELECT 1", "kept").Sync());
