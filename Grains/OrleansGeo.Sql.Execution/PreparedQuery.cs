@@ -89,6 +89,8 @@ internal sealed class PreparedQuery
     /// <summary>Whether the statement has FOR UPDATE or FOR SHARE.</summary>
     public bool LocksRows { get; }
 
+    public bool Truncates => Executes && _syntax is TruncateSyntax;
+
     /// <summary>Whether the result depends on tables or databases that the statement does not name as its own.</summary>
     public bool ReadsDefinitions { get; }
 

@@ -56,6 +56,10 @@ internal sealed class ScanPageBuilder
     public bool IsOfOneRow => _index is { Spec.Unique: true } && _scan.Prefix.Length == _index.Spec.Columns.Length
         && _scan.Prefix.All(static value => !value.IsNull);
 
+    /// <summary>True if a region has some of its partitions but not all, and is enough if it has the one row.</summary>
+    public bool MayEndIn(string region) =>
+        IsOfOneRow && Partitions.Any(one => one.Region == region) && Partitions.Any(one => one.Region != region);
+
     /// <summary>The oldest timestamp at which the index of the scan is complete; zero without an index.</summary>
     public HlcTimestamp ReadableFrom => _index?.State.ReadableFrom ?? HlcTimestamp.Zero;
 
@@ -204,8 +208,8 @@ internal sealed class ScanPageBuilder
     public bool HasEntry(FoundValue row, Key entry) => row.Value is not null && _index!.EntryOf(row).Key == entry;
 
     /// <summary>
-    /// Shortens the answer of a range, so that a strong scan of a global table has about one batch of expired rows to remove before it
-    /// answers. Returns the rows that stay, and the part of the span after them.
+    /// Shortens the answer of a range, so that a strong scan has about one batch of expired rows to remove before it answers.
+    /// Returns the rows that stay, and the part of the span after them.
     /// </summary>
     /// <param name="strong">The request, if the scan is strong; else null.</param>
     /// <param name="answer">The rows, or entries of the index, and the part of the span that was not read.</param>
@@ -216,7 +220,7 @@ internal sealed class ScanPageBuilder
         RequestState? strong, (ImmutableArray<FoundValue> Rows, KeySpan? Resume) answer, KeySpan span, HlcTimestamp at,
         Dictionary<Key, FoundValue>? indexedRows = null)
     {
-        if (strong is null || _layout.Expiry is not { } expiry || _table.Spec.Locality is not TableLocality.Global || IncludesExpired)
+        if (_layout.Expiry is not { } expiry || !ExpiredRows.AreRemovedBy(strong, _table) || IncludesExpired)
         {
             return answer;
         }

@@ -54,8 +54,7 @@ internal sealed class TableScans(GatewayServices core, CatalogReader catalog, Fi
             }
 
             // The scan can match only one row, so one partition that has it is enough. Try this region first, without a wide-area hop.
-            if (bound is ReadBound.StrongRead && page is { IsOfOneRow: true, Partitions.Length: > 1 }
-                && page.Partitions.Any(partition => partition.Region == core.Host.Self.Region)
+            if (bound is ReadBound.StrongRead && page.MayEndIn(core.Host.Self.Region)
                 && await ScanAsync(scope, table, name, scan with { Region = core.Host.Self.Region }, bound) is var near
                 && (!near.IsOk || !near.Value.Rows.IsEmpty))
             {

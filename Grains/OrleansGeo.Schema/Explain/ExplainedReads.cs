@@ -61,7 +61,7 @@ internal sealed class ExplainedReads(GatewayServices core, FixedTimestampReads p
 
         var rows = await KnownAsync(scope, table, name, scan);
         var near = table.PartitionIn(core.Host.Self.Region);
-        if (bound is ReadBound.StrongRead && page is { IsOfOneRow: true, Partitions.Length: > 1 } && near is not null)
+        if (bound is ReadBound.StrongRead && near is not null && page.MayEndIn(near.Region))
         {
             var here = await ScanAsync(scope, ranges, table, scan with { Region = near.Region }, bound);
             if (rows.Any(row => TableKeys.TableOf(row.Span) == near.Id))

@@ -36,6 +36,7 @@ internal sealed class SqlTransaction : IStoreReads
 
         // The ranges refuse the versions to which the statements were bound, if newer ones mean something else.
         (_scope.Tables, _scope.ReliesOnSchema) = (_state.Tables, true);
+        _scope.RemovesAllExpired |= run.Prepared.Plan.Truncates;
         foreach (var table in run.Prepared.Plan.Tables)
         {
             _scope.AddTable(table);
@@ -127,8 +128,7 @@ internal sealed class SqlTransaction : IStoreReads
         var planned = scans.Select(scan => Plan(table, scan)).ToArray();
         LeaveIfElsewhere(table, planned.SelectMany(static one => one.Page.PlacesOf(one.Span)).Select(static place => place.Start));
         var here = _core.Host.Self.Region;
-        if (!Array.TrueForAll(planned, one =>
-            one.Page is { IsOfOneRow: true, Partitions.Length: > 1 } && one.Page.Partitions.Any(partition => partition.Region == here)))
+        if (!Array.TrueForAll(planned, one => one.Page.MayEndIn(here)))
         {
             return await FillAsync(planned);
         }

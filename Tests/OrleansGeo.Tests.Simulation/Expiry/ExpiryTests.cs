@@ -2,6 +2,7 @@ using OrleansGeo.Hosting;
 using OrleansGeo.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Scenarios;
 using OrleansGeo.Tests.Simulation.Seeds;
+using OrleansGeo.Tests.Simulation.Sql;
 using static OrleansGeo.Tests.Simulation.Expiry.ExpiryStory;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
@@ -152,6 +153,21 @@ public sealed class ExpiryTests
             story.Host.RunFor(600);
             Ok(story.Read("a"));
         }
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("regional")]
+    [InlineData("by-row")]
+    public void Truncate_leaves_no_expired_rows_that_a_later_rule_could_show(string locality)
+    {
+        var story = new ExpiryStory(locality, isIndexed: true, expiry: null);
+        story.WriteAll(Enumerable.Range(0, 450).Select(i => Row($"r{i:D4}", $"v{i}", i % 10 > 0 ? story.NowMs + 1_500 : null)));
+        story.SetExpiry(AtUntil);
+        story.Host.RunUntil(() => story.Read("r0449").Error is not null, 5_000, "the rows do not expire");
+        Ok(story.Host.Query(1, "TRUNCATE items"));
+        story.SetExpiry(null);
+        Assert.Empty(story.Scan(All));
     }
 
     [Fact]

@@ -70,6 +70,11 @@ public sealed class LeavingByRowTests
         var operation = Ok(_story.Begin(new TableLocality.Regional(Europe)));
         RunWatched(() => Record.HomeOf(Record.Id) == Europe);
 
+        // Two partitions are now in one region.
+        var unique = All with { Index = s_code.Name, Prefix = [Datum.FromString(Europe), Datum.FromString(Marked)] };
+        Assert.Equal(["x@eu x@eu europe-west1"], Rows(_story.Scan(unique, node: 7)));
+        Ok(_story.Host.Ask(7, store => store.ExplainAsync(new ExplainRequest.Scan(Table, unique, ReadBound.Strong), Patient, default)));
+
         _story.Steer(operation, OperationCommand.Cancel);
         Ok(_story.Put("y@eu", "y@eu", Europe, 7));
         RunWatched(() => _story.Get(operation).Ended is not null);
