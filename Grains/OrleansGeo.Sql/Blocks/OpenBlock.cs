@@ -18,6 +18,9 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
     /// <summary>Test builds only: the writes after a savepoint stay when the block returns to it.</summary>
     public const string BugKeepsWritesAfterSavepoint = "sql.keeps-writes-after-savepoint";
 
+    /// <summary>Test builds only: the locks after a savepoint stay when the block returns to it.</summary>
+    public const string BugKeepsLocksAfterSavepoint = "locks.outlast-savepoint";
+
     private readonly SortedDictionary<int, (WriteMark Mark, int Locks)> _savepoints = [];
     private readonly LockHolder _holder = new(sql.Core, began);
     private ImmutableSortedDictionary<string, string> _settings = SqlSession.NoSettings;
@@ -108,7 +111,7 @@ internal sealed class OpenBlock(SqlServices sql, string database, HlcTimestamp b
         if (!PlantedBug.Is(BugKeepsWritesAfterSavepoint))
         {
             State.ReturnTo(savepoint.Mark);
-            Locks.Transaction.ReleaseAfter(savepoint.Locks);
+            Locks.Transaction.ReleaseAfter(PlantedBug.Is(BugKeepsLocksAfterSavepoint) ? int.MaxValue : savepoint.Locks);
         }
     }
 

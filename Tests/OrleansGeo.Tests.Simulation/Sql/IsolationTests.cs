@@ -89,6 +89,7 @@ public sealed class IsolationTests
     [InlineData(ReadCommitted, "SELECT id FROM items WHERE n = 0 ORDER BY -u DESC FOR UPDATE SKIP LOCKED LIMIT 1")]
     [InlineData(Serializable, $"UPDATE items SET n = 2 WHERE id = ({Next}) RETURNING id")]
     [InlineData(Serializable, $"UPDATE items SET n = 2 WHERE id IN ({Next}) RETURNING id")]
+    [ShowsPlantedBug(StatementReads.BugChecksQueue, "a worker has a conflict", Serializable, Next)]
     public void Each_worker_of_a_queue_gets_another_row_and_commits(string level, string take)
     {
         var story = new LockStory();
@@ -97,7 +98,7 @@ public sealed class IsolationTests
         Assert.Equal(["1", "2", "3", "4", ""], jobs);
         foreach (var (worker, job) in workers.Zip(jobs[..^1]))
         {
-            Assert.Equal("", story.Send(worker, $"UPDATE items SET n = 1 WHERE id = {job}; COMMIT"));
+            Assert.True(story.Send(worker, $"UPDATE items SET n = 1 WHERE id = {job}; COMMIT") == "", "a worker has a conflict");
         }
 
         Assert.Equal("1; 1; 1; 1", story.Values());

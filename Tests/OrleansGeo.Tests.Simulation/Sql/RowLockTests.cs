@@ -193,15 +193,27 @@ public sealed class RowLockTests
     [Long]
     [InlineData(ReadCommitted, "", "1; 5; 5; 0")]
     [InlineData(Serializable, "40001", "0; 5; 5; 0")]
+    [ShowsPlantedBug(OpenBlock.BugKeepsLocksAfterSavepoint, "a lock has stayed", ReadCommitted, "", "1; 5; 5; 0")]
     public void A_return_to_a_savepoint_releases_the_later_locks(string level, string commit, string values)
     {
         var story = new LockStory();
         var holder = story.Begin(1, level, $"{Increment}; SAVEPOINT a; UPDATE items SET n = 1 WHERE id = 2");
         Assert.Equal("", story.Send(holder, "ROLLBACK TO a; UPDATE items SET n = 1 WHERE id = 3"));
         var waiter = story.StartWaiting(story.Connect(2), "UPDATE items SET n = 5 WHERE id IN (2, 3)");
-        Assert.Equal(("22012", ""), (story.Send(holder, "SELECT 1 / 0"), story.Finish(waiter).Text));
+        Assert.Equal("22012", story.Send(holder, "SELECT 1 / 0"));
+        Assert.True(story.Finish(waiter).Text == "", "a lock has stayed");
         Assert.Equal("55P03", story.Send(story.Connect(2), "SELECT FROM items WHERE id = 1 FOR UPDATE NOWAIT"));
         Assert.Equal((commit, values), (story.Send(holder, "ROLLBACK TO a; COMMIT"), story.Values()));
+    }
+
+    [Fact]
+    [Long]
+    public void A_row_whose_lock_was_released_is_checked_when_the_timestamp_moves()
+    {
+        var story = new LockStory();
+        var reader = story.Begin(1, Serializable, "SAVEPOINT a; SELECT n FROM items WHERE id = 1 FOR UPDATE; ROLLBACK TO a; SELECT 1");
+        Ok(story.Host.Query(2, "UPDATE items SET n = 5 WHERE id < 3"));
+        Assert.Equal("40001", story.Send(reader, "SELECT n FROM items WHERE id = 2 FOR UPDATE"));
     }
 
     [Fact]

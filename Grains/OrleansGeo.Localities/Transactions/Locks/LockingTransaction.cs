@@ -144,6 +144,7 @@ internal sealed class LockingTransaction(GatewayServices core, OpenReads reads, 
         var released = _kept[Math.Min(count, _kept.Count)..];
         _kept.RemoveRange(_kept.Count - released.Count, released.Count);
         released.FindAll(static one => one.MayForget).ForEach(one => transaction.ForgetRow(one.Key));
+        released.ForEach(one => transaction.NoteReleased(one.Key));
         holder.Release([.. released.Select(static one => one.Key)]);
     }
 

@@ -38,6 +38,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     private readonly List<(KeySpan Span, HlcTimestamp UpTo)> _spansRead = [];
     private readonly Dictionary<Key, HlcTimestamp> _keysRead = [];
     private readonly HashSet<Key> _locked = [];
+    private readonly HashSet<Key> _released = [];
     private long _readBytes;
     private long _keptBytes;
 
@@ -89,7 +90,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     public IReadOnlySet<Key> LockedRows => _locked;
 
     /// <summary>True if a move of its timestamp needs a refresh.</summary>
-    public bool HasReadsToRefresh => _rows.Count > _locked.Count || Spans.All.Count > 0;
+    public bool HasReadsToRefresh => _rows.Count > _locked.Count - _released.Count || Spans.All.Count > 0;
 
     /// <summary>The reads of the running statement, if they may be taken back; else null.</summary>
     public StatementReads? Statement { get; set; }
@@ -162,7 +163,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     {
         if (_rows.Remove(key, out var row))
         {
-            _locked.Remove(key);
+            SetLocked(key, false);
             _keptBytes -= row.Value?.Length ?? 0;
             _readBytes -= HeapSize.EntryBytes + HeapSize.Of(key) + HeapSize.Of(row.Key) + HeapSize.Of(row.Value);
         }
@@ -185,7 +186,14 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     }
 
     /// <summary>Adds a row that was read to <see cref="LockedRows"/>, or removes it.</summary>
-    public void SetLocked(Key key, bool isLocked) => _ = isLocked && _rows.ContainsKey(key) ? _locked.Add(key) : _locked.Remove(key);
+    public void SetLocked(Key key, bool isLocked)
+    {
+        _released.Remove(key);
+        _ = isLocked && _rows.ContainsKey(key) ? _locked.Add(key) : _locked.Remove(key);
+    }
+
+    /// <summary>Refreshes a row again after its lock. It stays in <see cref="LockedRows"/>, because it has missed refreshes.</summary>
+    public void NoteReleased(Key key) => _ = _locked.Contains(key) && _released.Add(key);
 
     /// <summary>True if the commit writes a key, and so compares its version with the one that was read.</summary>
     public bool IsCheckedByWrite(Key key) => Writes.Find(key) is { } row && WriteOf(key, row) is not null;
@@ -368,7 +376,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     /// <summary>Returns all reads, to check them at a later timestamp.</summary>
     public ReadSet AllReads() => new(
-        [.. Rows.Where(row => !row.Value.IsAssumed && !_locked.Contains(row.Key)).Select(static row => row.Key).Order()],
+        [.. Rows.Keys.Where(key => !_rows[key].IsAssumed && (!_locked.Contains(key) || _released.Contains(key))).Order()],
         ScannedSpans.Cover(Spans.All, Limits.RefreshedSpansMax),
         null);
 
@@ -408,6 +416,7 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
         (Spans, Writes, Parents) = (new(), WriteBuffer.Empty, new());
         _savepoints.Clear();
         _locked.Clear();
+        _released.Clear();
         _readBytes = 0;
     }
 

@@ -21,6 +21,9 @@ internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQu
     /// <summary>Test builds only: READ COMMITTED also forgets the reads on which writes depend.</summary>
     public const string BugForgetsAll = "locks.forgets-all-reads";
 
+    /// <summary>Test builds only: the commit checks a search with SKIP LOCKED.</summary>
+    public const string BugChecksQueue = "locks.checks-skipped-rows";
+
     private readonly (HlcTimestamp At, Key? Key) _expiryBefore = (transaction.ExpiresAt, transaction.FirstToExpire);
     private readonly Dictionary<Key, bool> _staysByRow = [];
     private readonly List<(KeySpan Span, bool Stays)> _spans = [];
@@ -30,7 +33,7 @@ internal sealed class StatementReads(OpenTransaction transaction, bool forgetsQu
     public ReadPurpose Purpose { get; set; }
 
     private bool Stays => !(forgetsQueries && PlantedBug.Is(BugForgetsAll))
-        && (Purpose == ReadPurpose.Write || (Purpose == ReadPurpose.Query && !forgetsQueries));
+        && (Purpose == ReadPurpose.Write || (!forgetsQueries && (Purpose == ReadPurpose.Query || PlantedBug.Is(BugChecksQueue))));
 
     /// <summary>Notes a row that is new among the reads of the transaction.</summary>
     public void NoteAdded(Key key) => _staysByRow[key] = Stays;
