@@ -28,7 +28,7 @@ internal sealed class SqlServices
 
     public Preparer Preparer { get; }
 
-    public SharedMemory Memory { get; } = new();
+    public SharedLimit Memory { get; } = SharedLimit.OfMemory();
 
     public RunningRequests Running { get; } = new();
 

@@ -121,7 +121,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
             throw new RowsElsewhereException(home);
         }
 
-        using var memory = sql.Memory.Open();
+        using var memory = sql.Memory.Open(scope);
         var run = new PartRun(sql.Core, sql.Rows, request, prepared, memory)
         {
             MayLeave = mayLeave && !plan.Tables.Any(static table => table.Spec.Locality is TableLocality.Regional),

@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// <param name="Prepared">Its plans.</param>
 /// <param name="Memory">Its share of the node's memory.</param>
 internal sealed record PartRun(
-    GatewayServices Core, RowServices Rows, PartRequest Request, PreparedPart Prepared, SharedMemory.Share Memory)
+    GatewayServices Core, RowServices Rows, PartRequest Request, PreparedPart Prepared, SharedLimit.Share Memory)
 {
     /// <summary>Whether an attempt may end with a <see cref="RowsElsewhereException"/>.</summary>
     public bool MayLeave { get; init; }

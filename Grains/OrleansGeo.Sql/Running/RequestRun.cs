@@ -62,9 +62,8 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
         return Obstacle() is { } error ? throw new StoreFailedException(error) : true;
     });
 
-    private GeoError? Obstacle() => run.Scope.IsOver ? SqlErrors.OutOfTime
-        : run.Memory.TrySet(_heldBytes + ResultBytes + (_transaction?.Bytes ?? 0)) ? null
-        : new(GeoErrorKind.Overloaded, "overloaded", "the statements on this node use all their memory", RetryAfterMs: 1_000);
+    private GeoError? Obstacle() =>
+        run.Scope.IsOver ? SqlErrors.OutOfTime : run.Memory.Set(_heldBytes + ResultBytes + (_transaction?.Bytes ?? 0));
 
     private async Task<SqlResult> CollectAsync(PreparedQuery query)
     {

@@ -3,9 +3,7 @@ namespace OrleansGeo.Sql;
 /// <summary>Limits the number of requests of SQL that a node executes at once. Used on the node's thread.</summary>
 internal sealed class RunningRequests
 {
-    public const int CountMax = 256;
-
-    private int _count;
+    private readonly SharedLimit _limit = SharedLimit.OfRequests();
 
     /// <summary>Executes a request, or refuses it.</summary>
     /// <param name="scope">Its state.</param>
@@ -14,21 +12,7 @@ internal sealed class RunningRequests
     public async Task<GeoResult<T>> RunAsync<T>(RequestState scope, Func<Task<GeoResult<T>>> execute, bool isAdmitted = false)
         where T : class
     {
-        if (_count >= CountMax && !isAdmitted)
-        {
-            return scope.Fail<T>(SqlErrors.WithState(new(
-                GeoErrorKind.Overloaded, "overloaded", $"this node is executing {CountMax} requests of SQL, which is the limit",
-                RetryAfterMs: 100)));
-        }
-
-        _count++;
-        try
-        {
-            return await execute();
-        }
-        finally
-        {
-            _count--;
-        }
+        using var share = _limit.Open(scope);
+        return share.Set(1) is { } refusal && !isAdmitted ? scope.Fail<T>(SqlErrors.WithState(refusal)) : await execute();
     }
 }

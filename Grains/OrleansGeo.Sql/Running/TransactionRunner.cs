@@ -7,7 +7,7 @@ namespace OrleansGeo.Sql;
 /// in one other region, it sends the text there, so that the whole transaction crosses the wide-area network once. Tables that are regional
 /// by row have no home. A transaction on them is sent on if the first rows that it needs are in one other region.
 /// </summary>
-internal sealed class TransactionRunner(GatewayServices core, RowServices rows, Preparer preparer, SharedMemory allMemory)
+internal sealed class TransactionRunner(GatewayServices core, RowServices rows, Preparer preparer, SharedLimit allMemory)
 {
     private readonly RequestRecords _records = new(core, rows);
 
@@ -102,7 +102,7 @@ internal sealed class TransactionRunner(GatewayServices core, RowServices rows, 
     // An error is a result here, because the forwarder may still get an answer from the other node.
     private async Task<GeoResult<SqlResults>> RunHereAsync(PartRequest request, PreparedPart part, bool mayLeave)
     {
-        using var memory = allMemory.Open();
+        using var memory = allMemory.Open(request.Scope);
         var run = new PartRun(core, rows, request, part, memory) { MayLeave = mayLeave };
         try
         {

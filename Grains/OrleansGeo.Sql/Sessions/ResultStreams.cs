@@ -9,11 +9,10 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class ResultStreams(SqlServices sql)
 {
-    private const int CountMax = 32;
-
     private static readonly TimeSpan s_idleMax = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<Key, Stream> _byId = [];
+    private readonly SharedLimit _limit = SharedLimit.OfStreams();
 
     /// <summary>Begins a query, and returns its first piece. Returns null if the statement does more than read.</summary>
     /// <param name="request">The statement.</param>
@@ -35,14 +34,14 @@ internal sealed class ResultStreams(SqlServices sql)
             return null;
         }
 
-        if (_byId.Count >= CountMax)
+        var share = _limit.Open(request.Scope);
+        if (share.Set(1) is { } refusal)
         {
-            return request.Scope.Fail<SqlResult>(new(
-                GeoErrorKind.Overloaded, "overloaded", $"this node is sending {CountMax} large results, which is the limit",
-                RetryAfterMs: 1_000));
+            share.Dispose();
+            return request.Scope.Fail<SqlResult>(SqlErrors.WithState(refusal));
         }
 
-        var stream = new Stream(sql.Core.RandomId(), request.Whole.Database);
+        var stream = new Stream(sql.Core.RandomId(), request.Whole.Database, share);
         var options = request.Scope.Options with
         {
             Timeout = timeout < GeoLimits.KeepVersionsMin ? timeout.Value : GeoLimits.KeepVersionsMin,
@@ -84,7 +83,7 @@ internal sealed class ResultStreams(SqlServices sql)
     private async Task RunAsync(Stream stream, PartRequest request, PreparedPart prepared)
     {
         (SqlResult?, GeoError?) last = (null, SqlErrors.OutOfTime);
-        using var memory = sql.Memory.Open();
+        using var memory = sql.Memory.Open(request.Scope);
         try
         {
             var run =
@@ -103,6 +102,7 @@ internal sealed class ResultStreams(SqlServices sql)
         finally
         {
             _byId.Remove(new([.. stream.Id]));
+            stream.Share.Dispose();
             stream.Piece.TrySetResult(last);
         }
     }
@@ -126,11 +126,13 @@ internal sealed class ResultStreams(SqlServices sql)
         }
     }
 
-    private sealed class Stream(ImmutableArray<byte> id, string database)
+    private sealed class Stream(ImmutableArray<byte> id, string database, SharedLimit.Share share)
     {
         public ImmutableArray<byte> Id => id;
 
         public string Database => database;
+
+        public SharedLimit.Share Share => share;
 
         // It has no timer and no wait handle, so it needs no disposal.
         public CancellationTokenSource Ending { get; } = new();

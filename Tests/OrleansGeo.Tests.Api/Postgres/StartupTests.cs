@@ -135,6 +135,19 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
     }
 
     [Fact]
+    public async Task Key_has_its_limit_of_open_transactions()
+    {
+        var (key, t) = (_keys.Add("one", ["write:shop"], ["open-transactions=1"]), await shop.NewTableAsync());
+        await using var host = await StartWithKeysAsync();
+        await using var first = await SignInAsync(host, key);
+        await using var second = await SignInAsync(host, key);
+        Assert.Equal("BEGIN, DELETE 0, ready T", await first.Query($"BEGIN; DELETE FROM {t}").ReadAsync());
+        Assert.Equal("BEGIN, ERROR 53000, ready E", await second.Query($"BEGIN; DELETE FROM {t}").ReadAsync());
+        Assert.Equal("COMMIT, ready I", await first.Query("COMMIT").ReadAsync());
+        Assert.Equal("ROLLBACK, BEGIN, DELETE 0, ready T", await second.Query($"ROLLBACK; BEGIN; DELETE FROM {t}").ReadAsync());
+    }
+
+    [Fact]
     public async Task Token_is_a_password_until_it_expires()
     {
         var clock = new HandClock();

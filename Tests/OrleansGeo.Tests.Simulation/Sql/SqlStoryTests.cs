@@ -26,6 +26,7 @@ public sealed class SqlStoryTests
         Assert.Equal(("c1 10; c1 10; europe-west1", fromEurope), CostOf(Europe, $"{Join}; {Join}; SELECT gateway_region()"));
         Assert.Equal(("c1 10", 0), CostOf(Europe, Join, ReadBound.BoundedStaleness(TimeSpan.FromSeconds(10))));
         Assert.Equal(("30", 0), CostOf(Europe, "SELECT count(*) FROM orders AS OF SYSTEM TIME follower_read_timestamp()"));
+        Assert.Equal(("30", 0), CostOf(Europe, "SELECT count(*) FROM orders AS OF SYSTEM TIME with_max_staleness('10s')"));
     }
 
     [Fact]
@@ -129,22 +130,25 @@ public sealed class SqlStoryTests
     }
 
     [Fact]
-    public void Queries_above_the_limits_of_a_node_are_refused()
+    public void Queries_above_the_limits_are_refused_and_other_callers_are_served()
     {
         Assert.Equal("54000", StateOf(_host.Query(1, "SELECT repeat('x', 100000) FROM generate_series(1, 1000)")));
         Assert.Equal("53200", StateOf(_host.Query(1, "SELECT count(DISTINCT repeat(n::text, 100000)) FROM generate_series(1, 1000) n")));
 
         _host.World.BesideMicrosMax = 20_000;
         var states = new List<string?>();
-        for (var i = 0; i <= RunningRequests.CountMax; i++)
+        var greedy = new RequestOptions(TimeSpan.FromSeconds(1)) { Source = new("greedy", null, null, null) };
+        for (var i = 0; i <= SharedLimit.RequestsOfCallerMax; i++)
         {
             _host.Begin(async () => states.Add(StateOf(await _host.StoreOf(new(1))!.ExecuteSqlAsync(
-                SqlHost.Database, new(Endless, []), ReadBound.Strong, new(TimeSpan.FromSeconds(1)), default))));
+                SqlHost.Database, new(Endless, []), ReadBound.Strong, greedy, default))));
         }
 
-        _host.RunUntil(() => states.Count > RunningRequests.CountMax, 60_000, "the queries have not ended");
-        Assert.Equal(["53000", "57014"], states.Distinct());
+        _host.RunUntil(() => states.Count > 0, 60_000, "no query was refused");
         Assert.Equal("1", _host.Query(1, "SELECT 1").Text());
+        _host.RunUntil(() => states.Count > SharedLimit.RequestsOfCallerMax, 60_000, "the queries have not ended");
+        Assert.Equal(["53000", "57014"], states.Distinct());
+        Ok(_host.Ask(1, store => store.ExecuteSqlAsync(SqlHost.Database, new("SELECT 1", []), ReadBound.Strong, greedy, default)));
     }
 
     private static string? StateOf(GeoResult<SqlResults> answer) => answer.Error?.Facts?[SqlFacts.State];
