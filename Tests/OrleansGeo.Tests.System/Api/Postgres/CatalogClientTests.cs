@@ -4,7 +4,7 @@ using OrleansGeo.Tests.Orleans.Clustering;
 
 namespace OrleansGeo.Tests.Api.Postgres;
 
-/// <summary>Tests the system tables with the queries that psql and Npgsql really send, on a silo process.</summary>
+/// <summary>Tests the system tables and COPY with the messages that psql and Npgsql really send, on a silo process.</summary>
 public sealed class CatalogClientTests(ReferenceServer server) : IClassFixture<ReferenceServer>, IDisposable
 {
     private const string Schema = """
@@ -24,7 +24,7 @@ public sealed class CatalogClientTests(ReferenceServer server) : IClassFixture<R
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public async Task Psql_describes_tables_as_on_PostgreSQL_and_Npgsql_loads_the_types()
+    public async Task Psql_and_Npgsql_describe_tables_as_on_PostgreSQL_and_copy_rows()
     {
         await using var reference = await ReferenceDatabase.CreateAsync(server.Connect(), Schema);
         var port = FreePorts.Next();
@@ -46,6 +46,32 @@ public sealed class CatalogClientTests(ReferenceServer server) : IClassFixture<R
         await using var command = source.CreateCommand("SELECT array_agg(indexname::text ORDER BY indexname) FROM pg_indexes");
         var names = (string[])(await command.ExecuteScalarAsync(TestContext.Current.CancellationToken))!;
         Assert.Equal(["by_guest", "rooms_label_key", "rooms_pkey"], names);
+        await CopyAsync(own, source);
+    }
+
+    // The rows go from psql into the table, through Npgsql into another, and back to psql.
+    private async Task CopyAsync(string connection, NpgsqlDataSource source)
+    {
+        const string Rows = "1,\"a,b\"\n2,é";
+        var (file, cancellation) = (Path.Combine(_folder.FullName, "stays.csv"), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(file, $"{Rows}\n", cancellation);
+        Assert.Equal("COPY 2", Psql(connection, $@"\copy ""Stays"" (""Id"", guest) FROM '{file}' csv"));
+        Psql(connection, "CREATE TABLE copies (id bigint PRIMARY KEY, guest text)");
+        await using var reading = await source.OpenConnectionAsync(cancellation);
+        await using var writing = await source.OpenConnectionAsync(cancellation);
+        await using (var export = await reading.BeginBinaryExportAsync("""COPY "Stays" ("Id", guest) TO STDOUT BINARY""", cancellation))
+        await using (var import = await writing.BeginBinaryImportAsync("COPY copies FROM STDIN BINARY", cancellation))
+        {
+            while (await export.StartRowAsync(cancellation) > 0)
+            {
+                await import.WriteRowAsync(
+                    cancellation, await export.ReadAsync<long>(cancellation), await export.ReadAsync<string>(cancellation));
+            }
+
+            await import.CompleteAsync(cancellation);
+        }
+
+        Assert.Equal(Rows, Psql(connection, @"\copy (SELECT * FROM copies ORDER BY id) TO stdout csv"));
     }
 
     private static string Psql(string connection, params string[] commands)
