@@ -59,6 +59,11 @@ internal sealed class ChildActions(ForeignKey key, string caller)
             return Map(_rows, child, WriteKind.Merge, child.Key, row, key.Columns);
         }
 
+        if (_layout.Regions is { IsComputed: true, IsInKey: true } rule)
+        {
+            row[rule.Position] = Datum.FromString(rule.Compute(row)!);
+        }
+
         int[] positions = _layout.Regions is { IsComputed: false, IsInKey: false } regions
             ? [.. _layout.ValuePositions, regions.Position]
             : _layout.ValuePositions;

@@ -48,13 +48,14 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         var (effects, losses) = (new List<RowEffect>(), new List<(ForeignKey Key, LostParent[] Parents)>());
 
         // Two keys may change one row in turn. Its children must follow both changes, so the writes of each action are a step of their own.
-        var steps = new Queue<(WriteBuffer Writes, int Depth)>();
-        TakeStep(depth: 0);
+        var steps = new Queue<(RowEffect[] Effects, int Depth)>();
+        await TakeStepAsync(depth: 0);
+        var own = effects.Count;
         while (steps.TryDequeue(out var step))
         {
             if (step.Depth > GeoLimits.CascadeDepthMax)
             {
-                return ForeignKeyFault.TooDeep(step.Writes.Unchecked[0].Cause);
+                return ForeignKeyFault.TooDeep(step.Effects[0].Cause);
             }
 
             // Replicas of this node answer at once. Without a pause, all steps would be one piece of work.
@@ -63,19 +64,17 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
                 await Task.Yield();
             }
 
-            var (view, isCostly) = (core.View, step.Writes.Unchecked.Count > RowsOnThreadMax);
-            var made = await core.RunAsync(isCostly, () => RowEffect.Of(step.Writes));
-            effects.AddRange(made);
-            foreach (var (key, parents) in await core.RunAsync(isCostly, () => LossesOf(view, made)))
+            var view = core.View;
+            foreach (var (key, parents) in await core.RunAsync(step.Effects.Length > RowsOnThreadMax, () => LossesOf(view, step.Effects)))
             {
                 key.AddTo(scope);
                 losses.Add((key, parents));
-                if (await ActAsync(scope, transaction, key, parents, caller) is { } refused)
+                if (await ActAsync(scope, transaction, (key, parents), effects.Skip(own), caller) is { } refused)
                 {
                     return refused;
                 }
 
-                TakeStep(step.Depth + 1);
+                await TakeStepAsync(step.Depth + 1);
             }
         }
 
@@ -89,12 +88,14 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
         return effects.Count == 0 ? null : await RequireParentsAsync(scope, transaction, effects);
 
-        void TakeStep(int depth)
+        async ValueTask TakeStepAsync(int depth)
         {
-            if (!transaction.Writes.Unchecked.IsEmpty)
+            if (transaction.Writes is { Unchecked.IsEmpty: false } writes)
             {
-                steps.Enqueue((transaction.Writes, depth));
-                transaction.Writes = transaction.Writes.With([]);
+                var made = await core.RunAsync(writes.Unchecked.Count > RowsOnThreadMax, () => RowEffect.Of(writes));
+                transaction.Writes = writes.With([]);
+                effects.AddRange(made);
+                steps.Enqueue((made, depth));
             }
         }
     }
@@ -109,8 +110,10 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
     // All children are found before the first is changed, because one parent may have taken the values of another.
     private async Task<ForeignKeyFault?> ActAsync(
-        RequestState scope, OpenTransaction transaction, ForeignKey key, LostParent[] lost, string caller)
+        RequestState scope, OpenTransaction transaction, (ForeignKey Key, LostParent[] Parents) loss, IEnumerable<RowEffect> earlier,
+        string caller)
     {
+        var (key, lost) = loss;
         var parents = Array.FindAll(lost, parent => parent.ActionOf(key) is ForeignKeyAction.Cascade or ForeignKeyAction.SetNull);
         if (parents.Length == 0)
         {
@@ -123,6 +126,11 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         if ((error ?? (children.Count > transaction.Limits.RowsMax ? TooManyRows(transaction) : null)) is { } unread)
         {
             return ForeignKeyFault.Of(key, unread, parents[0].Cause);
+        }
+
+        if (children.Count > 0 && Array.Exists(lost, static parent => parent.Next is not null))
+        {
+            await core.RunAsync(transaction.Writes.Count > RowsOnThreadMax, () => MovedChildren.RemoveFrom(children, key, lost, earlier));
         }
 
         if (await core.RunAsync(children.Count > RowsOnThreadMax, () => actions.Add(children)) is { } invalid)

@@ -43,6 +43,9 @@ internal sealed record RowEffect(RowLocations Row, Datum[]? Before, Datum[]? Aft
     /// <summary>The row that <see cref="Before"/> has become, under whichever key; null if it was deleted.</summary>
     public Datum[]? Successor { get; init; }
 
+    /// <summary>The key of <see cref="Successor"/>.</summary>
+    public ImmutableArray<Datum> SuccessorKey { get; init; } = Row.Key;
+
     /// <summary>Returns the effects of the unchecked writes, in the order in which their rows were first written.</summary>
     public static RowEffect[] Of(WriteBuffer writes)
     {
@@ -52,19 +55,16 @@ internal sealed record RowEffect(RowLocations Row, Datum[]? Before, Datum[]? Aft
                 new RowEffect(same.First().Row, same.First().Before, Current(writes, same.First().Row), same.Last().Cause)),
         ];
         var after = effects.ToDictionary(static effect => effect.Row.Name, static effect => effect.After);
-        var (successors, taken) = (new Dictionary<Key, Key>(), new HashSet<Key>());
+        var (successors, taken) = (new Dictionary<Key, RowLocations>(), new HashSet<Key>());
         foreach (var write in writes.Unchecked.Where(static write => write.Replaces is not null))
         {
-            successors[write.Replaces!.Value] = write.Row.Name;
+            successors[write.Replaces!.Value] = write.Row;
             taken.Add(write.Row.Name);
         }
 
-        return Array.ConvertAll(effects, effect => effect with
-        {
-            Successor = successors.TryGetValue(effect.Row.Name, out var name) ? after[name]
-                : taken.Contains(effect.Row.Name) ? null
-                : effect.After,
-        });
+        return Array.ConvertAll(effects, effect => successors.TryGetValue(effect.Row.Name, out var next)
+            ? effect with { Successor = after[next.Name], SuccessorKey = next.Key }
+            : effect with { Successor = taken.Contains(effect.Row.Name) ? null : effect.After });
     }
 
     /// <summary>Returns the values that the row had in some columns, if it has lost them; else null.</summary>

@@ -219,6 +219,39 @@ public sealed class ForeignKeyPathTests
         Assert.Equal("7 1 2; 8 2 2", _family.Run($"SELECT id, a - {shift}, b - {shift} FROM notes ORDER BY id"));
     }
 
+    [Theory]
+    [Long]
+    [InlineData("UPDATE tenants SET id = id + 1", "10 2; 20 3")]
+    [InlineData("WITH gone AS (DELETE FROM tenants WHERE id = 2) UPDATE tenants SET id = 2 WHERE id = 1", "10 2")]
+    public void A_child_of_two_keys_with_a_common_column_moves_once(string change, string tasks)
+    {
+        const string Cascades = "ON UPDATE CASCADE ON DELETE CASCADE";
+        _family.Run($"""
+            CREATE TABLE tenants (id int PRIMARY KEY);
+            CREATE TABLE projects (t int REFERENCES tenants {Cascades}, p int, PRIMARY KEY (t, p));
+            CREATE TABLE tasks (
+                id int PRIMARY KEY, t int REFERENCES tenants {Cascades}, p int, FOREIGN KEY (t, p) REFERENCES projects {Cascades});
+            INSERT INTO tenants VALUES (1), (2); INSERT INTO projects VALUES (1, 1), (2, 1); INSERT INTO tasks VALUES (10, 1, 1), (20, 2, 1)
+            """);
+        _family.Run(change);
+        Assert.Equal(tasks, _family.Run("SELECT id, t FROM tasks ORDER BY id"));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("region, code, id")]
+    [InlineData("code, id")]
+    [InlineData("id")]
+    public void A_child_that_follows_its_parent_gets_its_computed_region(string key) => Assert.Equal("US us-east1", _family.Run($"""
+        CREATE TABLE countries (code text PRIMARY KEY);
+        CREATE TABLE shops (
+            id int, code text NOT NULL REFERENCES countries ON UPDATE CASCADE,
+            region text AS (CASE WHEN code = 'DE' THEN 'europe-west1' ELSE 'us-east1' END) STORED, PRIMARY KEY ({key})
+        ) LOCALITY REGIONAL BY ROW AS region;
+        INSERT INTO countries VALUES ('DE'); INSERT INTO shops (id, code) VALUES (1, 'DE');
+        UPDATE countries SET code = 'US'; SELECT code, region FROM shops
+        """));
+
     [Fact]
     [Long]
     public void A_deletion_by_a_filter_commits_large_cascades_in_parts()
