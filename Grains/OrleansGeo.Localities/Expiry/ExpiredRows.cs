@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace OrleansGeo.Localities;
 
 /// <summary>
@@ -21,10 +19,6 @@ internal static class ExpiredRows
     /// <summary>Test builds only: a strong read of a global table reports a row as missing that other regions may still return.</summary>
     public const string BugLeavesGlobal = "expiry.leaves-global";
 
-    /// <summary>True if a request, which is null unless it is strong, removes the expired rows that it meets in a table.</summary>
-    public static bool AreRemovedBy([NotNullWhen(true)] RequestState? strong, TableInfo table) =>
-        strong is not null && (strong.RemovesAllExpired || table.Spec.Locality is TableLocality.Global);
-
     /// <summary>Returns a stored row as a read at a timestamp sees it.</summary>
     /// <param name="strong">The request, if the read is strong; else null.</param>
     /// <param name="table">The table of the row.</param>
@@ -37,7 +31,7 @@ internal static class ExpiredRows
             return row;
         }
 
-        if (AreRemovedBy(strong, table) && !PlantedBug.Is(BugLeavesGlobal))
+        if (strong is not null && table.Spec.Locality is TableLocality.Global && !PlantedBug.Is(BugLeavesGlobal))
         {
             (strong.RowsToRemove ??= []).Add((table, row.Key));
         }

@@ -96,6 +96,9 @@ internal sealed class ScanPageBuilder
     /// <summary>The page also takes expired rows that are still stored. Only for a scan without an index.</summary>
     public bool IncludesExpired { get; set; }
 
+    /// <summary>If set, it gets the keys of the expired rows that the page leaves out, and the caller removes these.</summary>
+    public List<Key>? Expired { get; set; }
+
     /// <summary>Called with each stored row, or entry of the index, that the page takes.</summary>
     public Action<FoundValue>? OnTaken { get; set; }
 
@@ -208,8 +211,8 @@ internal sealed class ScanPageBuilder
     public bool HasEntry(FoundValue row, Key entry) => row.Value is not null && _index!.EntryOf(row).Key == entry;
 
     /// <summary>
-    /// Shortens the answer of a range, so that a strong scan has about one batch of expired rows to remove before it answers.
-    /// Returns the rows that stay, and the part of the span after them.
+    /// Shortens the answer of a range, so that a strong scan of a global table has about one batch of expired rows to remove before it
+    /// answers. Returns the rows that stay, and the part of the span after them.
     /// </summary>
     /// <param name="strong">The request, if the scan is strong; else null.</param>
     /// <param name="answer">The rows, or entries of the index, and the part of the span that was not read.</param>
@@ -220,7 +223,7 @@ internal sealed class ScanPageBuilder
         RequestState? strong, (ImmutableArray<FoundValue> Rows, KeySpan? Resume) answer, KeySpan span, HlcTimestamp at,
         Dictionary<Key, FoundValue>? indexedRows = null)
     {
-        if (_layout.Expiry is not { } expiry || !ExpiredRows.AreRemovedBy(strong, _table) || IncludesExpired)
+        if (strong is null || _layout.Expiry is not { } expiry || _table.Spec.Locality is not TableLocality.Global || IncludesExpired)
         {
             return answer;
         }
@@ -250,7 +253,8 @@ internal sealed class ScanPageBuilder
             return rows;
         }
 
-        var left = rows.RemoveAll(row => ExpiredRows.Visible(strong, _table, row, at).Value is null);
+        var left = rows.RemoveAll(row => ExpiredRows.Visible(Expired is null ? strong : null, _table, row, at).Value is null);
+        Expired?.AddRange(rows.Select(static row => row.Key).Except(left.Select(static row => row.Key)));
         _examined += rows.Length - left.Length;
         _expired += rows.Length - left.Length;
         return left;

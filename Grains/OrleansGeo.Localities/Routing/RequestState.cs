@@ -28,7 +28,6 @@ internal sealed class RequestState
     private GeoError? _lastError;
     private (HlcTimestamp Seen, string Text) _token;
     private int _calls;
-    private bool _removesAllExpired;
 
     public RequestState(
         IGatewayHost host, RequestOptions options, HlcTimestamp session, CancellationToken cancellation, TimeSpan waited = default)
@@ -103,13 +102,6 @@ internal sealed class RequestState
     {
         get => _whole._rowsToRemove;
         set => _whole._rowsToRemove = value;
-    }
-
-    /// <summary>It removes the expired rows that it meets in any table, because it empties tables. All parts share it.</summary>
-    public bool RemovesAllExpired
-    {
-        get => _whole._removesAllExpired;
-        set => _whole._removesAllExpired = value;
     }
 
     /// <summary>The error of the last call to a range that ended without an outcome; null if there was none. All parts share it.</summary>

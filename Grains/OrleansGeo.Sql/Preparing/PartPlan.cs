@@ -28,7 +28,7 @@ internal sealed class PartPlan
         UsesSequences = Queries.Any(static query => query.UsesSequences);
         SetsSequences = Queries.Any(static query => query.SetsSequences);
         LocksRows = Queries.Any(static query => query.LocksRows);
-        Truncates = Queries.Any(static query => query.Truncates);
+        Truncated = TablesOf(Queries.Where(static query => query.Truncates));
         NeedsPresent = FirstWritten is not null || UsesSequences || LocksRows;
         ReadsDefinitions = Queries.Any(static query => query.ReadsDefinitions);
         IsLight = !ReadsDefinitions && PlanWeight.AreLight(Queries);
@@ -61,7 +61,7 @@ internal sealed class PartPlan
     /// <summary>True if a statement has FOR UPDATE or FOR SHARE.</summary>
     public bool LocksRows { get; }
 
-    public bool Truncates { get; }
+    public ImmutableArray<TableInfo> Truncated { get; }
 
     /// <summary>True if the statements cannot run on stale rows.</summary>
     public bool NeedsPresent { get; }

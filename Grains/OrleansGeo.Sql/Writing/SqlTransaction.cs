@@ -17,6 +17,7 @@ internal sealed class SqlTransaction : IStoreReads
     private readonly OpenReads _reads;
     private readonly OpenTransaction _state;
     private readonly string _caller;
+    private readonly ImmutableArray<TableInfo> _truncated;
     private bool _mayLeave;
 
     /// <summary>Begins an attempt.</summary>
@@ -32,11 +33,10 @@ internal sealed class SqlTransaction : IStoreReads
     {
         (_core, _rows, _scope, _caller, _mayLeave) = (run.Core, run.Rows, run.Scope, run.Prepared.Plan.CallerRegion, run.MayLeave);
         IsBlind = state.MayAssume && run.Prepared.Plan.IsBlindUpdate;
-        (_reads, _state) = (new(_core, _rows.TransactionReads), state);
+        (_reads, _state, _truncated) = (new(_core, _rows.TransactionReads), state, run.Prepared.Plan.Truncated);
 
         // The ranges refuse the versions to which the statements were bound, if newer ones mean something else.
         (_scope.Tables, _scope.ReliesOnSchema) = (_state.Tables, true);
-        _scope.RemovesAllExpired |= run.Prepared.Plan.Truncates;
         foreach (var table in run.Prepared.Plan.Tables)
         {
             _scope.AddTable(table);
@@ -194,6 +194,9 @@ internal sealed class SqlTransaction : IStoreReads
         Check(ScanPageBuilder.TryPlan(table, new(table.Database, table.Spec.Name), scan, _core.Host, out var page, out var span, out _)
             ?? (_state.ReadAt < page.ReadableFrom ? OpenTransactionErrors.Conflict("an index is newer than the transaction") : null));
         page.IsTimeUp = () => HasReadTooMuch || _scope.IsOver;
+
+        // A later rule of expiry would show the expired rows that TRUNCATE leaves.
+        page.Expired = table.Spec.Expiry is not null && _truncated.Any(one => one.Id == table.Id) ? [] : null;
         return (page, span);
     }
 
@@ -203,6 +206,12 @@ internal sealed class SqlTransaction : IStoreReads
         var open = new OpenScans(_core, _reads) { BeforeLookUp = locks is null ? null : rows => locks.LockCandidatesAsync(_scope, rows) };
         var (left, error) = await open.ScanAsync(_scope, _state, scans);
         Check(error ?? (_scope.IsOver ? SqlErrors.OutOfTime : null));
+        foreach (var (page, _) in scans.Where(static scan => scan.Page.Expired is [_, ..]))
+        {
+            Check(await new OpenWriter(_core, _reads, _rows.Reads).RemoveExpiredAsync(_scope, _state, page.Table, page.Expired!)
+                ?? _state.Limits.Check(_state.Writes));
+        }
+
         return [.. scans.Zip(left, (scan, rest) => scan.Page.End(rest, _state.ReadAt ?? HlcTimestamp.Zero))];
     }
 

@@ -159,13 +159,15 @@ public sealed class ExpiryTests
     [Long]
     [InlineData("regional")]
     [InlineData("by-row")]
+    [InlineData("global")]
     public void Truncate_leaves_no_expired_rows_that_a_later_rule_could_show(string locality)
     {
         var story = new ExpiryStory(locality, isIndexed: true, expiry: null);
         story.WriteAll(Enumerable.Range(0, 450).Select(i => Row($"r{i:D4}", $"v{i}", i % 10 > 0 ? story.NowMs + 1_500 : null)));
         story.SetExpiry(AtUntil);
         story.Host.RunUntil(() => story.Read("r0449").Error is not null, 5_000, "the rows do not expire");
-        Ok(story.Host.Query(1, "TRUNCATE items"));
+        var session = new SqlClientSession(story.Host, 1);
+        Assert.Equal(("BEGIN; TRUNCATE TABLE", "COMMIT"), (session.Run("BEGIN; TRUNCATE items"), session.Run("COMMIT")));
         story.SetExpiry(null);
         Assert.Empty(story.Scan(All));
     }

@@ -32,6 +32,20 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
         }
     }
 
+    /// <summary>Deletes those of some stored rows of a table that are expired, with their index entries.</summary>
+    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, OpenTransaction transaction, TableInfo table, List<Key> places)
+    {
+        var rows = places.Distinct().ToDictionary(static key => key, key => (table.Spec.Name, RowMapper.KeyOf(key)));
+        try
+        {
+            return await ApplyWithoutExpiredAsync(scope, transaction, async () => (await reads.ReadAsync(scope, transaction, rows)).Error);
+        }
+        finally
+        {
+            transaction.ExpiredInStep = null;
+        }
+    }
+
     // A transaction runs one step at a time, so another thread may work on it while the step waits.
     private static bool AreCostly(StepWrite[] writes) =>
         writes.Length > 1 && Array.Exists(writes, static one => RowLayout.Of(one.Row.Table).Constraints.IsResultCostly(one.Write));
