@@ -16,13 +16,16 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
     private readonly HashSet<string> _skipped = [];
 
     private bool _hasChanged;
+    private bool _isInLastStep;
 
     public async Task RunAsync()
     {
         for (var i = 0; i < plan.Steps.Count; i++)
         {
+            _isInLastStep = i == plan.Steps.Count - 1;
             if (await RunAsync(plan.Steps[i], $"{i}") is { } failure)
             {
+                _isInLastStep = false;
                 var isReverted = await RevertAsync(i);
                 await AnnounceAsync();
                 throw isReverted ? failure : new(failure.State, $"{failure.Message}; {Partly}", failure.Offset);
@@ -163,8 +166,9 @@ internal sealed class PlanRun(GatewayServices core, StoreCalls calls, RequestSta
             if (await core.AwaitViewAsync(scope, core.View.Applied.Next) is not null)
             {
                 throw Unknown(
-                    $"the time of the request is over, but the operation {begun.Id} continues ({begun.What}); watch the operation, "
-                    + "or repeat the request with the same idempotency key", begun.Id);
+                    $"the request has ended, but the operation {begun.Id} continues ({begun.What}); "
+                    + (_isInLastStep ? "watch the operation" : $"{Partly}, and its later steps will not run; check the table")
+                    + (scope.IdempotencyKey is null ? "" : ", or repeat the request with the same idempotency key"), begun.Id);
             }
         }
 

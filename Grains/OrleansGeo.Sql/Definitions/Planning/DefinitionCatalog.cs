@@ -57,6 +57,9 @@ internal sealed class DefinitionCatalog
 
     public bool HasRelation(string name) => HasTable(name) || _owners.Contains(name);
 
+    public bool HasUnfinishedUniqueIndex(string name) => _owners[name].Any(table =>
+        RowLayout.Of(_infos[table.Name]).IndexOf(name) is { Spec.Unique: true, State.Phase: not IndexPhase.Ready });
+
     /// <summary>Returns the tables that have an index or primary key with a name. REST and the SDK can create several.</summary>
     public IEnumerable<TableSpec> OwnersOf(string index) => _owners[index];
 

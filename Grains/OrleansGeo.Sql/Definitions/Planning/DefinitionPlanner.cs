@@ -116,13 +116,20 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
         {
             steps.AddIndex(steps.Table.IndexOf(create.Index));
         }
+        else if (catalog.HasUnfinishedUniqueIndex(name.Text))
+        {
+            throw new SqlException(
+                SqlStates.ObjectInUse, $"the unique index \"{name.Text}\" is being built or removed; wait for its operation", name.Offset);
+        }
         else if (catalog.HasRelation(name.Text))
         {
             plan.Skip(isExcused: true, DefinitionCatalog.Exists(name));
         }
         else
         {
-            steps.AddIndex(steps.Table.IndexOf(create.Index), DefinitionPlan.Excuse(true, "index-exists", DefinitionCatalog.Exists(name)));
+            // The build of another request may still find duplicates.
+            var excuse = DefinitionPlan.Excuse(create.Index.Form == IndexForm.Index, "index-exists", DefinitionCatalog.Exists(name));
+            steps.AddIndex(steps.Table.IndexOf(create.Index), excuse);
         }
     }
 

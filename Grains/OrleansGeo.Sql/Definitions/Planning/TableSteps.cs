@@ -153,6 +153,10 @@ internal sealed class TableSteps(TableDraft table, DefinitionPlan plan)
             plan.Add(StepOf(new TableAlteration.AllowNull(name)) with { Undo = NotNullOf(name) });
             table.SetColumn(column with { Nullable = true });
         }
+        else if (Before.IndexOf(name) is >= 0 and var position && Before.HistoryOf(position)?.NullCheck is not null)
+        {
+            plan.Add(StepOf(new TableAlteration.AllowNull(name)));
+        }
     }
 
     public void AddIndex(IndexSpec index, (string Code, string Notice)? excuse = null)
