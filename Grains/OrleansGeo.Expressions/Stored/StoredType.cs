@@ -44,6 +44,12 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     /// <summary>Returns the least stored value that SQL sees as equal to this one, or null. It applies no modifiers.</summary>
     public Datum? TryStore(SqlValue value) => DatumOf(value) is { } stored && Allows(stored) ? stored : null;
 
+    /// <summary>Returns a literal as a column stores it. A client sends a float as a double, with more digits than a real has.</summary>
+    public Datum AsStored(Datum literal) =>
+        Sql.Kind == TypeKind.Real && literal.Type == DatumType.Float64 && literal.AsFloat64() is var number && (float)number == number
+            ? DatumOf(SqlValue.Double(number)) ?? literal
+            : literal;
+
     /// <summary>False for a long decimal or an infinity, unless the type is declared.</summary>
     public bool Allows(Datum value) => IsDeclared || !value.NeedsDeclaredType;
 

@@ -37,8 +37,9 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
             return new(new(0, condition.Operator, default, default), [], [.. condition.Operands.Select(one => Of(layout, one, sourceOf))]);
         }
 
-        var (id, missing) = sourceOf(layout.PositionOf(condition.Column));
-        return new(new(id, condition.Operator, condition.Literal, missing), condition.Path, []);
+        var position = layout.PositionOf(condition.Column);
+        var (id, missing) = sourceOf(position);
+        return new(new(id, condition.Operator, layout.Types[position].AsStored(condition.Literal), missing), condition.Path, []);
     }
 
     /// <summary>Returns the same check with the value of a column that rows do not store.</summary>
