@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -13,6 +14,9 @@ namespace OrleansGeo.Api.Postgres;
 internal sealed partial class PostgresServer
 {
     private static readonly TimeSpan s_lastMessageTimeout = TimeSpan.FromSeconds(1);
+
+    private static readonly GeoError s_stops =
+        PostgresError.Of(PostgresError.AdminShutdown, "terminating connection because this node stops; connect again");
 
     private readonly IServiceProvider _services;
     private readonly IGeoStore _store;
@@ -38,6 +42,7 @@ internal sealed partial class PostgresServer
     /// <summary>Serves a connection. The function returns the current certificate; it is null for a port without TLS.</summary>
     public async Task ServeAsync(ConnectionContext connection, Func<SslServerAuthenticationOptions>? tls)
     {
+        EnableKeepAlive(connection.Features.Get<IConnectionSocketFeature>()?.Socket);
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
         using var stopped = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
         using var abandoned = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
@@ -68,6 +73,25 @@ internal sealed partial class PostgresServer
         }
     }
 
+    // The machine of a client may fail without closing its connection, which would keep its LOCK TABLE. This ends it after two minutes.
+    private static void EnableKeepAlive(Socket? socket)
+    {
+        try
+        {
+            if (socket is { ProtocolType: ProtocolType.Tcp })
+            {
+                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 10);
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 6);
+            }
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            // The first read reports that the client has left.
+        }
+    }
+
     // Returns the error that has ended the connection.
     private async Task<GeoError?> RunAsync(
         ConnectionContext connection, PostgresTransport transport, Func<SslServerAuthenticationOptions>? tls, CancellationToken stopping,
@@ -91,7 +115,7 @@ internal sealed partial class PostgresServer
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            return PostgresError.Of(PostgresError.AdminShutdown, "terminating connection because this node stops; connect again");
+            return s_stops;
         }
         catch (Exception bug) when (bug is not (IOException or OperationCanceledException or AuthenticationException))
         {
@@ -138,6 +162,10 @@ internal sealed partial class PostgresServer
         {
             transport.Writer.BackendKeyData(key.ProcessId, key.Secret);
             await new MessageLoop(transport.Reader, transport.Writer, session, caller, _limits).RunAsync(stopping, stopped);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            throw new ConnectionEndedException(session.Report(s_stops));
         }
         finally
         {

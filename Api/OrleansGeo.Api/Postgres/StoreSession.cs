@@ -7,6 +7,8 @@ namespace OrleansGeo.Api.Postgres;
 /// <summary>Sends the commands of a connection to the store, and keeps the session between them.</summary>
 internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller caller, string database, SqlSession start)
 {
+    private const string Cancelled = "canceling statement due to user request";
+
     private readonly Lock _lock = new();
     private RequestOptions _options = new(TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax)) { Source = caller.Source };
     private SqlSession _session = start;
@@ -15,6 +17,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     // It has no timer and no wait handle, so it needs no disposal.
     private CancellationTokenSource? _running;
     private bool _isAbandoned;
+
+    // A cancel request may arrive between two pieces of a result. It holds until the next batch.
+    private volatile bool _isCancelled;
 
     public SqlSessionStatus Status => _session.Status;
 
@@ -43,8 +48,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         var refusal = caller.BeginRequest();
         try
         {
-            // A caller above its limit can still end its transactions.
-            return refusal is null || commands is [] || (commands is [var only] && TransactionControl().IsMatch(only.Text))
+            // A caller above its limit can still end its transactions, and return connections to its pool.
+            return refusal is null || commands is [] || IsReset(commands)
+                || (commands is [var only] && TransactionControl().IsMatch(only.Text))
                 ? await SendAsync(NewBatch(commands, endsImplicitBlock))
                 : await RefuseAsync(commands, refusal);
         }
@@ -76,14 +82,20 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         }
     }
 
-    /// <summary>Returns the next piece of a large result, or ends its query.</summary>
-    public async Task<GeoResult<SqlResult>> FetchAsync(ImmutableArray<byte> stream, bool ends)
+    /// <summary>Returns the next piece of a large result. The earlier ones must be written.</summary>
+    public async Task<GeoResult<SqlResult>> FetchAsync(ImmutableArray<byte> stream)
     {
         caller.CheckCredential();
-        var piece = EndCall(await store.FetchSqlRowsAsync(database, stream, ends, _options, BeginCall()));
+        caller.Hold(0);
+        var piece = _isCancelled ? new(null, PostgresError.Of(PostgresError.QueryCanceled, Cancelled), ResponseMeta.Local())
+            : EndCall(await store.FetchSqlRowsAsync(database, stream, false, _options, BeginCall()));
         caller.CountAnswer(new(_session, [new(piece.IsOk ? [piece.Value] : [])]));
         return piece;
     }
+
+    /// <summary>Ends the query of a large result, if it still runs.</summary>
+    public Task EndStreamAsync(ImmutableArray<byte> stream) =>
+        store.FetchSqlRowsAsync(database, stream, true, RequestOptions.Default, default);
 
     /// <summary>Makes the open transaction fail, after an error that no statement has caused.</summary>
     public async Task FailBlockAsync()
@@ -101,6 +113,9 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
                 : _session with { Block = null, Settings = block.SettingsBefore },
             []));
     }
+
+    /// <summary>See <see cref="SqlBlock.Report"/>.</summary>
+    public GeoError Report(GeoError error) => _session.Block?.Report(error, PostgresError.StateOf(error)) ?? error;
 
     /// <summary>Rolls the open transaction back, when the connection has ended.</summary>
     public Task RollBackAsync() => _session.Block is null
@@ -120,6 +135,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     {
         lock (_lock)
         {
+            _isCancelled = true;
             _ = _running?.CancelAsync();
         }
     }
@@ -133,6 +149,8 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
             _ = _running?.CancelAsync();
         }
     }
+
+    private static bool IsReset(ImmutableArray<SqlCommand> commands) => commands is [var only] && Reset().IsMatch(only.Text);
 
     private SqlBatch NewBatch(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock = true) => new(_session, commands)
     {
@@ -163,6 +181,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     private async ValueTask<SqlBatchAnswer> SendAsync(SqlBatch batch)
     {
+        _isCancelled = false;
         var cancellation = BeginCall();
         var result = EndCall(await store.ExecuteSqlBatchAsync(database, batch, _options, cancellation));
         if (result.IsOk)
@@ -171,7 +190,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
             // The store has one error for a deadline and for a cancellation.
             return Accept(cancellation.IsCancellationRequested && result.Value.Error is { Kind: GeoErrorKind.DeadlineExceeded } error
-                ? result.Value with { Error = error with { Detail = "canceling statement due to user request" } }
+                ? result.Value with { Error = error with { Detail = Cancelled } }
                 : result.Value);
         }
 
@@ -183,6 +202,13 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     private async Task<SqlBatchAnswer> RefuseAsync(ImmutableArray<SqlCommand> commands, GeoError error)
     {
+        // A pool sends the next statement without waiting for the reset, and reports this error for it. So that must not run.
+        if (IsReset(commands))
+        {
+            throw new ConnectionEndedException(error);
+        }
+
+        error = Report(error);
         await FailBlockAsync();
 
         // Drivers send statements without waiting for the answer to BEGIN. These must not commit one by one.
@@ -200,6 +226,12 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         _reported = answer.Reported.IsEmpty ? _reported : _reported.SetItems(answer.Reported);
         return answer;
     }
+
+    [GeneratedRegex(
+        @"^(?>\s*(?:discard \w+|(?:reset|close|deallocate) all|unlisten \*|set session authorization default"
+        + @"|select pg_advisory_unlock_all\(\))\s*(?:;|$))+\s*$",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Reset();
 
     [GeneratedRegex(@"^\s*(?:begin|start)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Begin();

@@ -21,30 +21,37 @@ internal static class StreamedResults
             writer.CopyOutResponse(copy);
         }
 
-        while (true)
+        try
         {
-            var rows = piece.Encoded!;
-            var count = (int)Math.Min(left, rows.Messages.Length);
-            await writer.WriteRowsAsync(rows, 0, count);
-            if ((left -= count) == 0)
+            while (true)
             {
-                writer.PortalSuspended();
-                return (true, rows.Rest.IsEmpty ? null : (await session.FetchAsync(rows.Rest, ends: true)).Error);
-            }
+                var rows = piece.Encoded!;
+                var count = (int)Math.Min(left, rows.Messages.Length);
+                await writer.WriteRowsAsync(rows, 0, count);
+                if ((left -= count) == 0)
+                {
+                    writer.PortalSuspended();
+                    return (true, null);
+                }
 
-            if (rows.Rest.IsEmpty)
-            {
-                writer.WriteEnd(piece, sent: 0);
-                return (false, null);
-            }
+                if (rows.Rest.IsEmpty)
+                {
+                    writer.WriteEnd(piece, sent: 0);
+                    return (false, null);
+                }
 
-            var next = await session.FetchAsync(rows.Rest, ends: false);
-            if (!next.IsOk)
-            {
-                return (false, next.Error);
-            }
+                var next = await session.FetchAsync(rows.Rest);
+                if (!next.IsOk)
+                {
+                    return (false, next.Error);
+                }
 
-            piece = next.Value;
+                piece = next.Value;
+            }
+        }
+        finally
+        {
+            await (piece.Encoded!.Rest is { IsEmpty: false } rest ? session.EndStreamAsync(rest) : Task.CompletedTask);
         }
     }
 }

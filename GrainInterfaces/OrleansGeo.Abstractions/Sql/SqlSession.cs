@@ -79,6 +79,19 @@ internal sealed record SqlBlock(long BeganUnixMs, ImmutableSortedDictionary<stri
 
     /// <summary>Null unless it has executed LOCK TABLE.</summary>
     public SqlTableLocks? TableLocks { get; init; }
+
+    /// <summary>
+    /// Returns an error with a SQLSTATE as the client must see it. Clients repeat the whole block after a conflict, a limit, a lock or a
+    /// lost node. After a change of the schema, they would then write twice.
+    /// </summary>
+    public GeoError Report(GeoError error, string state) =>
+        HasDefined && state is "40001" or "40P01" or ['5', '3', ..] or "55P03" or "55006" or ['5', '7', 'P', ..]
+            ? error with
+            {
+                Detail = $"{error.Detail}; but the statements up to the last change of the schema stay",
+                Facts = (error.Facts ?? ImmutableSortedDictionary<string, string>.Empty).SetItem(SqlFacts.State, "40003"),
+            }
+            : error;
 }
 
 /// <summary>The locks of tables of a block.</summary>

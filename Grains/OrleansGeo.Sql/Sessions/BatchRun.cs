@@ -80,7 +80,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
 
         if (await RunQueuedAsync())
         {
-            _results.Fail(index, error);
+            _results.Fail(index, Reported(error));
         }
     }
 
@@ -248,12 +248,7 @@ internal sealed class BatchRun(SqlServices sql, RequestState scope, ExecuteSqlBa
         return error is null;
     }
 
-    // A client repeats the whole block after 40001 or 40P01, and would then write twice.
-    private GeoError Reported(GeoError error) => _state.Block.HasDefined && SqlErrors.IsRollback(error)
-        ? SqlErrors.WithState(
-            error with { Detail = $"{error.Detail}; but the statements up to the last change of the schema stay" },
-            SqlStates.OutcomeUnknown)
-        : error;
+    private GeoError Reported(GeoError error) => _state.Session.Block?.Report(error, SqlErrors.State(SqlErrors.WithState(error))!) ?? error;
 
     private async Task<SqlResult> EndBlockAsync(bool isCommitted)
     {

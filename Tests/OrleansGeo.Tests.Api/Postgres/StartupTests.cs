@@ -6,6 +6,7 @@ using OrleansGeo.Api.Access;
 using OrleansGeo.Api.Access.Callers;
 using OrleansGeo.Api.Observability;
 using OrleansGeo.Api.Postgres;
+using OrleansGeo.Requests;
 using OrleansGeo.Security;
 using OrleansGeo.Silo;
 using OrleansGeo.Tests.Api.Access;
@@ -132,6 +133,49 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
         Assert.Equal("ERROR 53000, ready E", await client.Query("SELECT 1").ReadAsync());
         Assert.Equal("ERROR 53000, ready E", await client.Query("ROLLBACK; SELECT 1").ReadAsync());
         Assert.Equal("ROLLBACK, ready I", await client.Query("ROLLBACK").ReadAsync());
+    }
+
+    [Theory]
+    [InlineData("DISCARD ALL")]
+    [InlineData("SET SESSION AUTHORIZATION DEFAULT;RESET ALL;CLOSE ALL")]
+    public async Task Statement_behind_the_reset_of_a_pool_never_runs_after_its_refusal(string reset)
+    {
+        var key = _keys.Add("slow", ["read:shop"], ["requests-per-second=1"]);
+        await using var host = await StartWithKeysAsync(new HandTime());
+        await using var client = await SignInAsync(host, key);
+        Assert.Equal("empty, ready I", await client.Query("").ReadAsync());
+        Assert.DoesNotContain("ERROR", await client.Query(reset).ReadAsync(), StringComparison.Ordinal);
+        host.Intercept = static (_, _) => Task.FromResult<GeoError?>(new(GeoErrorKind.Overloaded, "overloaded", "full"));
+        Assert.Equal("FATAL 53000, closed", await client.Query(reset).ReadAsync());
+    }
+
+    [Fact]
+    [Long]
+    public async Task Large_result_counts_only_with_its_current_piece_and_can_be_cancelled()
+    {
+        await using var host = await PostgresHost.StartAsync(
+            shop, static services => services.AddSingleton(new CallerLimits { BytesMax = 8 << 20 }));
+        await using var reader = await host.ConnectAsync();
+        await using var other = await host.ConnectAsync();
+        var (pieces, answered) = (0, "");
+        host.Intercept = async (request, _) =>
+        {
+            if (request is FetchSqlRows && ++pieces == 12)
+            {
+                answered = await other.Query("").ReadAsync();
+            }
+
+            return null;
+        };
+        reader.Query("SELECT repeat('x', 10000) FROM generate_series(1, 2000)");
+        Assert.EndsWith("SELECT 2000, ready I", await reader.ReadAsync(), StringComparison.Ordinal);
+        Assert.Equal("empty, ready I", answered);
+
+        // The client reads nothing yet, so the node is writing rows when the request arrives.
+        await reader.Query("SELECT repeat('x', 10000) FROM generate_series(1, 20000)").ReadAsync(2);
+        await using var canceller = await RawClient.OpenAsync(host.Port);
+        await canceller.Packet(RawClient.CancelCode, reader.Key.ProcessId, reader.Key.Secret).ReadAsync();
+        Assert.EndsWith("ERROR 57014, ready I", await reader.ReadAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -119,6 +119,16 @@ public sealed class SqlSessionTests
     }
 
     [Fact]
+    [Long]
+    public void An_error_after_a_change_of_the_schema_invites_no_repetition()
+    {
+        Ok(_host.Query(1, Insert(1)));
+        Assert.Null(new SqlClientSession(_host, 1).Query("BEGIN; SELECT FROM items FOR UPDATE").State);
+        Assert.Equal("40003", _far.Query($"BEGIN; {Insert(2)}; CREATE TABLE other (); SELECT FROM items FOR UPDATE NOWAIT").State);
+        Assert.Equal("1; 2", Stored());
+    }
+
+    [Fact]
     [ShowsPlantedBug(SessionTransaction.BugLostCommitIsRollback, "a commit without an answer was reported as")]
     public void A_lost_node_gives_a_rollback_before_the_commit_and_an_unknown_outcome_in_it()
     {
