@@ -39,6 +39,21 @@ public sealed class SqlQueryTests(EmbeddedFixture cluster) : IClassFixture<Embed
     }
 
     [Fact]
+    public async Task Collection_is_refused_where_one_value_is_expected()
+    {
+        string[] kept = ["a", "b"];
+        var refused = await Assert.ThrowsAnyAsync<GeoException>(
+            () => Away.QueryAsync<bool>($"SELECT 'a'::text NOT IN ({kept})", cancellation: Cancellation));
+        Assert.Contains("ANY", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Times_of_an_array_are_in_UTC() => Assert.Equal(
+        "2024-05-01T12:00:00.0000000+00:00",
+        (await Away.QueryAsync<DateTimeOffset[]>($"SELECT ARRAY['2024-05-01 12:00'::timestamp]", cancellation: Cancellation))[0][0]
+            .ToString("O"));
+
+    [Fact]
     public async Task Simple_type_takes_the_only_column()
     {
         Assert.Equal([1, null], await Away.QueryAsync<int?>($"VALUES (1), ({null})", cancellation: Cancellation));

@@ -8,13 +8,24 @@ namespace OrleansGeo.Api.Requests;
 internal static class SqlReader
 {
     /// <summary>Returns the statements with their parameters. Errors are recorded in <paramref name="members"/>.</summary>
-    public static SqlText Read(JsonMembers members) => new(
-        members.RequiredText("sql"),
-        [
-            .. members.Items("parameters", countMax: SqlText.ParametersMax).Select(item => item.Value.ValueKind == JsonValueKind.Array
-                ? SqlText.ArrayOf(item.Value.EnumerateArray().Select(element => ValueOf(members, element, item.Path)))
-                : ValueOf(members, item.Value, item.Path)),
-        ]);
+    public static SqlText Read(JsonMembers members)
+    {
+        var (text, values, arrays) = (members.RequiredText("sql"), new List<Datum>(), new List<int>());
+        foreach (var (value, path) in members.Items("parameters", countMax: SqlText.ParametersMax))
+        {
+            if (value.ValueKind == JsonValueKind.Array)
+            {
+                arrays.Add(values.Count);
+                values.Add(SqlText.ArrayOf(value.EnumerateArray().Select(element => ValueOf(members, element, path))));
+            }
+            else
+            {
+                values.Add(ValueOf(members, value, path));
+            }
+        }
+
+        return new(text, [.. values]) { Arrays = [.. arrays] };
+    }
 
     private static Datum ValueOf(JsonMembers members, JsonElement element, string path)
     {

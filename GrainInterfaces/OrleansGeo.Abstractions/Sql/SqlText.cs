@@ -31,6 +31,9 @@ internal sealed partial record SqlText(string Text, ImmutableArray<Datum> Parame
 
     public SqlRights Rights { get; init; } = SqlRights.All;
 
+    /// <summary>The positions of the parameters that <see cref="ArrayOf"/> has made. Their places must give them an array type.</summary>
+    public ImmutableArray<int> Arrays { get; init; } = [];
+
     /// <summary>
     /// False only if the statements certainly do not write. Clients have no parser, so a word in a string or a comment counts too.
     /// </summary>

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using OrleansGeo.Sql;
@@ -21,7 +22,10 @@ internal static class SqlInterpolation
         object[] holes = [.. values.Select(static (value, i) => new Hole(i + 1, value))];
         var text = string.Format(CultureInfo.InvariantCulture, sql.Format, holes);
         RequireParameters(text, values.Length);
-        return new(text, [.. values.Select(ParameterOf)]);
+        return new(text, [.. values.Select(ParameterOf)])
+        {
+            Arrays = [.. Enumerable.Range(0, values.Length).Where(i => IsArray(values[i]))],
+        };
     }
 
     // Otherwise '{name}' would store the text $1.
@@ -44,9 +48,10 @@ internal static class SqlInterpolation
         }
     }
 
-    private static Datum ParameterOf(object? value) => value is IEnumerable items and not (string or byte[] or JsonNode)
-        ? SqlText.ArrayOf(items.Cast<object?>().Select(ValueOf))
-        : ValueOf(value);
+    private static bool IsArray([NotNullWhen(true)] object? value) => value is IEnumerable and not (string or byte[] or JsonNode);
+
+    private static Datum ParameterOf(object? value) =>
+        IsArray(value) ? SqlText.ArrayOf(((IEnumerable)value).Cast<object?>().Select(ValueOf)) : ValueOf(value);
 
     private static Datum ValueOf(object? value) => value switch
     {

@@ -43,6 +43,8 @@ internal sealed class SqlResultValues(ColumnMap property, SqlResultColumn column
             var type when type == typeof(byte[]) => static text => System.Convert.FromHexString(text.AsSpan(@"\x".Length)),
             var type when type == typeof(DateTime) => static text =>
                 DateTime.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal),
+            var type when type == typeof(DateTimeOffset) => static text =>
+                DateTimeOffset.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal),
             _ => null,
         };
     }

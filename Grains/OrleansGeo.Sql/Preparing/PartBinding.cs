@@ -23,6 +23,11 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
     public PreparedPart Bind()
     {
+        if (!request.Sql.Arrays.IsEmpty)
+        {
+            TryBindWithCasts(out _)?.Casts!.RequireArrays(request.Sql.Arrays);
+        }
+
         var context = CreateContext();
         var bound = SystemTimeClause.BoundOf(part.Queries, request.Bound, ParameterTypes, context);
         return Prepared(new(part, CatalogAt(bound), ParameterTypes, context, node.View.Version), context, bound);
@@ -34,19 +39,13 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// </summary>
     public PartPlan? TryBindForAll()
     {
-        var context = new EvaluationContext { TimeZones = SystemTimeZones.Instance, ParameterCasts = new(ParameterTypes.Length) };
-        PartPlan plan;
-        try
-        {
-            plan = new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version);
-        }
-        catch (SqlException)
+        if (TryBindWithCasts(out var hasReadTime) is not { } plan)
         {
             return null;
         }
 
         var scans = plan.Queries.SelectMany(static query => query.Plan.Descendants()).OfType<ScanNode>();
-        return context.HasReadTime || !PlanWeight.IsSmall(plan.Queries) || (ParameterTypes.Contains(SqlType.Unknown)
+        return hasReadTime || !PlanWeight.IsSmall(plan.Queries) || (ParameterTypes.Contains(SqlType.Unknown)
             && scans.Any(static scan => scan.Access.IsFullScan || scan.Access.Bounds.Any(static bound => bound.Form == KeyForm.Pattern)))
             ? null
             : plan;
@@ -58,7 +57,8 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         try
         {
             var context = CreateContext();
-            context.Parameters = plan.Casts!.Apply(context.Parameters, context);
+            plan.Casts!.RequireArrays(request.Sql.Arrays);
+            context.Parameters = plan.Casts.Apply(context.Parameters, context);
             return Prepared(plan, context, request.Bound);
         }
         catch (SqlException)
@@ -85,6 +85,23 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
                 ParameterTypes[i].Kind != TypeKind.Unknown ? oid : TypeNames.Oid(context.ParameterCasts.TypeOf(i) ?? SqlType.Text))],
             [.. columns.Select(static column => ConnectionRows.ColumnOf(column.Name, column.Type))],
             ReturnsRows: query is { ReturnsRows: true, Copy: null });
+    }
+
+    private PartPlan? TryBindWithCasts(out bool hasReadTime)
+    {
+        var context = new EvaluationContext { TimeZones = SystemTimeZones.Instance, ParameterCasts = new(ParameterTypes.Length) };
+        try
+        {
+            return new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version);
+        }
+        catch (SqlException)
+        {
+            return null;
+        }
+        finally
+        {
+            hasReadTime = context.HasReadTime;
+        }
     }
 
     private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound) =>

@@ -71,6 +71,13 @@ public sealed class SqlEndpointTests(EngineApi engine) : IClassFixture<EngineApi
         Assert.Equal((state, position), (facts.GetProperty("sqlstate").GetString(), facts.GetProperty("position").GetString()));
     }
 
+    [Theory]
+    [InlineData("SELECT 'a'::text NOT IN ($1)")]
+    [InlineData("SELECT 'a' = ANY($1), $1::jsonb, now()")]
+    [InlineData("EXPLAIN SELECT length($1)")]
+    public async Task Array_is_refused_where_one_value_is_expected(string sql) =>
+        Assert.Equal("42804", (await SendAsync(sql, "[[]]")).Is(422).Problem.GetProperty("facts").GetProperty("sqlstate").GetString());
+
     [Fact]
     public async Task Wrong_requests_are_refused()
     {
