@@ -78,12 +78,16 @@ internal sealed class SqlRequests(SqlServices sql)
         RequestState scope, ExecuteSql request, ImmutableArray<ScriptPart> parts, Func<ScriptPart, RequestName> nameOf)
     {
         var results = ImmutableArray.CreateBuilder<SqlResult>();
-        var (done, completed, bytes) = (default(GeoResult<SqlResults>), 0, 0L);
+        var (done, unrecorded) = (default(GeoResult<SqlResults>), default(GeoResult<SqlResults>));
+        var (executed, completed, bytes) = (0, 0, 0L);
         foreach (var part in parts)
         {
             done = bytes > RequestRun.ResultBytesMax ? scope.Fail<SqlResults>(SqlErrors.Of(RequestRun.ResultTooLarge(), ""))
                 : await RunPartAsync(new(scope, request, part, nameOf(part)));
-            if (!done.IsOk)
+
+            // The caller takes that error for the end of the whole request, so the later parts must still run.
+            unrecorded ??= TransactionRefusals.IsCommitted(done.Error) ? done : null;
+            if (!done.IsOk && !TransactionRefusals.IsCommitted(done.Error))
             {
                 return done with { Error = SqlErrors.After(completed, SqlErrors.InText(done.Error, request.Sql.Text, part.Offset)) };
             }
@@ -93,9 +97,10 @@ internal sealed class SqlRequests(SqlServices sql)
                 return done;
             }
 
-            results.AddRange(done.Value.Items);
-            bytes += done.Value.Items.Sum(static result => result.Rows.Sum(HeapSize.Of));
-            completed = part.Changes ? results.Count : completed;
+            results.AddRange(done.Value?.Items ?? []);
+            bytes += done.Value?.Items.Sum(static result => result.Rows.Sum(HeapSize.Of)) ?? 0;
+            executed += part.Statements.Length;
+            completed = part.Changes ? executed : completed;
 
             // The next part is a request of its own.
             (scope.Tables, scope.ReliesOnSchema, scope.HasOpenWrite) = (null, false, false);
@@ -105,7 +110,8 @@ internal sealed class SqlRequests(SqlServices sql)
         // Clients order their session tokens by the timestamp of the answer, and a change of the schema has none.
         done ??= scope.Ok(new SqlResults([]));
         var at = done.Meta.ReadTimestamp ?? (scope.Seen == HlcTimestamp.Zero ? null : scope.Seen);
-        return done with { Value = new(results.DrainToImmutable()), Meta = done.Meta with { ReadTimestamp = at } };
+        return unrecorded is not null ? scope.Fail<SqlResults>(unrecorded.Error!)
+            : done with { Value = new(results.DrainToImmutable()), Meta = done.Meta with { ReadTimestamp = at } };
     }
 
     // SHOW reads only the catalog, which the transaction does not change. So it runs first, and nothing can fail after the commit.

@@ -67,7 +67,7 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     public Task<RestReply> AttemptOnceAsync(RestRequest request, CancellationToken token)
     {
         var isRepeated = false;
-        return request.RepeatAsync(_policy, keyed => AttemptAsync(keyed, token), ErrorOf, token);
+        return request.RepeatAsync(_policy with { Limit = request.Timeout + _policy.Limit }, keyed => AttemptAsync(keyed, token), ErrorOf, token);
 
         GeoError? ErrorOf(RestReply reply)
         {

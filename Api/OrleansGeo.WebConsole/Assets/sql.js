@@ -5,8 +5,8 @@ const SQL_ROWS_MAX = 1000, SQL_CHARS_MAX = 2000, SQL_TIMEOUT_MS = 60000;
 // The text lasts while other pages are open. It is not stored, because it may have secrets.
 let sqlDraft = '', isSqlRunning = false;
 
-// The last write whose outcome is unknown. If it is run again unchanged, its key makes it take effect once.
-let unsettledSql = null;
+// The key of each write whose outcome is unknown, by its database and text. If it is run again unchanged, it takes effect once.
+const unsettledSql = new Map();
 
 function sqlCell(value) {
   if (value === null) return make('td', {}, make('i', { className: 'dim null' }, 'null'));
@@ -35,11 +35,11 @@ function sqlPlace(box, sql, position) {
     `Line ${lines.length}: ${lines.at(-1).slice(-60)}`, make('mark', {}, marked || ' '), rest.slice(0, 60));
 }
 
-function sqlProblem(box, sql, { detail, facts: { sqlstate, position } = {} }) {
+function sqlProblem(box, sql, isUnsettled, { detail, facts: { sqlstate, position } = {} }) {
   return make('div', { className: 'note', role: 'alert' },
     make('p', {}, detail ?? 'The request failed.', ...sqlstate ? [' ', make('b', { className: 'nowrap' }, `SQLSTATE ${sqlstate}`)] : []),
     ...position ? [sqlPlace(box, sql, +position)] : [],
-    ...unsettledSql ? [make('p', {}, 'The statements may have taken effect. Run them again unchanged to find out: they take effect only once.')] : []);
+    ...isUnsettled ? [make('p', {}, 'The statements may have taken effect. Run them again unchanged to find out: they take effect only once.')] : []);
 }
 
 function sqlCost(response) {
@@ -50,12 +50,12 @@ function sqlCost(response) {
 // Returns the elements that show the answer.
 async function sendSql(form, database, sql) {
   const mayWrite = new RegExp(`\\b(${form.dataset.writes})\\b`, 'i').test(sql);
-  const earlier = unsettledSql?.database === database && unsettledSql.sql === sql ? unsettledSql : null;
-  const write = unsettledSql = earlier ?? (mayWrite ? { database, sql, key: randomText() } : null);
+  const name = `${database} ${sql}`, earlier = unsettledSql.get(name), key = earlier ?? (mayWrite ? randomText() : null);
+  if (key) unsettledSql.set(name, key);
   try {
     const response = await call(`v1/databases/${encodeURIComponent(database)}/sql`, {
       method: 'POST',
-      headers: { 'Content-Type': 'application/json', 'Geo-Int64': 'string', 'Geo-Timeout-Ms': SQL_TIMEOUT_MS, ...write && { 'Idempotency-Key': write.key } },
+      headers: { 'Content-Type': 'application/json', 'Geo-Int64': 'string', 'Geo-Timeout-Ms': SQL_TIMEOUT_MS, ...key && { 'Idempotency-Key': key } },
       body: JSON.stringify({ sql }),
       signal: AbortSignal.timeout(SQL_TIMEOUT_MS + 10000),
     });
@@ -63,12 +63,12 @@ async function sendSql(form, database, sql) {
 
     // A refusal of a repetition tells nothing about the first request, unless it is the recorded outcome.
     const isUnknown = [500, 502, 504].includes(response.status) || content.code === 'idempotency-in-flight';
-    if (response.ok || (!isUnknown && (!earlier || content.facts?.recorded))) unsettledSql = null;
-    if (!response.ok) return [sqlProblem(form.elements.sql, sql, content), ...sqlCost(response)];
+    if (response.ok || (!isUnknown && (!earlier || content.facts?.recorded))) unsettledSql.delete(name);
+    if (!response.ok) return [sqlProblem(form.elements.sql, sql, unsettledSql.has(name), content), ...sqlCost(response)];
     if (content.results.some(({ command }) => command.endsWith('DATABASE'))) load();
     return [...sqlCost(response), ...content.results.map(sqlResult)];
   } catch {
-    return [sqlProblem(form.elements.sql, sql, { detail: 'No node answered.' })];
+    return [sqlProblem(form.elements.sql, sql, unsettledSql.has(name), { detail: 'No node answered.' })];
   }
 }
 

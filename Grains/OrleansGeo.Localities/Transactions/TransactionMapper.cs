@@ -236,6 +236,8 @@ internal static class TransactionMapper
 /// <summary>Errors of transactions that the stored rows do not allow.</summary>
 internal static class TransactionRefusals
 {
+    private const string CommittedAt = "committedAt";
+
     public static GeoError RowTooLarge { get; } = new(
         GeoErrorKind.TooLarge, "row-too-large", $"the row or one of its index entries would take more than {GeoLimits.RowBytesMax} bytes");
 
@@ -313,5 +315,8 @@ internal static class TransactionRefusals
         GeoErrorKind.OutcomeUnknown,
         "outcome-unknown",
         $"the request was committed at {at}, but its results could not be read again",
-        Facts: ImmutableSortedDictionary<string, string>.Empty.Add("committedAt", at.ToString()));
+        Facts: ImmutableSortedDictionary<string, string>.Empty.Add(CommittedAt, at.ToString()));
+
+    /// <summary>True for the error of <see cref="CommittedWithoutResult"/>.</summary>
+    public static bool IsCommitted(GeoError? error) => error?.Facts?.ContainsKey(CommittedAt) == true;
 }

@@ -78,6 +78,14 @@ public sealed class SqlCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Write_is_repeated_although_its_first_attempt_took_a_minute()
+    {
+        var time = new LateTime(() => _node.Received.IsEmpty ? TimeSpan.Zero : TimeSpan.FromSeconds(60));
+        using var geo = new Geo(_node.Url) { Time = time };
+        Assert.Equal("INSERT 0 3\n", await geo.OkAsync("sql", "shop", "INSERT lost"));
+    }
+
+    [Fact]
     public async Task Recorded_error_ends_an_unknown_outcome() => Assert.EndsWith(
         "(SQLSTATE 23505)\n", await _geo.FailAsync(ExitCodes.Failed, "sql", "shop", "INSERT lost twice"), StringComparison.Ordinal);
 
@@ -118,4 +126,9 @@ public sealed class SqlCommandTests : IAsyncLifetime
     }
 
     private Task<Outcome> RunAsync(string script) => _geo.RunAsync(["sql", "shop"], script);
+
+    private sealed class LateTime(Func<TimeSpan> elapsed) : TimeProvider
+    {
+        public override long GetTimestamp() => (long)(elapsed().TotalSeconds * TimestampFrequency);
+    }
 }

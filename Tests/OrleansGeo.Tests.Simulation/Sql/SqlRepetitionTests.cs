@@ -112,6 +112,18 @@ public sealed class SqlRepetitionTests
 
     [Fact]
     [Long]
+    public void A_repetition_runs_the_parts_after_results_that_were_not_recorded()
+    {
+        _host.CreateItems("regional");
+        const string Script = "INSERT INTO items (id) VALUES (1) RETURNING repeat('x', 70000); CREATE INDEX ON items (n); "
+            + "UPDATE items SET n = 7";
+        Assert.Equal("1", _host.Define(Script, options: new(TimeSpan.FromMilliseconds(300), "a")).Error?.Facts![SqlFacts.Completed]);
+        Assert.Contains("committedAt", Send(1, "a", Script).Error!.Facts!.Keys);
+        Assert.Equal("7", _host.Query(1, "SELECT n FROM items").Text());
+    }
+
+    [Fact]
+    [Long]
     public void A_script_with_changes_of_the_schema_can_be_repeated()
     {
         const string Script = """
