@@ -97,7 +97,9 @@ internal static class RowMapper
             return error with { Field = field };
         }
 
-        prefix = TableKeys.Row(table.Id, TableKeys.PrimaryIndex, values.AsSpan());
+        var layout = RowLayout.Of(table);
+        prefix = TableKeys.Row(
+            table.Id, TableKeys.PrimaryIndex, [.. values.Select((value, i) => layout.Types[layout.KeyPositions[i]].AsStored(value))]);
         return CheckSize(prefix, field);
     }
 

@@ -206,10 +206,15 @@ internal sealed class SqlTransaction : IStoreReads
         var open = new OpenScans(_core, _reads) { BeforeLookUp = locks is null ? null : rows => locks.LockCandidatesAsync(_scope, rows) };
         var (left, error) = await open.ScanAsync(_scope, _state, scans);
         Check(error ?? (_scope.IsOver ? SqlErrors.OutOfTime : null));
-        foreach (var (page, _) in scans.Where(static scan => scan.Page.Expired is [_, ..]))
+        foreach (var (page, _) in scans)
         {
-            Check(await new OpenWriter(_core, _reads, _rows.Reads).RemoveExpiredAsync(_scope, _state, page.Table, page.Expired!)
-                ?? _state.Limits.Check(_state.Writes));
+            foreach (var rows in page.Expired?.Chunk(RowRemoval.BatchRows) ?? [])
+            {
+                // A replica of this node answers at once. Without a pause, all rows would be one piece of work.
+                await Task.Yield();
+                Check(await new OpenWriter(_core, _reads, _rows.Reads).RemoveExpiredAsync(_scope, _state, page.Table, rows)
+                    ?? _state.Limits.Check(_state.Writes));
+            }
         }
 
         return [.. scans.Zip(left, (scan, rest) => scan.Page.End(rest, _state.ReadAt ?? HlcTimestamp.Zero))];

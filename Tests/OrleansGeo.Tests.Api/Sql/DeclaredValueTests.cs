@@ -38,11 +38,11 @@ public sealed class DeclaredValueTests(EngineApi engine) : IClassFixture<EngineA
     [Fact]
     public async Task A_float_in_a_condition_equals_the_same_real_in_a_column()
     {
-        (await SqlAsync("CREATE TABLE stars (k int PRIMARY KEY, r real, INDEX by_r (r)); INSERT INTO stars VALUES (1, 4.1)")).Is(200);
+        (await SqlAsync("CREATE TABLE stars (k real PRIMARY KEY, r real, INDEX by_r (r)); INSERT INTO stars VALUES (4.1, 4.1)")).Is(200);
         var single = ((double)4.1f).ToString(CultureInfo.InvariantCulture);
-        foreach (var query in (string[])["where=r=4.1", $"where=r={single}", $"index=by_r&prefix={single}"])
+        foreach (var query in (string[])["where=r=4.1", $"where=r={single}", $"index=by_r&prefix={single}", $"prefix={single}"])
         {
-            Assert.Equal("k,r\n1,4.1\n", await ExportAsync("stars", $"&{query}"));
+            Assert.Equal("k,r\n4.1,4.1\n", await ExportAsync("stars", $"&{query}"));
         }
 
         Assert.Equal("k,r\n", await ExportAsync("stars", $"&where=r%3E{single}"));

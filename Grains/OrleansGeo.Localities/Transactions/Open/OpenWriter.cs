@@ -33,7 +33,7 @@ internal sealed class OpenWriter(GatewayServices core, OpenReads reads, RowReads
     }
 
     /// <summary>Deletes those of some stored rows of a table that are expired, with their index entries.</summary>
-    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, OpenTransaction transaction, TableInfo table, List<Key> places)
+    public async Task<GeoError?> RemoveExpiredAsync(RequestState scope, OpenTransaction transaction, TableInfo table, Key[] places)
     {
         var rows = places.Distinct().ToDictionary(static key => key, key => (table.Spec.Name, RowMapper.KeyOf(key)));
         try
