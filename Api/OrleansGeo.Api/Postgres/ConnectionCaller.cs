@@ -24,6 +24,7 @@ internal sealed class ConnectionCaller : IDisposable
     private ApiKeyRing? _checkedKeys;
     private KeyRates? _rates;
     private long _heldBytes;
+    private long _ownBytes;
 
     private ConnectionCaller(IServiceProvider services, IPAddress? address, string database, Credential? credential, string password)
     {
@@ -124,21 +125,26 @@ internal sealed class ConnectionCaller : IDisposable
         }
 
         _rates?.Grow(bytes);
-        Hold(_heldBytes + bytes);
+        Count(_heldBytes + bytes);
     }
 
+    /// <summary>Stops counting the answers, because they are written.</summary>
+    public void ForgetAnswers() => Count(_ownBytes);
+
     /// <summary>Sets the memory that the connection uses. Returns an error if it has grown, and the caller is above its limit.</summary>
-    public GeoError? Hold(long bytes)
-    {
-        var growth = (bytes / MemoryUnitBytes * MemoryUnitBytes) - _heldBytes;
-        _heldBytes += growth;
-        return growth != 0 && _usage.Grow(_id, growth) is { } refused && growth > 0 ? refused : null;
-    }
+    public GeoError? Hold(long bytes) => Count(_ownBytes = bytes);
 
     public void Dispose() => Hold(0);
 
     private static ConnectionEndedException Refusal(string reason) =>
         new(PostgresError.InvalidPassword, $"password authentication failed: {reason}");
+
+    private GeoError? Count(long bytes)
+    {
+        var growth = (bytes / MemoryUnitBytes * MemoryUnitBytes) - _heldBytes;
+        _heldBytes += growth;
+        return growth != 0 && _usage.Grow(_id, growth) is { } refused && growth > 0 ? refused : null;
+    }
 
     private void Use(Credential credential)
     {

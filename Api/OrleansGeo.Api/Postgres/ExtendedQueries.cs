@@ -56,8 +56,9 @@ internal sealed class ExtendedQueries(PendingSteps steps, StoreSession session, 
     /// <summary>Writes an error that no statement has caused, and makes the transaction fail.</summary>
     public async Task<QueryOutcome> RefuseAsync(GeoError error)
     {
+        var reported = session.Report(error);
         await session.FailBlockAsync();
-        return Failed(error);
+        return Failed(reported);
     }
 
     private PreparedStatement? StatementToDescribe(int index)

@@ -36,7 +36,7 @@ internal sealed class MessageLoop
             var message = _reader.Read();
             if (_caller.Hold(_steps.Bytes + (_copy?.Bytes ?? 0) + _reader.MessageBytes) is { } tooMuch)
             {
-                throw new ConnectionEndedException(tooMuch);
+                throw new ConnectionEndedException(_session.Report(tooMuch));
             }
 
             if (message is null)

@@ -8,6 +8,7 @@ namespace OrleansGeo.Api.Postgres;
 internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller caller, string database, SqlSession start)
 {
     private const string Cancelled = "canceling statement due to user request";
+    private const int ResetCharsMax = 256;
 
     private readonly Lock _lock = new();
     private RequestOptions _options = new(TimeSpan.FromMilliseconds(GeoRequest.TimeoutMsMax)) { Source = caller.Source };
@@ -86,7 +87,7 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
     public async Task<GeoResult<SqlResult>> FetchAsync(ImmutableArray<byte> stream)
     {
         caller.CheckCredential();
-        caller.Hold(0);
+        caller.ForgetAnswers();
         var piece = _isCancelled ? new(null, PostgresError.Of(PostgresError.QueryCanceled, Cancelled), ResponseMeta.Local())
             : EndCall(await store.FetchSqlRowsAsync(database, stream, false, _options, BeginCall()));
         caller.CountAnswer(new(_session, [new(piece.IsOk ? [piece.Value] : [])]));
@@ -150,7 +151,8 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         }
     }
 
-    private static bool IsReset(ImmutableArray<SqlCommand> commands) => commands is [var only] && Reset().IsMatch(only.Text);
+    private static bool IsReset(ImmutableArray<SqlCommand> commands) =>
+        commands is [{ Text.Length: <= ResetCharsMax } only] && Reset().IsMatch(only.Text);
 
     private SqlBatch NewBatch(ImmutableArray<SqlCommand> commands, bool endsImplicitBlock = true) => new(_session, commands)
     {
@@ -184,6 +186,14 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
         _isCancelled = false;
         var cancellation = BeginCall();
         var result = EndCall(await store.ExecuteSqlBatchAsync(database, batch, _options, cancellation));
+
+        // A pool sends the next statement without waiting for its reset, and reports an error of the reset for it. So it must not run.
+        if ((result.Error ?? result.Value!.Error) is { } failed && batch.Session.Block is null && IsReset(batch.Commands)
+            && PostgresError.StateOf(failed) is ['5', ..])
+        {
+            throw new ConnectionEndedException(failed);
+        }
+
         if (result.IsOk)
         {
             caller.CountAnswer(result.Value);
@@ -202,12 +212,6 @@ internal sealed partial class StoreSession(IGeoStore store, ConnectionCaller cal
 
     private async Task<SqlBatchAnswer> RefuseAsync(ImmutableArray<SqlCommand> commands, GeoError error)
     {
-        // A pool sends the next statement without waiting for the reset, and reports this error for it. So that must not run.
-        if (IsReset(commands))
-        {
-            throw new ConnectionEndedException(error);
-        }
-
         error = Report(error);
         await FailBlockAsync();
 

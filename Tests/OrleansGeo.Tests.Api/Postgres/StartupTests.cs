@@ -145,8 +145,20 @@ public sealed class StartupTests(ShopCluster shop) : IClassFixture<ShopCluster>,
         await using var client = await SignInAsync(host, key);
         Assert.Equal("empty, ready I", await client.Query("").ReadAsync());
         Assert.DoesNotContain("ERROR", await client.Query(reset).ReadAsync(), StringComparison.Ordinal);
+        Assert.Equal("ERROR 53000, ready I", await client.Query(string.Join(';', Enumerable.Repeat(reset, 100))).ReadAsync());
         host.Intercept = static (_, _) => Task.FromResult<GeoError?>(new(GeoErrorKind.Overloaded, "overloaded", "full"));
         Assert.Equal("FATAL 53000, closed", await client.Query(reset).ReadAsync());
+    }
+
+    [Fact]
+    public async Task Refusal_after_a_change_of_the_schema_invites_no_repetition()
+    {
+        var key = _keys.Add("slow", ["admin:shop"], ["requests-per-second=1"]);
+        await using var host = await StartWithKeysAsync(new HandTime());
+        await using var client = await SignInAsync(host, key);
+        Assert.Equal("BEGIN, CREATE TABLE, ready T", await client.Query("BEGIN; CREATE TABLE half (id int)").ReadAsync());
+        Assert.Equal("ERROR 40003, ready E", await client.Parse("SELECT 1").Sync().ReadAsync());
+        Assert.Equal("ERROR 40003, ready E", await client.Query("SELECT 1").ReadAsync());
     }
 
     [Fact]
