@@ -67,7 +67,8 @@ internal sealed class CliSession(ParseResult parsed, GlobalOptions options, CliH
     public Task<RestReply> AttemptOnceAsync(RestRequest request, CancellationToken token)
     {
         var isRepeated = false;
-        return request.RepeatAsync(_policy with { Limit = request.Timeout + _policy.Limit }, keyed => AttemptAsync(keyed, token), ErrorOf, token);
+        var policy = _policy with { Limit = request.Timeout + _policy.Limit };
+        return request.RepeatAsync(policy, keyed => AttemptAsync(keyed, token), ErrorOf, token);
 
         GeoError? ErrorOf(RestReply reply)
         {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace OrleansGeo.Tests.Api.Cli;
 
-/// <summary>A node on a port of this machine with the tables <c>shop.t</c> and <c>shop.tree</c>, and prepared answers for the rest.</summary>
+/// <summary>A local node with the tables <c>shop.t</c> and <c>shop.tree</c>, and prepared answers to all other requests.</summary>
 internal sealed class PreparedNode : IAsyncDisposable
 {
     private const string Table = """
