@@ -33,23 +33,39 @@ public sealed class ImportOrderTests
         Assert.Contains("--lines 2,1002,2002,3002,4002", errors, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("shop.t", 1_000)]
-    [InlineData("shop.tree", 4_500)]
-    public async Task Batches_with_the_same_rows_or_their_parents_are_sent_in_turn(string table, int keys)
+    [Fact]
+    public async Task Batches_that_write_the_same_row_are_sent_one_after_the_other()
     {
         var (open, most) = (0, 0);
         await using var node = await StartAsync(async () =>
         {
             most = Math.Max(most, Interlocked.Increment(ref open));
-            await Task.Delay(50, TestContext.Current.CancellationToken); // A batch that does not wait arrives meanwhile.
+            await Task.Yield();
             Interlocked.Decrement(ref open);
             return """{"results":[]}""";
         });
         using var geo = new Geo(node.Url);
-        var file = geo.File("t.csv", "id,n\n" + string.Concat(Enumerable.Range(0, 4_500).Select(i => $"{i % keys},{i}\n")));
-        await geo.OkAsync("import", table, file);
+        var file = geo.File("t.csv", "id,n\n" + string.Concat(Enumerable.Range(0, 4_500).Select(static i => $"{i % 1_000},{i}\n")));
+        await geo.OkAsync("import", "shop.t", file);
         Assert.Equal(1, most);
+    }
+
+    // The import stops at 20 refused rows, so the count shows how many batches it has sent before it read the first answer.
+    [Theory]
+    [InlineData("shop.t", 4)]
+    [InlineData("shop.tree", 1)]
+    public async Task Batches_of_a_table_that_refers_to_itself_are_sent_in_turn(string table, int batches)
+    {
+        var (sent, result) = (0, Refused[(Refused.IndexOf('[') + 1)..^2]);
+        await using var node = await StartAsync(() =>
+        {
+            Interlocked.Increment(ref sent);
+            return Task.FromResult($$"""{"results":[{{string.Join(',', Enumerable.Repeat(result, 20))}}]}""");
+        });
+        using var geo = new Geo(node.Url);
+        var file = geo.File("t.csv", "id,n\n" + string.Concat(Enumerable.Range(0, 4_500).Select(static i => $"{i},1\n")));
+        await geo.FailAsync(ExitCodes.Failed, "import", table, file);
+        Assert.Equal(batches, sent);
     }
 
     [Theory]
