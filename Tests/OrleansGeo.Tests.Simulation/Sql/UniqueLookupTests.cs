@@ -36,8 +36,9 @@ public sealed class UniqueLookupTests
     {
         var story = new LockStory(locality);
         var holder = story.Begin(1, level, Move);
-        var waiter = story.StartWaiting(story.Begin(2, level), "UPDATE items SET n = n + 1 WHERE u = 1; COMMIT");
-        Assert.Equal(("", ""), (story.Send(holder, "COMMIT"), story.Finish(waiter).Text));
+        var waiter = story.Begin(2, level);
+        var update = story.StartWaiting(waiter, "UPDATE items SET n = n + 1 WHERE u = 1");
+        Assert.Equal(("", "", ""), (story.Send(holder, "COMMIT"), story.Finish(update).Text, story.Send(waiter, "COMMIT")));
         Assert.True(story.Values() == "0; 1; 0; 0", "the update has missed its row");
     }
 
