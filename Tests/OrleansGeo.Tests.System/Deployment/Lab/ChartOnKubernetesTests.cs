@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using k8s.Models;
+using Npgsql;
 
 namespace OrleansGeo.Tests.Deployment.Lab;
 
@@ -34,6 +35,16 @@ public sealed class ChartOnKubernetesTests(Laboratory lab) : IClassFixture<Labor
         await AssertRestartedInTurnAsync([.. drained.Select(static one => one.Pod)]);
         Assert.All(drained, one => Assert.NotEqual(one.Pod.Spec.Spec.NodeName, NodeOf(one.Pod.Spec.Name()).Spec.Spec.NodeName));
         await Task.WhenAll(drained.Select(one => lab.User.KubectlAsync(one.Name, "uncordon", one.Pod.Spec.Spec.NodeName)));
+    }));
+
+    [Fact]
+    public async Task Service_has_the_SQL_port_with_TLS_and_a_key_as_the_password() => Assert.Empty(await lab.UnderLoadAsync(async () =>
+    {
+        var (address, key) = (lab.Regions[0].AddressOf("geo", port: 1)!, await lab.User.ReadSecretAsync("geo-admin", "key"));
+        await using var source = NpgsqlDataSource.Create(
+            $"Host={address.Address};Port={address.Port};Database=postgres;Username=app;Password={key};SSL Mode=Require;Timeout=120");
+        await using var query = source.CreateCommand("SELECT gateway_region()");
+        Assert.Equal(s_first, await query.ExecuteScalarAsync(Cancellation));
     }));
 
     [Fact]

@@ -13,7 +13,7 @@ internal sealed class LabRegion : IAsyncDisposable
     private const int FirstService = 200;
 
     private readonly ConcurrentDictionary<string, LabPod> _pods = new();
-    private readonly ConcurrentDictionary<string, ServiceProxy> _services = new();
+    private readonly ConcurrentDictionary<(string Name, int Port), ServiceProxy> _services = new();
     private readonly ConcurrentQueue<LabPod> _history = new();
     private readonly PeriodicTimer _timer = new(TimeSpan.FromSeconds(1));
     private readonly string _network;
@@ -43,8 +43,8 @@ internal sealed class LabRegion : IAsyncDisposable
     /// <summary>All pods so far, in the order of their creation.</summary>
     public IEnumerable<LabPod> History => _history;
 
-    /// <summary>Returns the address of a Service with one port; null if it does not exist yet.</summary>
-    public IPEndPoint? AddressOf(string service) => _services.GetValueOrDefault(service)?.Address;
+    /// <summary>Returns the address of a port of a Service, by its position; null if it does not exist yet.</summary>
+    public IPEndPoint? AddressOf(string service, int port = 0) => _services.GetValueOrDefault((service, port))?.Address;
 
     public async Task StartAsync(IEnumerable<string> zones)
     {
@@ -110,10 +110,15 @@ internal sealed class LabRegion : IAsyncDisposable
     {
         foreach (var service in (await Api.CoreV1.ListServiceForAllNamespacesAsync()).Items)
         {
-            if (service.Spec is { Selector: { } selector, Ports: [var port], ClusterIP: not "None" } && AddressOf(service.Name()) is null)
+            if (service.Spec is not { Selector: { } selector, ClusterIP: not "None" } || AddressOf(service.Name()) is not null)
             {
-                var address = service.Spec.LoadBalancerIP is { } given ? IPAddress.Parse(given) : AddressOf(FirstService + _services.Count);
-                _services[service.Name()] = new(new(address, port.Port), () =>
+                continue;
+            }
+
+            var address = service.Spec.LoadBalancerIP is { } given ? IPAddress.Parse(given) : AddressOf(FirstService + _services.Count);
+            foreach (var (position, port) in service.Spec.Ports.Index())
+            {
+                _services[(service.Name(), position)] = new(new(address, port.Port), () =>
                 [
                     .. _pods.Values.Where(pod => pod.IsServing && selector.All(label => pod.Spec.GetLabel(label.Key) == label.Value))
                         .Select(pod => pod.Container.EndPointOf(port.TargetPort.Value)),
