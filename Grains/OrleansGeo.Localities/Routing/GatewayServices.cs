@@ -146,7 +146,7 @@ internal sealed class GatewayServices
         RequestState? wait = null;
         while (View.Version < ClusterVersion.TaggedFields)
         {
-            if (!Host.OlderNodes().IsEmpty || PlantedBug.Is(BugTrustsOldVersion)
+            if (!Host.IsUpgradeExpected() || PlantedBug.Is(BugTrustsOldVersion)
                 || await AwaitViewAsync(wait ??= scope.Fork(s_upgradeTimeout), View.Applied.Next) is not null)
             {
                 return ClusterVersions.Refusal(need, Host.OlderNodes(), field);

@@ -46,6 +46,9 @@ internal interface IGatewayHost
     /// <summary>The names of the nodes that keep the cluster version below that of this build: they are older, or down.</summary>
     ImmutableArray<string> OlderNodes() => [];
 
+    /// <summary>True if the cluster version will probably rise within seconds, because no node is known to be older or down.</summary>
+    bool IsUpgradeExpected() => true;
+
     /// <summary>The latest known incarnation of a node, or null.</summary>
     Incarnation? IncarnationOf(NodeId node);
 

@@ -11,11 +11,13 @@ internal sealed class ClusterUpgrade(Node node)
     public const string BugIgnoresSilentNodes = "versions.ignores-silent-nodes";
 
     private const long QueryMicros = 5_000_000;
+    private const int QueriesOfOlderNode = 3;
     private const int InstanceIdBytes = 16;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
     // Only the answers to the last query count: an operator may have returned a node to its older build since an earlier one.
     private readonly Dictionary<NodeId, ClusterVersion> _reports = [];
+    private readonly Dictionary<NodeId, int> _queriesWhileLive = [];
     private HashSet<NodeId> _upgradedBefore = [];
     private MonoTime _queryAt = MonoTime.Never;
     private bool _isWriting;
@@ -25,11 +27,12 @@ internal sealed class ClusterUpgrade(Node node)
         && node.Replicas.TryGetValue(SystemKeys.RangeId, out var system) && system.Leads;
 
     /// <summary>The names of the nodes that have answered neither of the last two queries with the newest version.</summary>
-    public ImmutableArray<string> OlderNodes() => node.System.Version >= ClusterVersions.Newest ? [] :
-    [
-        .. node.Peers.Where(peer => !ReadsNewest(peer) && !_upgradedBefore.Contains(peer))
-            .Select(node.System.NameOf),
-    ];
+    public ImmutableArray<string> OlderNodes() =>
+        node.System.Version >= ClusterVersions.Newest ? [] : [.. node.Peers.Where(SeemsOlder).Select(node.System.NameOf)];
+
+    /// <summary>True if only nodes that have just started are still to report. An older build does not answer, so time must tell.</summary>
+    public bool IsExpected() =>
+        node.Peers.Where(SeemsOlder).All(peer => node.IsLive(peer) && _queriesWhileLive.GetValueOrDefault(peer) < QueriesOfOlderNode);
 
     /// <summary>Takes the next step, if there is one.</summary>
     public void Run()
@@ -73,12 +76,15 @@ internal sealed class ClusterUpgrade(Node node)
         _reports.Clear();
         foreach (var peer in node.Peers)
         {
+            _queriesWhileLive[peer] = node.IsLive(peer) ? _queriesWhileLive.GetValueOrDefault(peer) + 1 : 0;
             Report(peer, isQuery: true);
         }
     }
 
     private void Report(NodeId to, bool isQuery) =>
         node.Messages.SendAlone(to, new VersionReport { Newest = ClusterVersions.Newest, IsQuery = isQuery });
+
+    private bool SeemsOlder(NodeId peer) => !ReadsNewest(peer) && !_upgradedBefore.Contains(peer);
 
     private bool ReadsNewest(NodeId peer) =>
         _reports.GetValueOrDefault(peer) >= ClusterVersions.Newest || PlantedBug.Is(BugIgnoresSilentNodes);

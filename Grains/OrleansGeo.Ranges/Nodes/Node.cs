@@ -279,6 +279,8 @@ internal sealed class Node : IEnvelopeReceiver, IMeasuredNode, IGatewayHost, IVo
 
     public ImmutableArray<string> OlderNodes() => Upgrade.OlderNodes();
 
+    public bool IsUpgradeExpected() => Upgrade.IsExpected();
+
     /// <inheritdoc />
     public bool IsFit(RangeId range, NodeId member) => Health.IsFit(range, member);
 

@@ -39,4 +39,23 @@ public sealed class MissedUpgradeTests
         };
         Assert.True(error is null, error?.Code);
     }
+
+    [Fact]
+    public void A_request_waits_for_the_report_of_a_node_that_has_just_started()
+    {
+        var (host, late) = (new ScenarioHost(64, syncMicros: 200), new NodeId(9));
+        OlderBuild.StopForwarding(host);
+        host.Crash([late]);
+        host.Cluster.Net.Loses = null;
+        host.RunFor(11_000);
+        Assert.Equal("upgrade-needed", Create()?.Code);
+
+        host.Restart([late]);
+        host.RunUntil(() => host.NodeOf(new(4)).IsLive(late), 5_000, "the node does not return");
+        Assert.Equal(["n9"], host.NodeOf(new(4)).OlderNodes().ToList());
+        Assert.Null(Create());
+
+        GeoError? Create() => host.Ask(4, static store => store.CreateTableAsync(
+            "geo", new("Upper", [new("k", DatumType.String)], ["k"], new TableLocality.Regional()), s_patient, default)).Error;
+    }
 }
