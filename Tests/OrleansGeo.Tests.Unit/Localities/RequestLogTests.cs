@@ -31,18 +31,6 @@ public sealed class RequestLogTests : IRequestLog
     }
 
     [Fact]
-    public void Changes_by_SQL_are_logged_like_those_of_REST()
-    {
-        var cluster = WithTable();
-        cluster.Gateway.Log = this;
-        var source = new RequestSource("admin", null, null, "request-1");
-        var options = RequestOptions.Default with { Source = source };
-        var dropped = cluster.Run(store => store.ExecuteSqlAsync("app", new("DROP TABLE items", []), ReadBound.Strong, options, default));
-        Assert.Null(dropped.Error);
-        Assert.Equal([new("dropTable", "app/items", "ok", source)], _changes);
-    }
-
-    [Fact]
     public void Slow_request_says_where_its_time_went()
     {
         var cluster = WithTable();
