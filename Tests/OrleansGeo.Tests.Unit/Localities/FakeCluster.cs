@@ -127,7 +127,10 @@ internal sealed class FakeCluster : IGatewayHost
         if (!HoldSystem)
         {
             Publish();
-            return Task.CompletedTask;
+            if (System.Applied >= applied)
+            {
+                return Task.CompletedTask;
+            }
         }
 
         var source = new TaskCompletionSource();
