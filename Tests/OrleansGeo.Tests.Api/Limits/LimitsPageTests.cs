@@ -61,7 +61,7 @@ public sealed class LimitsPageTests
     public void Page_lists_the_limits_of_the_interface_and_of_nodes()
     {
         IsInPage("body with one row", Bytes(JsonBody.RowBytesMax));
-        IsInPage("body of a batch, of a transaction or its steps, or for `/v1/explain`", Bytes(JsonBody.BatchBytesMax));
+        IsInPage("body of a batch, of a transaction or its steps, or for `/v1/explain` or `/sql`", Bytes(JsonBody.BatchBytesMax));
         IsInPage("body from the .NET client", Bytes(StoreEndpoints.BodyBytesMax));
         IsInPage("failed rows in the JSON report of an import", Show(OrleansGeo.Api.Files.ImportReport.FailuresMax));
         IsInPage("any other body", Bytes(JsonBody.SpecBytesMax));
