@@ -4,9 +4,9 @@ namespace OrleansGeo.Tests.Conformance.Storage;
 
 public static class EngineModelSeeds
 {
-    public static TheoryData<int> First => [.. Enumerable.Range(1, 3)];
+    public static TheoryData<int> First => [1];
 
-    public static TheoryData<int> Further => [.. Enumerable.Range(4, 9)];
+    public static TheoryData<int> Further => [.. Enumerable.Range(2, 11)];
 }
 
 /// <summary>Compares random operations on an engine and on a sorted dictionary, including reopens, snapshots and cursors.</summary>

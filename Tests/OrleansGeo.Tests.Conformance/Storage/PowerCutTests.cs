@@ -25,9 +25,9 @@ public sealed class PowerCutTests : IDisposable
     private long _appended;
     private long _trimmed;
 
-    public static TheoryData<int> Seeds => [1, 2, 9, 10, FirstSeedWithRuns];
+    public static TheoryData<int> Seeds => [1, 9, FirstSeedWithRuns];
 
-    public static TheoryData<int> FurtherSeeds => [3, 4, 5, 6, 7, 8, 11, 12, 14, 15, 16, 17];
+    public static TheoryData<int> FurtherSeeds => [2, 3, 4, 5, 6, 7, 8, 10, 11, 12, 14, 15, 16, 17];
 
     private string Folder => Path.Combine(_scratch.Root, "db");
 
