@@ -6,7 +6,7 @@ namespace OrleansGeo.Sql;
 
 /// <summary>
 /// Executes the queries and writes of a connection. A statement that is a whole transaction runs like a request of REST. Others are steps
-/// of an <see cref="OpenBlock"/>, which begins on the node that has its first rows, and does not move.
+/// of an <see cref="OpenBlock"/>. One node executes all steps of a block; the first statement selects it by the rows that it needs.
 /// <para>
 /// <b>Unknown outcomes.</b> A commit is sent once, and to one node. Without an answer it is 40003. Any other step without an answer has
 /// committed nothing, so it is 40001.
