@@ -43,11 +43,11 @@ internal sealed class Resolver(EvaluationContext context)
         }
 
         UsedTraits |= (type.Element ?? type).Kind == TypeKind.RegClass ? FunctionTraits.ReadsDefinitions : FunctionTraits.None;
-        if (operand is Constant { Type.Kind: TypeKind.Unknown, Value: var literal })
+        if (operand is Constant { Type.Kind: TypeKind.Unknown } literal)
         {
             var plain = type.WithoutModifiers;
-            return literal.IsNull ? new Constant(literal, type)
-                : Cast(new Constant(context.EvaluateBounded((_, _) => plain.Parse(literal.AsText, context), []), plain), type, castContext);
+            return literal.Value.IsNull ? new Constant(SqlValue.Null, type)
+                : Cast(new Constant(literal.ReadAs(plain, context), plain), type, castContext);
         }
 
         if (operand is Parameter { Type.Kind: TypeKind.Unknown } unknown)

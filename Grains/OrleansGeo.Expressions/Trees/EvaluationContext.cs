@@ -18,6 +18,9 @@ internal sealed class EvaluationContext
 
     public IReadOnlyList<SqlValue> Parameters { get; set; } = [];
 
+    /// <summary>The indexes of the parameters that the caller has sent as arrays, ascending.</summary>
+    public ImmutableArray<int> ArrayParameters { get; init; } = [];
+
     /// <summary>The bytes that the client has sent for a COPY FROM.</summary>
     public ReadOnlyMemory<byte> CopyData { get; init; }
 

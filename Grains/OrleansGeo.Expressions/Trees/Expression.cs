@@ -45,14 +45,37 @@ internal sealed record Constant(SqlValue Value, SqlType Type) : Expression(Type)
     /// <summary>The literal NULL, which has no type yet.</summary>
     public static readonly Constant Null = new(SqlValue.Null, SqlType.Unknown);
 
-    /// <summary>Returns a quoted literal, or a parameter without a declared type.</summary>
+    /// <summary>The index of the parameter from which this text comes, if the caller has sent it as an array.</summary>
+    public int? ArrayParameter { get; init; }
+
+    /// <summary>Returns a quoted literal.</summary>
     public static Constant Unknown(string? text) => new(SqlValue.Text(text), SqlType.Unknown);
+
+    /// <summary>Returns the text of a parameter without a declared type.</summary>
+    public static Constant OfParameter(int index, EvaluationContext context) =>
+        new(context.Parameters[index], SqlType.Unknown) { ArrayParameter = context.ArrayParameters.BinarySearch(index) < 0 ? null : index };
 
     /// <summary>Returns a literal number, with its sign, as the first of integer, bigint and numeric that holds it.</summary>
     public static Constant Number(string text) =>
         long.TryParse(text, System.Globalization.NumberStyles.AllowLeadingSign, provider: null, out var number)
             ? new(SqlValue.Int64(number), number == (int)number ? SqlType.Integer : SqlType.BigInt)
             : new(Numeric.Parse(text).ToValue(), SqlType.Numeric);
+
+    /// <summary>Reads a text of the type unknown as a value of a type without modifiers.</summary>
+    /// <exception cref="SqlException">It is no such value.</exception>
+    public SqlValue ReadAs(SqlType type, EvaluationContext context)
+    {
+        // An array would be read as its text, so NOT IN ($1) would always hold.
+        if (ArrayParameter + 1 is { } number && type.Kind != TypeKind.Array)
+        {
+            throw new SqlException(
+                SqlStates.DatatypeMismatch,
+                $"parameter ${number} is an array, but is used as {type.Name}; for a list write = ANY(${number}) or <> ALL(${number}), "
+                + "and send a document as JSON text");
+        }
+
+        return Value.IsNull ? Value : context.EvaluateBounded((_, _) => type.Parse(Value.AsText, context), []);
+    }
 
     public override Evaluator CreateEvaluator(ExpressionCompiler compiler)
     {

@@ -35,27 +35,8 @@ internal sealed class ParameterCasts(int given)
     /// <summary>Returns the type that the first use of a parameter gives to it; null if no use does.</summary>
     public SqlType? TypeOf(int index) => _casts.Find(cast => cast.Index == index).Type;
 
-    /// <summary>Refuses a use of an array as one value. It would be read as its text, so <c>NOT IN ($1)</c> would always hold.</summary>
-    /// <param name="arrays">The positions of the parameters that are arrays, ascending.</param>
-    /// <exception cref="SqlException">There is such a use.</exception>
-    public void RequireArrays(ImmutableArray<int> arrays)
-    {
-        if (_casts.Find(cast => cast.Type.Kind != TypeKind.Array && arrays.BinarySearch(cast.Index) >= 0) is (var index, { } type))
-        {
-            throw new SqlException(
-                SqlStates.DatatypeMismatch,
-                $"parameter ${index + 1} is an array, but is used as {type.Name}; for a list write = ANY(${index + 1}) or "
-                + $"<> ALL(${index + 1}), and send a document as JSON text");
-        }
-    }
-
     /// <summary>Returns the given values, and then the further ones.</summary>
     /// <exception cref="SqlException">A text is not a value of its type.</exception>
-    public SqlValue[] Apply(IReadOnlyList<SqlValue> values, EvaluationContext context) =>
-    [
-        .. values,
-        .. _casts.Select(cast => values[cast.Index] is { IsNull: false } text
-            ? context.EvaluateBounded((_, _) => cast.Type.Parse(text.AsText, context), [])
-            : SqlValue.Null),
-    ];
+    public SqlValue[] Apply(EvaluationContext context) =>
+        [.. context.Parameters, .. _casts.Select(cast => Constant.OfParameter(cast.Index, context).ReadAs(cast.Type, context))];
 }

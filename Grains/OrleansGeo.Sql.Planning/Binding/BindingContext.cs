@@ -59,7 +59,7 @@ internal sealed class BindingContext(ISqlCatalog? catalog, IReadOnlyList<SqlType
             throw new SqlException(SqlStates.UndefinedParameter, $"there is no parameter ${parameter.Number}", parameter.Offset);
         if (parameterTypes[index].Kind != TypeKind.Unknown || context.ParameterCasts is not null)
             return new Parameter(index, parameterTypes[index]);
-        var literal = new Constant(context.Parameters[index], SqlType.Unknown);
+        var literal = Constant.OfParameter(index, context);
         Budget.Measure(literal, parameter.Offset);
         return literal;
     }

@@ -23,11 +23,6 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// <exception cref="SqlException">A statement or a parameter is wrong.</exception>
     public PreparedPart Bind()
     {
-        if (!request.Sql.Arrays.IsEmpty)
-        {
-            TryBindWithCasts(out _)?.Casts!.RequireArrays(request.Sql.Arrays);
-        }
-
         var context = CreateContext();
         var bound = SystemTimeClause.BoundOf(part.Queries, request.Bound, ParameterTypes, context);
         return Prepared(new(part, CatalogAt(bound), ParameterTypes, context, node.View.Version), context, bound);
@@ -39,13 +34,19 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
     /// </summary>
     public PartPlan? TryBindForAll()
     {
-        if (TryBindWithCasts(out var hasReadTime) is not { } plan)
+        var context = new EvaluationContext { TimeZones = SystemTimeZones.Instance, ParameterCasts = new(ParameterTypes.Length) };
+        PartPlan plan;
+        try
+        {
+            plan = new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version);
+        }
+        catch (SqlException)
         {
             return null;
         }
 
         var scans = plan.Queries.SelectMany(static query => query.Plan.Descendants()).OfType<ScanNode>();
-        return hasReadTime || !PlanWeight.IsSmall(plan.Queries) || (ParameterTypes.Contains(SqlType.Unknown)
+        return context.HasReadTime || !PlanWeight.IsSmall(plan.Queries) || (ParameterTypes.Contains(SqlType.Unknown)
             && scans.Any(static scan => scan.Access.IsFullScan || scan.Access.Bounds.Any(static bound => bound.Form == KeyForm.Pattern)))
             ? null
             : plan;
@@ -57,8 +58,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         try
         {
             var context = CreateContext();
-            plan.Casts!.RequireArrays(request.Sql.Arrays);
-            context.Parameters = plan.Casts.Apply(context.Parameters, context);
+            context.Parameters = plan.Casts!.Apply(context);
             return Prepared(plan, context, request.Bound);
         }
         catch (SqlException)
@@ -87,23 +87,6 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             ReturnsRows: query is { ReturnsRows: true, Copy: null });
     }
 
-    private PartPlan? TryBindWithCasts(out bool hasReadTime)
-    {
-        var context = new EvaluationContext { TimeZones = SystemTimeZones.Instance, ParameterCasts = new(ParameterTypes.Length) };
-        try
-        {
-            return new(part, CatalogAt(ReadBound.Strong), ParameterTypes, context, node.View.Version);
-        }
-        catch (SqlException)
-        {
-            return null;
-        }
-        finally
-        {
-            hasReadTime = context.HasReadTime;
-        }
-    }
-
     private PreparedPart Prepared(PartPlan plan, EvaluationContext context, ReadBound bound) =>
         plan.NeedsPresent && bound is not ReadBound.StrongRead ? throw SqlErrors.StaleWrite(part.FirstWritten?.Offset ?? part.Offset)
             : new(plan, context, bound);
@@ -119,6 +102,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             UuidSecret = node.UuidSecret,
             TimeZones = SystemTimeZones.Instance,
             GatewayRegion = node.GatewayRegion,
+            ArrayParameters = request.Sql.Arrays,
             CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
             Database = request.Database,
             User = user,

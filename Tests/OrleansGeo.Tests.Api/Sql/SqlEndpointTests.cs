@@ -75,6 +75,7 @@ public sealed class SqlEndpointTests(EngineApi engine) : IClassFixture<EngineApi
     [InlineData("SELECT 'a'::text NOT IN ($1)")]
     [InlineData("SELECT 'a' = ANY($1), $1::jsonb, now()")]
     [InlineData("EXPLAIN SELECT length($1)")]
+    [InlineData("SELECT 'a'::text NOT IN ($1), pg_get_serial_sequence(($1::text[])[1], 'id')")]
     public async Task Array_is_refused_where_one_value_is_expected(string sql) =>
         Assert.Equal("42804", (await SendAsync(sql, "[[]]")).Is(422).Problem.GetProperty("facts").GetProperty("sqlstate").GetString());
 
