@@ -50,7 +50,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
         // Two keys may change one row in turn. Its children must follow both changes, so the writes of each action are a step of their own.
         var steps = new Queue<(RowEffect[] Effects, int Depth)>();
         await TakeStepAsync(depth: 0);
-        var own = effects.Count;
+        var moved = new MovedChildren(effects, effects.Count);
         while (steps.TryDequeue(out var step))
         {
             if (step.Depth > GeoLimits.CascadeDepthMax)
@@ -69,7 +69,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
             {
                 key.AddTo(scope);
                 losses.Add((key, parents));
-                if (await ActAsync(scope, transaction, (key, parents), effects.Skip(own), caller) is { } refused)
+                if (await ActAsync(scope, transaction, (key, parents), moved, caller) is { } refused)
                 {
                     return refused;
                 }
@@ -110,8 +110,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
     // All children are found before the first is changed, because one parent may have taken the values of another.
     private async Task<ForeignKeyFault?> ActAsync(
-        RequestState scope, OpenTransaction transaction, (ForeignKey Key, LostParent[] Parents) loss, IEnumerable<RowEffect> earlier,
-        string caller)
+        RequestState scope, OpenTransaction transaction, (ForeignKey Key, LostParent[] Parents) loss, MovedChildren moved, string caller)
     {
         var (key, lost) = loss;
         var parents = Array.FindAll(lost, parent => parent.ActionOf(key) is ForeignKeyAction.Cascade or ForeignKeyAction.SetNull);
@@ -130,7 +129,7 @@ internal sealed class ForeignKeyEnforcer(GatewayServices core, TransactionReads 
 
         if (children.Count > 0 && Array.Exists(lost, static parent => parent.Next is not null))
         {
-            await core.RunAsync(transaction.Writes.Count > RowsOnThreadMax, () => MovedChildren.RemoveFrom(children, key, lost, earlier));
+            await core.RunAsync(transaction.Writes.Count > RowsOnThreadMax, () => moved.RemoveFrom(children, key, lost));
         }
 
         if (await core.RunAsync(children.Count > RowsOnThreadMax, () => actions.Add(children)) is { } invalid)

@@ -376,7 +376,10 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
 
     /// <summary>Returns all reads, to check them at a later timestamp.</summary>
     public ReadSet AllReads() => new(
-        [.. Rows.Keys.Where(key => !_rows[key].IsAssumed && (!_locked.Contains(key) || _released.Contains(key))).Order()],
+        [
+            .. _rows.Where(row => !row.Value.IsAssumed && (!_locked.Contains(row.Key) || _released.Contains(row.Key)))
+                .Select(static row => row.Key).Order(),
+        ],
         ScannedSpans.Cover(Spans.All, Limits.RefreshedSpansMax),
         null);
 
