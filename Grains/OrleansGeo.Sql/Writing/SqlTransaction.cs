@@ -11,6 +11,9 @@ namespace OrleansGeo.Sql;
 /// </summary>
 internal sealed class SqlTransaction : IStoreReads
 {
+    /// <summary>Planted bug: TRUNCATE deletes only the rows that are not expired.</summary>
+    public const string BugLeavesExpiredRows = "sql.truncate-leaves-expired-rows";
+
     private readonly GatewayServices _core;
     private readonly RowServices _rows;
     private readonly RequestState _scope;
@@ -196,7 +199,8 @@ internal sealed class SqlTransaction : IStoreReads
         page.IsTimeUp = () => HasReadTooMuch || _scope.IsOver;
 
         // A later rule of expiry would show the expired rows that TRUNCATE leaves.
-        page.Expired = table.Spec.Expiry is not null && _truncated.Any(one => one.Id == table.Id) ? [] : null;
+        var isTruncated = table.Spec.Expiry is not null && _truncated.Any(one => one.Id == table.Id);
+        page.Expired = isTruncated && !PlantedBug.Is(BugLeavesExpiredRows) ? [] : null;
         return (page, span);
     }
 

@@ -94,5 +94,8 @@ internal static class PlantedBugs
         new(Schema.ColumnChanges.BugKeepsCounter, Scenario.Swarm),
         new(Sql.StatementOrigins.BugPlansAgain, Scenario.Swarm),
         new(Sql.Snapshot.BugReadsAtManyTimestamps, Scenario.Swarm),
+        new(Sql.SqlTransaction.BugLeavesExpiredRows, Scenario.Swarm, 8),
+        new(Localities.MovedChildren.BugMovesTwice, Scenario.Swarm, 34),
+        new(Localities.StatementReads.BugForgetsAll, Scenario.Swarm, 27),
     ];
 }

@@ -18,7 +18,7 @@ internal static class SwarmFeatures
         new PastReads(), new Imports(), new DividedTransactions(), new HeavyRows(), new HalvedLogs(), new Floods(),
         new RecordsWithSpans(),
         new RestartPermitRaces(), new ComparedReplicas(), new SqlQueries(), new SqlWrites(), new CheckedRows(), new SqlDefinitions(),
-        new SqlSequences(), new SqlTransfers(), new ForeignKeys(), new Settling(),
+        new SqlSequences(), new SqlTransfers(), new ForeignKeys(), new SharedColumnCascades(), new TruncatedExpiry(), new Settling(),
     ];
 
     /// <summary>The counters that many seeds must raise: each feature was drawn, and did its work.</summary>
