@@ -81,7 +81,9 @@ usage: ./geo <command>
        --expires WHEN        when the key ends, such as 90d or 2030-03-31; by default it never does
        --api-keys FILE       add the key to this file; by default the line for the file is printed
   packages                 install the Debian packages that the system tier and the long tier need, as "test --install" does
-  verify                   check the format, and build all code with analyzers; changes no file that git tracks
+  verify [PART]            check all code; changes no file that git tracks
+       code                  only the format, the build with analyzers, and the architecture
+       release               only the build of the programs and packages, which have no planted bugs
   help                     show this text
 
 commands of the client for a running cluster; "./geo COMMAND --help" describes them, and docs/cli.md shows how to use them:
@@ -446,32 +448,39 @@ note_step() {
   step_began=$SECONDS
 }
 
-command_verify() {
-  (($# == 0)) || die $EXIT_USAGE "'verify' takes no options."
-  local before="" bad=0 has_git=1 restoring
+verify_code() {
+  local bad=0 restoring
   restore "$solution" & # The download mostly waits, and the check of the format needs no packages.
   restoring=$!
   check_format || { say "format: run 'dotnet format $(basename "$solution")'."; bad=1; }
-  wait "$restoring"
+  wait "$restoring" || exit $EXIT_FAILED
   note_step "download of the packages, and format"
-  git -C "$root" rev-parse --is-inside-work-tree >/dev/null 2>&1 || has_git=0
-  if ((has_git)); then before="$(tree_state)"; else say "this is not a git work tree, so changes by the build are not checked."; fi
   say "building all code with analyzers"
   run_build "$solution" Debug --no-restore -p:RunAnalyzersDuringBuild=true
   note_step "build with analyzers"
-  say "building the programs and packages without the planted bugs"
-  run_build "$solution" Release --no-restore -p:SkipNullableAnalysis=true
-  note_step "build for release"
+  say "checking the project references and the limits of the code style"
+  dotnet exec "$(dll_of Tests/OrleansGeo.Tests.Architecture/OrleansGeo.Tests.Architecture.csproj Debug)" -noLogo -noColor -reporter quiet \
+    </dev/null >&2 || bad=1
+  return "$bad"
+}
+
+command_verify() {
+  local part="${1:-all}" before="" bad=0 has_git=1
+  [[ $# -eq 0 || $* == code || $* == release ]] || die $EXIT_USAGE "'verify' takes code, release or nothing."
+  git -C "$root" rev-parse --is-inside-work-tree >/dev/null 2>&1 || has_git=0
+  if ((has_git)); then before="$(tree_state)"; else say "this is not a git work tree, so changes by the build are not checked."; fi
+  [[ $part == release ]] || verify_code || bad=1
+  if [[ $part != code ]]; then
+    say "building the programs and packages without the planted bugs"
+    run_build "$solution" Release -p:RestoreLockedMode=true -p:SkipNullableAnalysis=true
+  fi
   if ((has_git)) && [[ $before != "$(tree_state)" ]]; then
     (cd "$root" && git status --short) >&2
     say "drift: the build changed files in git (listed above with your own changes); commit them."
     bad=1
   fi
-  say "checking the project references and the limits of the code style"
-  dotnet exec "$(dll_of Tests/OrleansGeo.Tests.Architecture/OrleansGeo.Tests.Architecture.csproj Debug)" -noLogo -noColor -reporter quiet \
-    </dev/null >&2 || bad=1
   ((bad == 0)) || die $EXIT_FAILED "verify: a check failed; see above."
-  say "verify: format, build, drift and architecture are correct"
+  say "verify${1:+ $1}: all checks have passed"
 }
 
 main() {

@@ -48,11 +48,11 @@ public sealed partial class SeedTests(ITestOutputHelper output)
 
     public static TheoryData<string, int, int> Series => [.. s_series];
 
-    /// <summary>The scenarios whose seeds are short enough for the default tier.</summary>
+    /// <summary>The scenarios of the default tier: one with short seeds for each part of the engine.</summary>
     public static TheoryData<string> Quick =>
     [
-        .. s_series.Select(static series => series.Scenario).Distinct()
-            .Except(["fleet", "catch-up", "carried-requests", "failing-replicas", "merges", "operations", "changes", "sleeps"]),
+        "rows", "transactions", "global-transactions", "by-row-transactions", "witness-transactions", "overtaken", "super-regions",
+        "changing-indexes", "repeated-requests", "lost-regions", "swarm",
     ];
 
     [Theory]

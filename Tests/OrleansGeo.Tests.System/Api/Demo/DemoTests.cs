@@ -113,6 +113,7 @@ public sealed class DemoTests(DemoFixture demo)
     }
 
     [Fact]
+    [Long]
     public async Task Node_that_was_declared_dead_during_its_start_starts_again()
     {
         var cluster = demo.Host.Cluster;

@@ -13,6 +13,7 @@ public sealed class GeoScriptTests
     [InlineData("key --help", 0, "--grant G")]
     [InlineData("demo --scirpt tour", 2, "'demo' has no option '--scirpt'")]
     [InlineData("key --nam=x", 2, "'key' has no option '--nam'")]
+    [InlineData("verify all", 2, "'verify' takes code, release or nothing")]
     [InlineData("cluster start", 2, "'cluster' needs up, down or status")]
     public async Task Help_and_invalid_usage_are_answered_without_a_build(string arguments, int code, string text)
     {

@@ -56,6 +56,7 @@ public sealed class MetricsPageTests(DemoFixture demo) : IClassFixture<DemoFixtu
     }
 
     [Fact]
+    [Long]
     public async Task Survivable_failures_are_counted_before_and_after_a_zone_is_lost()
     {
         await MakeTrafficAsync();

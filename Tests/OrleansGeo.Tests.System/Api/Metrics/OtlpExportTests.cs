@@ -11,6 +11,7 @@ public sealed class OtlpExportTests
     private static readonly string[] s_nodes = ["n1", "n4", "n9"];
 
     [Fact]
+    [Long]
     public async Task Demo_sends_metrics_and_spans_of_its_nodes_to_a_collector()
     {
         await using var collector = await OtlpReceiver.StartAsync();

@@ -51,6 +51,7 @@ public sealed class PostgresFaultTests(PostgresFixture fixture, ITestOutputHelpe
     }
 
     [Fact]
+    [Long]
     public async Task Paused_server_costs_one_timeout_and_blocks_nothing()
     {
         await using var register = await PostgresRegister.Found("paused", Servers);
@@ -158,6 +159,7 @@ public sealed class PostgresFaultTests(PostgresFixture fixture, ITestOutputHelpe
     }
 
     [Fact]
+    [Long]
     public async Task Restored_server_is_detected_even_if_only_one_other_server_is_newer()
     {
         await using var register = await PostgresRegister.Found("one-witness", Servers);
@@ -183,6 +185,7 @@ public sealed class PostgresFaultTests(PostgresFixture fixture, ITestOutputHelpe
     }
 
     [Fact]
+    [Long]
     public async Task Restored_server_can_be_readmitted_before_any_client_has_contacted_it()
     {
         await using var register = await PostgresRegister.Found("unmet", Servers);

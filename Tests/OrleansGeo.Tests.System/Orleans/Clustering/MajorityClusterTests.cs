@@ -125,6 +125,7 @@ public abstract class MajorityClusterTests
     }
 
     [Fact]
+    [Long]
     public async Task Client_that_starts_without_a_majority_connects_when_it_returns()
     {
         await using var membership = await Membership.FoundAsync(Databases);

@@ -183,6 +183,7 @@ public abstract class MajorityTableTests
     }
 
     [Fact]
+    [Long]
     public async Task Table_that_was_not_founded_is_reported_and_not_created()
     {
         await using var membership = Membership.NotFounded(Databases);

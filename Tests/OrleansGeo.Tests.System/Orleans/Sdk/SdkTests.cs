@@ -38,6 +38,7 @@ public sealed class SdkTests
     }
 
     [Fact]
+    [Long]
     public async Task Calls_neither_fail_nor_run_twice_while_the_leader_is_killed()
     {
         await using var cluster = await StartWithSdkAsync();
@@ -56,6 +57,7 @@ public sealed class SdkTests
     }
 
     [Fact]
+    [Long]
     public async Task Grain_keeps_its_state_across_activations_and_silos()
     {
         await using var cluster = await StartWithSdkAsync();
