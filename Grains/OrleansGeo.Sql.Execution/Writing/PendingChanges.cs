@@ -70,7 +70,9 @@ internal sealed class PendingChanges(long bytesMax)
         if ((Bytes += bytes) > bytesMax)
         {
             throw new SqlException(
-                SqlStates.LimitExceeded, $"the changed rows need more than {bytesMax >> 20} MiB of memory; write fewer rows at once");
+                SqlStates.LimitExceeded,
+                $"the changed rows need more than {bytesMax >> 20} MiB of memory; "
+                + "change fewer rows at once, or use an import or a delete by filter, which have no limit");
         }
     }
 
