@@ -40,7 +40,8 @@ internal sealed class DelayedLink : IDisposable
         using TcpClient from = accepted, to = new() { NoDelay = true };
         from.NoDelay = true;
         await to.ConnectAsync(IPAddress.Loopback, target, stop);
-        await Task.WhenAny(CopyAsync(from.GetStream(), to.GetStream(), stop), CopyAsync(to.GetStream(), from.GetStream(), stop));
+        var (near, far) = (from.GetStream(), to.GetStream());
+        await Task.WhenAll(CopyAsync(near, far, stop), CopyAsync(far, near, stop));
     }
 
     private async Task CopyAsync(NetworkStream from, NetworkStream to, CancellationToken stop)
@@ -52,6 +53,9 @@ internal sealed class DelayedLink : IDisposable
             await arrival;
             await to.WriteAsync(bytes, stop);
         }
+
+        // As in a network, the other direction stays open until its sender closes it.
+        to.Socket.Shutdown(SocketShutdown.Send);
 
         async Task ReadAsync()
         {
