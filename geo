@@ -394,7 +394,7 @@ command_cluster() {
 
 readonly runner=Tests/OrleansGeo.TestRunner/OrleansGeo.TestRunner.csproj
 
-# Builds the runner and the test projects of the default tier, but none of the programs and large packages that only other tiers need.
+# Builds the runner and the test projects of the default tier, but not the samples, benchmarks and tests that only other tiers need.
 build_default_tier() {
   local project projects="\"$runner\""
   for project in "$root"/Tests/OrleansGeo.Tests.*/*.csproj; do
