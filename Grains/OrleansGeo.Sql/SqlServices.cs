@@ -73,5 +73,5 @@ internal sealed class SqlServices
 
     /// <summary>Returns null if all nodes understand the writes of SQL.</summary>
     public ValueTask<GeoError?> RefusalOfVersionAsync(RequestState scope) =>
-        Core.RequireVersionAsync(scope, "a statement of SQL writes", "sql");
+        Core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "a statement of SQL writes", "sql");
 }

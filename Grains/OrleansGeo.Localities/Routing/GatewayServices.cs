@@ -131,20 +131,21 @@ internal sealed class GatewayServices
         return Deadline("the catalog could not be refreshed in time");
     }
 
-    /// <summary>Returns null if the cluster has <see cref="ClusterVersion.TaggedFields"/>, or else the error of a request.</summary>
+    /// <summary>Returns null if the cluster has a version, or else the error of a request.</summary>
     /// <param name="scope">The state of the request.</param>
+    /// <param name="version">The oldest version that the request can use.</param>
     /// <param name="need">The reason why the request needs that version, for the message.</param>
     /// <param name="field">The field of the request that causes it, or null.</param>
-    public async ValueTask<GeoError?> RequireVersionAsync(RequestState scope, string need, string? field)
+    public async ValueTask<GeoError?> RequireVersionAsync(RequestState scope, ClusterVersion version, string need, string? field)
     {
-        if (await RefreshOldVersionAsync(scope) is { } late)
+        if (await RefreshOldVersionAsync(scope, version) is { } late)
         {
             return late;
         }
 
         // A new cluster gets its version some seconds after it answers requests.
         RequestState? wait = null;
-        while (View.Version < ClusterVersion.TaggedFields)
+        while (View.Version < version)
         {
             if (!Host.IsUpgradeExpected() || PlantedBug.Is(BugTrustsOldVersion)
                 || await AwaitViewAsync(wait ??= scope.Fork(s_upgradeTimeout), View.Applied.Next) is not null)
@@ -157,11 +158,11 @@ internal sealed class GatewayServices
     }
 
     /// <summary>
-    /// Refreshes the view if it has an old cluster version: a node that has just joined, or was cut off, may have missed the upgrade.
+    /// Refreshes the view if it has an older cluster version: a node that has just joined, or was cut off, may have missed the upgrade.
     /// Returns null, or the error that prevents it.
     /// </summary>
-    public ValueTask<GeoError?> RefreshOldVersionAsync(RequestState scope) =>
-        View.Version >= ClusterVersion.TaggedFields || PlantedBug.Is(BugTrustsOldVersion) ? default : new(RefreshSystemAsync(scope));
+    public ValueTask<GeoError?> RefreshOldVersionAsync(RequestState scope, ClusterVersion version) =>
+        View.Version >= version || PlantedBug.Is(BugTrustsOldVersion) ? default : new(RefreshSystemAsync(scope));
 
     /// <summary>
     /// Returns true when a request has to start again: a range rejected its outdated schema version, and this node now has the newer one.

@@ -80,7 +80,7 @@ internal sealed class RowImport(
         }
 
         // Another node may know the new version already, and have written an earlier attempt as runs.
-        if (!PlantedBug.Is(BugTrustsOldVersion) && await core.RefreshOldVersionAsync(scope) is { } unknown)
+        if (!PlantedBug.Is(BugTrustsOldVersion) && await core.RefreshOldVersionAsync(scope, ClusterVersion.TaggedFields) is { } unknown)
         {
             Array.Fill(_errors, unknown);
             return;

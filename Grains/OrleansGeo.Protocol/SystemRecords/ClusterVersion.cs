@@ -11,6 +11,9 @@ public enum ClusterVersion
 
     /// <summary>Adds the fields with <c>[Since(2)]</c>, and the formats whose summaries name this version.</summary>
     TaggedFields = 2,
+
+    /// <summary>Adds the fields with <c>[Since(3)]</c>, and the formats whose summaries name this version.</summary>
+    Third = 3,
 }
 
 /// <summary>The cluster versions of this build.</summary>

@@ -39,7 +39,8 @@ internal sealed class NodeReportQueries(GatewayServices core, ClusterQueries clu
             return scope.Fail<NodeDiagnostics>(NodeLifecycleChanges.NotFound(name, core.View.NewestNodeOf(name)));
         }
 
-        if (await core.RequireVersionAsync(scope, $"{core.Host.Self.Name} must ask {name}", "node") is { } tooOld)
+        var need = $"{core.Host.Self.Name} must ask {name}";
+        if (await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, need, "node") is { } tooOld)
         {
             return scope.Fail<NodeDiagnostics>(tooOld);
         }

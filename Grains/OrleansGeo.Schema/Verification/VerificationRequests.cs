@@ -23,7 +23,7 @@ internal sealed class VerificationRequests(GatewayServices core, CatalogReader c
 
     public async Task<GeoResult<ReplicaVerification>> RunAsync(RequestState scope, VerifyReplicas request)
     {
-        if (await core.RequireVersionAsync(scope, "replicas must compute digests", null) is { } tooOld)
+        if (await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "replicas must compute digests", null) is { } tooOld)
         {
             return scope.Fail<ReplicaVerification>(tooOld);
         }

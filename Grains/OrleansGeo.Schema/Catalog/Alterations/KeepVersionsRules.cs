@@ -12,7 +12,7 @@ internal static class KeepVersionsRules
             kept, $"at least {DurationText.Of(GeoLimits.KeepVersionsMin)}, because retried requests and open transactions need them")
         : kept > GeoLimits.KeepVersionsMax ? Invalid(kept, $"at most {DurationText.Of(GeoLimits.KeepVersionsMax)}")
         : kept.Ticks % TimeSpan.TicksPerSecond != 0 ? Invalid(kept, "whole seconds")
-        : await core.RequireVersionAsync(scope, "the table sets how long its versions are kept", Field);
+        : await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, "the table sets how long its versions are kept", Field);
 
     /// <summary>Returns a setting as text for the hash of a request; empty for none.</summary>
     public static string Describe(TimeSpan? time) => time is { } kept ? $" keep versions {kept.Ticks}" : string.Empty;

@@ -14,7 +14,9 @@ internal static class DefinitionErrors
     /// <summary>Returns null unless a valid table needs a newer version than the cluster has.</summary>
     public static async ValueTask<GeoError?> CheckVersionAsync(GatewayServices core, RequestState scope, TableSpec table)
     {
-        var error = NewerDefinitions.FindIn(table) is { } need ? await core.RequireVersionAsync(scope, need, null) : null;
+        var error = NewerDefinitions.FindIn(table) is { } need
+            ? await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, need, null)
+            : null;
         return error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
     }
 }

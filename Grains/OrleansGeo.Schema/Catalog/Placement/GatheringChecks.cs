@@ -15,7 +15,8 @@ internal sealed class GatheringChecks(GatewayServices core)
     /// <param name="database">Its database.</param>
     public async Task<GeoError?> CheckAsync(RequestState scope, TableInfo before, TableInfo leaving, DatabaseSpec database)
     {
-        var error = await core.RefreshOldVersionAsync(scope) ?? CheckRecords(leaving, database, core.View.Version, core.Host.OlderNodes());
+        var error = await core.RefreshOldVersionAsync(scope, ClusterVersion.TaggedFields)
+            ?? CheckRecords(leaving, database, core.View.Version, core.Host.OlderNodes());
         scope.AddTable(before);
         foreach (var partition in before.Partitions)
         {
