@@ -119,7 +119,7 @@ internal static class ArrayFunctions
         var forNull = call.Count == 3 ? call[2].AsText : null;
         foreach (var item in call[0].AsArray)
         {
-            if ((item.IsNull ? forNull : behavior.Format(item)) is { } part)
+            if ((item.IsNull ? forNull : behavior.Format(item, call.Context)) is { } part)
             {
                 ValueLimits.CheckLength((long)text.Length + separator.Length + part.Length);
                 text.Append(separator).Append(part);

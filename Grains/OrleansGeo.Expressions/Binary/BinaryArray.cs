@@ -58,7 +58,7 @@ internal static class BinaryArray
         foreach (var value in values)
         {
             field.ResetWrittenCount();
-            field.WriteField(element, value, isBinary: true);
+            field.WriteBinaryField(element, value);
             output.Write(field.WrittenSpan);
         }
     }
@@ -71,7 +71,7 @@ internal static class BinaryArray
             var length = reader.Read<int>();
             value = length == WireWriter.NullLength ? SqlValue.Null
                 : oid == WireTypes.Json ? WireTypes.ReadParameter(oid, reader.Take(length), context)
-                : BinaryFormat.Read(type, reader.Take(length), context);
+                : type.ReadBinary(reader.Take(length), context);
 
             // Ten bytes can be a number of 100,000 digits.
             if ((work += value.WorkBytes) > ValueLimits.StepsMax / 4)

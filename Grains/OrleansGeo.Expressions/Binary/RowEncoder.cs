@@ -5,7 +5,8 @@ namespace OrleansGeo.Expressions;
 /// <summary>Encodes rows as the content of PostgreSQL's message DataRow. It reuses one buffer, so one thread uses it at a time.</summary>
 /// <param name="types">The types of the columns.</param>
 /// <param name="binaryColumns">No flag for text, one flag for all columns, or one for each column.</param>
-internal sealed class RowEncoder(IReadOnlyList<SqlType> types, IReadOnlyList<bool> binaryColumns)
+/// <param name="context">The statement, whose session decides the texts.</param>
+internal sealed class RowEncoder(IReadOnlyList<SqlType> types, IReadOnlyList<bool> binaryColumns, EvaluationContext context)
 {
     private readonly (SqlType Type, bool IsBinary)[] _columns =
         [.. types.Select((type, index) => (type, binaryColumns.Count > 0 && binaryColumns[binaryColumns.Count == 1 ? 0 : index]))];
@@ -18,7 +19,14 @@ internal sealed class RowEncoder(IReadOnlyList<SqlType> types, IReadOnlyList<boo
         _buffer.WriteNumber((short)_columns.Length);
         for (var i = 0; i < _columns.Length; i++)
         {
-            _buffer.WriteField(_columns[i].Type, row[i], _columns[i].IsBinary);
+            if (_columns[i].IsBinary)
+            {
+                _buffer.WriteBinaryField(_columns[i].Type, row[i]);
+            }
+            else
+            {
+                _buffer.WriteTextField(_columns[i].Type, row[i], context);
+            }
         }
 
         return [.. _buffer.WrittenSpan];

@@ -46,5 +46,5 @@ internal static class WireTypes
     /// <summary>Reads a parameter in binary format. The value has the type that <see cref="TypeOf"/> returns.</summary>
     public static SqlValue ReadParameter(int oid, ReadOnlySpan<byte> bytes, EvaluationContext context) => oid == Json
         ? SqlType.Jsonb.Parse(WireReader.Text(bytes), context)
-        : BinaryFormat.Read(TypeOf(oid) ?? throw SqlException.Unsupported($"a parameter of the type with oid {(uint)oid}"), bytes, context);
+        : (TypeOf(oid) ?? throw SqlException.Unsupported($"a parameter of the type with oid {(uint)oid}")).ReadBinary(bytes, context);
 }

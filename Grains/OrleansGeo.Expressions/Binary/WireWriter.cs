@@ -17,8 +17,20 @@ internal static class WireWriter
 
     public static void WriteText(this IBufferWriter<byte> output, ReadOnlySpan<char> text) => Encoding.UTF8.GetBytes(text, output);
 
-    /// <summary>Writes the length of a value and the value, or only <see cref="NullLength"/>.</summary>
-    public static void WriteField(this ArrayBufferWriter<byte> output, SqlType type, SqlValue value, bool isBinary)
+    /// <summary>Writes the length of a value and the value in the binary format, or only <see cref="NullLength"/>.</summary>
+    public static void WriteBinaryField(this ArrayBufferWriter<byte> output, SqlType type, SqlValue value)
+    {
+        output.WriteNumber(NullLength);
+        if (!value.IsNull)
+        {
+            var start = output.WrittenCount;
+            type.Behavior.WriteBinary(output, value);
+            SetLength(output, start);
+        }
+    }
+
+    /// <summary>Does the same in the text format.</summary>
+    public static void WriteTextField(this ArrayBufferWriter<byte> output, SqlType type, SqlValue value, EvaluationContext context)
     {
         output.WriteNumber(NullLength);
         if (value.IsNull)
@@ -27,11 +39,7 @@ internal static class WireWriter
         }
 
         var start = output.WrittenCount;
-        if (isBinary)
-        {
-            BinaryFormat.Write(output, type, value);
-        }
-        else if (type.IsInteger)
+        if (type.IsInteger)
         {
             const int LengthMax = 20;
             value.AsInt64.TryFormat(output.GetSpan(LengthMax), out var length, provider: System.Globalization.CultureInfo.InvariantCulture);
@@ -39,9 +47,14 @@ internal static class WireWriter
         }
         else
         {
-            output.WriteText(type.Format(value));
+            output.WriteText(type.Format(value, context));
         }
 
+        SetLength(output, start);
+    }
+
+    private static void SetLength(ArrayBufferWriter<byte> output, int start)
+    {
         var written = MemoryMarshal.AsMemory(output.WrittenMemory).Span;
         BinaryPrimitives.WriteInt32BigEndian(written[(start - sizeof(int))..], written.Length - start);
     }

@@ -46,7 +46,7 @@ internal static class Conversions
         }
 
         var (output, input) = (from.Behavior, to.Behavior);
-        return (value, context) => input.Parse(output.Format(value), context);
+        return (value, context) => input.Parse(output.Format(value, context), context);
     }
 
     private static SqlValue ConvertAll(SqlValue array, Conversion convert, EvaluationContext context)

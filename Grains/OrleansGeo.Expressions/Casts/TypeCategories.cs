@@ -18,16 +18,23 @@ internal static class TypeCategories
 {
     public static TypeCategory Category(this SqlType type) => type.Kind switch
     {
-        TypeKind.Unknown => TypeCategory.Unknown,
-        TypeKind.Boolean => TypeCategory.Boolean,
-        (>= TypeKind.SmallInt and <= TypeKind.Numeric) or TypeKind.Oid => TypeCategory.Number,
-        TypeKind.RegType or TypeKind.RegClass or TypeKind.RegNamespace or TypeKind.RegProc => TypeCategory.Number,
-        TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Name => TypeCategory.String,
-        >= TypeKind.Date and <= TypeKind.TimestampTz => TypeCategory.DateTime,
-        TypeKind.Interval => TypeCategory.Timespan,
-        TypeKind.Array => TypeCategory.Array,
+        TypeKind.Absent => TypeCategory.Other,
         >= TypeKind.Any => TypeCategory.Pseudo,
-        _ => TypeCategory.Other,
+        _ => type.Behavior.Category,
+    };
+
+    /// <summary>Returns the letter of a category in pg_type.</summary>
+    public static char Letter(this TypeCategory category) => category switch
+    {
+        TypeCategory.Unknown => 'X',
+        TypeCategory.Boolean => 'B',
+        TypeCategory.Number => 'N',
+        TypeCategory.String => 'S',
+        TypeCategory.DateTime => 'D',
+        TypeCategory.Timespan => 'T',
+        TypeCategory.Array => 'A',
+        TypeCategory.Pseudo => 'P',
+        _ => 'U',
     };
 
     public static bool IsPreferred(this SqlType type) =>

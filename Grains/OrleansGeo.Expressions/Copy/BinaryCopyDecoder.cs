@@ -43,7 +43,7 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> 
     private static SqlValue Read(SqlType type, ReadOnlySpan<byte> bytes, EvaluationContext context) =>
         type.Kind == TypeKind.Jsonb && bytes is [>= (byte)'\t', ..]
             ? WireTypes.ReadParameter(WireTypes.Json, bytes, context)
-            : BinaryFormat.Read(type, bytes, context);
+            : type.ReadBinary(bytes, context);
 
     private void SkipHeader()
     {

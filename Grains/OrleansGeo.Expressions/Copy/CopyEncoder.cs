@@ -3,7 +3,7 @@ using System.Buffers;
 namespace OrleansGeo.Expressions;
 
 /// <summary>Encodes the rows of a COPY TO, each as the content of one message.</summary>
-internal sealed class CopyEncoder(CopyLayout layout)
+internal sealed class CopyEncoder(CopyLayout layout, EvaluationContext context)
 {
     private const string Controls = "\b\f\n\r\t\v";
     private const string ControlLetters = "bfnrtv";
@@ -23,13 +23,13 @@ internal sealed class CopyEncoder(CopyLayout layout)
     {
         if (!layout.IsBinary)
         {
-            return Line(i => row[i].IsNull ? null : layout.Columns[i].Type.Format(row[i]), mayForceQuotes: true);
+            return Line(i => row[i].IsNull ? null : layout.Columns[i].Type.Format(row[i], context), mayForceQuotes: true);
         }
 
         BeginBinary((short)layout.Columns.Length);
         for (var i = 0; i < layout.Columns.Length; i++)
         {
-            _buffer.WriteField(layout.Columns[i].Type, row[i], isBinary: true);
+            _buffer.WriteBinaryField(layout.Columns[i].Type, row[i]);
         }
 
         return [.. _buffer.WrittenSpan];

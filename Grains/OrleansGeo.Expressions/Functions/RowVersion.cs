@@ -31,7 +31,7 @@ internal static class RowVersion
             if (!row[i].IsNull)
             {
                 bytes.WriteNumber(i);
-                bytes.WriteField(SqlType.Text, SqlValue.Text(AsStored(row.TypeOf(i), row[i])), isBinary: false);
+                bytes.WriteBinaryField(SqlType.Text, SqlValue.Text(AsStored(row.TypeOf(i), row[i])));
             }
         }
 

@@ -117,7 +117,7 @@ internal static class TextFunctions
         {
             if (!call[i].IsNull)
             {
-                result.AppendBounded(pending).AppendBounded(call.TypeOf(i).Format(call[i]));
+                result.AppendBounded(pending).AppendBounded(call.TypeOf(i).Format(call[i], call.Context));
                 pending = separator;
             }
         }

@@ -65,14 +65,3 @@ internal static class JsonOrder
         return order;
     }
 }
-
-internal sealed class JsonbBehavior : TypeBehavior
-{
-    public override int Compare(SqlValue left, SqlValue right) => JsonOrder.Compare(Jsonb.Of(left), Jsonb.Of(right));
-
-    public override int Hash(SqlValue value) => JsonOrder.Hash(Jsonb.Of(value));
-
-    public override SqlValue Parse(string text, EvaluationContext context) => JsonParser.Parse(text).ToValue();
-
-    public override string Format(SqlValue value) => JsonText.Format(Jsonb.Of(value));
-}

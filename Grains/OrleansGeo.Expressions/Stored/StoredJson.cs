@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace OrleansGeo.Expressions;
 
-/// <summary>The conversions of <see cref="StoredType"/> for jsonb and arrays. Elements have the form that their type has in rows.</summary>
+/// <summary>Converts jsonb and arrays to and from stored JSON. Elements have the form that their type has in rows.</summary>
 internal static class StoredJson
 {
     private static readonly JsonDocumentOptions s_options = new() { MaxDepth = DatumJson.DepthMax };
@@ -44,9 +44,6 @@ internal static class StoredJson
 
         return Of(Encoding.UTF8.GetString(bytes.WrittenSpan));
     }
-
-    public static SqlValue ToArray(string json, StoredType element, EvaluationContext context) =>
-        SqlValue.Array(Array.ConvertAll(ElementsOf(json, element.Storage), item => element.ToSql(item, context)));
 
     /// <summary>Returns the elements of a JSON array.</summary>
     /// <exception cref="SqlException">It is not an array, or an element has another type.</exception>

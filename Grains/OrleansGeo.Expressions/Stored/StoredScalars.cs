@@ -1,20 +1,11 @@
-using System.Buffers.Binary;
-
 namespace OrleansGeo.Expressions;
 
-/// <summary>The conversions of <see cref="StoredType"/> for numbers, times and UUIDs. Null means that a value cannot be stored.</summary>
+/// <summary>Converts numbers and times to and from stored values. Null means that a value cannot be stored.</summary>
 internal static class StoredScalars
 {
-    private const int NanosPerMicro = 1_000;
+    public const int NanosPerMicro = 1_000;
 
     private static readonly int s_epochDay = new DateOnly(1970, 1, 1).DayNumber;
-
-    public static SqlValue ToSql(Guid uuid)
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        uuid.TryWriteBytes(bytes, bigEndian: true, out _);
-        return SqlValue.Uuid(BinaryPrimitives.ReadUInt128BigEndian(bytes));
-    }
 
     /// <summary>Converts a timestamp, a datetime or a date.</summary>
     public static SqlValue TimeToSql(Datum time) => SqlValue.Int64(time switch
@@ -38,8 +29,6 @@ internal static class StoredScalars
             ? Numeric.Small(bits[3] < 0 ? -digits : digits, number.Scale)
             : null;
     }
-
-    public static Datum? TextOf(string text) => DatumText.IsWellFormed(text) ? Datum.FromString(text) : null;
 
     public static Datum DateOf(long days) => Calendar.IsInfinite(days)
         ? Datum.FromInfinity(DatumType.Date, Math.Sign(days)) : Datum.FromDate(DateOnly.FromDayNumber((int)days + s_epochDay));
@@ -74,13 +63,6 @@ internal static class StoredScalars
         }
 
         return DatumText.TryParse(DatumType.Decimal, value.AsNumeric.ToString(), out var number, out _) ? number : null;
-    }
-
-    public static Datum UuidOf(UInt128 value)
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        BinaryPrimitives.WriteUInt128BigEndian(bytes, value);
-        return Datum.FromUuid(new(bytes, bigEndian: true));
     }
 
     private static long MicrosOf((long Seconds, int Nanos) time) => (time.Seconds * Calendar.Second) + (time.Nanos / NanosPerMicro);

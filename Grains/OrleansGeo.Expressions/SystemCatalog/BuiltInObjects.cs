@@ -28,6 +28,9 @@ internal static class BuiltInObjects
     /// <summary>The oid of the only role, which stands for the caller.</summary>
     public const long RoleOid = 10;
 
+    public const long DefaultCollationOid = 100;
+    public const long CCollationOid = 950;
+
     /// <summary>The number of the encoding UTF8.</summary>
     public const int Utf8 = 6;
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 
 namespace OrleansGeo.Expressions;
@@ -5,6 +6,10 @@ namespace OrleansGeo.Expressions;
 /// <summary>An unsigned number of 32 bits. As in PostgreSQL, a negative integer stands for the number with the same bits.</summary>
 internal class OidBehavior(SqlType type) : TypeBehavior
 {
+    public override TypeCategory Category => type.Kind == TypeKind.Xid ? TypeCategory.Other : TypeCategory.Number;
+
+    public override int Length => 4;
+
     public override int Compare(SqlValue left, SqlValue right) => left.AsInt64.CompareTo(right.AsInt64);
 
     public override int Hash(SqlValue value) => (int)value.AsInt64;
@@ -14,7 +19,13 @@ internal class OidBehavior(SqlType type) : TypeBehavior
         : number is >= int.MinValue and <= uint.MaxValue ? SqlValue.Int64((uint)number)
         : throw new SqlException(SqlStates.NumericOutOfRange, $"value \"{number}\" is out of range for type {type.Name}");
 
-    public override string Format(SqlValue value) => value.AsInt64.ToString(CultureInfo.InvariantCulture);
+    public override string Format(SqlValue value, EvaluationContext context) => value.AsInt64.ToString(CultureInfo.InvariantCulture);
+
+    public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) => FromOid(reader.Read<uint>(), context);
+
+    public override void WriteBinary(IBufferWriter<byte> output, SqlValue value) => output.WriteNumber((int)value.AsInt64);
+
+    public virtual SqlValue FromOid(long oid, EvaluationContext context) => SqlValue.Int64(oid);
 }
 
 /// <summary>An oid whose text is the name of its object. The oid 0 is a hyphen, and one without an object stays a number.</summary>
@@ -24,20 +35,27 @@ internal abstract class NamedOidBehavior(SqlType type) : OidBehavior(type)
         : text.Length > 0 && text.All(char.IsAsciiDigit) ? FromOid(base.Parse(text, context).AsInt64, context)
         : Find(text, context);
 
-    public sealed override string Format(SqlValue value) => value.AsInt64 == 0 ? "-" : NameOf(value) ?? base.Format(value);
-
-    public virtual SqlValue FromOid(long oid, EvaluationContext context) => SqlValue.Int64(oid);
+    public sealed override string Format(SqlValue value, EvaluationContext context) =>
+        value.AsInt64 == 0 ? "-" : NameOf(value) ?? base.Format(value, context);
 
     protected abstract SqlValue Find(string text, EvaluationContext context);
 
     protected abstract string? NameOf(SqlValue value);
 }
 
-/// <summary>Names of relations change, and a value is formatted without a context. So the value keeps the name.</summary>
+/// <summary>Names of relations change, and not every context has a catalog. So the value keeps the name.</summary>
 internal sealed class RegClassBehavior() : NamedOidBehavior(SqlType.RegClass)
 {
     public override SqlValue FromOid(long oid, EvaluationContext context) =>
         CatalogFunctions.CatalogOf(context).NameOfRelation(oid) is { } name ? SqlValue.Object(name, oid) : SqlValue.Int64(oid);
+
+    public override void Encode(CodecWriter writer, SqlValue value)
+    {
+        writer.WriteUtf16(SqlType.RegClass.Format(value));
+        writer.WriteInt64(value.AsInt64);
+    }
+
+    public override SqlValue Decode(ref CodecReader reader) => SqlValue.Object(reader.ReadUtf16(), reader.ReadInt64());
 
     protected override SqlValue Find(string text, EvaluationContext context) =>
         CatalogFunctions.CatalogOf(context).FindRelation(text) is { } oid ? FromOid(oid, context)
@@ -61,14 +79,8 @@ internal sealed class ListedOidBehavior(SqlType type, ImmutableArray<BuiltInObje
 }
 
 /// <summary>A text that is cut after the last character that fits into some bytes of UTF-8.</summary>
-internal sealed class ShortTextBehavior(int bytesMax) : TypeBehavior
+internal abstract class ShortTextBehavior(int bytesMax) : StringBehavior
 {
-    private readonly TextBehavior _text = new(isPadded: false);
-
-    public override int Compare(SqlValue left, SqlValue right) => _text.Compare(left, right);
-
-    public override int Hash(SqlValue value) => _text.Hash(value);
-
     public override SqlValue Parse(string text, EvaluationContext context)
     {
         var (chars, bytes) = (0, 0);
@@ -82,27 +94,52 @@ internal sealed class ShortTextBehavior(int bytesMax) : TypeBehavior
             chars += next.Utf16SequenceLength;
         }
 
-        return _text.Parse(text[..chars], context);
+        return base.Parse(text[..chars], context);
     }
+}
 
-    public override string Format(SqlValue value) => value.AsText;
+internal sealed class NameBehavior() : ShortTextBehavior(Identifiers.BytesMax)
+{
+    public override TypeCategory Category => TypeCategory.String;
+
+    public override int Length => Identifiers.BytesMax + 1;
+
+    public override long CollationOid => BuiltInObjects.CCollationOid;
+}
+
+internal sealed class LetterBehavior() : ShortTextBehavior(bytesMax: 1)
+{
+    public override char CategoryLetter => 'Z';
+
+    public override int Length => 1;
+
+    public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) =>
+        SqlValue.Text(reader.Take(1) is [not 0] letter ? WireReader.Text(letter) : "");
+
+    public override void WriteBinary(IBufferWriter<byte> output, SqlValue value) => output.WriteNumber((byte)value.AsText.FirstOrDefault());
+}
+
+internal sealed class VoidBehavior() : ShortTextBehavior(bytesMax: 0)
+{
+    public override char CategoryLetter => 'P';
+
+    public override int Length => 4;
 }
 
 /// <summary>See <see cref="SqlType.IsVector"/>.</summary>
-internal sealed class VectorBehavior(TypeBehavior element) : TypeBehavior
+internal sealed class VectorBehavior(SqlType type, TypeBehavior element) : ArrayBehavior(type, element)
 {
-    private readonly ArrayBehavior _array = new(element);
+    public override char StorageStrategy => 'p';
 
-    public override int Compare(SqlValue left, SqlValue right) => _array.Compare(left, right);
-
-    public override int Hash(SqlValue value) => _array.Hash(value);
+    public override DatumType Storage => DatumType.None;
 
     public override SqlValue Parse(string text, EvaluationContext context)
     {
         var items = text.Split(' ', ValueLimits.ArrayLengthMax + 1, StringSplitOptions.RemoveEmptyEntries);
         ValueLimits.CheckArrayLength(items.Length);
-        return SqlValue.Array(Array.ConvertAll(items, item => element.Parse(item, context)));
+        return SqlValue.Array(Array.ConvertAll(items, item => Element.Parse(item, context)));
     }
 
-    public override string Format(SqlValue value) => string.Join(' ', value.AsArray.Select(element.Format));
+    public override string Format(SqlValue value, EvaluationContext context) =>
+        string.Join(' ', value.AsArray.Select(item => Element.Format(item, context)));
 }

@@ -1,7 +1,15 @@
+using System.Buffers;
+
 namespace OrleansGeo.Expressions;
 
 internal sealed class BooleanBehavior : TypeBehavior
 {
+    public override TypeCategory Category => TypeCategory.Boolean;
+
+    public override int Length => 1;
+
+    public override DatumType Storage => DatumType.Bool;
+
     public override int Compare(SqlValue left, SqlValue right) => left.AsInt64.CompareTo(right.AsInt64);
 
     public override int Hash(SqlValue value) => (int)value.AsInt64;
@@ -14,5 +22,15 @@ internal sealed class BooleanBehavior : TypeBehavior
             _ => throw InvalidText("boolean", text),
         };
 
-    public override string Format(SqlValue value) => value.IsTrue ? "t" : "f";
+    public override string Format(SqlValue value, EvaluationContext context) => value.IsTrue ? "t" : "f";
+
+    public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) => SqlValue.Boolean(reader.Read<byte>() != 0);
+
+    public override void WriteBinary(IBufferWriter<byte> output, SqlValue value) => output.WriteNumber((byte)(value.IsTrue ? 1 : 0));
+
+    public override SqlValue Decode(ref CodecReader reader) => SqlValue.Boolean(reader.ReadInt64() != 0);
+
+    public override SqlValue FromStored(Datum value, StoredType column, EvaluationContext context) => SqlValue.Boolean(value.AsBool());
+
+    public override Datum? ToStored(SqlValue value, StoredType column) => Datum.FromBool(value.IsTrue);
 }

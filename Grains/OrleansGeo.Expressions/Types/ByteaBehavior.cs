@@ -1,9 +1,12 @@
+using System.Buffers;
 using System.Text;
 
 namespace OrleansGeo.Expressions;
 
 internal sealed class ByteaBehavior : TypeBehavior
 {
+    public override DatumType Storage => DatumType.Bytes;
+
     /// <summary>Reads pairs of hexadecimal digits, with optional white space between the pairs.</summary>
     public static byte[] ParseHex(ReadOnlySpan<char> text)
     {
@@ -54,9 +57,22 @@ internal sealed class ByteaBehavior : TypeBehavior
     public override SqlValue Parse(string text, EvaluationContext context) =>
         SqlValue.Bytea(text.StartsWith(@"\x", StringComparison.Ordinal) ? ParseHex(text.AsSpan(2)) : ParseEscaped(text));
 
-    public override string Format(SqlValue value)
+    public override string Format(SqlValue value, EvaluationContext context)
     {
         ValueLimits.CheckLength(2 + (2L * value.AsBytes.Length));
         return @"\x" + Convert.ToHexStringLower(value.AsBytes);
     }
+
+    public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) =>
+        SqlValue.Bytea(reader.Take(ValueLimits.CheckLength(reader.BytesLeft)).ToArray());
+
+    public override void WriteBinary(IBufferWriter<byte> output, SqlValue value) => output.Write(value.AsBytes);
+
+    public override void Encode(CodecWriter writer, SqlValue value) => writer.WriteBytes(value.AsBytes);
+
+    public override SqlValue Decode(ref CodecReader reader) => SqlValue.Bytea(reader.ReadBytes().ToArray());
+
+    public override SqlValue FromStored(Datum value, StoredType column, EvaluationContext context) => SqlValue.Bytea(value.AsBytes());
+
+    public override Datum? ToStored(SqlValue value, StoredType column) => Datum.FromBytes(value.AsBytes);
 }

@@ -62,6 +62,9 @@ internal enum TypeKind
 /// <summary>A type with its modifiers. It compares, hashes, parses and formats values, none of which may be null.</summary>
 internal sealed record SqlType(TypeKind Kind)
 {
+    /// <summary>The greatest <see cref="Precision"/> of a time.</summary>
+    public const int SecondDigitsMax = 6;
+
     public static readonly SqlType Unknown = new(TypeKind.Unknown);
     public static readonly SqlType Boolean = new(TypeKind.Boolean);
     public static readonly SqlType SmallInt = new(TypeKind.SmallInt);
@@ -100,6 +103,8 @@ internal sealed record SqlType(TypeKind Kind)
     public static readonly SqlType AnyArray = new(TypeKind.AnyArray);
     public static readonly SqlType AnyCompatible = new(TypeKind.AnyCompatible);
     public static readonly SqlType AnyCompatibleArray = new(TypeKind.AnyCompatibleArray);
+
+    private static readonly EvaluationContext s_noSession = new();
 
     /// <summary>The n of varchar(n) and char(n), in code points.</summary>
     public int? Length { get; init; }
@@ -158,8 +163,21 @@ internal sealed record SqlType(TypeKind Kind)
     /// <summary>Reads PostgreSQL's text form, and applies the modifiers as an assignment does.</summary>
     public SqlValue Parse(string text, EvaluationContext context) => Fit(Behavior.Parse(text, context), truncates: false);
 
-    /// <summary>Returns PostgreSQL's text form.</summary>
-    public string Format(SqlValue value) => Behavior.Format(value);
+    /// <summary>Returns PostgreSQL's text form, as a session sees it.</summary>
+    public string Format(SqlValue value, EvaluationContext context) => Behavior.Format(value, context);
+
+    /// <summary>Returns the text form with the default settings, for texts that are stored or shared between sessions.</summary>
+    public string Format(SqlValue value) => Format(value, s_noSession);
+
+    /// <summary>Reads PostgreSQL's binary format, and applies the modifiers as an assignment does.</summary>
+    /// <exception cref="SqlException">22P03 or 22021 for malformed bytes, or the type's error for a value out of its range.</exception>
+    public SqlValue ReadBinary(ReadOnlySpan<byte> bytes, EvaluationContext context)
+    {
+        var reader = new WireReader(bytes);
+        var value = Behavior.ReadBinary(ref reader, context);
+        reader.ExpectEnd();
+        return Fit(value, truncates: false);
+    }
 
     /// <summary>Applies the modifiers: it rounds, pads, or fails. Only an explicit cast truncates text.</summary>
     public SqlValue Fit(SqlValue value, bool truncates) => !HasModifiers ? value

@@ -1,8 +1,9 @@
+using System.Buffers;
+
 namespace OrleansGeo.Expressions;
 
-/// <summary>Text in the order of code points.</summary>
-/// <param name="isPadded">The type is char(n), whose trailing spaces do not count.</param>
-internal sealed class TextBehavior(bool isPadded) : TypeBehavior
+/// <summary>A type whose values are texts in the order of code points.</summary>
+internal abstract class StringBehavior : TypeBehavior
 {
     public override int Compare(SqlValue left, SqlValue right) => CodePoints.Compare(Significant(left), Significant(right));
 
@@ -11,7 +12,38 @@ internal sealed class TextBehavior(bool isPadded) : TypeBehavior
     public override SqlValue Parse(string text, EvaluationContext context) => !text.Contains('\0') ? SqlValue.Text(text)
         : throw new SqlException(SqlStates.InvalidCharacter, "invalid byte sequence for encoding \"UTF8\": 0x00");
 
-    public override string Format(SqlValue value) => value.AsText;
+    public override string Format(SqlValue value, EvaluationContext context) => value.AsText;
+
+    public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) => Parse(reader.ReadText(), context);
+
+    public override void WriteBinary(IBufferWriter<byte> output, SqlValue value) => output.WriteText(value.AsText);
+
+    public override void Encode(CodecWriter writer, SqlValue value) => writer.WriteUtf16(value.AsText);
+
+    public override SqlValue Decode(ref CodecReader reader) => SqlValue.Text(reader.ReadUtf16());
+
+    protected virtual ReadOnlySpan<char> Significant(SqlValue value) => value.AsText;
+}
+
+/// <summary>See <see cref="TypeKind.Unknown"/>.</summary>
+internal sealed class UnknownBehavior : StringBehavior
+{
+    public override TypeCategory Category => TypeCategory.Unknown;
+
+    public override int Length => -2;
+}
+
+/// <summary>text, varchar and char.</summary>
+/// <param name="isPadded">The type is char(n), whose trailing spaces do not count and are not stored.</param>
+internal sealed class TextBehavior(bool isPadded) : StringBehavior
+{
+    private const int PaddedCharsMax = 1_024;
+
+    public override TypeCategory Category => TypeCategory.String;
+
+    public override long CollationOid => BuiltInObjects.DefaultCollationOid;
+
+    public override DatumType Storage => DatumType.String;
 
     public override SqlValue Fit(SqlValue value, SqlType type, bool truncates)
     {
@@ -26,5 +58,31 @@ internal sealed class TextBehavior(bool isPadded) : TypeBehavior
         return isPadded ? SqlValue.Text(text.PadRight(text.Length + length - CodePoints.Count(text))) : value;
     }
 
-    private ReadOnlySpan<char> Significant(SqlValue value) => isPadded ? value.AsText.AsSpan().TrimEnd(' ') : value.AsText;
+    public override void CheckColumn(SqlType type)
+    {
+        // Each read pads the value, and no budget counts that.
+        if (isPadded && type.Length > PaddedCharsMax)
+        {
+            throw SqlException.Unsupported($"a column of the type char with more than {PaddedCharsMax} characters");
+        }
+    }
+
+    public override SqlValue FromStored(Datum value, StoredType column, EvaluationContext context)
+    {
+        var text = value.AsString();
+        return SqlValue.Text(isPadded && column.Sql.Length is { } length ? text.PadRight(length + text.Count(char.IsLowSurrogate)) : text);
+    }
+
+    public override Datum? ToStored(SqlValue value, StoredType column) =>
+        DatumText.IsWellFormed(value.AsText) ? Datum.FromString(isPadded ? value.AsText.TrimEnd(' ') : value.AsText) : null;
+
+    public override SqlException CannotStore() => new(SqlStates.InvalidCharacter, "the text has an unpaired surrogate");
+
+    public override bool HasLimits(SqlType type) => true;
+
+    public override bool Holds(SqlType type, SqlType other) =>
+        isPadded ? other.Kind == TypeKind.Char && type.Length >= other.Length
+            : other.IsString && (type.Length is null || type.Length >= other.Length);
+
+    protected override ReadOnlySpan<char> Significant(SqlValue value) => isPadded ? value.AsText.AsSpan().TrimEnd(' ') : value.AsText;
 }

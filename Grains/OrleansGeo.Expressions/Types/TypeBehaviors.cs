@@ -6,15 +6,17 @@ internal static class TypeBehaviors
     private static readonly TypeBehavior[] s_ofScalars =
         [.. Enum.GetValues<TypeKind>().Where(kind => kind < TypeKind.Array).Select(Create)];
 
-    private static readonly TypeBehavior[] s_ofArrays = [.. s_ofScalars.Select(CreateArray)];
+    private static readonly TypeBehavior[] s_ofArrays =
+        [.. s_ofScalars.Select((element, kind) => new ArrayBehavior(new SqlType((TypeKind)kind).ToArray(), element))];
 
     public static TypeBehavior Of(SqlType type) => type.Element is not { } element ? s_ofScalars[(int)type.Kind]
-        : type.IsVector ? new VectorBehavior(Of(element))
+        : type.IsVector ? new VectorBehavior(type, Of(element))
         : s_ofArrays[(int)element.Kind];
 
     private static TypeBehavior Create(TypeKind kind) => kind switch
     {
-        TypeKind.Unknown or TypeKind.Text or TypeKind.VarChar => new TextBehavior(isPadded: false),
+        TypeKind.Unknown => new UnknownBehavior(),
+        TypeKind.Text or TypeKind.VarChar => new TextBehavior(isPadded: false),
         TypeKind.Char => new TextBehavior(isPadded: true),
         TypeKind.Boolean => new BooleanBehavior(),
         TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => new IntegerBehavior(new(kind)),
@@ -29,9 +31,9 @@ internal static class TypeBehaviors
         TypeKind.RegClass => new RegClassBehavior(),
         TypeKind.RegNamespace => new ListedOidBehavior(new(kind), BuiltInObjects.Schemas, "schema", SqlStates.UndefinedSchema),
         TypeKind.RegProc => new ListedOidBehavior(new(kind), BuiltInObjects.Functions, "function", SqlStates.UndefinedFunction),
-        TypeKind.Name => new ShortTextBehavior(Identifiers.BytesMax),
-        TypeKind.Letter => new ShortTextBehavior(bytesMax: 1),
-        TypeKind.Void => new ShortTextBehavior(bytesMax: 0),
+        TypeKind.Name => new NameBehavior(),
+        TypeKind.Letter => new LetterBehavior(),
+        TypeKind.Void => new VoidBehavior(),
 
         // Types of time and JSON.
         TypeKind.Date => new DateBehavior(),
@@ -43,6 +45,4 @@ internal static class TypeBehaviors
 
         _ => null!,
     };
-
-    private static TypeBehavior CreateArray(TypeBehavior element) => new ArrayBehavior(element);
 }

@@ -5,7 +5,6 @@ internal static class TypeNames
 {
     private const int LengthMax = 10_485_760;
     private const int NumericPrecisionMax = 1000;
-    private const int SecondDigitsMax = 6;
 
     /// <summary>In the order of <see cref="TypeKind"/>.</summary>
     private static readonly (string Display, string Short, int Oid, int ArrayOid)[] s_types =
@@ -103,7 +102,7 @@ internal static class TypeNames
             _ => throw InvalidModifier("numeric needs a precision between 1 and 1000, and a scale between -1000 and 1000"),
         },
         TypeKind.Time or TypeKind.Timestamp or TypeKind.TimestampTz or TypeKind.Interval =>
-            modifiers is [>= 0 and var digits] ? type with { Precision = Math.Min(digits, SecondDigitsMax) }
+            modifiers is [>= 0 and var digits] ? type with { Precision = Math.Min(digits, SqlType.SecondDigitsMax) }
                 : throw InvalidModifier($"invalid precision for type {type.Name}"),
         _ => throw new SqlException(SqlStates.SyntaxError, $"type modifier is not allowed for type \"{type.ShortName}\""),
     };

@@ -39,15 +39,15 @@ internal sealed class RequestRows((string Name, SqlType Type)[] columns, Evaluat
 }
 
 /// <summary>The rows for a connection of PostgreSQL's protocol.</summary>
-internal sealed class ConnectionRows((string Name, SqlType Type)[] columns, ImmutableArray<bool> binaryColumns, bool returnsRows)
-    : IDivisibleRows
+internal sealed class ConnectionRows(
+    (string Name, SqlType Type)[] columns, ImmutableArray<bool> binaryColumns, bool returnsRows, EvaluationContext context) : IDivisibleRows
 {
     private const int RowOverheadBytes = 32;
 
     private readonly ImmutableArray<ImmutableArray<byte>>.Builder _rows = ImmutableArray.CreateBuilder<ImmutableArray<byte>>();
 
     private readonly RowEncoder _encoder = binaryColumns.Length <= 1 || binaryColumns.Length == columns.Length
-        ? new(Array.ConvertAll(columns, static one => one.Type), binaryColumns)
+        ? new(Array.ConvertAll(columns, static one => one.Type), binaryColumns, context)
         : throw new SqlException(
             SqlStates.ProtocolViolation, $"the statement has {columns.Length} columns, but {binaryColumns.Length} formats of results");
 
@@ -66,7 +66,8 @@ internal sealed class ConnectionRows((string Name, SqlType Type)[] columns, Immu
 
         var (texts, context) = (SqlType.Text.ToArray(), new EvaluationContext());
         SqlType[] types = [.. result.Columns.Select(column => column.Type == texts.Name ? texts : SqlType.Named(column.Type))];
-        var rows = new ConnectionRows([.. result.Columns.Select((column, i) => (column.Name, types[i]))], binaryColumns, returnsRows: true);
+        var rows = new ConnectionRows(
+            [.. result.Columns.Select((column, i) => (column.Name, types[i]))], binaryColumns, returnsRows: true, context);
         foreach (var row in result.Rows)
         {
             rows.Add([.. row.Select((value, i) => StoredType.Declared(types[i]).ToSql(value, context))]);
@@ -99,9 +100,9 @@ internal sealed class CopyRows : IDivisibleRows
     private readonly CopyEncoder _encoder;
     private readonly SqlCopyRequest _form;
 
-    public CopyRows(CopyLayout layout)
+    public CopyRows(CopyLayout layout, EvaluationContext context)
     {
-        (_encoder, _form) = (new(layout), FormOf(layout));
+        (_encoder, _form) = (new(layout, context), FormOf(layout));
         _messages.AddRange(_encoder.Header());
     }
 

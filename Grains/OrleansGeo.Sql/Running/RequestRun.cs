@@ -75,8 +75,9 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
             throw new SqlException(SqlStates.FeatureNotSupported, "cached plan must not change result type");
         }
 
-        IResultRows rows = query is { Copy: { } copy, ReturnsRows: true } ? new CopyRows(copy)
-            : run.Request.Whole.Sql.Connection is { } connection ? new ConnectionRows(columns, connection.BinaryColumns, query.ReturnsRows)
+        IResultRows rows = query is { Copy: { } copy, ReturnsRows: true } ? new CopyRows(copy, _context)
+            : run.Request.Whole.Sql.Connection is { } connection
+                ? new ConnectionRows(columns, connection.BinaryColumns, query.ReturnsRows, _context)
             : new RequestRows(columns, _context);
         await foreach (var batch in query.RunAsync(this, new StoreSink(run, _thread, _transaction, Obstacle), this))
         {

@@ -11,18 +11,19 @@ internal static class ResultValues
         if (type is { Kind: TypeKind.Array, IsVector: false })
         {
             var toJson = ExpressionCompiler.Compile(new Resolver(context).Function("to_jsonb", new ColumnRef(0, type)), static _ => 0);
-            return value => JsonOf(toJson([value], context)) ?? Datum.FromString(type.Format(value));
+            return value => JsonOf(toJson([value], context)) ?? Datum.FromString(type.Format(value, context));
         }
 
         if (type.Kind == TypeKind.Jsonb)
         {
-            return value => JsonOf(value) ?? Datum.FromString(type.Format(value));
+            return value => JsonOf(value) ?? Datum.FromString(type.Format(value, context));
         }
 
         // A result keeps the padding of a char(n).
         var stored = type.Kind is TypeKind.Oid or TypeKind.Xid ? StoredType.Of(DatumType.Int64)
             : type.IsString || type.Kind is TypeKind.Unknown or >= TypeKind.RegType ? null : StoredType.Declared(type);
-        return value => stored?.TryStore(value) is { } datum && HasAllDigits(datum, value) ? datum : Datum.FromString(type.Format(value));
+        return value =>
+            stored?.TryStore(value) is { } datum && HasAllDigits(datum, value) ? datum : Datum.FromString(type.Format(value, context));
     }
 
     // A decimal drops the trailing zeros for which it has no room. A long one is returned as text, which a string property can take.

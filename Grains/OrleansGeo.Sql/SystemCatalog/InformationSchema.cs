@@ -92,7 +92,7 @@ internal static class InformationSchema
 
     private static (int? Precision, int? Radix) DigitsOf(SqlType type) => type.Kind switch
     {
-        TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => (8 * TypeFacts.LengthOf(type), 2),
+        TypeKind.SmallInt or TypeKind.Integer or TypeKind.BigInt => (8 * type.Behavior.Length, 2),
         TypeKind.Real => (24, 2),
         TypeKind.Double => (53, 2),
         TypeKind.Numeric => (type.Precision, 10),

@@ -41,17 +41,17 @@ internal static class ServerTables
             """)
             .With("oid", static type => type.Oid)
             .With("typname", static type => type.Name)
-            .With("typlen", static type => TypeFacts.LengthOf(type.Type))
-            .With("typbyval", static type => TypeFacts.IsPassedByValue(type.Type))
+            .With("typlen", static type => type.Type.Behavior.Length)
+            .With("typbyval", static type => type.Type.Behavior.IsPassedByValue)
             .With("typtype", static type => type.Type.Kind is TypeKind.Unknown or TypeKind.Void ? 'p' : 'b')
-            .With("typcategory", static type => TypeFacts.CategoryOf(type.Type))
+            .With("typcategory", static type => type.Type.Behavior.CategoryLetter)
             .With("typispreferred", static type => type.Type.IsPreferred())
             .With("typelem", static type => type.ElementOid)
             .With("typarray", static type => type.ArrayOid)
             .With("typreceive", static type => type.Receive.Oid)
-            .With("typalign", static type => TypeFacts.AlignmentOf(type.Type))
-            .With("typstorage", static type => TypeFacts.StorageOf(type.Type))
-            .With("typcollation", static type => TypeFacts.CollationOf(type.Type))
+            .With("typalign", static type => type.Type.Behavior.Alignment)
+            .With("typstorage", static type => type.Type.Behavior.StorageStrategy)
+            .With("typcollation", static type => type.Type.Behavior.CollationOid)
             .WithConstant(s_catalog, "typnamespace").WithConstant(Role, "typowner").WithConstant(true, "typisdefined")
             .WithConstant(',', "typdelim").WithConstant(-1, "typtypmod")
             .WithRole("typrelid", SystemColumnRole.CompositeRelation)
@@ -97,8 +97,8 @@ internal static class ServerTables
             oid:oid collname:name collnamespace collowner:oid collprovider:char collisdeterministic:bool collencoding:int4 collcollate
             collctype colliculocale collversion:text
             """)
-            .With("collprovider", static collation => collation.Oid == TypeFacts.DefaultCollationOid ? 'd' : 'c')
+            .With("collprovider", static collation => collation.Oid == BuiltInObjects.DefaultCollationOid ? 'd' : 'c')
             .WithConstant(s_catalog, "collnamespace").WithConstant(Role, "collowner").WithConstant(true, "collisdeterministic")
             .WithConstant(-1, "collencoding")
-            .Of([new(TypeFacts.DefaultCollationOid, "default"), new(TypeFacts.CCollationOid, "C"), new(951, "POSIX")]);
+            .Of([new(BuiltInObjects.DefaultCollationOid, "default"), new(BuiltInObjects.CCollationOid, "C"), new(951, "POSIX")]);
 }

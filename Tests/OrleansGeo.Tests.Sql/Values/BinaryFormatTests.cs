@@ -69,7 +69,7 @@ public sealed class BinaryFormatTests
         var type = SqlType.Named(recorded.Type);
         var value = type.Parse(recorded.Text, new());
         Assert.Equal(recorded.Hex, Convert.ToHexStringLower(Write(type, value)));
-        Assert.Equal(value, BinaryFormat.Read(type, Convert.FromHexString(recorded.Hex), new()));
+        Assert.Equal(value, type.ReadBinary(Convert.FromHexString(recorded.Hex), new()));
     });
 
     [Theory]
@@ -107,7 +107,7 @@ public sealed class BinaryFormatTests
     [InlineData("_int4", "0000000100000000000000170000000100000000ffffffff", "0A000")]
     [InlineData("_int4", "00000002000000000000001700000001000000010000000100000001ffffffff", "0A000")]
     public void Malformed_values_are_refused(string type, string hex, string state) => Assert.Equal(
-        state, Assert.Throws<SqlException>(() => BinaryFormat.Read(SqlType.Named(type), Convert.FromHexString(hex), new())).State);
+        state, Assert.Throws<SqlException>(() => SqlType.Named(type).ReadBinary(Convert.FromHexString(hex), new())).State);
 
     [Fact]
     public void Changed_bytes_are_refused_or_read_back_as_written()
@@ -121,7 +121,7 @@ public sealed class BinaryFormatTests
             {
                 try
                 {
-                    return Write(type, BinaryFormat.Read(type, bytes, new()));
+                    return Write(type, type.ReadBinary(bytes, new()));
                 }
                 catch (SqlException refusal)
                 {
@@ -153,13 +153,13 @@ public sealed class BinaryFormatTests
     [InlineData("0003" + "00000002ffff" + "ffffffff" + "0000000101", true)]
     [InlineData("0003" + "00000002ffff" + "ffffffff" + "0000000174", true, true, false)]
     public void A_row_has_the_format_of_each_column(string hex, params bool[] binary) => Assert.Equal(hex, Convert.ToHexStringLower(
-        new RowEncoder([SqlType.SmallInt, SqlType.Text, SqlType.Boolean], binary)
+        new RowEncoder([SqlType.SmallInt, SqlType.Text, SqlType.Boolean], binary, new())
             .Encode([SqlValue.Int64(-1), SqlValue.Null, SqlValue.True]).AsSpan()));
 
     private static byte[] Write(SqlType type, SqlValue value)
     {
         var output = new ArrayBufferWriter<byte>();
-        BinaryFormat.Write(output, type, value);
+        type.Behavior.WriteBinary(output, value);
         return output.WrittenSpan.ToArray();
     }
 }

@@ -165,7 +165,7 @@ public sealed class CopyTests
 
     private static byte[] Encode(CopyLayout layout, IEnumerable<SqlValue[]> rows)
     {
-        var encoder = new CopyEncoder(layout);
+        var encoder = new CopyEncoder(layout, new());
         ImmutableArray<byte>[] messages = [.. encoder.Header(), .. rows.Select(encoder.Encode), .. encoder.Trailer()];
         return [.. messages.SelectMany(static message => message)];
     }

@@ -49,7 +49,7 @@ internal sealed class RowConstraints
 
         // PostgreSQL reports the first violated check by name.
         _checks = [.. checks.OrderBy(static check => check.Name, StringComparer.Ordinal)];
-        _hasLimits = [.. layout.Types.Select((type, position) => type.HasLimits() || position == _changing)];
+        _hasLimits = [.. layout.Types.Select((type, position) => type.HasLimits || position == _changing)];
         (_layout, IsEmpty) = (layout, _checks.Length == 0 && !_hasLimits.Contains(true));
         AreCostly = !Array.TrueForAll(_checks, static check => check.HasFixedCost)
             || spec.Checks.Concat(pending).Sum(static check => check.Expression.Length) > CheapChecksCharsMax;
