@@ -35,7 +35,12 @@ public readonly record struct TableRef(string Database, string Table);
 /// </param>
 /// <param name="Row">All columns, including key columns; or only those that a scan requested.</param>
 [Encoded]
-public sealed record VersionedRow(ImmutableArray<Datum> Key, HlcTimestamp Version, Row Row);
+public sealed record VersionedRow(ImmutableArray<Datum> Key, HlcTimestamp Version, Row Row)
+{
+    /// <summary>The <c>xmin</c> that is stored with the row, or zero. Only SQL on the reading node uses it.</summary>
+    [NotEncoded]
+    internal uint Stamp { get; init; }
+}
 
 /// <summary>The kind of a write.</summary>
 public enum WriteKind : byte

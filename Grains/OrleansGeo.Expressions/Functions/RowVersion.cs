@@ -5,8 +5,9 @@ using System.Security.Cryptography;
 namespace OrleansGeo.Expressions;
 
 /// <summary>
-/// The system column <c>xmin</c>, which clients use as the version of a row. RETURNING gives it before the commit has a timestamp. So it is
-/// a hash of the row's values, and follows every change of them on any path. Clients keep it, so the hash must be the same in all builds.
+/// The system column <c>xmin</c>, which clients use as the version of a row. It is a hash of the row's commit timestamp. A transaction can
+/// show the version of its own writes before it has that timestamp; it then draws one, and stores it with its rows. Clients keep versions,
+/// so the hashes must be the same in all builds.
 /// </summary>
 internal static class RowVersion
 {
@@ -19,8 +20,25 @@ internal static class RowVersion
     private static readonly ScalarFunction s_function = new(
         ColumnName, [SqlType.Any], SqlType.Xid, FunctionTraits.Stable | FunctionTraits.AcceptsNulls | FunctionTraits.Variadic, _ => Hash);
 
-    /// <summary>Returns the version of the row with these columns. It is null for the row of nulls that an outer join adds.</summary>
-    public static Expression Of(IEnumerable<Expression> columns) => new Call(s_function, [.. columns], SqlType.Xid);
+    private static readonly ScalarFunction s_written = new(
+        ColumnName, [], SqlType.Xid, FunctionTraits.Volatile, _ => static call => SqlValue.Int64(call.Context.OwnRowVersion!()));
+
+    /// <summary>The version of the rows that the statement writes.</summary>
+    public static Expression OfWrittenRow { get; } = new Call(s_written, [], SqlType.Xid);
+
+    public static bool IsOfWrittenRow(Expression value) => value is Call call && ReferenceEquals(call.Function, s_written);
+
+    /// <summary>Returns the version of a row that has this commit timestamp and stores no version.</summary>
+    public static uint Of(HlcTimestamp committedAt) => Draw(new(committedAt.Value));
+
+    /// <summary>Returns a new version.</summary>
+    public static uint Draw(Prng random) => Math.Max(FirstId, (uint)(random.NextUInt64() >> 32));
+
+    /// <summary>
+    /// Returns the version that the builds of cluster version 2 give: a hash of the row's values. It is null for the row of nulls that an
+    /// outer join adds.
+    /// </summary>
+    public static Expression OfValues(IEnumerable<Expression> columns) => new Call(s_function, [.. columns], SqlType.Xid);
 
     // Nulls add nothing, so a new column without a default changes no version.
     private static SqlValue Hash(Invocation row)

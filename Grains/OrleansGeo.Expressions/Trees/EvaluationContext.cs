@@ -46,6 +46,9 @@ internal sealed class EvaluationContext
     /// <summary>Makes UUIDs unpredictable, and gives them more random bits than the seed of <see cref="Random"/> has.</summary>
     public ImmutableArray<byte> UuidSecret { get; init; } = [];
 
+    /// <summary>Returns the <see cref="RowVersion"/> of the rows that the transaction writes. Null without a transaction.</summary>
+    public Func<uint>? OwnRowVersion { get; set; }
+
     /// <summary>Without them, only UTC and offsets are known.</summary>
     public ITimeZones? TimeZones { get; init; }
 

@@ -278,7 +278,7 @@ internal sealed class ScanPageBuilder
         foreach (var row in rows)
         {
             _examined++;
-            if (Read(row, indexedRows) is not var (key, version, columns, bytes) || !_filter.Matches(columns))
+            if (Read(row, indexedRows) is not var (key, stored, columns, bytes) || !_filter.Matches(columns))
             {
                 continue;
             }
@@ -295,7 +295,7 @@ internal sealed class ScanPageBuilder
                 columns[i] = _wanted[i] ? columns[i] : Datum.Null;
             }
 
-            _rows.Add(new(key, version, _layout.ToRow(columns)));
+            _rows.Add(new(key, stored?.Version ?? HlcTimestamp.Zero, _layout.ToRow(columns)) { Stamp = RowStamp.Find(stored?.Value) });
             OnTaken?.Invoke(row);
             if (_rows.Count >= _scan.Limit)
             {
@@ -309,26 +309,26 @@ internal sealed class ScanPageBuilder
     }
 
     // Null when the index entry already shows that the conditions do not hold, or when it has no row.
-    private (ImmutableArray<Datum> Key, HlcTimestamp Version, Datum[] Columns, int Bytes)? Read(
+    private (ImmutableArray<Datum> Key, FoundValue? Stored, Datum[] Columns, int Bytes)? Read(
         FoundValue row, IReadOnlyDictionary<Key, FoundValue>? indexedRows)
     {
         if (_index is null)
         {
             var own = RowMapper.KeyOf(row.Key);
-            return (own, row.Version, _layout.Decode(own.AsSpan(), row.Key, row.Value), row.Key.Length + row.Value!.Length);
+            return (own, row, _layout.Decode(own.AsSpan(), row.Key, row.Value), row.Key.Length + row.Value!.Length);
         }
 
         var held = _index.Decode(row.Key, row.Value);
         var key = _layout.KeyOf(held);
         if (!NeedsRows)
         {
-            return (key, HlcTimestamp.Zero, held, row.Key.Length + row.Value!.Length);
+            return (key, null, held, row.Key.Length + row.Value!.Length);
         }
 
         var found = indexedRows!.GetValueOrDefault(_index.RowOf(row.Key, held));
         _expired += found is { Value: null } ? 1 : 0;
         return found is { Value: { } value }
-            ? (key, found.Version, _layout.Decode(key.AsSpan(), found.Key, value), found.Key.Length + value.Length)
+            ? (key, found, _layout.Decode(key.AsSpan(), found.Key, value), found.Key.Length + value.Length)
             : null;
     }
 

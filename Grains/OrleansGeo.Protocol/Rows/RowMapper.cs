@@ -114,7 +114,7 @@ internal static class RowMapper
         var layout = RowLayout.Of(table);
         key = AsStored(key);
         return found.Value is { } value
-            ? new(key, found.Version, layout.ToRow(layout.Decode(key.AsSpan(), found.Key, value)))
+            ? new(key, found.Version, layout.ToRow(layout.Decode(key.AsSpan(), found.Key, value))) { Stamp = RowStamp.Find(value) }
             : null;
     }
 

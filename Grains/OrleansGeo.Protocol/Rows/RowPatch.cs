@@ -157,7 +157,7 @@ internal static class RowPatch
     public static bool TryApply(ReadOnlySpan<byte> row, ReadOnlySpan<byte> patch, out byte[] result)
     {
         result = [];
-        var old = RowCodec.Decode(row);
+        var old = RowStamp.Remove(RowCodec.Decode(row));
         var changes = Decode(patch);
         var merged = new List<ColumnValue>(old.Length + changes.Length);
         var at = 0;

@@ -64,13 +64,16 @@ internal static class FromBinder
             return BindSystemTable(system, syntax, scope);
         var table = TableResolution.Find(syntax, scope.Statement.Catalog);
         ImmutableArray<PlanColumn> columns = [.. table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
+        var version = scope.AddColumn(RowVersion.ColumnName, SqlType.Xid);
         var relation = Expose(table.Name, columns, syntax.Alias, scope, syntax.Offset, table) with
         {
             Schema = syntax.Alias is null ? TableResolution.Schema : null,
             IsStored = true,
+            Version = table.HasRowVersions ? version.Reference : null,
             NotNull = columns.Where((_, position) => !table.Columns[position].IsNullable).FirstOrDefault()?.Reference,
         };
         ImmutableArray<int> primaryKey = [.. (table.AddedPrimaryKey ?? table.PrimaryKey).Select(position => columns[position].Id)];
+        columns = columns.Add(version);
         foreach (var column in columns)
             scope.Columns[column.Id] = scope.Columns[column.Id] with { PrimaryKey = primaryKey };
         return new(new ScanNode(table, syntax.Alias?.Name.Text ?? table.Name, columns), [relation]);

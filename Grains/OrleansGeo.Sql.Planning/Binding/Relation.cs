@@ -34,8 +34,11 @@ internal sealed record Relation(string? Name, ImmutableArray<NamedValue> Columns
     /// <summary>Whether these are all columns of a stored row, which then also has a <see cref="RowVersion"/>.</summary>
     public bool IsStored { get; init; }
 
+    /// <summary>That version; null if it is computed from the columns.</summary>
+    public Expression? Version { get; init; }
+
     public IEnumerable<NamedValue> Find(string name, bool ignoresCase) =>
         IsStored && name == RowVersion.ColumnName && !Columns.Any(column => column.Name == name)
-            ? [new(name, RowVersion.Of(Columns.Select(column => column.Value)))]
+            ? [new(name, Version ?? RowVersion.OfValues(Columns.Select(column => column.Value)))]
             : _byName[name].Where(column => ignoresCase || column.Name == name);
 }

@@ -75,8 +75,14 @@ internal sealed record SqlTable(
     /// <summary>The names of the tables that have a foreign key to this one.</summary>
     public ImmutableArray<string> ReferencedBy { get; init; } = [];
 
-    /// <summary>A position that a read can ask for besides the columns. Its value is a bytea that identifies the stored row.</summary>
-    public int RowHandle => Columns.Length;
+    /// <summary>False to compute <c>xmin</c> from the values of a row, instead of reading <see cref="RowVersion"/>.</summary>
+    public bool HasRowVersions { get; init; }
+
+    /// <summary>A position that a read can ask for besides the columns. Its value is the <c>xmin</c> of the row.</summary>
+    public int RowVersion => Columns.Length;
+
+    /// <summary>Another such position. Its value is a bytea that identifies the stored row.</summary>
+    public int RowHandle => Columns.Length + 1;
 
     /// <summary>Returns the columns of an index, or of the primary key for null.</summary>
     public ImmutableArray<SqlIndexColumn> KeyOf(SqlIndex? index) =>

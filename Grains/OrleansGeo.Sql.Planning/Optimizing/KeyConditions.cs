@@ -15,7 +15,7 @@ internal sealed class KeyConditions(ScanNode scan)
         {
             if (scan.Output[i].Id == column.Column)
             {
-                return scan.Positions[i];
+                return scan.Positions[i] < scan.Table.Columns.Length ? scan.Positions[i] : null;
             }
         }
 

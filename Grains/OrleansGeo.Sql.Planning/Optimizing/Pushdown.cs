@@ -137,7 +137,7 @@ internal sealed class Pushdown
         if (node is ColumnRef column)
         {
             var slot = _scan.SlotOf(column.Column);
-            return slot < 0 ? Dependence.None : _scan.Positions[slot] == _scan.Table.RowHandle ? Dependence.Query : Dependence.Row;
+            return slot < 0 ? Dependence.None : _scan.Positions[slot] >= _scan.Table.Columns.Length ? Dependence.Query : Dependence.Row;
         }
 
         var most = Dependence.None;

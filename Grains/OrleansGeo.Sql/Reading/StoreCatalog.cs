@@ -42,6 +42,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             [.. (key.IsUnique ? secondary : secondary.Prepend(key)).Where(static index => !index.Columns.IsEmpty)])
         {
             Tag = table,
+            HasRowVersions = view.Version >= ClusterVersion.Third,
             PrimaryKeyName = KeyNameOf(table),
             AddedPrimaryKey = added is null ? null : [.. added.Columns.Select(static column => column.Column)],
             ConflictKeys = [.. ConflictKeysOf(table)],

@@ -19,6 +19,7 @@ internal sealed class StoreCursor : IRowCursor
     private const long CallBytes = 8 << 20;
 
     private readonly (string Name, StoredType Type)?[] _columns;
+    private readonly int _versionSlot;
     private readonly TableInfo _table;
     private readonly QueryThread _thread;
     private readonly IStoreReads _reads;
@@ -40,8 +41,9 @@ internal sealed class StoreCursor : IRowCursor
     public StoreCursor(TableRead read, bool isOnly, QueryThread thread, IStoreReads reads, EvaluationContext context)
     {
         (_table, _thread, _reads, _context) = (StoreCatalog.InfoOf(read.Table), thread, reads, context);
-        _columns = [.. read.Columns.Select(column => column == read.Table.RowHandle ? default((string, StoredType)?)
+        _columns = [.. read.Columns.Select(column => column >= read.Table.Columns.Length ? default((string, StoredType)?)
             : (_table.Spec.Columns[column].Name, RowLayout.Of(_table).Types[column]))];
+        _versionSlot = read.Columns.IndexOf(read.Table.RowVersion);
         var scans = new StoreScans(read).All();
         var limit = Math.Clamp(read.LimitHint ?? (BatchRows / Math.Clamp(scans.Count, 1, ScansMax)), 1, BatchRows);
         _scans = scans.ConvertAll(one => (one.Span, one.Scan with { Limit = limit }));
@@ -51,7 +53,9 @@ internal sealed class StoreCursor : IRowCursor
             && scans.TrueForAll(one => one.Scan.Index is null && one.Scan.Prefix.Length == _table.Spec.PrimaryKey.Length);
         _atOnce = _areKeys ? FirstKeys : FirstScans;
         _isOnlyCall = isOnly && scans.Count <= (_areKeys ? FirstKeys : 1);
-        _unopened = _areKeys ? null : read;
+
+        // The rows of a fragment have lost their stamps.
+        _unopened = _areKeys || _versionSlot >= 0 ? null : read;
     }
 
     public async ValueTask<IReadOnlyList<SqlValue[]>?> NextAsync()
@@ -125,9 +129,23 @@ internal sealed class StoreCursor : IRowCursor
         var values = new SqlValue[_columns.Length];
         for (var i = 0; i < values.Length; i++)
         {
-            values[i] = _columns[i] is var (name, type) ? type.ToSql(row.Row[name], _context) : RowHandles.Of(row.Key);
+            values[i] = _columns[i] is var (name, type) ? type.ToSql(row.Row[name], _context) : SystemValueOf(row, i);
         }
 
         return values;
+    }
+
+    private SqlValue SystemValueOf(VersionedRow row, int slot) =>
+        slot == _versionSlot ? SqlValue.Int64(VersionOf(row)) : RowHandles.Of(row.Key);
+
+    private uint VersionOf(VersionedRow row)
+    {
+        // Only the writes of this transaction have no timestamp yet.
+        if (row.Version == HlcTimestamp.Zero)
+        {
+            return _context.OwnRowVersion!();
+        }
+
+        return row.Stamp != 0 ? row.Stamp : RowVersion.Of(row.Version);
     }
 }

@@ -26,7 +26,7 @@ internal sealed class StoreFragments
 
     /// <summary>Tells if the replicas of a scan have all its columns.</summary>
     public static bool AreTakenBy(ScanNode scan) => RowLayout.Of(StoreCatalog.InfoOf(scan.Table)) is var layout
-        && !LooksUpRows(layout, IndexOf(layout, scan.Access.Index), scan.Positions);
+        && !scan.Positions.Contains(scan.Table.RowVersion) && !LooksUpRows(layout, IndexOf(layout, scan.Access.Index), scan.Positions);
 
     /// <summary>Returns the spans in each partition; null if there are none, or if one is invalid.</summary>
     public List<PartitionScan>? Plan(IEnumerable<ScanRequest> scans)

@@ -136,6 +136,11 @@ internal sealed class StoreScans
     {
         var index = _table.Spec.Indexes.FirstOrDefault(index => index.Name == StoreCatalog.NameOf(_read.Index));
         var columns = _read.Columns.Remove(_read.Table.RowHandle);
+        if (columns.Contains(_read.Table.RowVersion))
+        {
+            return [];
+        }
+
         ImmutableArray<string> names = [.. columns.Select(column => _table.Spec.Columns[column].Name)];
         var hasDecimals = columns.Zip(names)
             .Any(column => TypeOf(column.First).Storage == DatumType.Decimal && index?.Columns.Contains(column.Second) == true);

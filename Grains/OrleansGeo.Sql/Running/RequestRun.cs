@@ -33,6 +33,7 @@ internal sealed class RequestRun(PartRun run, IStoreReads reads) : IRowSource, I
     public Task<SqlResults> RunAsync() => _thread.RunAsync(async () =>
     {
         run.Taken.BeginAttempt();
+        _context.OwnRowVersion = _transaction is null ? null : () => _transaction.ShowRowVersion(_context.Random);
         var results = ImmutableArray.CreateBuilder<SqlResult>(run.Prepared.Queries.Length);
         foreach (var query in run.Prepared.Queries)
         {

@@ -18,11 +18,15 @@ internal static class BlindUpdate
     public static bool Fits(ImmutableArray<PreparedQuery> queries) => queries is [{ Command: "UPDATE", UsesSequences: false } query]
         && query.Plan.Descendants().Where(static node => node is ScanNode or WriteNode).ToArray() is [UpdateNode update, ScanNode scan]
         && scan.IsByKey && scan.Positions.All(position => position == scan.Table.RowHandle || scan.Table.PrimaryKey.Contains(position))
-        && CanPatch(RowLayout.Of(StoreCatalog.InfoOf(update.Table)), update.Update.Columns);
+        && CanPatch(RowLayout.Of(StoreCatalog.InfoOf(update.Table)), update.Update.Columns) && !ShowsRowVersion(query.Plan);
 
     /// <summary>Returns a row that has only its key.</summary>
     public static VersionedRow? Assume(RowLocations row) =>
         RowMapper.ToRow(row.Table, row.Key, new(row.Name, HlcTimestamp.Zero, s_emptyRow));
+
+    // A patch stores no stamp.
+    private static bool ShowsRowVersion(PlanNode plan) =>
+        plan.Descendants().SelectMany(static node => node.Expressions()).Any(static value => value.Contains(RowVersion.IsOfWrittenRow));
 
     // Equal keys of other types can differ, as 1.0 and 1.00 do. A patch would merge JSON instead of replacing it.
     private static bool CanPatch(RowLayout layout, ImmutableArray<int> columns) =>

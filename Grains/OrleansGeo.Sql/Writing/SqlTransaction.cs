@@ -165,6 +165,9 @@ internal sealed class SqlTransaction : IStoreReads
         return error is null ? true : throw new StoreFailedException(SqlErrors.OfRefusal(error));
     }
 
+    /// <summary>Returns the <see cref="RowVersion"/> of the rows that this transaction writes, and lets the commit store it.</summary>
+    public uint ShowRowVersion(Prng random) => _state.Stamp ??= RowVersion.Draw(random);
+
     /// <summary>Lets the commit apply the patch of a <see cref="BlindUpdate"/>.</summary>
     public void Patch(KeyWrite patch) => _state.Patch = patch;
 

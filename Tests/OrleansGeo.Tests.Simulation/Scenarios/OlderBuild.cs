@@ -6,13 +6,15 @@ namespace OrleansGeo.Tests.Simulation.Scenarios;
 internal static class OlderBuild
 {
     /// <summary>Keeps the cluster at the version in which the called node sends each step of a request to its range.</summary>
-    public static void StopForwarding(ScenarioHost host)
+    public static void StopForwarding(ScenarioHost host) => Keep(host, ClusterVersion.Initial);
+
+    /// <summary>Keeps the cluster at a version, as a node of the build with that version does.</summary>
+    public static void Keep(ScenarioHost host, ClusterVersion version)
     {
         var loses = host.Cluster.Net.Loses;
         host.Cluster.Net.Loses = (envelope, message) => message is VersionReport || loses?.Invoke(envelope, message) == true;
-        SetVersion(host, ClusterVersion.Initial);
-        host.RunUntil(
-            () => host.Nodes.All(node => host.NodeOf(node).System.Version == ClusterVersion.Initial), 5_000, "the version has stayed");
+        SetVersion(host, version);
+        host.RunUntil(() => host.Nodes.All(node => host.NodeOf(node).System.Version == version), 5_000, "the version has stayed");
     }
 
     /// <summary>Sets the wall clock of a node ahead, and makes the node trust it without asking a majority.</summary>

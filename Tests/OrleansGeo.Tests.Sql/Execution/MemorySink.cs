@@ -103,7 +103,7 @@ internal sealed class MemorySink(MemoryTables tables) : IRowSink
     private List<SqlValue[]> Apply(List<RowChange> changes)
     {
         var table = changes[0].Table;
-        var stored = tables.RowsOf(table).ToDictionary(row => row[table.RowHandle], row => row[..^1]);
+        var stored = tables.RowsOf(table).ToDictionary(row => row[table.RowHandle], row => row[..table.Columns.Length]);
         SqlValue[] Take(SqlValue handle) => stored.Remove(handle, out var row) ? row : throw new InvalidOperationException("No such row.");
         var written = new List<SqlValue[]>();
         foreach (var change in changes)

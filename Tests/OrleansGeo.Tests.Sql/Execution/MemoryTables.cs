@@ -32,9 +32,9 @@ internal sealed class MemoryTables : ISqlCatalog, IRowSource
 
     public int BatchRowsMax { get; set; } = 1024;
 
-    /// <summary>Adds or replaces a table. Each row gets its handle as one more value.</summary>
-    public void Add(SqlTable table, IEnumerable<SqlValue[]> rows) =>
-        _tables[table.Name] = (table, [.. rows.Select(SqlValue[] (row, index) => [.. row, SqlValue.Bytea(BitConverter.GetBytes(index))])]);
+    /// <summary>Adds or replaces a table. Each row gets a null as its version, and its handle.</summary>
+    public void Add(SqlTable table, IEnumerable<SqlValue[]> rows) => _tables[table.Name] =
+        (table, [.. rows.Select(SqlValue[] (row, index) => [.. row, SqlValue.Null, SqlValue.Bytea(BitConverter.GetBytes(index))])]);
 
     public List<SqlValue[]> RowsOf(SqlTable table) => _tables[table.Name].Rows;
 

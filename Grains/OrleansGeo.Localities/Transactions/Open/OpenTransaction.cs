@@ -116,6 +116,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>The parents of the rows that it writes.</summary>
     public RequiredParents Parents { get; private set; } = new();
 
+    /// <summary>The <see cref="RowStamp"/> of all rows that it writes; null until a statement has shown it.</summary>
+    public uint? Stamp { get; set; }
+
     /// <summary>A merge into a row that must exist. A transaction that has one reads and writes nothing else.</summary>
     public KeyWrite? Patch { get; set; }
 
@@ -428,6 +431,8 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     // Null for the deletion of a key that had no row. An assumed key is always written, because only its write checks it.
     private KeyWrite? WriteOf(Key key, WrittenRow row) => (row, Rows.GetValueOrDefault(key)) switch
     {
+        ({ Value: { } value, IsEntry: false }, _) when Stamp is { } stamp =>
+            new(WriteKind.Put, key, RowStamp.Add(value, stamp), Precondition.None),
         ({ Value: { } value }, _) => new(WriteKind.Put, key, value, Precondition.None),
         (_, { IsAssumed: true }) when !PlantedBug.Is(BugTrustsAssumed) => KeyWrite.Nothing(key),
         (_, { } read) when read.Version == HlcTimestamp.Zero => null,

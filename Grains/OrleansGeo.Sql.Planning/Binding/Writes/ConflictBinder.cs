@@ -25,7 +25,7 @@ internal sealed class ConflictBinder(WriteTarget target, InsertNode insert)
             throw new SqlException(SqlStates.SyntaxError, "ON CONFLICT DO UPDATE requires columns or a constraint", syntax.Offset);
         var arbiter = FindKeys(syntax).First();
         var stored = Join(arbiter);
-        var scope = target.Scope with { Relations = [target.Expose(stored.Values), target.Expose(insert.Values, "excluded")] };
+        var scope = target.Scope with { Relations = [target.Expose(stored), target.Expose(insert.Values, "excluded")] };
         var where = syntax.Where is null
             ? null
             : ExpressionBinder.BindCondition(syntax.Where, scope with { Clause = Clause.Where }, "WHERE");

@@ -42,7 +42,7 @@ internal static class WriteBinder
     private static (StoredRow Stored, BoundFrom Rows) BindRows(WriteTarget target, FromSyntax? from, ExpressionSyntax? where)
     {
         var (stored, scope) = (target.Read(), target.Scope);
-        var rows = new BoundFrom(stored.Scan, [target.Expose(stored.Values)]);
+        var rows = new BoundFrom(stored.Scan, [target.Expose(stored)]);
         if (from is not null)
         {
             var other = FromBinder.Bind(from, scope with { Relations = [rows.Relations[0] with { IsForbidden = true }] });

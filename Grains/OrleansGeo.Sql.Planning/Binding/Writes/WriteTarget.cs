@@ -46,17 +46,21 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     {
         scope.Budget.Spend(Table.Columns.Length, syntax.Offset);
         ImmutableArray<PlanColumn> columns = [.. Table.Columns.Select(column => scope.AddColumn(column.Name, column.Type))];
-        var handle = scope.AddColumn("row", SqlType.Bytea);
-        var scan = new ScanNode(Table, syntax.Alias?.Name.Text ?? Table.Name, columns.Add(handle)) { Locking = RowLocking.Wait };
-        return new(scan, [.. columns.Select(column => column.Reference)], handle.Reference);
+        var (version, handle) = (scope.AddColumn(RowVersion.ColumnName, SqlType.Xid), scope.AddColumn("row", SqlType.Bytea));
+        var scan = new ScanNode(Table, syntax.Alias?.Name.Text ?? Table.Name, [.. columns, version, handle]) { Locking = RowLocking.Wait };
+        return new(scan, [.. columns.Select(column => column.Reference)], version.Reference, handle.Reference);
     }
 
-    /// <summary>Makes a row visible under the name that the statement gives to the table.</summary>
+    /// <summary>Makes a written row visible under the name that the statement gives to the table.</summary>
     public Relation Expose(ImmutableArray<Expression> row) => Expose(row, syntax.Alias?.Name.Text ?? Table.Name) with
     {
         Schema = syntax.Alias is null ? TableResolution.Schema : null,
         IsStored = true,
+        Version = Table.HasRowVersions ? RowVersion.OfWrittenRow : null,
     };
+
+    /// <summary>Does the same for a row that was read.</summary>
+    public Relation Expose(StoredRow row) => Expose(row.Values) with { Version = Table.HasRowVersions ? row.Version : null };
 
     public Relation Expose(ImmutableArray<Expression> row, string name) =>
         new(name, [.. Table.Columns.Zip(row, (column, value) => new NamedValue(column.Name, value) { IsHidden = column.IsHidden })]);
@@ -131,4 +135,4 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
 }
 
 /// <summary>A read of the written table.</summary>
-internal sealed record StoredRow(ScanNode Scan, ImmutableArray<Expression> Values, Expression Handle);
+internal sealed record StoredRow(ScanNode Scan, ImmutableArray<Expression> Values, Expression Version, Expression Handle);
