@@ -36,11 +36,22 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     /// <summary>Returns the least stored value that SQL sees as equal to this one, or null. It applies no modifiers.</summary>
     public Datum? TryStore(SqlValue value) => DatumOf(value) is { } stored && Allows(stored) ? stored : null;
 
-    /// <summary>Returns a literal as a column stores it. A client sends a float as a double, with more digits than a real has.</summary>
-    public Datum AsStored(Datum literal) =>
-        Sql.Kind == TypeKind.Real && literal.Type == DatumType.Float64 && literal.AsFloat64() is var number && (float)number == number
-            ? DatumOf(SqlValue.Double(number)) ?? literal
-            : literal;
+    /// <summary>Returns a value of a request as a column stores it, such as 08:30:00 for 8:30. It never rounds.</summary>
+    /// <exception cref="SqlException">It is not a value of the type.</exception>
+    public Datum Respell(Datum value) => IsDeclared && value.Type == Storage ? Sql.Behavior.Respell(value, this) : value;
+
+    /// <summary>Does the same, but returns an invalid value as it is. It then equals no stored value.</summary>
+    public Datum AsStored(Datum value)
+    {
+        try
+        {
+            return Respell(value);
+        }
+        catch (SqlException)
+        {
+            return value;
+        }
+    }
 
     /// <summary>False for a long decimal or an infinity, unless the type is declared.</summary>
     public bool Allows(Datum value) => IsDeclared || !value.NeedsDeclaredType;

@@ -71,6 +71,15 @@ internal sealed class TimeBehavior : CountingBehavior
         value.AsString().Contains("now", StringComparison.OrdinalIgnoreCase)
             ? throw SqlException.Unsupported("the time \"now\" outside of a statement")
             : base.Assign(value, column, context);
+
+    public override Datum Respell(Datum value, StoredType column)
+    {
+        var text = value.AsString();
+        var decimals = text.SkipWhile(static letter => letter != '.').Skip(1).TakeWhile(char.IsAsciiDigit);
+        return decimals.Skip(SqlType.SecondDigitsMax).All(static digit => digit == '0')
+            ? Assign(value, StoredType.Declared(SqlType.Time), new())
+            : throw new SqlException(SqlStates.InvalidParameterValue, $"a time has at most {SqlType.SecondDigitsMax} decimal places");
+    }
 }
 
 /// <summary>The time zone of a session is always UTC, so both types of timestamps have the same values.</summary>

@@ -85,6 +85,10 @@ internal sealed class FloatBehavior(SqlType type) : TypeBehavior
 
     public override bool HasLimits(SqlType type) => _isReal;
 
+    // A client sends a float as a double, with more digits than a real has.
+    public override Datum Respell(Datum value, StoredType column) =>
+        _isReal && value.AsFloat64() is var number && (float)number == number ? ToStored(SqlValue.Double(number), column) ?? value : value;
+
     public override Datum Assign(Datum value, StoredType column, EvaluationContext context) =>
         column.Store(Checked(value.AsFloat64(), mayBeInfinite: false, mayBeZero: value.AsFloat64() == 0));
 }

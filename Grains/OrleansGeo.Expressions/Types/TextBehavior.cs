@@ -80,6 +80,8 @@ internal sealed class TextBehavior(bool isPadded) : StringBehavior
 
     public override bool HasLimits(SqlType type) => true;
 
+    public override Datum Respell(Datum value, StoredType column) => isPadded ? Datum.FromString(value.AsString().TrimEnd(' ')) : value;
+
     public override bool Holds(SqlType type, SqlType other) =>
         isPadded ? other.Kind == TypeKind.Char && type.Length >= other.Length
             : other.IsString && (type.Length is null || type.Length >= other.Length);

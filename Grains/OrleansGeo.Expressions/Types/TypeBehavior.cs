@@ -85,6 +85,10 @@ internal abstract class TypeBehavior
     public virtual Datum Assign(Datum value, StoredType column, EvaluationContext context) =>
         column.Store(column.Sql.Parse(value.AsString(), context));
 
+    /// <summary>Returns the spelling in which a column stores a value that a client has spelled in its own way. It never rounds.</summary>
+    /// <exception cref="SqlException">It is not a value of the type.</exception>
+    public virtual Datum Respell(Datum value, StoredType column) => value;
+
     /// <summary>Whether every stored value of <paramref name="other"/> is a value of <paramref name="type"/>, as it is.</summary>
     public virtual bool Holds(SqlType type, SqlType other) =>
         type.Kind == other.Kind && (type.Precision ?? SqlType.SecondDigitsMax) >= (other.Precision ?? SqlType.SecondDigitsMax);

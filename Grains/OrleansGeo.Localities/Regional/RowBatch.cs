@@ -58,7 +58,7 @@ internal sealed class RowBatch(
     {
         // In a table that refers to itself, any write may depend on an earlier one.
         var known = core.View.FindTable(table)?.Info;
-        if (known is not null && known.Spec.ForeignKeys.Any(key => key.Link!.Parent == known.Id))
+        if (known is not null && known.Spec.ForeignKeys.Any(reference => reference.Link!.Parent == known.Id))
         {
             return _last = WriteAsync(position, _last);
         }
@@ -68,7 +68,8 @@ internal sealed class RowBatch(
             return WriteAsync(position, Task.CompletedTask);
         }
 
-        var row = new Key(KeyEncoding.EncodeTuple(writes[position].Key.AsSpan()));
+        var key = known is null ? writes[position].Key : RowLayout.Of(known).AsStored(writes[position].Key);
+        var row = new Key(KeyEncoding.EncodeTuple(key.AsSpan()));
         return _lastOfRow[row] = WriteAsync(position, _lastOfRow.GetValueOrDefault(row, Task.CompletedTask));
     }
 

@@ -112,7 +112,8 @@ internal sealed class ScanPageBuilder
     /// <summary>True if replicas have all that they need to decide which rows belong to the scan.</summary>
     public bool CanReplicasCount => !NeedsRows && CanReplicasSelect;
 
-    private bool CanReplicasSelect => (_index is null || _filtersEntries) && _host.System.Version >= ClusterVersion.TaggedFields;
+    private bool CanReplicasSelect => (_index is null || _filtersEntries) && _host.System.Version >= ClusterVersion.TaggedFields
+        && (_host.System.Version >= ClusterVersion.Third || !_scan.Where.Any(one => RowFilter.NeedsTypes(_layout, one)));
 
     /// <summary>Returns the operation that reads the next rows of a stored span.</summary>
     public RangeOperation.Scan ScanOf(KeySpan place, HlcTimestamp? at) => _scan.Where.IsEmpty || !CanReplicasSelect

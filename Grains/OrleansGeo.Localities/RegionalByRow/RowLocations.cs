@@ -6,6 +6,8 @@ namespace OrleansGeo.Localities;
 /// <param name="Name">Its encoded key without a partition.</param>
 internal sealed record RowLocations(TableInfo Table, ImmutableArray<Datum> Key, Key Name)
 {
+    public ImmutableArray<Datum> Key { get; init; } = RowLayout.Of(Table).AsStored(Key);
+
     /// <summary>Every stored key that it may have, one for each partition; a single one if its region follows from its key.</summary>
     public ImmutableArray<Key> Places { get; } = PlacesOf(Table, Key, Name);
 

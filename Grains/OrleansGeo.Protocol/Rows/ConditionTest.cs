@@ -66,6 +66,15 @@ internal sealed class ConditionTest
             ScanOperator.Greater => ComparisonOperator.Greater,
             _ => ComparisonOperator.GreaterOrEqual,
         };
+        if (check.DeclaredType is { } declared)
+        {
+            var column = new StoredType(check.Literal.Type, declared, IsDeclared: true);
+            return new Comparison(
+                comparison,
+                new InputValue((_, _) => DeclaredComparison.ValueOf(column, Read(check), check.Path, _context), declared),
+                new Constant(DeclaredComparison.ValueOf(column, check.Literal, check.Path, _context), declared));
+        }
+
         if (check.Literal.Type == DatumType.Json)
         {
             var order = new InputValue((_, _) => OrderOfJson(Read(check), check), SqlType.BigInt);

@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>A <see cref="ScanCondition"/> on a stored row, for code that has no schema.</summary>
@@ -11,10 +13,14 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
 {
     // Comparisons of a whole column with a value keep the format that every build reads.
     private const byte PlainVersion = 1;
-    private const byte Version = 2;
+    private const byte WithGroups = 2;
+
+    // Only for a comparison with a declared type.
+    private const byte WithType = 3;
 
     private RowCheck(RowCheck check, ImmutableArray<string> path, ImmutableArray<RowCheck> operands)
-        : this(check.ColumnId, check.Operator, check.Literal, check.Default) => (Path, Operands) = (path, operands);
+        : this(check.ColumnId, check.Operator, check.Literal, check.Default) =>
+        (Path, Operands, DeclaredType) = (path, operands, check.DeclaredType);
 
     /// <summary>The steps to the compared value inside a json column.</summary>
     public ImmutableArray<string> Path { get; } = [];
@@ -22,12 +28,17 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
     /// <summary>The checks of a group.</summary>
     public ImmutableArray<RowCheck> Operands { get; } = [];
 
-    private bool IsPlain => Operator <= ScanOperator.GreaterOrEqual && Path.IsEmpty;
+    /// <summary>See <see cref="DeclaredComparison.TypeOf"/>.</summary>
+    public SqlType? DeclaredType { get; private init; }
+
+    private bool IsPlain => Operator <= ScanOperator.GreaterOrEqual && Path.IsEmpty && DeclaredType is null;
 
     /// <summary>Returns the check of a valid condition on the row with a key.</summary>
     public static RowCheck Of(RowLayout layout, ScanCondition condition, ImmutableArray<Datum> key) => Of(layout, condition, position => (
         layout.Table.ColumnIds[position],
-        Array.IndexOf(layout.KeyPositions, position) is >= 0 and var inKey ? key[inKey] : layout.Missing(position)));
+        Array.IndexOf(layout.KeyPositions, position) is >= 0 and var inKey
+            ? layout.Types[position].AsStored(key[inKey])
+            : layout.Missing(position)));
 
     /// <summary>Returns the check of a valid condition, given the id and the default for each position of a column.</summary>
     public static RowCheck Of(RowLayout layout, ScanCondition condition, Func<int, (int Id, Datum Default)> sourceOf)
@@ -39,7 +50,11 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
 
         var position = layout.PositionOf(condition.Column);
         var (id, missing) = sourceOf(position);
-        return new(new(id, condition.Operator, layout.Types[position].AsStored(condition.Literal), missing), condition.Path, []);
+        var type = layout.Types[position];
+        return new(new(id, condition.Operator, type.Respell(condition.Literal), missing), condition.Path, [])
+        {
+            DeclaredType = DeclaredComparison.TypeOf(type, condition),
+        };
     }
 
     /// <summary>Returns the same check with the value of a column that rows do not store.</summary>
@@ -55,7 +70,7 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
     /// <summary>Writes the check.</summary>
     public void Write(CodecWriter writer)
     {
-        writer.WriteByte(IsPlain ? PlainVersion : Version);
+        writer.WriteByte(IsPlain ? PlainVersion : DeclaredType is null ? WithGroups : WithType);
         writer.WriteInt32(ColumnId);
         writer.WriteByte((byte)Operator);
         if (Operator <= ScanOperator.GreaterOrEqual)
@@ -69,6 +84,11 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
             writer.WriteStrings(Path);
             writer.WriteList(Operands, static (w, operand) => operand.Write(w));
         }
+
+        if (DeclaredType is { } type)
+        {
+            writer.WriteType(type);
+        }
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote; else <see cref="CodecException"/>.</summary>
@@ -76,7 +96,8 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
 
     private static RowCheck Read(ref CodecReader reader, int depth)
     {
-        var isPlain = reader.ReadVersion("a row check", Version) == PlainVersion;
+        var version = reader.ReadVersion("a row check", WithType);
+        var isPlain = version == PlainVersion;
         var (column, comparison) = (reader.ReadInt32(), (ScanOperator)reader.ReadByte());
         if (column < 0 || comparison < ScanOperator.Equal || comparison > (isPlain ? ScanOperator.GreaterOrEqual : ScanOperator.And))
         {
@@ -91,8 +112,17 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
         }
 
         var path = reader.ReadStrings();
-        return depth <= ScanCondition.DepthMax && (path.IsEmpty || literal.Type is DatumType.None or DatumType.Json)
-            ? new(check, path, reader.ReadList((ref r) => Read(ref r, depth + 1)))
-            : throw new CodecException("a row check has too many levels, or a path and a value that is not JSON");
+        if (depth > ScanCondition.DepthMax || (!path.IsEmpty && literal.Type is not (DatumType.None or DatumType.Json)))
+        {
+            throw new CodecException("a row check has too many levels, or a path and a value that is not JSON");
+        }
+
+        check = new(check, path, reader.ReadList((ref r) => Read(ref r, depth + 1)));
+        return version == WithType ? check with { DeclaredType = ReadTypeOf(literal, ref reader) } : check;
     }
+
+    private static SqlType ReadTypeOf(Datum literal, ref CodecReader reader) =>
+        reader.ReadType() is { HasModifiers: false } type && !literal.IsNull && type.Behavior.Storage == literal.Type
+            ? type
+            : throw new CodecException("a row check has a type that its value does not have");
 }

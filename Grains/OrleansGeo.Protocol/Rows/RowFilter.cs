@@ -1,8 +1,13 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>Validates the conditions of a scan, and tests decoded rows of a table with them. One thread at a time may use it.</summary>
 internal sealed class RowFilter
 {
+    /// <summary>The reason why a request needs <see cref="ClusterVersion.Third"/>, if <see cref="IsMisreadByOlderBuilds"/>.</summary>
+    public const string DeclaredNeed = "a condition compares by the declared type of its column";
+
     private readonly RowLayout _layout;
     private readonly ImmutableArray<ScanCondition> _where;
     private ConditionTest? _test;
@@ -33,6 +38,15 @@ internal sealed class RowFilter
         var comparisons = 0;
         return Check(layout, condition, 0, ref comparisons);
     }
+
+    /// <summary>True if a valid condition has a <see cref="DeclaredComparison"/>.</summary>
+    public static bool NeedsTypes(RowLayout layout, ScanCondition condition) =>
+        condition.Comparisons().Any(one => DeclaredComparison.TypeOf(layout.Types[layout.PositionOf(one.Column)], one) is not null);
+
+    /// <summary>True if builds before <see cref="ClusterVersion.Third"/> may select other rows by a condition.</summary>
+    public static bool IsMisreadByOlderBuilds(RowLayout layout, ScanCondition condition) =>
+        Check(layout, condition) is null && (NeedsTypes(layout, condition) || condition.Comparisons().Any(one =>
+            one.Literal.Type == DatumType.String && layout.Types[layout.PositionOf(one.Column)].Respell(one.Literal) != one.Literal));
 
     /// <summary>True when the position of every condition's column satisfies a predicate.</summary>
     public bool AreAllOn(Func<int, bool> predicate) =>
@@ -92,7 +106,25 @@ internal sealed class RowFilter
             ? literal.IsNull ? null : $"the test of {name} for null must not have a value"
             : layout.Accepts(position, literal.Type) ? null : $"the column {name} must be compared with {DatumText.Expected(type)}";
         wrong ??= condition.Path.IsEmpty ? null : CheckPath(condition, type);
-        return wrong is null ? layout.CheckDeclared(position, literal, name) : new(GeoErrorKind.Unprocessable, "wrong-type", wrong, name);
+        return wrong is not null ? new(GeoErrorKind.Unprocessable, "wrong-type", wrong, name)
+            : layout.CheckBound(position, literal, name) ?? CheckDeclared(layout.Types[position], condition);
+    }
+
+    private static GeoError? CheckDeclared(StoredType column, ScanCondition comparison)
+    {
+        try
+        {
+            if (DeclaredComparison.TypeOf(column, comparison) is { } type)
+            {
+                DeclaredComparison.Check(type, comparison);
+            }
+
+            return null;
+        }
+        catch (SqlException error)
+        {
+            return RowLayout.WrongValue(comparison.Column, error.Message, comparison.Column);
+        }
     }
 
     private static string? CheckPath(ScanCondition condition, DatumType type)

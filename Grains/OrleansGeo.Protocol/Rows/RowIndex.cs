@@ -216,9 +216,9 @@ internal sealed class RowIndex
                     GeoErrorKind.Unprocessable, "wrong-type", $"the column {column.Name} holds {DatumText.Expected(column.Type)}", field);
             }
 
-            if (_layout.CheckDeclared(_columns[i], values[i], field) is { } undeclared)
+            if (_layout.CheckBound(_columns[i], values[i], field) is { } invalid)
             {
-                return undeclared;
+                return invalid;
             }
         }
 

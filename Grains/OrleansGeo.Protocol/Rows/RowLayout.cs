@@ -37,7 +37,7 @@ internal sealed class RowLayout
 
         KeyPositions = [.. table.Spec.PrimaryKey.Select(name => _positions[name])];
         Regions = table.Spec.Locality is TableLocality.RegionalByRow locality
-            ? new(table, locality, KeyPositions, PositionOf)
+            ? new(table, locality, KeyPositions, PositionOf, Types)
             : null;
 
         // The region follows from where the row is stored, and is not stored with it. Ids ascend with positions, because new columns are
@@ -101,8 +101,41 @@ internal sealed class RowLayout
     public bool Accepts(int position, DatumType type) => type == Column(position).Type || type == _histories[position]?.FormerType;
 
     /// <summary>Returns the error for a long decimal or an infinity in a request, unless its column has a declared type.</summary>
-    public GeoError? CheckDeclared(int position, Datum value, string field) => Types[position].Allows(value) ? null : new(
-        GeoErrorKind.Unprocessable, "wrong-type", $"the value for {Column(position).Name}: {DatumText.WhyUndeclaredRefuses(value)}", field);
+    public GeoError? CheckDeclared(int position, Datum value, string field) =>
+        Types[position].Allows(value) ? null : WrongValue(Column(position).Name, DatumText.WhyUndeclaredRefuses(value), field);
+
+    /// <summary>Does the same for a value that rows are compared with. It must be a value of the declared type.</summary>
+    public GeoError? CheckBound(int position, Datum value, string field)
+    {
+        try
+        {
+            Types[position].Respell(value);
+            return CheckDeclared(position, value, field);
+        }
+        catch (SqlException error)
+        {
+            return WrongValue(Column(position).Name, error.Message, field);
+        }
+    }
+
+    /// <summary>Returns the error for a value that a column cannot have.</summary>
+    public static GeoError WrongValue(string column, string reason, string field) =>
+        new(GeoErrorKind.Unprocessable, "wrong-type", $"the value for {column}: {reason}", field);
+
+    /// <summary>Returns a key, or its first values, as it is stored. So it is the same in every answer, however it was spelled.</summary>
+    public ImmutableArray<Datum> AsStored(ImmutableArray<Datum> key)
+    {
+        for (var i = 0; i < Math.Min(key.Length, KeyPositions.Length); i++)
+        {
+            var stored = Types[KeyPositions[i]].AsStored(key[i]);
+            if (stored.HasTrailingZeros || stored != key[i])
+            {
+                key = key.SetItem(i, stored.WithoutTrailingZeros());
+            }
+        }
+
+        return key;
+    }
 
     /// <summary>True when a null may be written to a column.</summary>
     public bool AcceptsNull(int position) => Column(position).Nullable && _histories[position]?.NullCheck is null;

@@ -84,7 +84,7 @@ internal static class RowMapper
             return error;
         }
 
-        rowKey = TableKeys.Row(table.Id, TableKeys.PrimaryIndex, key.AsSpan());
+        rowKey = TableKeys.Row(table.Id, TableKeys.PrimaryIndex, RowLayout.Of(table).AsStored(key).AsSpan());
         return CheckSize(rowKey, "key");
     }
 
@@ -98,8 +98,15 @@ internal static class RowMapper
         }
 
         var layout = RowLayout.Of(table);
-        prefix = TableKeys.Row(
-            table.Id, TableKeys.PrimaryIndex, [.. values.Select((value, i) => layout.Types[layout.KeyPositions[i]].AsStored(value))]);
+        for (var i = 0; i < values.Length; i++)
+        {
+            if (layout.CheckBound(layout.KeyPositions[i], values[i], field) is { } invalid)
+            {
+                return invalid;
+            }
+        }
+
+        prefix = TableKeys.Row(table.Id, TableKeys.PrimaryIndex, layout.AsStored(values).AsSpan());
         return CheckSize(prefix, field);
     }
 
@@ -112,7 +119,7 @@ internal static class RowMapper
     public static VersionedRow? ToRow(TableInfo table, ImmutableArray<Datum> key, FoundValue found)
     {
         var layout = RowLayout.Of(table);
-        key = AsStored(key);
+        key = layout.AsStored(key);
         return found.Value is { } value
             ? new(key, found.Version, layout.ToRow(layout.Decode(key.AsSpan(), found.Key, value))) { Stamp = RowStamp.Find(value) }
             : null;
@@ -193,7 +200,7 @@ internal static class RowMapper
 
     private static GeoError? CompleteKey(RowLayout layout, RowWrite write, ReadOnlySpan<byte> requestId, out ImmutableArray<Datum> key)
     {
-        key = AsStored(write.Key);
+        key = layout.AsStored(write.Key);
         if (write.Kind != WriteKind.Insert || !key.Any(static value => value.IsNull) || key.Length != layout.KeyPositions.Length)
         {
             return null;
@@ -219,10 +226,6 @@ internal static class RowMapper
         return null;
     }
 
-    // The key of a row is the same in every answer, whether it comes from a request or from storage.
-    private static ImmutableArray<Datum> AsStored(ImmutableArray<Datum> key) =>
-        key.Any(static value => value.HasTrailingZeros) ? [.. key.Select(static value => value.WithoutTrailingZeros())] : key;
-
     private static GeoError? ByPosition(RowLayout layout, RowWrite write, ImmutableArray<Datum> key, out Datum[] values, out bool[] given)
     {
         values = new Datum[layout.Table.Spec.Columns.Length];
@@ -245,7 +248,7 @@ internal static class RowMapper
             given[position] = true;
             values[position] = widened;
             var inKey = Array.IndexOf(layout.KeyPositions, position);
-            if (inKey >= 0 && value != key[inKey])
+            if (inKey >= 0 && layout.Types[position].AsStored(value) != key[inKey])
             {
                 return new(GeoErrorKind.Unprocessable, "key-mismatch", $"the key column {name} differs from the row's key", name);
             }

@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>
@@ -9,13 +11,17 @@ internal sealed class RowRegions
 {
     private readonly TableInfo _table;
     private readonly int[] _keyPositions;
+    private readonly ImmutableArray<StoredType> _types;
     private readonly int _inKey;
     private readonly (string Region, (int Position, ImmutableArray<Datum> Among)[] When)[] _cases;
     private readonly byte[] _names;
     private readonly byte[][] _prefixes;
 
-    internal RowRegions(TableInfo table, TableLocality.RegionalByRow locality, int[] keyPositions, Func<string, int> positionOf)
+    internal RowRegions(
+        TableInfo table, TableLocality.RegionalByRow locality, int[] keyPositions, Func<string, int> positionOf,
+        ImmutableArray<StoredType> types)
     {
+        _types = types;
         (_table, _keyPositions, Position) = (table, keyPositions, positionOf(locality.Column));
         _inKey = Array.IndexOf(keyPositions, Position);
         _cases =
@@ -61,7 +67,7 @@ internal sealed class RowRegions
             var holds = true;
             foreach (var (position, among) in when)
             {
-                holds &= among.Contains(row[position]);
+                holds &= among.Contains(_types[position].AsStored(row[position]));
             }
 
             if (holds)
@@ -102,7 +108,8 @@ internal sealed class RowRegions
     {
         foreach (var (result, when) in _cases)
         {
-            var mayHold = when.All(test => !known.TryGetValue(test.Position, out var value) || test.Among.Contains(value));
+            var mayHold = when.All(test => !known.TryGetValue(test.Position, out var value)
+                || test.Among.Contains(_types[test.Position].AsStored(value)));
             if (mayHold && (result == region || when.All(test => known.ContainsKey(test.Position))))
             {
                 return result == region;
