@@ -101,7 +101,6 @@ public sealed class OrleansStoreConformance(OrleansStoreConformance.Silos silos)
 }
 
 /// <summary>Three silos over TCP, of which one is called. Streams carry messages and requests between their nodes.</summary>
-[Long]
 public sealed class StreamStoreConformance(StreamStoreConformance.Silos silos)
     : SiloStoreConformance(silos.Store), IClassFixture<StreamStoreConformance.Silos>
 {

@@ -7,7 +7,6 @@ namespace OrleansGeo.Tests.Api.Browser;
 public sealed class ApiReferenceTests(BrowserFixture browser)
 {
     [Fact]
-    [Long]
     public async Task Page_reads_a_row_and_calls_no_other_host()
     {
         await using var window = await browser.OpenAsync("metrics");

@@ -46,7 +46,6 @@ public sealed class DemoLifetimeTests : IDisposable
     }
 
     [Fact]
-    [Long]
     public async Task Demo_keeps_acknowledged_writes_after_a_restart_and_rejects_missing_data()
     {
         var data = Path.Combine(_folder, "data");

@@ -5,7 +5,6 @@ using System.Text.Json;
 namespace OrleansGeo.Tests.Api.Demo;
 
 /// <summary>The steps of an operator over REST when a region is lost permanently, and the answers.</summary>
-[Long]
 public sealed class LostRegionTests(DemoFixture demo) : IClassFixture<DemoFixture>
 {
     [Fact]

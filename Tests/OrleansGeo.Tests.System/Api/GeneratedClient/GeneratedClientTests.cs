@@ -13,7 +13,6 @@ public sealed class GeneratedClientTests(DemoFixture demo) : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    [Long]
     public void Client_compiles_and_runs_the_first_steps_and_a_transaction()
     {
         foreach (var name in (string[])["package.json", "package-lock.json", "run.js", "steps.ts"])

@@ -19,7 +19,6 @@ public sealed class DevNodeTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    [Long]
     public Task Row_survives_a_crash_and_reaches_an_Orleans_client() =>
         CheckAsync(arguments => new(GeoSiloProcess.Program, arguments) { WorkingDirectory = _folder.FullName });
 

@@ -66,7 +66,6 @@ public abstract class MajorityClusterTests
     }
 
     [Fact]
-    [Long]
     public async Task Cluster_without_a_database_majority_keeps_serving_evicts_no_silo_and_recovers()
     {
         await using var membership = await Membership.FoundAsync(Databases);

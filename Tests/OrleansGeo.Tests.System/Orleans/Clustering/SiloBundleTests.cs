@@ -18,7 +18,6 @@ public sealed class SiloBundleTests(PostgresFixture postgres) : IDisposable
     public void Dispose() => _geo.Dispose();
 
     [Fact]
-    [Long]
     public async Task No_planted_secret_or_row_key_is_in_the_bundle()
     {
         await using var s3 = await S3Mock.StartAsync();

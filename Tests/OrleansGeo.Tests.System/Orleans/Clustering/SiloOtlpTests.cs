@@ -25,7 +25,6 @@ public sealed class SiloOtlpTests : IDisposable
     }
 
     [Fact]
-    [Long]
     public async Task Collector_receives_a_trace_through_another_silo_with_the_serving_grain()
     {
         await using var receiver = await OtlpReceiver.StartAsync();

@@ -78,7 +78,6 @@ public sealed class SiloProcessTests(PostgresFixture fixture) : IDisposable
     }
 
     [Fact]
-    [Long]
     public async Task Silo_without_a_majority_exits_with_one_line_and_starts_later()
     {
         var first = (await PrepareAsync(3, PostgresDatabases.Clustering(fixture.Servers)))[0];

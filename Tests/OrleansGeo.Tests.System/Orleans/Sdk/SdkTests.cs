@@ -38,7 +38,6 @@ public sealed class SdkTests
     }
 
     [Fact]
-    [Long]
     public async Task Calls_neither_fail_nor_run_twice_while_the_leader_is_killed()
     {
         await using var cluster = await StartWithSdkAsync();
