@@ -18,6 +18,12 @@ internal sealed class ReleasedBuild(string commit)
     /// <summary>Version 0.1.0.</summary>
     public static ReleasedBuild Previous { get; } = new("7e57b83");
 
+    /// <summary>The last commit with cluster version 2, which has SQL.</summary>
+    public static ReleasedBuild WithSql { get; } = new("024f5eb6") { ClusterVersion = 2 };
+
+    /// <summary>The newest cluster version that the build reads.</summary>
+    public int ClusterVersion { get; private init; } = 1;
+
     public SiloVersion Silo()
     {
         // The first version loads RocksDB from the system. The library of the current version is the same.
