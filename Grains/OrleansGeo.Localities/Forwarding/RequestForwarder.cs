@@ -128,10 +128,10 @@ internal sealed class RequestForwarder(GatewayServices core)
             core.Router.NoteLeaseholder(home.Range, executed.HomeLeaseholder);
         }
 
-        scope.AddHops(executed.Path);
         scope.AddTimestamp(executed.Seen);
         scope.SetServer(executed.ServedBy, executed.Leaseholder);
         var result = StoreWire.ReadAnswer([.. executed.Answer], request.Operation.ReadResult);
+        scope.AddCost(result.Meta, executed.Path);
         var meta = scope.Meta(result.Meta.Consistency, result.Meta.ReadTimestamp, result.Meta.StalenessMs);
         return new(result with { Meta = meta }, result.Error?.Kind == GeoErrorKind.OutcomeUnknown);
     }

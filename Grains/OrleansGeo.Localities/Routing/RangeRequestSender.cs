@@ -56,8 +56,8 @@ internal sealed class RangeRequestSender
     private bool _hasOpenAttempt;
     private bool _anyAnswer;
 
-    // An attempt had enough time for an answer. Otherwise a missing answer does not show that the node is unreachable.
-    private bool _hadTime;
+    // The last attempt without an answer.
+    private (NodeId Node, CallFailure Failure) _silent;
     private int _attempts;
     private int _redirects;
     private int _rounds;
@@ -209,6 +209,7 @@ internal sealed class RangeRequestSender
             _core.ReadReplicas.NoteSilent(target);
         }
 
+        _silent = (target, failure);
         if (failure != CallFailure.NotSent)
         {
             _mayBeReceived = true;
@@ -390,7 +391,6 @@ internal sealed class RangeRequestSender
         var workMicros = _operation is RangeOperation.Scan { Fragment.Reduces: true } ? 2_000_000 : 500_000;
         var attempt = TimeSpan.FromMicroseconds(workMicros + (3 * rtt)) * (1 << Math.Min(_timeouts, 4));
         var remaining = _scope.Remaining;
-        _hadTime |= TimeSpan.FromMicroseconds(50_000 + (3 * rtt)) <= remaining;
         return attempt < remaining && !_isOnce ? attempt : remaining;
     }
 
@@ -480,12 +480,19 @@ internal sealed class RangeRequestSender
             return new(null, WithEffect(loss));
         }
 
-        return new(null, _noQuorumThisRound > 0 && _noQuorumThisRound == _answeredThisRound ? WithEffect(_core.Availability.NoQuorum(range))
-            : _hadTime && !_anyAnswer ? WithEffect(_core.Availability.Unreachable(range, "the leaseholder"))
-            : GatewayServices.Deadline($"the deadline passed before {_core.View.Describe(range)} answered") with
-            {
-                Facts = _core.View.FactsOf(range),
-            });
+        if (_noQuorumThisRound > 0 && _noQuorumThisRound == _answeredThisRound)
+        {
+            return new(null, WithEffect(_core.Availability.NoQuorum(range)));
+        }
+
+        // A node whose heartbeats arrive may only be busy. Its silence does not show that it cannot be reached.
+        if (!_anyAnswer && _silent.Node.IsSome && (_silent.Failure == CallFailure.NotSent || !Host.IsLive(_silent.Node)))
+        {
+            return new(null, WithEffect(_core.Availability.Unreachable(range, "the leaseholder")));
+        }
+
+        var late = GatewayServices.Deadline($"the deadline passed before {_core.View.Describe(range)} answered");
+        return new(null, late with { Facts = _core.View.FactsOf(range) });
     }
 
     // Only for a write does it matter that nothing was written.

@@ -29,6 +29,9 @@ internal sealed class RequestState
     private (HlcTimestamp Seen, string Text) _token;
     private int _calls;
 
+    // Hops for which the request has waited, but which its path does not have, because the length of a path is limited.
+    private int _unlistedHops;
+
     public RequestState(
         IGatewayHost host, RequestOptions options, HlcTimestamp session, CancellationToken cancellation, TimeSpan waited = default)
     {
@@ -120,7 +123,10 @@ internal sealed class RequestState
     public WanPath? Path { get; private set; }
 
     /// <summary>The number of hops.</summary>
-    public int Hops => Path?.Count ?? 0;
+    public int Hops => (Path?.Count ?? 0) + _unlistedHops;
+
+    /// <summary>The round trips between regions so far.</summary>
+    public int RoundTrips => CausalPath.RoundTrips(Hops);
 
     /// <summary>The node that answered last.</summary>
     public NodeId ServedBy { get; private set; }
@@ -237,13 +243,29 @@ internal sealed class RequestState
         if (slowest is not null)
         {
             AddHops(slowest.Path);
+            _unlistedHops += slowest._unlistedHops;
             SetServer(slowest.ServedBy, slowest.Leaseholder);
             Route = slowest.Route ?? Route;
         }
     }
 
     /// <summary>Adds hops for which the request has waited.</summary>
-    public void AddHops(WanPath? path) => Path = CausalPath.Join(Path, path);
+    public void AddHops(WanPath? path)
+    {
+        var hops = Hops + (path?.Count ?? 0);
+        Path = CausalPath.Join(Path, path);
+        _unlistedHops = hops - (Path?.Count ?? 0);
+    }
+
+    /// <summary>Adds the round trips of another request, for whose answer this one has waited.</summary>
+    /// <param name="answer">The cost in that answer.</param>
+    /// <param name="path">Its hops, if the answer has them too.</param>
+    public void AddCost(ResponseMeta answer, WanPath? path = null)
+    {
+        path ??= CausalPath.Of(answer, _host.System);
+        AddHops(path);
+        _unlistedHops += 2 * Math.Max(0, answer.RoundTrips - CausalPath.RoundTrips(path));
+    }
 
     /// <summary>Records which node answered.</summary>
     public void SetServer(NodeId by, NodeId leaseholder) => (ServedBy, Leaseholder) = (by, leaseholder.IsSome ? leaseholder : Leaseholder);
@@ -323,7 +345,7 @@ internal sealed class RequestState
             server?.Name,
             server?.Region,
             Leaseholder.IsSome && view.Nodes.TryGetValue(Leaseholder, out var leader) ? leader.Name : null,
-            CausalPath.RoundTrips(Path),
+            RoundTrips,
             _host.Time.GetElapsedTime(_started).TotalMilliseconds,
             CausalPath.OutboundLegs(Path, view),
             Seen == HlcTimestamp.Zero ? null : _whole.TokenOf(Seen))

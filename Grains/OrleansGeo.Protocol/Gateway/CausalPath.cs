@@ -4,7 +4,25 @@ namespace OrleansGeo.Protocol;
 internal static class CausalPath
 {
     /// <summary>Returns the number of round trips. Two hops are one round trip; a single remaining hop counts as another.</summary>
-    public static int RoundTrips(WanPath? path) => ((path?.Count ?? 0) + 1) / 2;
+    public static int RoundTrips(int hops) => (hops + 1) / 2;
+
+    /// <summary>Returns the number of round trips of a path.</summary>
+    public static int RoundTrips(WanPath? path) => RoundTrips(path?.Count ?? 0);
+
+    /// <summary>Returns a path with the legs that an answer names. Any node of a region stands for that region.</summary>
+    public static WanPath? Of(ResponseMeta answer, SystemView view)
+    {
+        WanPath? path = null;
+        for (var i = 0; i < Math.Min(answer.WanPath.Length, answer.RoundTrips); i++)
+        {
+            if (answer.WanPath[i].Split('>') is [var first, var second] && NodeIn(view, first) is { } from && NodeIn(view, second) is { } to)
+            {
+                path = Join(path, WanPath.Add(WanPath.Add(null, from, to), to, from));
+            }
+        }
+
+        return path;
+    }
 
     /// <summary>
     /// Joins two paths. If the result would exceed the length limit, only the first path is kept: retries must not make a request fail.
@@ -41,6 +59,8 @@ internal static class CausalPath
 
         return legs.ToImmutable();
     }
+
+    private static NodeId? NodeIn(SystemView view, string region) => view.Nodes.Values.FirstOrDefault(node => node.Region == region)?.Id;
 
     private static string RegionOf(SystemView view, NodeId node) =>
         view.Nodes.TryGetValue(node, out var record) ? record.Region : node.ToString();

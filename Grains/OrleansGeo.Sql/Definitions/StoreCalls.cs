@@ -37,7 +37,6 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
         return result;
     }
 
-    // An answer names the regions of its round trips. Any node of a region stands for it in a path.
     private void AddCost(ResponseMeta meta)
     {
         if (meta.Session is { } token && TokenKeys.TryOpenSession(core.Host, token, out var seen))
@@ -45,14 +44,6 @@ internal sealed class StoreCalls(GatewayServices core, DefinitionRequest request
             _scope.AddTimestamp(seen);
         }
 
-        foreach (var leg in meta.WanPath)
-        {
-            if (leg.Split('>').Select(NodeIn).ToArray() is [{ } from, { } to])
-            {
-                _scope.AddHops(WanPath.Add(WanPath.Add(null, from.Id, to.Id), to.Id, from.Id));
-            }
-        }
+        _scope.AddCost(meta);
     }
-
-    private NodeRecord? NodeIn(string region) => core.View.Nodes.Values.FirstOrDefault(node => node.Region == region);
 }

@@ -40,7 +40,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
             : queries is [var only] ? RunAloneAsync(part, only, isLast)
             : RepeatAsync(part, queries));
         state.Block = state.Block with { HasQueried = state.Block.HasQueried || queries.Length > 0 };
-        state.Session = state.Session with { RoundTrips = CausalPath.RoundTrips(scope.Path) };
+        state.Session = state.Session with { RoundTrips = scope.RoundTrips };
         return outcomes;
     }
 
@@ -193,9 +193,14 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
 
     private Task<GeoResult<SqlStepAnswer>> AskAsync(RequestState part, NodeId node, StepSqlBlock step)
     {
+        if (!_core.Host.IsLive(node))
+        {
+            return Task.FromResult(step.Unanswered("the step was not sent", isSent: false));
+        }
+
         var timeout = _core.Forwarder.TimeoutFor(part, node);
-        return !_core.Host.IsLive(node) || timeout <= TimeSpan.Zero || part.IsOver
-            ? Task.FromResult(step.Unanswered("the step was not sent", isSent: false))
+        return timeout <= TimeSpan.Zero || part.IsOver
+            ? Task.FromResult(new GeoResult<SqlStepAnswer>(null, SqlErrors.OutOfTime, ResponseMeta.Local()))
             : PeerStore.AskAsync(
                 _core, part, node, peer => step.CallAsync(peer, part.Options with { Timeout = timeout }, part.Cancellation));
     }
@@ -204,7 +209,7 @@ internal sealed class SessionTransaction(SqlServices sql, RequestState scope, Ex
     private SqlStepAnswer AnswerOf(RequestState part, NodeId node, GeoResult<SqlStepAnswer> sent) => sent.Value ?? new(
         [],
         sent.Error!.Kind == GeoErrorKind.OutcomeUnknown && !PlantedBug.Is(BugLostCommitIsRollback) ? BlockErrors.CommitUnknown
-        : part.IsOver ? SqlErrors.OutOfTime
+        : part.IsOver || sent.Error.Kind == GeoErrorKind.DeadlineExceeded ? SqlErrors.OutOfTime
         : BlockErrors.Lost($"its node {_core.View.NameOf(node)} cannot be reached"),
         IsOpen: true);
 }

@@ -97,7 +97,7 @@ public sealed class OpenTransactionStoryTests
         Expect(Step(1, other, Add(TransactionStory.Near, TransactionStory.Far)));
         _story.Host.Crash([new(West)]);
         var unsettled = Step(1, id, Read(TransactionStory.Near), timeoutMs: 500);
-        Assert.Equal(GeoErrorKind.RegionUnavailable, unsettled.Error?.Kind);
+        Assert.Equal(GeoErrorKind.DeadlineExceeded, unsettled.Error?.Kind);
         _story.Host.RunFor(3_000);
         foreach (var step in (TransactionStep[])[Read(TransactionStory.Near), new TransactionStep.Commit(), new TransactionStep.Rollback()])
         {
@@ -165,7 +165,7 @@ public sealed class OpenTransactionStoryTests
         _story.Lose(passing => passing.To.Value == West && passing.Outcome is RangeOutcome.IntentsWritten or RangeOutcome.CurrentRecord);
         Assert.Equal(GeoErrorKind.OutcomeUnknown, Step(West, id, new TransactionStep.Commit(), timeoutMs: 1_000).Error?.Kind);
         _story.Lose(passing => passing.From.Value == West);
-        Assert.Equal(GeoErrorKind.RegionUnavailable, Step(West, id, new TransactionStep.Commit(), timeoutMs: 1_000).Error?.Kind);
+        Assert.Equal(GeoErrorKind.DeadlineExceeded, Step(West, id, new TransactionStep.Commit(), timeoutMs: 1_000).Error?.Kind);
         Assert.Equal("transaction-in-doubt", Step(West, id, new TransactionStep.Rollback()).Error?.Code);
     }
 
@@ -360,7 +360,7 @@ public sealed class OpenTransactionStoryTests
             isRefusing |= passing.Operation is RangeOperation.Versioned { Operation: RangeOperation.RefuseRequest };
             return isRefusing && passing.To.Value == West && passing.Outcome is not null;
         });
-        Assert.Equal(GeoErrorKind.RegionUnavailable, Step(West, id, new TransactionStep.Commit()).Error?.Kind);
+        Assert.Equal(GeoErrorKind.DeadlineExceeded, Step(West, id, new TransactionStep.Commit()).Error?.Kind);
         _story.LoseNothing();
 
         // The row of this table sorts between the others.

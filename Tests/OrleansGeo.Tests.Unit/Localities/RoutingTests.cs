@@ -185,6 +185,16 @@ public sealed class RoutingTests
         Assert.True(read.Meta.ElapsedMs < 200);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(7)]
+    public void A_live_node_that_answers_too_late_is_not_called_unreachable(int self)
+    {
+        var cluster = WithTable(self: self);
+        cluster.Script = call => call.Operation is RangeOperation.Get ? FakeAnswer.Lost : null;
+        Assert.Equal(GeoErrorKind.DeadlineExceeded, cluster.Read("a").Error!.Kind);
+    }
+
     [Fact]
     public void A_missing_quorum_is_reported_when_all_voters_agree()
     {

@@ -8,7 +8,7 @@ internal sealed class PeerStore(GatewayServices core, RequestState scope, NodeId
     /// <summary>How the last call ended.</summary>
     public CallFailure Failure { get; private set; }
 
-    /// <summary>Sends a request to a node. The cost in its answer includes the way there.</summary>
+    /// <summary>Sends a request to a node. The way there and the round trips of that node are added to the request.</summary>
     public static async Task<GeoResult<T>> AskAsync<T>(
         GatewayServices core, RequestState scope, NodeId node, Func<PeerStore, Task<GeoResult<T>>> ask)
         where T : class
@@ -23,6 +23,13 @@ internal sealed class PeerStore(GatewayServices core, RequestState scope, NodeId
                 $"only node {node} can execute this request, and it cannot be reached"));
         }
 
+        // The node is still heard, so only the time was too short.
+        if (result.Error?.Kind == GeoErrorKind.RegionUnavailable && scope.IsOver && core.Host.IsLive(node))
+        {
+            return scope.Fail<T>(GatewayServices.Deadline($"the deadline passed before node {core.View.NameOf(node)} answered"));
+        }
+
+        scope.AddCost(result.Meta);
         if (result.Meta.ReadTimestamp is { } seen)
         {
             scope.AddTimestamp(seen);
@@ -36,8 +43,6 @@ internal sealed class PeerStore(GatewayServices core, RequestState scope, NodeId
                 ServedBy = result.Meta.ServedBy,
                 ServedByRegion = result.Meta.ServedByRegion,
                 Leaseholder = result.Meta.Leaseholder,
-                RoundTrips = here.RoundTrips + result.Meta.RoundTrips,
-                WanPath = [.. here.WanPath, .. result.Meta.WanPath],
             },
         };
     }
