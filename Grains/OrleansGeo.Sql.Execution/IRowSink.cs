@@ -19,7 +19,7 @@ internal interface IRowSink
     /// <summary>Locks stored rows that the statement has read, by their handles. Returns for each whether it was not skipped.</summary>
     ValueTask<bool[]> LockAsync(SqlTable table, IReadOnlyList<SqlValue> rows, RowLocking locking);
 
-    /// <summary>Applies NOT NULL and the checks to a row of INSERT that is not written, because it conflicts.</summary>
+    /// <summary>Applies NOT NULL and the checks to a row that is not written, because it conflicts or is changed twice.</summary>
     /// <exception cref="SqlException">A constraint is violated.</exception>
     void Check(SqlTable table, SqlValue[] row);
 

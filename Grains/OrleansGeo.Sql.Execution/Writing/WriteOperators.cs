@@ -85,6 +85,7 @@ internal sealed class RowUpdater(SqlTable table, RowUpdate update, Func<IEnumera
     private readonly Calculation _handle = compile([update.Row]);
     private readonly Calculation _values = compile(update.Values);
     private readonly Calculation _keys = compile(update.Keys);
+    private readonly Calculation? _checked = update.Checked.IsEmpty ? null : compile(update.Checked);
 
     /// <summary>Notes the update, unless the statement has changed the stored row already.</summary>
     public bool TryUpdate(Frame frame, SqlValue[] row)
@@ -92,10 +93,31 @@ internal sealed class RowUpdater(SqlTable table, RowUpdate update, Func<IEnumera
         var handle = _handle.Evaluate(frame, row)[0];
         if (frame.Run.Changes.IsChanged(table, handle))
         {
+            CheckSkipped(frame, row);
             return false;
         }
 
         frame.Run.Changes.Update(table, handle, update.Columns, _values.Evaluate(frame, row), _keys.Evaluate(frame, row));
         return true;
+    }
+
+    // As in PostgreSQL, a change that violates a constraint fails whether it comes first or is skipped.
+    private void CheckSkipped(Frame frame, SqlValue[] row)
+    {
+        if (_checked is not null)
+        {
+            frame.Run.Sink.Check(table, _checked.Evaluate(frame, row));
+            return;
+        }
+
+        foreach (var (position, value) in update.Columns.Zip(_values.Evaluate(frame, row)))
+        {
+            if (value.IsNull && table.Columns[position] is { IsNullable: false, Name: var name })
+            {
+                throw new SqlException(
+                    SqlStates.NotNullViolation,
+                    $"null value in column \"{name}\" of relation \"{table.Name}\" violates not-null constraint");
+            }
+        }
     }
 }

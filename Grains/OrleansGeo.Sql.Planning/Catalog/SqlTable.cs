@@ -72,6 +72,9 @@ internal sealed record SqlTable(
     /// </summary>
     public ImmutableArray<SqlIndex> ConflictKeys { get; init; } = [];
 
+    /// <summary>Whether its rows must pass checks, which the sink knows.</summary>
+    public bool HasChecks { get; init; }
+
     /// <summary>The names of the tables that have a foreign key to this one.</summary>
     public ImmutableArray<string> ReferencedBy { get; init; } = [];
 

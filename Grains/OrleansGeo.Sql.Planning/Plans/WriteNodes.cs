@@ -68,5 +68,9 @@ internal sealed record ConflictUpdate(Expression Condition, RowUpdate Update, Pl
 internal sealed record RowUpdate(
     Expression Row, ImmutableArray<int> Columns, ImmutableArray<Expression> Values, ImmutableArray<Expression> Keys)
 {
-    public RowUpdate Map(Func<Expression, Expression> map) => new(map(Row), Columns, [.. Values.Select(map)], [.. Keys.Select(map)]);
+    /// <summary>The whole new row, if the table has checks and the statement may skip a second change of a row; otherwise empty.</summary>
+    public ImmutableArray<Expression> Checked { get; init; } = [];
+
+    public RowUpdate Map(Func<Expression, Expression> map) =>
+        new(map(Row), Columns, [.. Values.Select(map)], [.. Keys.Select(map)]) { Checked = [.. Checked.Select(map)] };
 }

@@ -46,6 +46,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
             PrimaryKeyName = KeyNameOf(table),
             AddedPrimaryKey = added is null ? null : [.. added.Columns.Select(static column => column.Column)],
             ConflictKeys = [.. ConflictKeysOf(table)],
+            HasChecks = !table.Spec.Checks.IsEmpty,
             ReferencedBy = [.. ForeignKey.To(view, table).Select(static key => key.Child.Spec.Name).Distinct()],
         };
     }

@@ -36,7 +36,7 @@ internal sealed record RecordedTable(string Name, RecordedColumn[] Columns, stri
         var primaryKey = Indexes.Where(index => index.Primary).SelectMany(index => index.Keys).Select(key => KeyOf(key).Column);
         var indexes = Indexes.Where(index => !index.Primary)
             .Select(index => new SqlIndex(index.Name, [.. index.Keys.Select(KeyOf)], index.Unique));
-        var table = new SqlTable(Name, columns, [.. primaryKey], [.. indexes]);
+        var table = new SqlTable(Name, columns, [.. primaryKey], [.. indexes]) { HasChecks = Checks.Length > 0 };
         engine.Tables.Add(
             table, _rows.Select(row => row.Select((text, i) => text is null ? default : columns[i].Type.Parse(text, context)).ToArray()));
         Array.ForEach(Checks, check => engine.Sink.AddCheck(table, check));

@@ -30,8 +30,7 @@ internal sealed class WriteComparison(Func<string, Task<List<string>>> reference
         {
             var sql = writes.Next();
             var expected = await reference(sql);
-            var mayPass = IsUndecided(expected) || (writes.MayPassKeys && Fails(expected, SqlStates.UniqueViolation))
-                || (Fails(expected, SqlStates.NotNullViolation, SqlStates.CheckViolation) && MayChangeRowTwice(sql));
+            var mayPass = IsUndecided(expected) || (writes.MayPassKeys && Fails(expected, SqlStates.UniqueViolation));
             var (actual, description) = (await run(sql, mayPass), describe());
             if (!Agree(expected, actual, mayPass))
             {
@@ -71,10 +70,6 @@ internal sealed class WriteComparison(Func<string, Task<List<string>>> reference
     // PostgreSQL moves divisions past their protection, and refuses some full joins. A plain execution can be too slow.
     private static bool IsUndecided(List<string> expected) =>
         Fails(expected, SqlStates.DivisionByZero, SqlStates.QueryCanceled, SqlStates.FeatureNotSupported);
-
-    // Only one change of a row takes effect. PostgreSQL tests the constraints on the other one too, before it skips it.
-    private static bool MayChangeRowTwice(string sql) => ((string[])["p", "q", "r", "s"]).Any(table =>
-        sql.Split($"UPDATE {table} x").Length - 1 is > 0 and var updates && updates + sql.Split($"DELETE FROM {table} x").Length - 1 > 1);
 
     private static bool Agree(List<string> expected, List<string> actual, bool mayPass)
     {

@@ -29,6 +29,8 @@ internal static class WriteBinder
         var plan = new WritePlan(rows.Plan, target);
         var assignments = new AssignmentBinder(target, plan, stored, guard: null);
         var (update, row) = assignments.Bind(syntax.Assignments, target.Scope with { Relations = rows.Relations });
+        if (target.Table.HasChecks && (syntax.From is not null || target.Writers.Skip(1).Any()))
+            update = update with { Checked = row };
         return new(new UpdateNode(plan.Root, target.Table, update), rows.Relations.SetItem(0, target.Expose(row)));
     }
 
