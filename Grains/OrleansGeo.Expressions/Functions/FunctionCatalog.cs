@@ -34,6 +34,7 @@ internal sealed class FunctionCatalog
         SystemCasts.AddTo(this);
         SessionFunctions.AddTo(this);
         CatalogFunctions.AddTo(this);
+        PostgresNames.AddMissingOverloads(this);
     }
 
     public static FunctionCatalog BuiltIn { get; } = new();

@@ -57,9 +57,17 @@ internal sealed class RegClassBehavior() : NamedOidBehavior(SqlType.RegClass)
 
     public override SqlValue Decode(ref CodecReader reader) => SqlValue.Object(reader.ReadUtf16(), reader.ReadInt64());
 
-    protected override SqlValue Find(string text, EvaluationContext context) =>
-        CatalogFunctions.CatalogOf(context).FindRelation(text) is { } oid ? FromOid(oid, context)
-        : throw new SqlException(SqlStates.UndefinedTable, $"relation \"{ValueLimits.Excerpt(text)}\" does not exist");
+    protected override SqlValue Find(string text, EvaluationContext context)
+    {
+        if (CatalogFunctions.CatalogOf(context).FindRelation(text) is { } oid)
+        {
+            return FromOid(oid, context);
+        }
+
+        var name = ValueLimits.Excerpt(text);
+        throw name.StartsWith("pg_", StringComparison.Ordinal) ? SqlException.Unsupported($"the system table {name}")
+            : new SqlException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist");
+    }
 
     protected override string? NameOf(SqlValue value) => value.Reference as string;
 }
@@ -71,8 +79,15 @@ internal sealed class ListedOidBehavior(SqlType type, ImmutableArray<BuiltInObje
     protected override SqlValue Find(string text, EvaluationContext context)
     {
         var name = text.Trim() is ['"', .. var quoted, '"'] ? quoted : text.Trim().ToLowerInvariant();
-        return objects.FirstOrDefault(one => one.Name == name) is { } found ? SqlValue.Int64(found.Oid)
-            : throw new SqlException(missingState, $"{kind} \"{ValueLimits.Excerpt(name)}\" does not exist");
+        if (objects.FirstOrDefault(one => one.Name == name) is { } found)
+        {
+            return SqlValue.Int64(found.Oid);
+        }
+
+        var isBuiltIn = name.StartsWith("pg_", StringComparison.Ordinal)
+            || (missingState == SqlStates.UndefinedFunction && PostgresNames.Contains(name));
+        throw isBuiltIn ? SqlException.Unsupported($"the oid of the {kind} {ValueLimits.Excerpt(name)}")
+            : new SqlException(missingState, $"{kind} \"{ValueLimits.Excerpt(name)}\" does not exist");
     }
 
     protected override string? NameOf(SqlValue value) => objects.FirstOrDefault(one => one.Oid == value.AsInt64)?.Name;
@@ -107,11 +122,19 @@ internal sealed class NameBehavior() : ShortTextBehavior(Identifiers.BytesMax)
     public override long CollationOid => BuiltInObjects.CCollationOid;
 }
 
-internal sealed class LetterBehavior() : ShortTextBehavior(bytesMax: 1)
+internal sealed class LetterBehavior : StringBehavior
 {
     public override char CategoryLetter => 'Z';
 
     public override int Length => 1;
+
+    public override SqlValue Parse(string text, EvaluationContext context)
+    {
+        var isOctal = text is ['\\', >= '0' and <= '7', >= '0' and <= '7', >= '0' and <= '7'];
+        var code = isOctal ? Convert.ToInt32(text[1..], fromBase: 8) : text.FirstOrDefault();
+        return code <= 0x7F ? SqlValue.Text(code == 0 ? "" : $"{(char)code}")
+            : throw SqlException.Unsupported("a \"char\" outside of ASCII");
+    }
 
     public override SqlValue ReadBinary(ref WireReader reader, EvaluationContext context) =>
         SqlValue.Text(reader.Take(1) is [not 0] letter ? WireReader.Text(letter) : "");

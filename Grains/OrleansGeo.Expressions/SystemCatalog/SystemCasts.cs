@@ -37,6 +37,12 @@ internal static class SystemCasts
             catalog.AddCast(type, SqlType.Letter, CastContext.Assignment, Reading(type, SqlType.Letter));
         }
 
+        foreach (var (from, to) in new[] { (SqlType.Letter, SqlType.Integer), (SqlType.Integer, SqlType.Letter) })
+        {
+            var feature = $"a cast of {from.Name} to {to.Name}";
+            catalog.AddCast(from, to, CastContext.Explicit, (_, _) => throw SqlException.Unsupported(feature));
+        }
+
         catalog.AddCast(SqlType.Text, SqlType.RegClass, CastContext.Implicit, Reading(SqlType.Text, SqlType.RegClass));
         catalog.AddCast(SqlType.VarChar, SqlType.RegClass, CastContext.Implicit, Reading(SqlType.VarChar, SqlType.RegClass));
     }

@@ -27,6 +27,10 @@ internal static class Calendar
 
     private const int YearMax = 9999;
 
+    // PostgreSQL's dates and timestamps begin with the Julian day 0, and end before these years.
+    private const int PostgresDateYears = 5_874_898;
+    private const int PostgresTimestampYears = 294_277;
+
     public static ImmutableArray<string> MonthNames { get; } =
         ["January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November", "December"];
 
@@ -56,9 +60,9 @@ internal static class Calendar
 
     /// <summary>Returns the date of fields that a user gave.</summary>
     public static long CheckedDate(long year, long month, long day) =>
-        month is < 1 or > 12 || day < 1 || day > DaysInMonth(year, (int)month)
+        year == 0 || month is < 1 or > 12 || day < 1 || day > DaysInMonth(year, (int)month)
             ? throw new SqlException(SqlStates.DatetimeOverflow, $"date field value out of range: {year}-{month:00}-{day:00}")
-            : year is < 1 or > YearMax ? throw OutOfRange("date") : Date(year, (int)month, (int)day);
+            : CheckedDate(Date(year, (int)month, (int)day));
 
     /// <summary>Returns the time of day of fields that a user gave. It may be 24:00:00, and have a leap second.</summary>
     public static long CheckedTime(long hour, long minute, long microseconds) =>
@@ -94,8 +98,7 @@ internal static class Calendar
         return (Split(thursday).Year, ((DayOfYear(thursday) - 1) / 7) + 1);
     }
 
-    public static long AddDays(long date, long days) =>
-        IsInfinite(date) ? date : date + days is >= FirstDate and <= LastDate ? date + days : throw OutOfRange("date");
+    public static long AddDays(long date, long days) => IsInfinite(date) ? date : CheckedDate(date + days);
 
     /// <summary>Adds the months, then the days, then the time. A day that the new month lacks becomes its last day.</summary>
     public static long Add(long timestamp, Interval interval) =>
@@ -116,11 +119,20 @@ internal static class Calendar
         return ((Int128)(date + interval.Days) * Day) + TimeOf(timestamp) + interval.Microseconds;
     }
 
-    public static long CheckedTimestamp(Int128 microseconds) =>
-        microseconds >= FirstDate * Day && microseconds < (LastDate + 1) * Day ? (long)microseconds : throw OutOfRange("timestamp");
+    public static long CheckedTimestamp(Int128 microseconds) => microseconds >= FirstDate * Day && microseconds < (LastDate + 1) * Day
+        ? (long)microseconds
+        : throw Beyond("timestamp", microseconds / Day, PostgresTimestampYears);
 
     public static SqlException OutOfRange(string type) =>
         new(SqlStates.DatetimeOverflow, $"{type} out of range: the year must be between 1 and {YearMax}");
+
+    private static long CheckedDate(long date) =>
+        date is >= FirstDate and <= LastDate ? date : throw Beyond("date", date, PostgresDateYears);
+
+    private static SqlException Beyond(string type, Int128 date, int postgresYears) =>
+        date >= -JulianEpoch && date < Date(postgresYears, 1, 1)
+            ? SqlException.Unsupported($"a {type} outside the years 1 to {YearMax}")
+            : OutOfRange(type);
 
     private static int DaysBefore(long year, int month) =>
         DaysBeforeMonth[month - 1] + (month > 2 && year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 1 : 0);

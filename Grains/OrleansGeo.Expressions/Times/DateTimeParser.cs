@@ -25,9 +25,7 @@ internal sealed class DateTimeParser
         ReadZone();
         if (!_scanner.IsAtEnd)
         {
-            throw _date is not null && _time is not null && _scanner.IsAtLetter && _scanner.Word() is "bc" or "ad"
-                ? _scanner.Unsupported()
-                : _scanner.Invalid();
+            throw _scanner.Invalid();
         }
     }
 
@@ -37,24 +35,40 @@ internal sealed class DateTimeParser
 
     private long Now => _context.NowUnixMicroseconds;
 
-    public static long ParseDate(string text, EvaluationContext context) => new DateTimeParser(text, "date", context).Date;
+    public static long ParseDate(string text, EvaluationContext context) => Read(text, "date", context).Date;
 
     public static long ParseTime(string text, EvaluationContext context)
     {
-        var parser = new DateTimeParser(text, "time", context);
+        var parser = Read(text, "time", context);
         return parser._time ?? throw parser._scanner.Invalid();
     }
 
     /// <summary>Parses a timestamp without time zone. It ignores a zone, as PostgreSQL does.</summary>
-    public static long ParseTimestamp(string text, EvaluationContext context) => new DateTimeParser(text, "timestamp", context).Local;
+    public static long ParseTimestamp(string text, EvaluationContext context) => Read(text, "timestamp", context).Local;
 
     public static long ParseInstant(string text, EvaluationContext context)
     {
-        var parser = new DateTimeParser(text, "timestamp with time zone", context);
+        var parser = Read(text, "timestamp with time zone", context);
         return (parser._zone ?? Zone.Utc).ToInstant(parser.Local);
     }
 
-    private static int MonthOf(string word) => word == "sept" ? 9 : IndexOfName(Calendar.MonthNames, word) + 1;
+    /// <summary>Returns the number of the month that a word in lower case names, or 0.</summary>
+    public static int MonthOf(string word) => word == "sept" ? 9 : IndexOfName(Calendar.MonthNames, word) + 1;
+
+    public static bool IsDayOfWeek(string word) => IndexOfName(Calendar.DayNames, word) >= 0;
+
+    private static DateTimeParser Read(string text, string type, EvaluationContext context)
+    {
+        try
+        {
+            return new(text, type, context);
+        }
+        catch (SqlException error)
+            when (error.State == SqlStates.InvalidDatetimeFormat && OtherTimeForms.MayBeValid(text, needsDate: type != "time"))
+        {
+            throw new TimeScanner(text, type).Unsupported();
+        }
+    }
 
     private static int IndexOfName(ImmutableArray<string> names, string word)
     {
@@ -88,7 +102,7 @@ internal sealed class DateTimeParser
         _scanner.SkipSpacesAndCommas();
         if (_date is null && _time is null)
         {
-            _scanner.Position = IndexOfName(Calendar.DayNames, word) < 0 ? start : _scanner.Position;
+            _scanner.Position = IsDayOfWeek(word) ? _scanner.Position : start;
             _date = IsAtClock() ? null : ReadDate();
         }
         else if (!_scanner.IsAtEnd && word is not ("today" or "tomorrow" or "yesterday"))
@@ -193,10 +207,9 @@ internal sealed class DateTimeParser
         {
             var name = _scanner.TakeWhile(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '+' or '-' or ':');
             _zone = Zone.Abbreviated(name)
-                ?? (name.ToUpperInvariant() is "BC" or "AD" ? throw _scanner.Unsupported()
-                    : _date is null || (name.All(char.IsAsciiLetter) && _context.TimeZones?.OffsetSeconds(name, 0) is null)
-                        ? throw _scanner.Invalid()
-                        : Zone.Of(name, _context.TimeZones));
+                ?? (_date is null || (name.All(char.IsAsciiLetter) && _context.TimeZones?.OffsetSeconds(name, 0) is null)
+                    ? throw _scanner.Invalid()
+                    : Zone.Of(name, _context.TimeZones));
         }
 
         _scanner.SkipSpaces();

@@ -67,10 +67,17 @@ internal sealed class IntervalParser
         {
             ReadField();
             _scanner.SkipSpacesAndCommas();
+            _scanner.Take('@');
+            _scanner.SkipSpaces();
         }
 
         var last = _scanner.Word();
         _scanner.SkipSpaces();
+        if (last == "ago" && _scanner.IsAtDigit)
+        {
+            throw _scanner.Unsupported();
+        }
+
         if (_seenUnits == 0 || !_scanner.IsAtEnd || last is not ("" or "ago"))
         {
             throw _scanner.Invalid();

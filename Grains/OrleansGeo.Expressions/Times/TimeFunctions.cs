@@ -42,11 +42,14 @@ internal static class TimeFunctions
 
     private static void AddClock(FunctionCatalog catalog)
     {
-        foreach (var name in new[] { "now", "current_timestamp", "transaction_timestamp", "statement_timestamp" })
+        foreach (var name in new[] { "now", "current_timestamp", "transaction_timestamp" })
         {
             Add(name, SqlType.TimestampTz, now => now);
         }
 
+        catalog.Add("statement_timestamp", [], SqlType.TimestampTz,
+            call => SqlValue.Int64(Math.Max(call.Context.NowUnixMicroseconds, call.Context.StatementUnixMicroseconds ?? long.MinValue)),
+            FunctionTraits.Stable);
         Add("localtimestamp", SqlType.Timestamp, now => now);
         Add("current_date", SqlType.Date, Calendar.DateOf);
         Add("localtime", SqlType.Time, Calendar.TimeOf);
@@ -119,7 +122,7 @@ internal static class TimeFunctions
     // The seconds are counted from 2000 before they are rounded, as in PostgreSQL.
     private static long FromEpoch(double seconds) =>
         double.IsInfinity(seconds) ? seconds > 0 ? Calendar.Infinity : Calendar.MinusInfinity
-        : Math.Abs(seconds) < 1e12
+        : Math.Abs(seconds) < 9e12
             ? Calendar.CheckedTimestamp((long)Math.Round((seconds - (Calendar.Year2000 / 1e6)) * 1e6) + Calendar.Year2000)
             : throw Calendar.OutOfRange("timestamp");
 
@@ -130,9 +133,12 @@ internal static class TimeFunctions
             return timestamp;
         }
 
-        var length = stride.Months != 0 ? throw SqlException.Unsupported("date_bin with an interval of months or years")
-            : stride.Length <= 0 ? throw new SqlException(SqlStates.DatetimeOverflow, "stride must be greater than zero")
-            : stride.Length;
+        var length = stride.Months == 0 ? stride.Length : throw SqlException.Unsupported("date_bin with an interval of months or years");
+        if (length <= 0 || length > long.MaxValue)
+        {
+            throw new SqlException(SqlStates.DatetimeOverflow, length <= 0 ? "stride must be greater than zero" : "interval out of range");
+        }
+
         var distance = (Int128)timestamp - Calendar.CheckedTimestamp(origin);
         return Calendar.CheckedTimestamp(timestamp - (((distance % length) + length) % length));
     }

@@ -5,7 +5,8 @@ namespace OrleansGeo.Expressions;
 /// <summary>Reads the numbers and words of a date, time or interval.</summary>
 internal sealed class TimeScanner
 {
-    private const int LengthMax = 256;
+    public const int LengthMax = 256;
+
     private const int DigitsMax = 20;
 
     private readonly string _text;

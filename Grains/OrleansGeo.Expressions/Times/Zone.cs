@@ -15,10 +15,7 @@ internal readonly struct Zone
     public static Zone Fixed(long offset) => new(offset, null, null);
 
     /// <summary>Returns the zone of <c>AT TIME ZONE</c>.</summary>
-    public static Zone Of(string name, ITimeZones? zones) => Abbreviated(name) ?? Posix(name)
-        ?? (zones is null ? throw SqlException.Unsupported("a named time zone in this place")
-            : zones.OffsetSeconds(name, 0) is not null ? new Zone(0, name, zones)
-            : throw new SqlException(SqlStates.InvalidParameterValue, $"time zone \"{ValueLimits.Excerpt(name)}\" not recognized"));
+    public static Zone Of(string name, ITimeZones? zones) => Abbreviated(name) ?? Posix(name) ?? Named(name, zones);
 
     /// <summary>An abbreviation has one offset all year, even if a zone with summer time has the same name.</summary>
     public static Zone? Abbreviated(string name) => name[..Math.Min(name.Length, 5)].ToUpperInvariant() switch
@@ -57,6 +54,24 @@ internal readonly struct Zone
         var after = OffsetAt(local + Calendar.Day);
         var offset = OffsetAt(local - after) == after ? after : OffsetAt(local - Calendar.Day);
         return Calendar.CheckedTimestamp((Int128)local - offset);
+    }
+
+    private static Zone Named(string name, ITimeZones? zones)
+    {
+        if (zones is null)
+        {
+            throw SqlException.Unsupported("a named time zone in this place");
+        }
+
+        if (zones.OffsetSeconds(name, 0) is not null)
+        {
+            return new(0, name, zones);
+        }
+
+        throw OtherTimeForms.IsZone(name)
+            ? new SqlException(
+                SqlStates.FeatureNotSupported, $"the time zone \"{name}\" is not supported; use an offset, or a name such as Europe/Paris")
+            : new SqlException(SqlStates.InvalidParameterValue, $"time zone \"{ValueLimits.Excerpt(name)}\" not recognized");
     }
 
     // POSIX counts westwards: UTC+2 is two hours behind Greenwich.

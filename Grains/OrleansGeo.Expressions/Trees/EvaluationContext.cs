@@ -35,6 +35,9 @@ internal sealed class EvaluationContext
         init;
     }
 
+    /// <summary>The beginning of a statement whose transaction may have begun earlier; otherwise null.</summary>
+    public long? StatementUnixMicroseconds { get; init; }
+
     /// <summary>After binding, this tells whether a literal such as 'today' has tied the plan to its time.</summary>
     public bool HasReadTime { get; private set; }
 

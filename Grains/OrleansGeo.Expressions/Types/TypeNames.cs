@@ -27,11 +27,15 @@ internal static class TypeNames
     [
         "aclitem", "bit", "bit varying", "box", "cid", "cidr", "circle", "cstring", "datemultirange", "daterange", "inet",
         "int4multirange", "int4range", "int8multirange", "int8range", "jsonpath", "line", "lseg", "macaddr", "macaddr8", "money",
-        "nummultirange", "numrange", "path", "pg_lsn", "pg_snapshot", "point", "polygon", "record",
+        "nummultirange", "numrange", "path", "point", "polygon", "record",
         "refcursor", "regcollation", "regconfig", "regdictionary", "regoper", "regoperator",
         "regprocedure", "regrole", "tid", "time with time zone", "timetz", "tsmultirange", "tsquery", "tsrange", "tstzmultirange",
-        "tstzrange", "tsvector", "txid_snapshot", "unknown", "varbit", "xid8", "xml",
+        "tstzrange", "tsvector", "txid_snapshot", "unknown", "varbit", "xid8", "xml", "gtsvector", "_int2vector", "_json", "_oidvector",
     ];
+
+    /// <summary>Tells whether only PostgreSQL has a type with this name. Its system tables are types too, and so are arrays.</summary>
+    public static bool IsUnsupported(string name) => s_unsupported.Contains(name) || name.StartsWith("pg_", StringComparison.Ordinal)
+        || (name is ['_', not '_', ..] && IsUnsupported(name[1..]));
 
     public static string Short(SqlType type) => type.IsVector ? Display(type) : s_types[(int)(type.Element ?? type).Kind].Short;
 
@@ -84,7 +88,7 @@ internal static class TypeNames
             _ when Array.FindIndex(s_types, known => known.Display == name) is > 0 and var index => new((TypeKind)index),
             _ when Array.Find(s_vectors, vector => vector.Name == name).Type is { } vector => vector,
             ['_', .. var element] when FindByShortName(element) is { } found && modifiers.IsEmpty => found.ToArray(),
-            _ => FindByShortName(name) ?? throw (s_unsupported.Contains(name) ? SqlException.Unsupported($"the type {name}")
+            _ => FindByShortName(name) ?? throw (IsUnsupported(name) ? SqlException.Unsupported($"the type {name}")
                 : new SqlException(SqlStates.UndefinedObject, $"type \"{name}\" does not exist")),
         };
         return modifiers.IsEmpty ? type : Modify(type, modifiers);

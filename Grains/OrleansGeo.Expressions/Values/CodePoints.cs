@@ -40,8 +40,24 @@ internal static class CodePoints
         return same == left.Length || same == right.Length ? left.Length - right.Length : Rank(left[same]) - Rank(right[same]);
     }
 
-    // The invariant culture leaves out the mappings between ASCII or Latin-1 and other letters, which the C library has.
-    public static string ToUpper(string text) => text.ToUpperInvariant().Replace('ı', 'I').Replace('ſ', 'S').Replace('\u00B5', '\u039C');
+    /// <summary>Follows the Unicode of <see cref="CaseFolding"/>: a letter stays if only a later version has given it a capital.</summary>
+    public static string ToUpper(string text)
+    {
+        var upper = text.ToUpperInvariant();
+        if (Ascii.IsValid(text))
+        {
+            return upper;
+        }
+
+        if (CaseFolding.Fold(upper) != CaseFolding.Fold(text))
+        {
+            upper = string.Concat(text.EnumerateRunes().Zip(upper.EnumerateRunes(), static (given, capital) =>
+                CaseFolding.Fold($"{given}") == CaseFolding.Fold($"{capital}") ? capital : given));
+        }
+
+        // The invariant culture leaves out the mappings between ASCII or Latin-1 and other letters, which the C library has.
+        return upper.Replace('ı', 'I').Replace('ſ', 'S').Replace('\u00B5', '\u039C');
+    }
 
     /// <summary>Keeps a letter whose lower case has another folding, because an index on lower(c) would not find its row.</summary>
     public static string ToLower(string text)

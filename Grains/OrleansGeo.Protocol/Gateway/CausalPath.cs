@@ -15,7 +15,7 @@ internal static class CausalPath
         WanPath? path = null;
         for (var i = 0; i < Math.Min(answer.WanPath.Length, answer.RoundTrips); i++)
         {
-            if (answer.WanPath[i].Split('>') is [var first, var second] && NodeIn(view, first) is { } from && NodeIn(view, second) is { } to)
+            if (answer.WanPath[i].Split('>') is [var one, var other] && NodeIn(view, one) is { } from && NodeIn(view, other) is { } to)
             {
                 path = Join(path, WanPath.Add(WanPath.Add(null, from, to), to, from));
             }

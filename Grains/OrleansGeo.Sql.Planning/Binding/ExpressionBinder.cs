@@ -144,19 +144,24 @@ internal static class ExpressionBinder
 
     private static Expression BindCast(CastSyntax cast, Scope scope)
     {
-        var type = BindType(cast.Type);
+        var type = BindType(cast.Type, scope);
         var operand = cast.Operand is ArraySyntax array && type.Element is not null
             ? scope.Resolver.Array(BindAll(array.Elements, scope), type)
             : Bind(cast.Operand, scope);
         return scope.Resolver.Cast(operand, type, CastContext.Explicit);
     }
 
-    private static SqlType BindType(TypeSyntax syntax)
+    private static SqlType BindType(TypeSyntax syntax, Scope scope)
     {
         try
         {
             var type = SqlType.Named(syntax.Name, syntax.Modifiers.AsSpan());
             return syntax.IsArray ? type.ToArray() : type;
+        }
+        catch (SqlException error)
+            when (error.State == SqlStates.UndefinedObject && scope.Statement.Catalog?.FindTable(syntax.Name) is not null)
+        {
+            throw SqlException.Unsupported("the row type of a table", syntax.Offset);
         }
         catch (SqlException error)
         {

@@ -77,7 +77,7 @@ internal static class SequenceBinder
     }
 
     // Any underscore can be the one between the table and the column.
-    private static IEnumerable<(SqlTable Table, int Column)> FindOwners(string name, ISqlCatalog catalog) =>
+    public static IEnumerable<(SqlTable Table, int Column)> FindOwners(string name, ISqlCatalog catalog) =>
         from length in Enumerable.Range(0, name.EndsWith(Suffix, StringComparison.Ordinal) ? name.Length - Suffix.Length : 0)
         where name[length] == '_' && length <= SyntaxLimits.NameBytesMax
         let table = catalog.FindTable(name[..length])

@@ -22,6 +22,8 @@ internal static class TableResolution
         var label = schema is null ? name : $"{schema}.{name}";
         if (FindSystem(syntax, catalog) is not null)
             throw new SqlException(SqlStates.InsufficientPrivilege, $"the system table {label} can only be read", syntax.Offset);
+        if (schema is null or Schema && catalog is not null && SequenceBinder.FindOwners(name, catalog).Any())
+            throw SqlException.Unsupported("a sequence as a table", syntax.Offset);
         throw schema is "pg_catalog" or "information_schema" || (schema is null && name.StartsWith("pg_", StringComparison.Ordinal))
             ? SqlException.Unsupported($"the system table {label}", syntax.Offset)
             : new SqlException(SqlStates.UndefinedTable, $"relation \"{label}\" does not exist", syntax.Offset);

@@ -1,7 +1,7 @@
 namespace OrleansGeo.Sql.Planning.Plans;
 
-/// <summary>A call of pg_sleep. Like a subquery, it waits outside of the evaluation. An empty text stands for void.</summary>
-internal sealed record SleepCall(Expression Seconds) : Expression(SqlType.Text)
+/// <summary>A call of pg_sleep. Like a subquery, it waits outside of the evaluation.</summary>
+internal sealed record SleepCall(Expression Seconds) : Expression(SqlType.Void)
 {
     public override ImmutableArray<Expression> Children => [Seconds];
 

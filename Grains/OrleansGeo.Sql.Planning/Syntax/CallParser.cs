@@ -19,6 +19,7 @@ internal static class CallParser
             tokens.Take();
             return ParseCall(tokens, BuiltInSchema.Resolve(first, tokens.TakeLabel().Text), first.Offset);
         }
+        tokens.Refuse("COLLATION FOR", "collation", "for", "(");
         if (!tokens.Peek(1).Is("("))
             return null;
         if (Keywords.IsFunctionOrTypeName(first))
@@ -69,6 +70,8 @@ internal static class CallParser
             call = call with { Filter = ExpressionParser.Parse(tokens) };
             tokens.Expect(")");
         }
+        if (tokens.Current.Kind == TokenKind.String && TypeNames.FindByShortName(name) is not null)
+            throw SqlException.Unsupported("a constant of a type with a schema and modifiers", offset);
         return tokens.Accept("over") ? call with { Over = WindowParser.ParseOver(tokens) } : call;
     }
 

@@ -97,6 +97,7 @@ internal static class ExpressionParser
         var token = tokens.Current;
         if (place != Place.BeforeKeyword && tokens.Accept("not"))
             return new NotSyntax(ParseAbove(tokens, Precedence.Not), token.Offset);
+        tokens.Refuse("OPERATOR() before its only operand", "operator", "(");
         if (token.Kind != TokenKind.Operator)
             return OperandParser.Parse(tokens);
         var precedence = PrecedenceOf(token.Text);

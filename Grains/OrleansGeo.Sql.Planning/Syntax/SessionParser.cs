@@ -50,18 +50,24 @@ internal static class SessionParser
         tokens.Refuse("SET TRANSACTION SNAPSHOT", "transaction", "snapshot");
         tokens.Refuse("SET CONSTRAINTS", "constraints");
         tokens.Refuse("SET ROLE", "role");
+        tokens.Refuse("SET XML OPTION", "xml", "option");
         if (tokens.Accept("transaction"))
             return new SetModes(TransactionParser.ParseModes(tokens), IsDefault: false);
 
-        var name = tokens.Accept("names") ? "client_encoding" : tokens.Accept("schema") ? "search_path" : TryParseKeywordName(tokens);
+        var isNames = tokens.Accept("names");
+        var name = isNames ? "client_encoding" : tokens.Accept("schema") ? "search_path" : TryParseKeywordName(tokens);
         if (name is null)
         {
             name = ParseName(tokens);
+            tokens.Refuse("SET … FROM CURRENT", "from", "current");
             if (!tokens.Accept("to"))
                 tokens.Expect("=");
         }
 
-        var isDefault = tokens.Accept("default") || (name == "timezone" && tokens.Accept("local"));
+        if (name == "timezone")
+            tokens.Refuse("an interval as the time zone", "interval");
+        var isDefault = tokens.Accept("default") || (name == "timezone" && tokens.Accept("local"))
+            || (isNames && (tokens.At(";") || tokens.Current.Kind == TokenKind.End));
         return new Set("SET", name, isDefault ? null : string.Join(", ", tokens.TakeList(ParseValue)), isLocal);
     }
 
@@ -100,7 +106,7 @@ internal static class SessionParser
     {
         tokens.Expect("lock");
         tokens.Accept("table");
-        var tables = tokens.TakeList(DefinitionParser.ParseName);
+        var tables = tokens.TakeList(FromParser.ParseTableName);
         if (tokens.Accept("in") && !(tokens.Accept("access", "exclusive", "mode") || tokens.Accept("exclusive", "mode")))
             throw SqlException.Unsupported("LOCK TABLE in another mode than EXCLUSIVE or ACCESS EXCLUSIVE", tokens.Offset);
         return new(tables, tokens.Accept("nowait"));

@@ -45,7 +45,7 @@ internal sealed class BlockStatement(SqlServices sql, OpenBlock block, RequestSt
         }
 
         part = SessionSettings.ValueOf(settings, SessionSettings.ReadOnly) == "on" ? part with { IsReadOnly = true } : part;
-        var request = new PartRequest(scope, new(block.Database, text, ReadBound.Strong), part, RequestName.None);
+        var request = new PartRequest(scope, new(block.Database, text, ReadBound.Strong), part, RequestName.None) { IsInBlock = true };
         return EarlierBytes > RequestRun.ResultBytesMax ? throw RequestRun.ResultTooLarge()
             : part.FirstWritten is not null && CallerStore.RefusalOfWrites(request.Whole) is { } refusal
                 ? throw new StoreFailedException(refusal)

@@ -12,7 +12,11 @@ namespace OrleansGeo.Sql;
 /// <param name="GatewayRegion">The region of the called node.</param>
 /// <param name="CallerRegion">The region of new rows that name none.</param>
 internal sealed record NodeFacts(
-    SystemView View, HlcTimestamp Now, Prng Random, ImmutableArray<byte> UuidSecret, string GatewayRegion, string CallerRegion);
+    SystemView View, HlcTimestamp Now, Prng Random, ImmutableArray<byte> UuidSecret, string GatewayRegion, string CallerRegion)
+{
+    /// <inheritdoc cref="PartRequest.IsInBlock"/>
+    public bool IsInBlock { get; init; }
+}
 
 /// <summary>Binds the statements of a transaction to the tables and the parameters of one request. Pure.</summary>
 internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts node)
@@ -98,6 +102,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
         var context = new EvaluationContext
         {
             NowUnixMicroseconds = (request.Sql.Connection?.NowUnixMs ?? node.Now.WallMillis) * 1_000,
+            StatementUnixMicroseconds = node.IsInBlock ? node.Now.WallMillis * 1_000 : null,
             Random = node.Random,
             UuidSecret = node.UuidSecret,
             TimeZones = SystemTimeZones.Instance,
@@ -106,7 +111,7 @@ internal sealed class PartBinding(ExecuteSql request, ScriptPart part, NodeFacts
             CopyData = request.Sql.Connection?.CopyData?.Bytes.AsMemory() ?? default,
             Database = request.Database,
             User = user,
-            Settings = name => name == SessionSettings.User ? user : SessionSettings.ValueOf(settings, name.ToLowerInvariant()),
+            Settings = name => SessionSettings.InQuery(settings, user, name.ToLowerInvariant()),
             Catalog = new CatalogSnapshot(node.View, request.Database, request.Sql.Rights),
         };
         context.Parameters = StatementParameters.ValuesOf(request.Sql, ParameterTypes, context);

@@ -114,7 +114,10 @@ internal sealed class Preparer(GatewayServices core, CatalogReader catalog)
         var called = (scope.ForwardedAs is null && whole.Sql.Connection is null ? null : whole.Sql.GatewayRegion) ?? core.Host.Self.Region;
         var node = new NodeFacts(
             core.View, core.Host.WallTime, core.Host.Prng.Fork(0), [.. core.RandomId(), .. core.Host.TokenSecret.Span], called,
-            scope.Region ?? called);
+            scope.Region ?? called)
+        {
+            IsInBlock = request.IsInBlock,
+        };
         return (new(whole, part, node), node);
     }
 

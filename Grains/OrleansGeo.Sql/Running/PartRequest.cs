@@ -13,6 +13,9 @@ internal sealed record PartRequest(RequestState Scope, ExecuteSql Whole, ScriptP
     /// <summary>The region that holds its record if its first table is regional by row; null for the first partition.</summary>
     public string? RecordRegion { get; init; } = Scope.ForwardedAs is null ? Scope.Region : Whole.Sql.RecordRegion;
 
+    /// <summary>True for a statement of a block, whose transaction may have begun long before.</summary>
+    public bool IsInBlock { get; init; }
+
     /// <summary>True if the request has no statement but the queries and writes of this part.</summary>
     public bool IsWholeText => Part.First == 0 && Part.Queries.Length == Part.Statements.Length
         && Whole.Sql.Text.AsSpan(Part.Offset + Part.Length).TrimEnd().TrimEnd(';').IsWhiteSpace();

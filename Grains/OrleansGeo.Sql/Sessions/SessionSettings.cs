@@ -1,20 +1,8 @@
 using System.Collections.Frozen;
-using System.Globalization;
+using OrleansGeo.Sql.Execution;
+using static OrleansGeo.Sql.SettingForms;
 
 namespace OrleansGeo.Sql;
-
-/// <summary>A setting of a connection.</summary>
-/// <param name="Name">The name, with the capitals that PostgreSQL shows.</param>
-/// <param name="Default">Its value unless a connection sets another.</param>
-/// <param name="Read">
-/// Returns the usual form of a value, or null if it is refused. Null for a fixed setting.
-/// </param>
-/// <param name="Accepted">The values that are not refused, for messages.</param>
-internal sealed record Setting(string Name, string Default, Func<string, string?>? Read = null, string Accepted = "")
-{
-    /// <summary>True if the protocol tells the client about each change.</summary>
-    public bool IsReported { get; init; }
-}
 
 /// <summary>
 /// The settings that a connection has. A value that would lack its effect here is refused.
@@ -38,41 +26,50 @@ internal static class SessionSettings
 
     private const int CharsMax = 1_000;
 
-    private static readonly (string Unit, long Ms)[] s_units =
-        [("d", 86_400_000), ("h", 3_600_000), ("min", 60_000), ("s", 1_000), ("ms", 1)];
     private static readonly string[] s_levels = ["serializable", "repeatable read", "read committed", "read uncommitted"];
+    private static readonly string[] s_dateStyles =
+        ["ISO", "SQL", "Postgres", "German", "YMD", "DMY", "MDY", "Euro", "European", "US", "NonEuro", "NonEuropean", "Default"];
     private static readonly string[] s_utc = ["UTC", "Etc/UTC", "GMT", "Etc/GMT", "Z", "Zulu", "0", "+00", "+00:00"];
 
     public static ImmutableArray<Setting> All { get; } =
     [
         new("application_name", "", static value => value) { IsReported = true },
         Flag(CommitsBeforeDefinition, "on"),
-        OneOf("bytea_output", "hex"),
-        new("client_encoding", "UTF8", ReadEncoding, "UTF8 or SQL_ASCII") { IsReported = true },
-        OneOf(MessageLevel, "notice", "warning", "error", "log", "debug1", "debug2", "debug3", "debug4", "debug5"),
-        new("DateStyle", "ISO, MDY", ReadDateStyle, "ISO") { IsReported = true },
+        OneOf("bytea_output", "hex").Lacking("escape"),
+        new("client_encoding", "UTF8", ReadEncoding, "UTF8 or SQL_ASCII") { IsReported = true, IsValidInPostgres = IsEncoding },
+        OneOf(MessageLevel, "notice", "warning", "error", "log", "debug1", "debug2", "debug3", "debug4", "debug5")
+            .Lacking("debug", "info"),
+        new("DateStyle", "ISO, MDY", ReadDateStyle, "ISO") { IsReported = true, IsValidInPostgres = IsDateStyle },
         OneOf(DefaultIsolation, s_levels),
         Flag(DefaultReadOnly, "off") with { IsReported = true },
-        OneOf("extra_float_digits", "1", "2", "3"),
+        OneOf("extra_float_digits", "1", "2", "3") with { IsValidInPostgres = static value => NumberOf(value) is >= -15 and <= 3 },
         new(RoundTrips, "0") { IsReported = true },
         Duration(IdleTimeout, "5min"),
         new("in_hot_standby", "off") { IsReported = true },
         new("integer_datetimes", "on") { IsReported = true },
-        OneOf("IntervalStyle", "postgres") with { IsReported = true },
+        OneOf("IntervalStyle", "postgres").Lacking("postgres_verbose", "sql_standard", "iso_8601") with { IsReported = true },
         new("is_superuser", "off") { IsReported = true },
         new("lc_collate", "C.utf8"),
         Duration(LockTimeout, "0"),
         new("max_identifier_length", "63"),
-        new("search_path", "\"$user\", public", ReadSearchPath, "a list with public, which is the only schema"),
+        new("search_path", "\"$user\", public", ReadSearchPath, "a list with public, which is the only schema")
+        {
+            IsValidInPostgres = static _ => true,
+        },
         new("server_encoding", "UTF8") { IsReported = true },
         new("server_version", "15.0") { IsReported = true },
         new("server_version_num", "150000"),
-        new(User, "", static _ => null, "DEFAULT, because there are no roles") { IsReported = true },
-        OneOf("standard_conforming_strings", "on") with { IsReported = true },
-        Duration(StatementTimeout, "0"),
-        new("TimeZone", "UTC", static value => s_utc.Contains(value, StringComparer.OrdinalIgnoreCase) ? "UTC" : null, "UTC")
+        new(User, "", static _ => null, "DEFAULT, because there are no roles") { IsReported = true, IsValidInPostgres = static _ => true },
+        new("standard_conforming_strings", "on", static value => ReadFlag(value) == "on" ? "on" : null, "on")
         {
             IsReported = true,
+            IsValidInPostgres = static value => ReadFlag(value) is not null,
+        },
+        Duration(StatementTimeout, "0"),
+        new("TimeZone", "UTC", static value => Find(s_utc, value) is null ? null : "UTC", "UTC")
+        {
+            IsReported = true,
+            IsValidInPostgres = IsTimeZone,
         },
         OneOf(Isolation, s_levels),
         Flag(ReadOnly, "off"),
@@ -83,7 +80,7 @@ internal static class SessionSettings
         [.. All.Where(static one => one.IsReported).Select(static one => (one.Name, one.Name.ToLowerInvariant()))];
 
     private static FrozenDictionary<string, Setting> ByName { get; } =
-        All.ToFrozenDictionary(static one => one.Name, StringComparer.OrdinalIgnoreCase);
+        All.Concat(PostgresSettings.Tuning).ToFrozenDictionary(static one => one.Name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
     /// Returns the value of a setting, whose name is in lower case, among those that differ from their defaults; or null.
@@ -113,47 +110,62 @@ internal static class SessionSettings
 
         if (!ByName.TryGetValue(name, out var setting))
         {
-            return name.Contains('.') && !name.StartsWith("geo.", StringComparison.Ordinal) ? value : throw Unknown(name);
+            return ReadOther(name, value);
         }
 
-        return setting.Read is null ? throw new SqlException(SqlStates.FixedSetting, $"parameter \"{setting.Name}\" cannot be changed")
-            : value is null ? null
-            : setting.Read(value) ?? throw new SqlException(
-                SqlStates.InvalidParameterValue,
-                $"invalid value for parameter \"{setting.Name}\": \"{value}\"; it must be {setting.Accepted}");
+        if (setting.Read is null)
+        {
+            throw Fixed(setting.Name);
+        }
+
+        return value is null ? null : setting.Read(value) ?? throw Refused(setting, value);
     }
+
+    /// <summary>Returns the value of a setting for SHOW; null if PostgreSQL does not know it either.</summary>
+    /// <exception cref="SqlException">Only PostgreSQL has the setting.</exception>
+    public static string? Show(ImmutableSortedDictionary<string, string> changed, string name) =>
+        PostgresSettings.OfSession.Contains(name) || PostgresSettings.OfServer.Contains(name)
+            ? throw Unsupported(name)
+            : ValueOf(changed, name);
+
+    /// <summary>Returns the value for current_setting. A query may run on another node, which does not know the last cost.</summary>
+    public static string? InQuery(ImmutableSortedDictionary<string, string> changed, string user, string name) => name switch
+    {
+        User => user,
+        RoundTrips => throw new SqlException(SqlStates.FeatureNotSupported, $"{RoundTrips} in a query is not supported; use SHOW"),
+        _ => Show(changed, name),
+    };
 
     public static SqlException Unknown(string name) => new(SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{name}\"");
 
-    private static Setting OneOf(string name, params string[] values) => new(
-        name, values[0], value => Array.Find(values, one => one.Equals(value, StringComparison.OrdinalIgnoreCase)),
-        string.Join(" or ", values));
-
-    private static Setting Flag(string name, string value) => new(
-        name, value,
-        static text => text.ToLowerInvariant() switch
-        {
-            "on" or "true" or "yes" or "1" => "on",
-            "off" or "false" or "no" or "0" => "off",
-            _ => null,
-        },
-        "on or off");
-
-    private static Setting Duration(string name, string value) => new(
-        name, value,
-        static text => MillisecondsOf(text) is not { } ms ? null
-            : ms == 0 ? "0"
-            : s_units.Where(one => ms % one.Ms == 0).Select(one => $"{ms / one.Ms}{one.Unit}").First(),
-        "a whole number of ms, s, min, h or d");
-
-    private static long? MillisecondsOf(string text)
+    private static string? ReadOther(string name, string? value)
     {
-        var digits = text.AsSpan().IndexOfAnyExceptInRange('0', '9') is >= 0 and var end ? end : text.Length;
-        var unit = text[digits..].Trim(' ');
-        var factor = unit.Length == 0 ? 1 : Array.Find(s_units, one => one.Unit == unit).Ms;
-        return factor > 0 && int.TryParse(text.AsSpan(..digits), CultureInfo.InvariantCulture, out var number)
-            && number * factor <= int.MaxValue ? number * factor : null;
+        if (name.Contains('.') && !name.StartsWith("geo.", StringComparison.Ordinal))
+        {
+            return value;
+        }
+
+        // Such a setting was never changed, so a reset has its effect.
+        if (PostgresSettings.OfSession.Contains(name))
+        {
+            return value is null ? null : throw Unsupported(name);
+        }
+
+        throw PostgresSettings.OfServer.Contains(name) ? Fixed(name) : Unknown(name);
     }
+
+    private static SqlException Fixed(string name) => new(SqlStates.FixedSetting, $"parameter \"{name}\" cannot be changed");
+
+    private static SqlException Unsupported(string name) => SqlException.Unsupported($"the setting {name}");
+
+    private static SqlException Refused(Setting setting, string value) => setting.IsValidInPostgres?.Invoke(value) == true
+        ? new(SqlStates.FeatureNotSupported, $"the value \"{value}\" of {setting.Name} is not supported; it must be {setting.Accepted}")
+        : new(
+            SqlStates.InvalidParameterValue,
+            $"invalid value for parameter \"{setting.Name}\": \"{value}\"; it must be {setting.Accepted}");
+
+    private static Setting Lacking(this Setting setting, params string[] values) =>
+        setting with { IsValidInPostgres = value => Find(values, value) is not null };
 
     // As in PostgreSQL, SQL_ASCII means that nothing is converted.
     private static string? ReadEncoding(string value) => value.Trim('\'').ToUpperInvariant() switch
@@ -170,6 +182,17 @@ internal static class SessionSettings
         ["ISO", ("MDY" or "DMY" or "YMD") and var order] => $"ISO, {order}",
         _ => null,
     };
+
+    private static bool IsEncoding(string value) =>
+        string.Concat(value.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant() is var name
+        && (name is "utf8" or "sqlascii" || PostgresSettings.Encodings.Contains(name));
+
+    private static bool IsDateStyle(string value) =>
+        Array.TrueForAll(value.Split(',', StringSplitOptions.TrimEntries), static part => Find(s_dateStyles, part) is not null);
+
+    // Offsets, intervals and the rules of POSIX all have a digit.
+    private static bool IsTimeZone(string value) =>
+        value.Any(char.IsAsciiDigit) || SystemTimeZones.Instance.OffsetSeconds(value, 0) is not null;
 
     private static string? ReadSearchPath(string value) =>
         value.Split(',', StringSplitOptions.TrimEntries).Any(static schema => schema is "public" or "\"public\"") ? value : null;

@@ -29,7 +29,7 @@ internal sealed class SessionState(SqlSession session)
     {
         SessionSettings.User => Session.User,
         SessionSettings.RoundTrips => $"{Session.RoundTrips}",
-        _ => SessionSettings.ValueOf(Changed, name),
+        _ => SessionSettings.Show(Changed, name),
     };
 
     /// <summary>Returns a result of SHOW without rows.</summary>
@@ -203,7 +203,10 @@ internal sealed class SessionState(SqlSession session)
 
         if (statement is SessionStatement.Release)
         {
-            Block = Block with { Savepoints = all[..position] };
+            // As in PostgreSQL, READ ONLY ends with the savepoint after which it was set.
+            var readOnly = found.LocalSettings.GetValueOrDefault(SessionSettings.ReadOnly);
+            var settings = With(Block.LocalSettings, SessionSettings.ReadOnly, readOnly);
+            Block = Block with { Savepoints = all[..position], LocalSettings = settings };
             return Done(statement.Tag);
         }
 

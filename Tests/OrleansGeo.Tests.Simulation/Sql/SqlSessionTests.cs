@@ -65,7 +65,7 @@ public sealed class SqlSessionTests
         Assert.Equal("b; 1min; 25006", _far.Run($"SHOW application_name; SHOW statement_timeout; {Insert(1)}"));
         Assert.Equal("ROLLBACK; a; 0", _far.Run("ROLLBACK; SHOW application_name; SHOW statement_timeout"));
         Assert.Equal(
-            ["22023", "42704", "55P02", "22023"],
+            ["0A000", "42704", "55P02", "22023"],
             new[] { "TIME ZONE 'Europe/Paris'", "nothing = 1", "server_version = 1", "lock_timeout = '1 week'" }
                 .Select(one => _far.Run($"SET {one}")));
         Assert.Equal("BEGIN; 1; 25001", _far.Run("BEGIN; SELECT 1; SET TRANSACTION ISOLATION LEVEL READ COMMITTED"));
@@ -77,6 +77,9 @@ public sealed class SqlSessionTests
         _far.Run("BEGIN");
         var now = _far.Run("SELECT now()");
         Assert.Equal(now, _far.Run($"{Insert(1)} RETURNING now()"));
+        Assert.Equal("true", _far.Run("SELECT (statement_timestamp() > now())::text"));
+        Assert.Equal(
+            "SAVEPOINT; SET; RELEASE; off", _far.Run("SAVEPOINT a; SET TRANSACTION READ ONLY; RELEASE a; SHOW transaction_read_only"));
         var reader = new SqlBatch(_far.Session, [Command(Insert(2))]) { Rights = new(RightLevel.Read, null) };
         Assert.Equal("42501", _far.Send(reader).State);
     }

@@ -56,13 +56,14 @@ internal static class CreateTableParser
     /// <summary>Parses the words after SURVIVE. Returns null for DEFAULT, which is the goal of the database.</summary>
     public static bool? ParseGoal(TokenCursor tokens) => tokens.Accept("default") ? null : DatabaseParser.ParseGoal(tokens);
 
-    // The query may follow a list of names without types.
+    // The query and the options before it may follow a list of names without types.
     private static void RefuseQuery(TokenCursor tokens)
     {
         var ahead = 0;
         while (tokens.Peek(ahead).Is(ahead == 0 ? "(" : ",") && Keywords.IsName(tokens.Peek(ahead + 1)))
             ahead += 2;
-        if (tokens.Peek(ahead > 0 && tokens.Peek(ahead).Is(")") ? ahead + 1 : 0) is { Word: "as" } word)
+        var word = tokens.Peek(ahead > 0 && tokens.Peek(ahead).Is(")") ? ahead + 1 : 0);
+        if (word.Word is "as" or "with" or "without" or "using" or "on" or "tablespace")
             throw SqlException.Unsupported("CREATE TABLE … AS", word.Offset);
     }
 }

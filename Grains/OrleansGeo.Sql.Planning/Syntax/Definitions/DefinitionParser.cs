@@ -7,6 +7,8 @@ internal static class DefinitionParser
 
     public static DefinitionStatement Parse(TokenCursor tokens)
     {
+        tokens.Refuse("a tablespace", "alter", "table", "all", "in");
+        tokens.Refuse("a tablespace", "alter", "index", "all", "in");
         var verb = tokens.Take();
         DefinitionStatement statement = verb.Text switch
         {

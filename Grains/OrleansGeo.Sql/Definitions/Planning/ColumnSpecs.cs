@@ -17,6 +17,11 @@ internal static class ColumnSpecs
             throw SqlException.Unsupported("a generated column, other than the region column of a new table,", computed.Offset);
         }
 
+        if (table.HasRelation(definition.Type.Name) && IsUnknown(definition.Type))
+        {
+            throw SqlException.Unsupported("the row type of a table", definition.Type.Offset);
+        }
+
         var serial = SerialType(definition.Type);
         var type = TypeOf(serial is null ? definition.Type : definition.Type with { Name = serial }, definition.Collation);
         var column = new ColumnSpec(name, type.Storage, definition.IsNullable ?? true)
@@ -39,6 +44,19 @@ internal static class ColumnSpecs
             Nullable = false,
             Sequence = definition.Identity is { } identity ? SequenceOf(identity, column, table) : new(SequenceKind.Serial),
         };
+    }
+
+    private static bool IsUnknown(TypeSyntax syntax)
+    {
+        try
+        {
+            _ = SchemaExpressions.TypeOf(syntax);
+            return false;
+        }
+        catch (SqlException error)
+        {
+            return error.State == SqlStates.UndefinedObject && SerialType(syntax) is null && !RegionColumns.IsRegionType(syntax);
+        }
     }
 
     public static StoredType TypeOf(TypeSyntax syntax, Identifier? collation)

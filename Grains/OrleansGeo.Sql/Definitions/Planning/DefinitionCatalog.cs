@@ -57,6 +57,10 @@ internal sealed class DefinitionCatalog
 
     public bool HasRelation(string name) => HasTable(name) || _owners.Contains(name);
 
+    public bool IsIndexOrSequence(TableSyntax name) => CheckSchema(name.Schema) is null && name.Name.Text is var text && !HasTable(text)
+        && (_owners.Contains(text) || _tables.Values.Any(table =>
+            table.Columns.Any(column => column.Sequence is not null && text == $"{table.Name}_{column.Name}_seq")));
+
     public bool HasUnfinishedUniqueIndex(string name) => _owners[name].Any(table =>
         RowLayout.Of(_infos[table.Name]).IndexOf(name) is { Spec.Unique: true, State.Phase: not IndexPhase.Ready });
 

@@ -35,6 +35,8 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
                 break;
             case AlterTableStatement { Actions.Length: > ActionsMax }:
                 throw new SqlException(SqlStates.LimitExceeded, $"ALTER TABLE can have at most {ActionsMax} actions", statement.Offset);
+            case AlterTableStatement alter when catalog.IsIndexOrSequence(alter.Table):
+                throw SqlException.Unsupported("ALTER TABLE of an index or a sequence", alter.Table.Offset);
             case AlterTableStatement alter when catalog.FindTable(alter.Table) is { } table:
                 new AlterTablePlanner(StepsOf(table)).Add(alter.Actions);
                 break;
@@ -47,6 +49,8 @@ internal sealed class DefinitionPlanner(DefinitionCatalog catalog, EvaluationCon
             case CreateIndexStatement create:
                 CreateIndex(create);
                 break;
+            case RenameIndexStatement { Index.Name: var other } when catalog.HasTable(other.Text) && !catalog.OwnersOf(other.Text).Any():
+                throw SqlException.Unsupported("ALTER INDEX of a table", other.Offset);
             case RenameIndexStatement rename when catalog.FindOwner(rename.Index) is { } owner:
                 new ConstraintPlanner(StepsOf(owner)).RenameIndex(rename.Index.Name.Text, rename.Name);
                 break;
