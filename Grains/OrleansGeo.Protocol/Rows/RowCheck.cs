@@ -29,7 +29,7 @@ internal sealed record RowCheck(int ColumnId, ScanOperator Operator, Datum Liter
     public ImmutableArray<RowCheck> Operands { get; } = [];
 
     /// <summary>See <see cref="DeclaredComparison.TypeOf"/>.</summary>
-    public SqlType? DeclaredType { get; private init; }
+    internal SqlType? DeclaredType { get; private init; }
 
     private bool IsPlain => Operator <= ScanOperator.GreaterOrEqual && Path.IsEmpty && DeclaredType is null;
 

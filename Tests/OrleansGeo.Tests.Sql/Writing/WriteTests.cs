@@ -40,11 +40,11 @@ public sealed class WriteTests
     }
 
     [Theory]
-    [InlineData("UPDATE posts SET topic = day WHERE id = 7", "0 2 4")]
-    [InlineData("DELETE FROM posts WHERE id = 7 RETURNING topic", "0 3 4")]
-    [InlineData("TRUNCATE posts", "4")]
-    [InlineData("UPDATE items SET t = 'a'", "4")]
-    [InlineData("INSERT INTO posts VALUES (1, 1, 1, 1) ON CONFLICT (id) DO UPDATE SET day = posts.topic", "0 3 4")]
+    [InlineData("UPDATE posts SET topic = day WHERE id = 7", "0 2 5")]
+    [InlineData("DELETE FROM posts WHERE id = 7 RETURNING topic", "0 3 5")]
+    [InlineData("TRUNCATE posts", "5")]
+    [InlineData("UPDATE items SET t = 'a'", "5")]
+    [InlineData("INSERT INTO posts VALUES (1, 1, 1, 1) ON CONFLICT (id) DO UPDATE SET day = posts.topic", "0 3 5")]
     public async Task A_write_reads_only_the_columns_that_it_needs(string sql, string columns)
     {
         await _engine.RunAsync(sql);

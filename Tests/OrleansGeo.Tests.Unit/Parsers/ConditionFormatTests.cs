@@ -27,6 +27,23 @@ public sealed class ConditionFormatTests
             return Encode(RowCheck.Read(ref reader));
         });
 
+    [Fact]
+    public void Changed_checks_of_a_declared_type_are_rejected_or_evaluated()
+    {
+        var columns = s_table.Spec.Columns.Select(static one => one.Name == "j" ? one with { SqlType = "interval[]" } : one);
+        var layout = RowLayout.Of(s_table with { Spec = s_table.Spec with { Columns = [.. columns] } });
+        var terms = Datum.FromJson("""["30 days"]""");
+        var check = RowCheck.Of(layout, new("j", ScanOperator.Less, terms), [Datum.FromInt64(7)]);
+        var row = RowCodec.Encode([new(check.ColumnId, terms)]);
+        ParserProperty.Holds("typed row check", _ => Encode(check), bytes =>
+        {
+            var reader = new CodecReader(bytes);
+            var read = RowCheck.Read(ref reader);
+            read.Holds(row);
+            return Encode(read);
+        });
+    }
+
     // The first version accepts the operators 1 to 6, and row checks of version 1.
     [Fact]
     public void New_conditions_have_bytes_that_the_first_version_refuses()
