@@ -125,6 +125,11 @@ internal sealed class RowApplier(Node node, RangeReplica replica)
             }
         }
 
+        if (resolution.Commit is null)
+        {
+            replica.Requests.NoteAborted(resolution.Id);
+        }
+
         replica.Sequencer.NoteResolved(intent, resolution.Commit);
         turn.ServeAfterTurn(replica);
     }

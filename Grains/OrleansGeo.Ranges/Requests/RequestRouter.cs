@@ -30,6 +30,8 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
     public bool HasWaiting => replica.Sequencer.HasWaitingWrites || replica.Sequencer.Parked.Count > 0
         || replica.GlobalReads.HasWaitingReads || replica.AppliedWaiters.Count > 0;
 
+    public void NoteAborted(Transactions.TransactionId attempt) => _writes.NoteAborted(attempt);
+
     public void Handle(Caller caller, RangeOperation operation)
     {
         node.Housekeeping.Queue(replica);

@@ -71,6 +71,8 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         Admit(pending);
     }
 
+    public void NoteAborted(TransactionId attempt) => _throttle?.NoteAborted(attempt);
+
     public void Decide(Caller caller, RangeOperation operation)
     {
         if (replica.Requests.MustGoElsewhere(caller, operation))
@@ -164,7 +166,8 @@ internal sealed class WriteRequests(Node node, RangeReplica replica)
         var now = node.Clock.Mono();
         var patience = _waitingForTurn < node.Options.ProposalsMax ? caller.MicrosLeft(now) / 2 : 0;
         var turn = (_throttle ??= new(node.Options.OversizedBytes)).Reserve(
-            bytes, (replica.Data.SizeBytes, replica.Data.BytesWritten), now, now.AddMicros(Math.Min(patience, TurnWaitMicrosMax)));
+            bytes, (replica.Data.SizeBytes, replica.Data.BytesWritten), now, now.AddMicros(Math.Min(patience, TurnWaitMicrosMax)),
+            (operation as RangeOperation.WriteIntents)?.Transaction.Id);
         if (turn is null)
         {
             node.Reply(caller, RangeOutcome.Overloaded.RangeTooLarge);

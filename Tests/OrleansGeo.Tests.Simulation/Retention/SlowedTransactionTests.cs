@@ -1,0 +1,50 @@
+using OrleansGeo.Ranges;
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Seeds;
+using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
+
+namespace OrleansGeo.Tests.Simulation.Retention;
+
+/// <summary>A transaction never keeps itself out of an oversized range. The ranges here accept 4 KiB in a second.</summary>
+public sealed class SlowedTransactionTests
+{
+    private const string TooLarge = "range-too-large";
+    private static readonly string s_forFiveSeconds = new('x', 20_000);
+
+    private readonly ScenarioHost _host = new(23, static options => options with { OversizedBytes = 1 << 10 }, syncMicros: 200);
+
+    public SlowedTransactionTests()
+    {
+        Ok(_host.Write(1, ScenarioHost.Zonal, "k", s_forFiveSeconds));
+        Ok(_host.Write(1, ScenarioHost.Regional, "k", s_forFiveSeconds));
+        _host.RunFor(2_000);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(WriteThrottle.BugRefusesLaterParts, TooLarge)]
+    public void All_parts_of_a_transaction_share_one_turn_and_delay_later_writes()
+    {
+        var writes = Enumerable.Range(0, 400).Select(static i => Put(ScenarioHost.Zonal, $"row{i}", "v"));
+        Assert.Null(Transact([.. writes])?.Code);
+
+        _host.RunFor(10_000);
+        Assert.Equal(TooLarge, _host.Write(1, ScenarioHost.Zonal, "k", "v").Error?.Code);
+    }
+
+    [Fact]
+    [ShowsPlantedBug(WriteThrottle.BugChargesAborted, TooLarge)]
+    public void A_transaction_that_another_range_refuses_returns_its_turn()
+    {
+        Ok(_host.Write(1, ScenarioHost.Regional, "k", s_forFiveSeconds));
+        var refused = Transact(Put(ScenarioHost.Zonal, "k", s_forFiveSeconds), Put(ScenarioHost.Regional, "k", "v"));
+        Assert.Equal(TooLarge, refused?.Code);
+
+        _host.RunFor(500);
+        Assert.Null(_host.Write(1, ScenarioHost.Zonal, "k", "v").Error?.Code);
+    }
+
+    private static TransactionWrite Put(TableRef table, string key, string value) => new(table.Table, ScenarioHost.Put(key, value));
+
+    private GeoError? Transact(params ImmutableArray<TransactionWrite> writes) => _host.Ask(1, store => store.TransactAsync(
+        ScenarioHost.Zonal.Database, new(TransactionIsolation.Serializable, [], [], writes), RequestOptions.Default, default)).Error;
+}
