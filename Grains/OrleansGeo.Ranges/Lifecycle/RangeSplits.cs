@@ -198,9 +198,9 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
         {
             var divider = node.Rebalancer.CanShareLoad(replica) ? replica.Load.ChooseKey(descriptor.Span) : null;
             replica.Load.Restart(replica.Applied.Value, now);
-            if (divider is not null)
+            if (divider is not null && SplitKeys.ByLoad(node.System, descriptor.Span, divider.Value) is { } key)
             {
-                Request(divider);
+                Request(key);
             }
         }
     }
@@ -239,7 +239,7 @@ internal sealed class RangeSplits(Node node, RangeReplica replica)
 
     private async Task<Key?> FindMiddleAsync()
     {
-        var middle = await MiddleKey.FindAsync(node.Storage, replica.Descriptor!.Span);
+        var middle = await SplitKeys.BySizeAsync(node.Storage, node.System, replica.Descriptor!.Span);
         _isIndivisible = middle is null;
         return middle;
     }

@@ -12,6 +12,8 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
     /// <summary>Test builds only: an index is read before every row has its entry.</summary>
     public const string BugReadsEarly = "indexes.reads-early";
 
+    private readonly IndexCursors _cursors = new(core);
+
     public string Kind => IOperationJob.IndexKind;
 
     public async Task<JobStep?> StepAsync(RequestState scope, OperationRecord operation)
@@ -37,9 +39,10 @@ internal sealed class IndexJob(GatewayServices core, SchemaFences fences, IndexB
             IndexStep.Leave => Move(operation, table, index.State with { Phase = IndexPhase.Leaving }),
             IndexStep.Fill => await backfill.FillAsync(scope, table.Info, index, job) is { } filled
                 ? Filled(operation, table, index.State, filled) : null,
-            IndexStep.Clear => await backfill.ClearAsync(scope, table.Info, job) is { } cleared ? Cleared(operation, table, cleared) : null,
-            IndexStep.Compare => await verification.CompareAsync(scope, table.Info, index, job) is { } compared
-                ? Compared(operation, compared) : null,
+            IndexStep.Clear => await _cursors.ContinueAsync(scope, job, from => backfill.ClearAsync(scope, table.Info, from))
+                is { } cleared ? Cleared(operation, table, cleared) : null,
+            IndexStep.Compare => await _cursors.ContinueAsync(scope, job, from => verification.CompareAsync(scope, table.Info, index, from))
+                is { } compared ? Compared(operation, compared) : null,
             _ => Step(Ended(operation, job, true)),
         };
     }
