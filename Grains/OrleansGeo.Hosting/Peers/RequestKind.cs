@@ -25,7 +25,7 @@ internal static class RequestKinds
         RangeOperation.Write => RequestKind.Write,
         RangeOperation.TransactionalGet or RangeOperation.TransactionalScan or RangeOperation.WriteIntents or RangeOperation.Refresh
             or RangeOperation.FindIntents or RangeOperation.UpdateTransactionRecord or RangeOperation.Finish
-            or RangeOperation.CommitSpans or RangeOperation.ResolveIntents
+            or RangeOperation.CommitSpans or RangeOperation.ResolveIntents or RangeOperation.CountIntents
             or RangeOperation.RefuseRequest or RangeOperation.LockRows => RequestKind.Transact,
         RangeOperation.Split => RequestKind.Split,
         RangeOperation.Freeze => RequestKind.Merge,

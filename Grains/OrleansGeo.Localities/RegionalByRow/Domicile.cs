@@ -2,8 +2,7 @@ namespace OrleansGeo.Localities;
 
 /// <summary>
 /// Decides where a key may be stored. The keys of a super region, or of a database with restricted placement, are stored nowhere else:
-/// neither in rows, nor in index entries, nor in anything else that names them. The exceptions are what users ask for: a transaction that
-/// writes rows of several domiciles, a request with an idempotency key and no home region, a split at a given key.
+/// neither in rows, nor in index entries, nor in anything else that names them. docs/placement.md lists the exceptions.
 /// </summary>
 internal static class Domicile
 {
@@ -32,11 +31,16 @@ internal static class Domicile
             is not { Placement: not PlacementPolicy.Restricted, SuperRegions.IsEmpty: true };
 
     /// <summary>Returns true when the values of some keys may be stored beside another key.</summary>
-    public static bool MayBeStoredBeside(GatewayServices core, IEnumerable<Key> keys, Key other)
+    public static bool MayBeStoredBeside(GatewayServices core, IEnumerable<Key> keys, Key other) =>
+        keys.DistinctBy(static key => TableKeys.TableOf(key.Span)).All(key => MayBeStoredBeside(core, key, other));
+
+    /// <summary>Returns true when a key may be stored beside another key.</summary>
+    public static bool MayBeStoredBeside(GatewayServices core, Key key, Key other)
     {
-        var there = Of(core, other);
-        return keys.DistinctBy(static key => TableKeys.TableOf(key.Span))
-            .All(key => Of(core, key) is { } place && (place.Length == 0 || place == there));
+        var partition = TableKeys.TableOf(key.Span);
+        return partition == TableKeys.TableOf(other.Span)
+            || (core.View.TableOf(partition) is { Info: var table } && !Restricts(core, table.Database))
+            || (Of(core, key) is { } place && (place.Length == 0 || place == Of(core, other)));
     }
 
     /// <summary>Returns the super region of a region; null when it has none.</summary>

@@ -329,7 +329,7 @@ internal sealed class RangeRequestSender
         RangeOperation.LockRows rows => rows.Keys.Length > 1,
         RangeOperation.Refresh refresh => refresh.Keys.Length > 1 || !refresh.Spans.IsEmpty,
         RangeOperation.LatestTimestamp or RangeOperation.Fence => true,
-        RangeOperation.EstimateRows => true,
+        RangeOperation.EstimateRows or RangeOperation.CountIntents => true,
         RangeOperation.FindIntents find => find.Keys.Length > 1,
         RangeOperation.Finish finish => finish.Count > 1,
         _ => false,

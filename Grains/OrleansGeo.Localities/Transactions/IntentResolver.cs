@@ -43,6 +43,7 @@ internal sealed class IntentResolver(GatewayServices core, TransactionRecovery r
     public Task CommitAsync(TransactionAttempt attempt, HlcTimestamp at, RequestName request)
     {
         var due = Begin(attempt, at, request);
+        due.Listed = attempt.Listed;
         if (PlantedBug.Is(BugResolvesEarly))
         {
             return ResolveEarlyAsync(due);

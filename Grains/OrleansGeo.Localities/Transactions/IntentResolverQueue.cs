@@ -13,6 +13,9 @@ internal sealed record UnfinishedTransaction(TransactionTag Tag, ImmutableArray<
     /// <summary>See <see cref="TransactionAttempt.Spans"/>.</summary>
     public ImmutableArray<KeySpan>? Spans { get; init; }
 
+    /// <summary>Its keys as its record lists them, if the record has to be committed.</summary>
+    public ImmutableArray<Key> Listed { get; set; } = [];
+
     /// <summary>The commit timestamp of its intents; null when they have to be removed.</summary>
     public HlcTimestamp? Commit { get; set; }
 
@@ -84,7 +87,7 @@ internal sealed record FinishBatch(
         var commits = ImmutableArray.CreateBuilder<RangeOperation.UpdateTransactionRecord>(Commits.Length);
         foreach (var due in Commits)
         {
-            commits.Add(new(due.Tag, TransactionVerdict.Commit, due.Commit!.Value, due.Keys, due.Request));
+            commits.Add(new(due.Tag, TransactionVerdict.Commit, due.Commit!.Value, due.Listed, due.Request));
         }
 
         var resolutions = ImmutableArray.CreateBuilder<Resolution>(Resolutions.Length);

@@ -16,12 +16,16 @@ internal sealed class TransactionAttempt(
     private readonly bool[] _created = new bool[plan.Keys.Length];
     private readonly bool[] _isWritten = new bool[plan.Keys.Length];
     private readonly List<FoundValue> _found = [];
+    private ImmutableArray<Key>? _listed;
     private long _reportedAt = core.Host.Time.GetTimestamp();
 
     public TransactionTag Tag => tag;
 
     /// <summary>All keys that it writes or locks.</summary>
     public ImmutableArray<Key> Keys { get; private set; } = plan.Keys;
+
+    /// <summary>Its keys as its record lists them.</summary>
+    public ImmutableArray<Key> Listed => _listed ??= ConcealedKeys.List(core, plan);
 
     /// <summary>
     /// Null if its record lists its keys. Else spans that contain all intents that were sent. Such an attempt is never staged, because no
@@ -55,7 +59,7 @@ internal sealed class TransactionAttempt(
 
     public IReadOnlyList<FoundValue> Found => _found;
 
-    public IReadOnlyList<bool> Created => _created;
+    public IReadOnlyList<bool> Created => plan.AddedAnchors == 0 ? _created : _created[plan.AddedAnchors..];
 
     /// <summary>True if a record with so many keys lists them.</summary>
     public static bool ListsKeys(GatewayServices core, int keys) =>
@@ -86,7 +90,7 @@ internal sealed class TransactionAttempt(
         RangeOperation Ask(KeyPart part)
         {
             Cover(part);
-            var stage = stages && _spans is null && part.Positions.Contains(0) ? new Staging(plan.Keys, mayMove, request) : null;
+            var stage = stages && _spans is null && part.Positions.Contains(0) ? new Staging(Listed, mayMove, request) : null;
             return new RangeOperation.WriteIntents(tag, at, part.Of(plan.Writes), plan.ChecksOf(part), stage)
             {
                 IsHeavy = part.IsHeavy,
@@ -102,7 +106,7 @@ internal sealed class TransactionAttempt(
     /// </summary>
     public void Add(TransactionAttempt locks, TransactionRecord? record)
     {
-        Keys = [.. Keys, .. locks.Keys];
+        _listed = Keys = [.. Keys, .. locks.Keys];
         Latest = HlcTimestamp.Later(Latest, locks.Latest);
         StagedAt = record is { Status: TransactionStatus.Staging } ? record.Timestamp : StagedAt;
         IsIntentMissing |= locks.IsIntentMissing;
@@ -114,7 +118,7 @@ internal sealed class TransactionAttempt(
     /// <summary>Returns the operation that commits the record, once every intent is written.</summary>
     public RangeOperation CommitAt(HlcTimestamp at) => Spans is { } spans
         ? new RangeOperation.CommitSpans(tag, at, spans, request)
-        : new RangeOperation.UpdateTransactionRecord(tag, TransactionVerdict.Commit, at, Keys, request);
+        : new RangeOperation.UpdateTransactionRecord(tag, TransactionVerdict.Commit, at, Listed, request);
 
     /// <summary>Handles an answer that did not commit the record. The request may already have an outcome.</summary>
     public void NoteUncommitted(CallEnd end)
@@ -129,8 +133,7 @@ internal sealed class TransactionAttempt(
     {
         if (_spans is not null)
         {
-            var keys = part.Of(plan.Keys);
-            var (start, end) = (keys.Min(), keys.Max().Successor);
+            var (start, end) = ConcealedKeys.Cover(core, part.Range, part.Of(plan.Keys), tag.Anchor);
             _spans[part.Range.Id] = _spans.TryGetValue(part.Range.Id, out var known)
                 ? new(known.Start < start ? known.Start : start, known.End > end ? known.End : end)
                 : new(start, end);

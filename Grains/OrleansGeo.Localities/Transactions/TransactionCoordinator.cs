@@ -50,6 +50,7 @@ internal sealed class TransactionCoordinator(
 
     private readonly TransactionRecovery _recovery = resolver.Recovery;
     private HlcTimestamp _priority = scope.Began;
+    private WritePlan _intents = body.Plan;
     private HlcTimestamp _atLeast;
     private bool _wasTriedInOneRange;
     private bool _isHeavy;
@@ -61,6 +62,13 @@ internal sealed class TransactionCoordinator(
 
     public async Task<GeoResult<TransactionResult>> RunAsync()
     {
+        // Every attempt of a named request must find its record, so its anchor is fixed.
+        if (!isNamed && ConcealedKeys.AnchorOf(core, body.Plan) is { } anchor)
+        {
+            var isLarge = LargePlan.Of(body.Plan, core.Host.TransactionPartBytes) is not null;
+            _intents = await core.RunAsync(isLarge, () => body.Plan.WithAnchor(anchor));
+        }
+
         for (var round = 0; !scope.IsOver; round++)
         {
             if (await AttemptAsync() is { } ended)
@@ -161,7 +169,7 @@ internal sealed class TransactionCoordinator(
 
         var isLocked = (body.IsStrict || scope.Conflicts >= ConflictsMax) && CanLockReads && !PlantedBug.Is(BugNeverHolds);
         return body.Spans.IsEmpty && ((body.ReadOnlyKeys.IsEmpty && body.Parents is null) || isLocked)
-            ? LockAllAsync(body.Plan.WithSharedLocks(body.ReadOnlyKeys), at)
+            ? LockAllAsync(_intents.WithSharedLocks(body.ReadOnlyKeys), at)
             : ReadFirstAsync(at);
     }
 
@@ -207,7 +215,7 @@ internal sealed class TransactionCoordinator(
         // A parent may be newer than the reads. The transaction then commits later, and explicitly.
         var hasParents = await ConfirmParentsAsync(read.At) is { Holds: true, Error: null };
         var at = hasParents ? read.At : HlcTimestamp.Later(read.At, body.Parents!.SeenFrom);
-        var (hopsAfterReads, attempt) = (scope.Hops, Begin(body.Plan));
+        var (hopsAfterReads, attempt) = (scope.Hops, Begin(_intents));
         if (!await attempt.WriteIntentsAsync(at, mayMove: false, stages: !body.IsStrict && hasParents))
         {
             return await EndFailedAttemptAsync(attempt);

@@ -14,6 +14,9 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     /// <summary>Test builds only: a span counts as resolved after its first range, although that may have been split.</summary>
     public const string BugResolvesFirstRange = "transactions.resolves-first-range";
 
+    /// <summary>Test builds only: one intent in a counted span stands for all of them.</summary>
+    public const string BugTrustsAnyIntent = "transactions.trusts-any-intent";
+
     /// <summary>
     /// Returns the record of a transaction. With <paramref name="mustEnd"/> the transaction is decided first, if all its ranges can be
     /// reached. It is aborted if it is not staged. If it is staged, it is committed when all its intents exist, and aborted otherwise. Null
@@ -101,13 +104,11 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
             return;
         }
 
-        if (!record.Spans.IsEmpty)
+        var (keys, counted) = CountedSpan.Divide(record.Keys);
+        ImmutableArray<KeySpan> spans = [.. record.Spans, .. counted.Select(static one => one.Span)];
+        if (await ResolveAsync(scope, tag.Id, keys, record.CommittedAt))
         {
-            await FinishSpansAsync(tag, record.Spans, record.CommittedAt, timeout);
-        }
-        else if (await ResolveAsync(scope, tag.Id, record.Keys, record.CommittedAt) && record.Status == TransactionStatus.Committed)
-        {
-            await RemoveRecordAsync(scope, tag);
+            await FinishSpansAsync(tag, spans, record.CommittedAt, timeout);
         }
     }
 
@@ -175,13 +176,55 @@ internal sealed class TransactionRecovery(GatewayServices core) : ITransactionRe
     }
 
     // Null when no intent is known to be missing, and not every range could be asked.
-    private async Task<bool?> IsCompleteAsync(RequestState scope, TransactionTag tag, ImmutableArray<Key> all, HlcTimestamp at)
+    private async Task<bool?> IsCompleteAsync(RequestState scope, TransactionTag tag, ImmutableArray<Key> listed, HlcTimestamp at)
     {
         if (PlantedBug.Is(BugTakesStagedForComplete))
         {
             return true;
         }
 
+        var (keys, counted) = CountedSpan.Divide(listed);
+        if (counted.IsEmpty)
+        {
+            return await HasIntentsAsync(scope, tag, keys, at);
+        }
+
+        ImmutableArray<CountedSpan?> questions = [null, .. counted.Cast<CountedSpan?>()];
+        var answers = await scope.InParallelAsync(
+            questions, (part, span) => span is { } one ? HasIntentsAsync(part, tag, one, at) : HasIntentsAsync(part, tag, keys, at));
+
+        // The operator gives false if any answer is false, and else null if any is null.
+        return answers.Aggregate(static (all, one) => all & one);
+    }
+
+    private async Task<bool?> HasIntentsAsync(RequestState scope, TransactionTag tag, CountedSpan counted, HlcTimestamp at)
+    {
+        if ((await WithoutDroppedAsync(scope, [counted.Span.Start])).IsEmpty)
+        {
+            return true;
+        }
+
+        var (found, isKnown) = (0, true);
+        var error = await SpansByRange.AskAsync(
+            core,
+            scope,
+            [counted.Span],
+            span => new RangeOperation.CountIntents(span, tag.Id, at),
+            end =>
+            {
+                isKnown &= end.Outcome is RangeOutcome.IntentsCounted;
+                found += (end.Outcome as RangeOutcome.IntentsCounted)?.Count ?? 0;
+            });
+        if (found == counted.Intents || (found > 0 && PlantedBug.Is(BugTrustsAnyIntent)))
+        {
+            return true;
+        }
+
+        return error is null && isKnown ? false : null;
+    }
+
+    private async Task<bool?> HasIntentsAsync(RequestState scope, TransactionTag tag, ImmutableArray<Key> all, HlcTimestamp at)
+    {
         var (isMissing, isKnown) = (false, true);
         var keys = await WithoutDroppedAsync(scope, all);
         var error = await KeysByRange.AskAsync(

@@ -68,10 +68,22 @@ internal sealed class WritePlan
     /// <summary>The requests that the intents of some keys carry; see <see cref="Intent.Request"/>. Null for none.</summary>
     public IReadOnlyDictionary<Key, RequestName>? Requests { get; init; }
 
+    /// <summary>One if the first write only gives the transaction its anchor, else zero. Answers leave that write out.</summary>
+    public int AddedAnchors { get; private init; }
+
+    /// <summary>Returns the same plan with another anchor: a key without a row.</summary>
+    public WritePlan WithAnchor(Key anchor) =>
+        new([KeyWrite.Nothing(anchor), .. Writes], Checks) { Requests = Requests, IsSizeChecked = IsSizeChecked, AddedAnchors = 1 };
+
     /// <summary>Returns the same plan with shared locks on keys that are read and not written. The locks come last.</summary>
     public WritePlan WithSharedLocks(ImmutableArray<Key> keys) => keys.IsEmpty
         ? this
-        : new([.. Writes, .. keys.Select(KeyWrite.SharedLock)], Checks) { Requests = Requests, IsSizeChecked = IsSizeChecked };
+        : new([.. Writes, .. keys.Select(KeyWrite.SharedLock)], Checks)
+        {
+            Requests = Requests,
+            IsSizeChecked = IsSizeChecked,
+            AddedAnchors = AddedAnchors,
+        };
 
     /// <summary>Returns a plan of shared locks on keys that must be unchanged since they were read.</summary>
     public static WritePlan LockUnchanged(IEnumerable<FoundValue> found) => new(
@@ -104,7 +116,7 @@ internal sealed class WritePlan
     {
         Position = refused.Reason == RefusalReason.Check
             ? PositionsOf(part).ElementAt(refused.Position)
-            : part.Positions[refused.Position],
+            : Math.Max(0, part.Positions[refused.Position] - AddedAnchors),
     };
 
     private IEnumerable<int> PositionsOf(KeyPart part)

@@ -40,6 +40,10 @@ internal abstract partial record RangeOutcome
     [Encoded(170)]
     public sealed record IntentsResolved(KeySpan Span, bool AreAnyLeft) : RangeOutcome;
 
+    /// <summary>The answer to <see cref="RangeOperation.CountIntents"/>.</summary>
+    [Encoded(190)]
+    public sealed record IntentsCounted(int Count) : RangeOutcome;
+
     /// <summary>The result of a transactional read.</summary>
     /// <param name="Rows">The keys in the order of the request, or the rows of the span.</param>
     /// <param name="Resume">The part of the span not read, or null.</param>

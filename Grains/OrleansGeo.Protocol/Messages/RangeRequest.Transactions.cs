@@ -18,7 +18,7 @@ internal sealed record KeyCheck(Key Key, Precondition Precondition, RowCheck? Ro
 }
 
 /// <summary>The transaction record to stage together with the writes in the anchor's range.</summary>
-/// <param name="Keys">All keys that the transaction writes, here and in other ranges.</param>
+/// <param name="Keys">The <see cref="TransactionRecord.Keys"/>: all that the transaction writes, here and in other ranges.</param>
 /// <param name="MayMove">The transaction has read nothing except what it writes, so it may be staged later than requested.</param>
 /// <param name="Request">The request that the transaction executes.</param>
 [Encoded]
@@ -130,6 +130,13 @@ internal abstract partial record RangeOperation
     /// </summary>
     [Encoded(15)]
     public sealed record FindIntents(ImmutableArray<Key> Keys, TransactionId Id, HlcTimestamp At) : RangeOperation;
+
+    /// <summary>
+    /// Counts the intents and shared locks of a transaction in a span, at or below a timestamp. Afterwards it can write no others there.
+    /// Answered with <see cref="RangeOutcome.IntentsCounted"/>. From <see cref="ClusterVersion.Third"/>.
+    /// </summary>
+    [Encoded(190)]
+    public sealed record CountIntents(KeySpan Span, TransactionId Id, HlcTimestamp At) : RangeOperation;
 
     /// <summary>Decides about the record of a transaction, or returns it.</summary>
     [Encoded(16)]

@@ -95,7 +95,7 @@ internal static class NodeTraces
         RangeOperation.AdoptLocks => "adopt-locks",
         RangeOperation.FindLockOwners => "find-lock-owners",
         RangeOperation.Refresh => "refresh",
-        RangeOperation.FindIntents => "find-intents",
+        RangeOperation.FindIntents or RangeOperation.CountIntents => "find-intents",
         RangeOperation.UpdateTransactionRecord or RangeOperation.CommitSpans => "conclude",
         RangeOperation.Finish or RangeOperation.ResolveIntents => "finish",
         RangeOperation.RefuseRequest => "refuse-request",

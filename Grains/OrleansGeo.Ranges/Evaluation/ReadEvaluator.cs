@@ -97,7 +97,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
             return new NextStep.AwaitBound(operation, at);
         }
 
-        var isRead = operation is not (RangeOperation.Refresh or RangeOperation.FindIntents);
+        var isRead = operation is not RangeOperation.Refresh && !operation.IsSearchForIntents;
         var isStrong = operation is RangeOperation.Get { At: null } or RangeOperation.Scan { At: null } or RangeOperation.LatestTimestamp;
         var outcome = isRead && data.IsTooOld(at) ? new RangeOutcome.TooOld(data.Threshold)
             : schema.OutdatedReader(pending.Caller, operation) ?? Read(operation, at, isStrong, true);
@@ -131,6 +131,8 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
                 return new RangeOutcome.Found([], at, strong, lease.Leader);
             case RangeOperation.FindIntents find:
                 return new RangeOutcome.ConditionChecked(HasIntents(find));
+            case RangeOperation.CountIntents count:
+                return new RangeOutcome.IntentsCounted(CountIntents(count));
             default:
                 Invariant.Fail($"{operation.GetType().Name} is not a read");
                 return null;
@@ -148,7 +150,7 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         }
 
         // The caller has already divided a refresh by ranges. The answer to a scan says where the scan continues.
-        if (operation is RangeOperation.Refresh or RangeOperation.LatestTimestamp)
+        if (operation is RangeOperation.Refresh or RangeOperation.LatestTimestamp or RangeOperation.CountIntents)
         {
             foreach (var span in ReadOperations.SpansOf(operation))
             {
@@ -391,6 +393,17 @@ internal sealed class ReadEvaluator(IRangeView view, ILease lease, RangeData dat
         }
 
         return all;
+    }
+
+    // The range does not know which keys are missing, so it records a read of the whole span.
+    private int CountIntents(RangeOperation.CountIntents count)
+    {
+        if (!PlantedBug.Is(BugNoFence))
+        {
+            data.Reads.Record(count.Span, count.At);
+        }
+
+        return data.Intents.Of(count.Id).Count(key => count.Span.Contains(key) && data.Intents.Find(key, count.Id)!.Timestamp <= count.At);
     }
 
     private void Record(bool record, KeySpan span, HlcTimestamp at)

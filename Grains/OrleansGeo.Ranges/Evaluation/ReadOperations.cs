@@ -17,6 +17,7 @@ internal static class ReadOperations
         RangeOperation.TransactionalScan scan => [scan.Span],
         RangeOperation.Refresh refresh => refresh.Spans,
         RangeOperation.LatestTimestamp latest => [latest.Span],
+        RangeOperation.CountIntents count => [count.Span],
         _ => [],
     };
 
@@ -31,6 +32,7 @@ internal static class ReadOperations
         RangeOperation.Scan { At: { } at } => at,
         RangeOperation.Refresh refresh => refresh.To,
         RangeOperation.FindIntents find => find.At,
+        RangeOperation.CountIntents count => count.At,
         RangeOperation.TransactionalScan scan => HlcTimestamp.Later(scan.AtLeast, HlcTimestamp.Earlier(scan.UpTo, latest)),
 
         // A read of a deleted row is answered just above the deletion.

@@ -37,7 +37,7 @@ internal sealed class SchemaFence(IRangeView view, ILease lease)
     // the catalog cannot be reached. A search for intents decides about a transaction, and is allowed with any version.
     public RangeOutcome.Outdated? OutdatedReader(in Caller caller, RangeOperation operation) =>
         caller.SchemaVersion < view.Descriptor.MinSchemaVersion && (caller.SchemaVersion > 0 || IsOfNow(operation))
-            && operation is not RangeOperation.FindIntents && !PlantedBug.Is(BugLetsOldIn) ? new(view.Descriptor.MinSchemaVersion)
+            && !operation.IsSearchForIntents && !PlantedBug.Is(BugLetsOldIn) ? new(view.Descriptor.MinSchemaVersion)
             : null;
 
     private static bool IsOfNow(RangeOperation operation) => operation is RangeOperation.Get { At: null, Keys.IsEmpty: false }

@@ -44,7 +44,7 @@ internal sealed class RangeData(RowStorage rows)
     // this intent waits.
     public Intent? FirstLock(RangeOperation operation, HlcTimestamp highest)
     {
-        if (operation is RangeOperation.FindIntents or RangeOperation.Refresh || PlantedBug.Is(BugReadsIgnoreIntents))
+        if (operation.IsSearchForIntents || operation is RangeOperation.Refresh || PlantedBug.Is(BugReadsIgnoreIntents))
         {
             return null;
         }

@@ -63,7 +63,7 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
 
         // A shared lock takes read latches, so that it lets other reads pass. A search for intents takes write latches, so that it waits
         // for a shared lock that is on its way into the log: a transaction whose lock was not found is aborted.
-        var access = operation is RangeOperation.FindIntents && !PlantedBug.Is(BugLooksPastHolds) ? LatchAccess.Write : LatchAccess.Read;
+        var access = operation.IsSearchForIntents && !PlantedBug.Is(BugLooksPastHolds) ? LatchAccess.Write : LatchAccess.Read;
         var pending = new PendingRead(caller, operation);
         foreach (var key in ReadOperations.KeysOf(operation))
         {
@@ -72,7 +72,7 @@ internal sealed class ReadRequests(Node node, RangeReplica replica)
 
         foreach (var span in ReadOperations.SpansOf(operation))
         {
-            pending.Latch.Add(span, LatchAccess.Read);
+            pending.Latch.Add(span, access);
         }
 
         replica.Sequencer.Acquire(pending);

@@ -30,7 +30,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
     public bool HasWaiting => replica.Sequencer.HasWaitingWrites || replica.Sequencer.Parked.Count > 0
         || replica.GlobalReads.HasWaitingReads || replica.AppliedWaiters.Count > 0;
 
-    public void NoteAborted(Transactions.TransactionId attempt) => _writes.NoteAborted(attempt);
+    public void NoteAborted(TransactionId attempt) => _writes.NoteAborted(attempt);
 
     public void Handle(Caller caller, RangeOperation operation)
     {
@@ -58,7 +58,7 @@ internal sealed class RequestRouter(Node node, RangeReplica replica) : IRequestR
                 _reads.LatestTimestamp(caller, operation);
                 break;
             case RangeOperation.TransactionalGet or RangeOperation.TransactionalScan or RangeOperation.Refresh
-                or RangeOperation.FindIntents:
+                or RangeOperation.FindIntents or RangeOperation.CountIntents:
                 _reads.ReadForTransaction(caller, operation);
                 break;
             case RangeOperation.LockRows rows:

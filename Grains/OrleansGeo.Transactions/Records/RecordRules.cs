@@ -24,6 +24,10 @@ internal readonly record struct RecordDecision(TransactionRecord? Record, bool I
 /// attempt that is committed without a final record can only be recovered as committed.
 /// </para>
 /// <para>
+/// The same holds for a <see cref="CountedSpan"/>. The attempt writes no other keys there, so all its intents exist if their number is
+/// right. Each range counts under the latch of its part of the span, and records a read of that part. So no count grows afterwards.
+/// </para>
+/// <para>
 /// <b>What does a missing record mean?</b> Nothing, because records expire. A coordinator that commits has written every intent, and no
 /// intent is removed before the attempt is decided. So if a commit finds neither a record nor the intent on the anchor, the attempt was
 /// aborted, however long ago. The same is true for a staging at a later timestamp.

@@ -79,7 +79,7 @@ internal sealed record RequestName(ImmutableArray<byte> Id, ImmutableArray<byte>
 /// <param name="Timestamp">The timestamp of the staging or the commit. For an aborted attempt, the time until which the record must be
 /// kept.</param>
 /// <param name="Keys">All keys that the attempt writes. Their intents must exist for it to be committed, and must be resolved before the
-/// record is removed.</param>
+/// record is removed. A <see cref="CountedSpan"/> stands for keys that must stay in other regions.</param>
 /// <param name="Request">The request that the attempt executes.</param>
 internal sealed record TransactionRecord(
     TransactionTag Tag, TransactionStatus Status, HlcTimestamp Timestamp, ImmutableArray<Key> Keys, RequestName Request)

@@ -111,6 +111,25 @@ public sealed class EvaluatorTests : IDisposable
     }
 
     [Fact]
+    public void An_intent_lies_above_a_count_that_has_missed_it()
+    {
+        _range.AddIntent("b", _range.Transaction(2));
+        var count = new RangeOperation.CountIntents(new(KeyOf("a"), KeyOf("c")), _range.Transaction(1).Id, _range.Start);
+        Assert.Equal(0, AnswerOf<RangeOutcome.IntentsCounted>(Evaluate(count)).Count);
+        Assert.Equal(_range.Start.Next, Assert.Single(TransactCommandOf(WriteIntent("a")).Intents).Timestamp);
+    }
+
+    [Fact]
+    public void A_count_leaves_out_intents_above_its_timestamp_and_outside_its_span()
+    {
+        var intent = _range.AddIntent("a", _range.Transaction(1));
+        _range.AddIntent("c", intent.By);
+        var count = new RangeOperation.CountIntents(new(KeyOf("a"), KeyOf("c")), intent.By.Id, intent.Timestamp);
+        Assert.Equal(1, AnswerOf<RangeOutcome.IntentsCounted>(Evaluate(count)).Count);
+        Assert.Equal(0, AnswerOf<RangeOutcome.IntentsCounted>(Evaluate(count with { At = intent.Timestamp.Previous })).Count);
+    }
+
+    [Fact]
     public void A_commit_resolves_the_intents_beside_its_record()
     {
         var intent = _range.AddIntent("a", _range.Transaction(1));

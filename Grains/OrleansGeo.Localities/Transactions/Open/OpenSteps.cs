@@ -205,7 +205,14 @@ internal sealed class OpenSteps(
 
     private async Task<GeoResult<TransactionAnswer>> CommitAsync(RequestState scope, OpenTransaction transaction)
     {
-        var body = new OpenBody(core, _reads, transaction);
+        // A commit that is in doubt must be found again, so its anchor stays.
+        var body = new OpenBody(core, _reads, transaction, transaction.Anchor);
+        if (transaction is { Anchor: null, IsInDoubt: false } && ConcealedKeys.AnchorOf(core, body.Plan) is { } anchor)
+        {
+            transaction.Anchor = anchor;
+            body = new(core, _reads, transaction, anchor);
+        }
+
         if (!body.Plan.Writes.IsEmpty)
         {
             var name = new RequestName(transaction.Handle.Id, RowWrites.EmptyBodyHash, s_nameKeptMs);

@@ -61,6 +61,9 @@ internal sealed class OpenTransaction(TransactionHandle handle, string database,
     /// <summary>True once a commit had an unknown outcome. A later commit that fails does not show what happened to that one.</summary>
     public bool IsInDoubt { get; set; }
 
+    /// <summary>The key without a row beside which its commit is recorded; null for the first written key.</summary>
+    public Key? Anchor { get; set; }
+
     public bool IsStrict => begin.Isolation == TransactionIsolation.Strict;
 
     public bool IsReadOnly => begin.ReadOnly || begin.AsOf is not null;
