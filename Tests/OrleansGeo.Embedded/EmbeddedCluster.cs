@@ -26,6 +26,9 @@ internal sealed record EmbeddedClusterOptions
     /// <summary>Returns the metrics of a node, the same for all its starts, or null.</summary>
     public Func<NodeRecord, NodeMetrics?> MetricsOf { get; init; } = static _ => null;
 
+    /// <summary>Called with the gateway of a node at each of its starts, before its first request.</summary>
+    public Action<NodeRecord, Gateway>? Starting { get; init; }
+
     /// <summary>Receives events that an operator must know about.</summary>
     public INodeEvents? Events { get; init; }
 }
@@ -181,6 +184,7 @@ internal sealed class EmbeddedCluster(EmbeddedClusterOptions options, IClusterEn
             var engine = await Node.StartAsync(options.OptionsOf(node.Record), parts);
             relay.Target = engine;
             var gateway = new Gateway(engine);
+            options.Starting?.Invoke(node.Record, gateway);
             (engine.Requests, engine.Gateway) = (environment.RequestsOf(engine, scheduler), gateway);
             node.Begin(engine, new(gateway, scheduler), scheduler, storage);
         }

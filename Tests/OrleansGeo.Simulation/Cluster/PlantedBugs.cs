@@ -89,6 +89,8 @@ internal static class PlantedBugs
         new("scans.skips-new-rows", Scenario.Swarm),
         new("scans.misses-concurrent-rows", Scenario.Swarm),
         new(DigestRead.BugIgnoresLag, Scenario.Swarm),
+        new(Localities.ConcealedKeys.BugListsAll, Scenario.Swarm),
+        new(Localities.ConcealedKeys.BugAnchorsAtRow, Scenario.Swarm),
         new(Protocol.RowConstraints.BugSkipsResults, Scenario.Swarm),
         new(Localities.RequiredParents.BugTrustsParents, Scenario.Swarm, 104_108),
         new(Schema.ColumnChanges.BugKeepsCounter, Scenario.Swarm),

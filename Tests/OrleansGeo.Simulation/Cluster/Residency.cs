@@ -3,6 +3,7 @@ using OrleansGeo.Embedded;
 using OrleansGeo.Hosting;
 using OrleansGeo.Protocol;
 using OrleansGeo.Ranges;
+using OrleansGeo.Requests;
 using OrleansGeo.Transactions;
 
 namespace OrleansGeo.Simulation;
@@ -15,7 +16,8 @@ namespace OrleansGeo.Simulation;
 /// </para>
 /// <para>
 /// That rule misses a row that the cluster copies to another partition or table, and a key that it stores beside another one. So clients
-/// can mark their keys and values (see <see cref="Domiciles"/>). No pair outside the super region may contain its mark.
+/// can mark their keys and values (see <see cref="Domiciles"/> and <see cref="Plant"/>). Nothing that a node outside the super region
+/// writes, deletes or logs may contain its mark.
 /// </para>
 /// </summary>
 internal sealed class Residency(SimCluster cluster)
@@ -25,36 +27,77 @@ internal sealed class Residency(SimCluster cluster)
     private readonly List<SystemView> _catalogs = [];
     private readonly Dictionary<NodeId, SystemView> _lastCatalogs = [];
     private readonly HashSet<(long Partition, string Region)> _allowed = [];
+    private readonly List<PlantedText> _planted = [];
+    private PlantedText[] _marks = [];
     private bool _hasRules;
 
     /// <summary>The super regions whose rows have marks.</summary>
-    public ImmutableArray<SuperRegion> Marked { get; set; } = [];
+    public ImmutableArray<SuperRegion> Marked
+    {
+        get;
+        set
+        {
+            field = value;
+            _marks = [.. value.Select(static group => new PlantedText(group.Name, Domiciles.MarkOf(group), group.Regions))];
+        }
+    } = [];
 
     /// <summary>Whether system data may contain marks. An operation on an index records the key that it has reached, by design.</summary>
     public bool AllowsMarksInSystemData { get; set; }
+
+    private bool HasTexts => _marks.Length + _planted.Count > 0;
+
+    /// <summary>Forbids a text outside some regions, also in system data.</summary>
+    public void Plant(string text, params ImmutableArray<string> regions) =>
+        _planted.Add(new(string.Join(" and ", regions), text, regions));
+
+    /// <summary>Returns the log of a node. While there is something to search for, it gets every request as a slow one.</summary>
+    public IRequestLog LogOf(NodeRecord node) => new SearchedLog(this, node);
+
+    /// <summary>Fails the run if a node must not log an entry.</summary>
+    public void CheckLogged(NodeRecord node, object entry)
+    {
+        var line = HasTexts ? entry.ToString()! : string.Empty;
+        foreach (var text in _marks.Concat(_planted).Where(text => !text.Regions.Contains(node.Region) && text.IsIn(line)))
+        {
+            cluster.World.Fail($"{node.Id} in {node.Region} logs data of {text.Owner}: {line}");
+        }
+    }
+
+    /// <summary>Fails the run if a node must not delete a key, or the keys up to another one. Its write-ahead log stores them.</summary>
+    internal void CheckDeleted(EmbeddedNode node, ReadOnlySpan<byte> key, ReadOnlySpan<byte> end) => Search(node, key, end);
 
     /// <summary>Fails the run if a node must not store a pair.</summary>
     internal void Check(EmbeddedNode node, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         NoteCatalog(node);
-        if (!_hasRules)
-        {
-            return;
-        }
-
-        var (partition, region) = (PartitionOf(node, key), node.Record.Region);
-        if (partition is > 0 and { } id && !IsAllowed(id, region))
+        if (_hasRules && PartitionOf(node, key) is > 0 and { } id && !IsAllowed(id, node.Record.Region))
         {
             var table = _catalogs.Select(catalog => catalog.TableOf(id)).Last(static table => table is not null)!.Info;
             Fail(node, $"{table.Database}.{table.Spec.Name} whose home is {table.HomeOf(id)}", key, value);
         }
 
-        foreach (var group in partition == 0 && AllowsMarksInSystemData ? [] : Marked)
+        Search(node, key, value);
+    }
+
+    private static bool IsForbidden(PlantedText text, EmbeddedNode node, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        !text.Regions.Contains(node.Record.Region) && (text.IsIn(key) || text.IsIn(value));
+
+    private void Search(EmbeddedNode node, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        foreach (var text in _planted)
         {
-            var mark = Encoding.UTF8.GetBytes(Domiciles.MarkOf(group));
-            if (!group.Regions.Contains(region) && (key.IndexOf(mark) >= 0 || value.IndexOf(mark) >= 0))
+            if (IsForbidden(text, node, key, value))
             {
-                Fail(node, group.Name, key, value);
+                Fail(node, text.Owner, key, value);
+            }
+        }
+
+        foreach (var text in _marks)
+        {
+            if (IsForbidden(text, node, key, value) && !(AllowsMarksInSystemData && PartitionOf(node, key) == 0))
+            {
+                Fail(node, text.Owner, key, value);
             }
         }
     }
@@ -134,5 +177,14 @@ internal sealed class Residency(SimCluster cluster)
         }
 
         return text.ToString();
+    }
+
+    private sealed class SearchedLog(Residency residency, NodeRecord node) : IRequestLog
+    {
+        public double SlowMs => residency.HasTexts ? 0 : double.PositiveInfinity;
+
+        public void Changed(ChangeEntry entry) => residency.CheckLogged(node, entry);
+
+        public void Slow(SlowRequest request) => residency.CheckLogged(node, request);
     }
 }

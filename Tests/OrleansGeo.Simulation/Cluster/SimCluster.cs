@@ -44,6 +44,7 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
             node => new NodeRecord(node.Id, node.Id.ToString(), node.Region, node.Zone, null))];
         var secret = new byte[32];
         _prng.Fill(secret);
+        Residency = new(this);
         Cluster = new(
             new()
             {
@@ -51,6 +52,7 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
                 ClusterId = "sim",
                 TokenSecret = secret,
                 Events = this,
+                Starting = (record, gateway) => gateway.Log = Residency.LogOf(record),
                 OptionsOf = record =>
                 {
                     var options = new NodeOptions
@@ -64,7 +66,6 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
                 },
             },
             this);
-        Residency = new(this);
         Writing = Residency.Check;
     }
 
@@ -161,7 +162,9 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
 
     /// <inheritdoc />
     public IStorageEngine OpenStorage(NodeId node) =>
-        new ObservedStorage(_disks[node].Open(_machines[node].Process!.Time), (key, value) => Writing(Cluster.Nodes[node], key, value));
+        new ObservedStorage(
+            _disks[node].Open(_machines[node].Process!.Time), (key, value) => Writing(Cluster.Nodes[node], key, value),
+            (key, end) => Residency.CheckDeleted(Cluster.Nodes[node], key, end));
 
     /// <inheritdoc />
     public void CrashStorage(NodeId node) => _disks[node].Crash(_prng);
@@ -256,6 +259,7 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
 
     void INodeEvents.NodeFailed(Node node, Exception reason)
     {
+        Residency.CheckLogged(Cluster.Nodes[node.Id].Record, reason);
         if (reason is NodeExcludedException)
         {
             return; // The test that recovered the system data or replaced a disk checks which nodes stop.
@@ -295,6 +299,7 @@ internal sealed class SimCluster : IClusterEnvironment, IFaultTarget, INodeEvent
 
     void INodeEvents.ReplicaStopped(Node node, RangeId range, Exception reason)
     {
+        Residency.CheckLogged(Cluster.Nodes[node.Id].Record, reason);
         FailedReplicas.Add((node.Id, range));
         if (!_failing.Contains((node.Id, range)))
         {

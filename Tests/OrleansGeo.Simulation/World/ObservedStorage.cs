@@ -2,8 +2,13 @@ using OrleansGeo.Storage;
 
 namespace OrleansGeo.Simulation;
 
-/// <summary>A storage engine that shows the key and the value of every pair to an observer before it writes them.</summary>
-internal sealed class ObservedStorage(IStorageEngine inner, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observe) : IStorageEngine
+/// <summary>A storage engine that shows everything to observers before it writes it.</summary>
+/// <param name="inner">The engine.</param>
+/// <param name="observe">Gets the key and the value of every pair.</param>
+/// <param name="observeDelete">Gets every deleted key, or the bounds of a deleted span.</param>
+internal sealed class ObservedStorage(
+    IStorageEngine inner, Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observe,
+    Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> observeDelete) : IStorageEngine
 {
     public Exception? Failure => inner.Failure;
 
@@ -16,6 +21,10 @@ internal sealed class ObservedStorage(IStorageEngine inner, Action<ReadOnlySpan<
             if (operation.Kind == Storage.WriteKind.Put)
             {
                 observe(operation.Key, operation.Value);
+            }
+            else if (operation.Kind is Storage.WriteKind.Delete or Storage.WriteKind.DeleteRange)
+            {
+                observeDelete(operation.Key, operation.Value);
             }
         }
 

@@ -3,6 +3,7 @@ using OrleansGeo.Schema;
 using OrleansGeo.Schema.Backups;
 using OrleansGeo.Simulation;
 using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Storage;
 using static OrleansGeo.Tests.Simulation.Scenarios.Answers;
 
 namespace OrleansGeo.Tests.Simulation.Scenarios;
@@ -36,6 +37,25 @@ public sealed class ResidencyCheckTests
         _host.Cluster.Residency.Marked = [group];
         var failure = Assert.Throws<SimFailureException>(() => _host.Write(7, ScenarioHost.Zonal, "k", "v" + Domiciles.MarkOf(group)));
         Assert.Contains("in us-east1 stores data of eu", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_planted_text_is_found_in_folded_keys_in_deletes_and_in_logs()
+    {
+        _host.Cluster.Residency.Plant("Secret", Europe);
+        var folded = new WriteBatch();
+        folded.Delete(TableKeys.Row(9, 2, Datum.FromString("a secret")).Span);
+        var deleted = Assert.Throws<SimFailureException>(() => _host.Ask(1, _ =>
+        {
+            _host.NodeOf(new(1)).Storage.Write(folded);
+            return Task.FromResult(0);
+        }));
+        Assert.Contains("n1 in us-east1 stores data of europe-west1", deleted.Message, StringComparison.Ordinal);
+
+        var other = new ScenarioHost(2, syncMicros: 200);
+        other.Cluster.Residency.Plant(ScenarioHost.Zonal.Table, Europe);
+        var logged = Assert.Throws<SimFailureException>(() => other.Read(1, ScenarioHost.Zonal, "k"));
+        Assert.Contains("n1 in us-east1 logs data of europe-west1", logged.Message, StringComparison.Ordinal);
     }
 
     // The log of a witness has the rows, and its region can be in no super region.
