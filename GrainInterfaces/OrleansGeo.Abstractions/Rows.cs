@@ -103,6 +103,9 @@ public sealed record RowWrite(
 {
     /// <summary>The write as its client sent it, if a gateway has added generated values since. It identifies a repeated request.</summary>
     internal RowWrite? Sent { get; init; }
+
+    /// <summary>SQL has checked each value, or it comes from the stored row, which may keep what a new row must not have.</summary>
+    internal bool HasCheckedValues { get; init; }
 }
 
 /// <summary>The result of a write.</summary>

@@ -88,6 +88,9 @@ public sealed record ColumnSpec(string Name, DatumType Type, bool Nullable = tru
     /// <summary>The first value of this generation, if it comes from a restart; null for the start of the sequence.</summary>
     internal long? SequenceRestart { get; init; }
 
+    /// <summary>The form in which values for the column are read from a text.</summary>
+    internal ValueForm Form => ValueForms.Of(SqlType);
+
     /// <summary>Whether the default is a random UUID, which follows from the request id and which no other row has.</summary>
     internal bool HasRandomUuid => Type == DatumType.Uuid && DefaultFunction == RandomUuid;
 
@@ -307,6 +310,9 @@ public sealed record TableInfo(
 
         return null;
     }
+
+    /// <summary>Whether the cluster version is below 3, which limits the values of new rows. It is not stored, and not sent.</summary>
+    internal bool HasOlderReaders { get; init; }
 
     /// <summary>The id of the expiry column in the stored record, which stays when the column is renamed; zero if none is stored.</summary>
     internal int StoredExpiryColumnId { get; init; }

@@ -50,7 +50,7 @@ public readonly struct RowKey : IEquatable<RowKey>
     public static implicit operator RowKey(long value) => new([Datum.FromInt64(value)]);
 
     /// <summary>A float64.</summary>
-    public static implicit operator RowKey(double value) => new([Datum.FromFloat64(value)]);
+    public static implicit operator RowKey(double value) => new([Datum.FromAnyFloat64(value)]);
 
     /// <summary>A decimal.</summary>
     public static implicit operator RowKey(decimal value) => new([Datum.FromDecimal(value)]);

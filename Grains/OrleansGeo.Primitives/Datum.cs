@@ -12,7 +12,7 @@ public enum DatumType : byte
     /// <summary>A signed integer of 64 bits.</summary>
     Int64 = 2,
 
-    /// <summary>A finite IEEE 754 double; minus zero is zero.</summary>
+    /// <summary>An IEEE 754 double. Minus zero equals zero. NaN equals itself, and is above all other values.</summary>
     Float64 = 3,
 
     /// <summary>
@@ -33,7 +33,7 @@ public enum DatumType : byte
     /// <summary>Arbitrary bytes.</summary>
     Bytes = 8,
 
-    /// <summary>A JSON value in its canonical text (see <see cref="DatumJson"/>).</summary>
+    /// <summary>A JSON value, as a text in the <see cref="ValueForm"/> of its column. Texts with the same value are equal.</summary>
     Json = 9,
 
     /// <summary>A day of the calendar in the years 1 to 9999.</summary>
@@ -44,8 +44,8 @@ public enum DatumType : byte
 }
 
 /// <summary>
-/// The value of one column: null, or a value of one <see cref="DatumType"/>. Immutable. Equal values have equal representations, except
-/// that a decimal keeps its trailing zeros. <see cref="CompareTo"/> defines the order for keys, indexes and conditions. <c>default</c> is
+/// The value of one column: null, or a value of one <see cref="DatumType"/>. Immutable. Equal numbers and equal JSON can differ in their
+/// <see cref="ValueForm">spelling</see>. <see cref="CompareTo"/> defines the order for keys, indexes and conditions. <c>default</c> is
 /// null.
 /// </summary>
 public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
@@ -58,8 +58,11 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
 
     private const byte NegativeFlag = 0x80;
 
-    // A string, bytes, JSON text, a boxed Guid, or the text of a long decimal. All other values are stored in the numbers below, so most
-    // columns need no allocation.
+    // The NaN of .NET has its sign bit set, so its key would be the first.
+    private const long NaNBits = 0x7FF8_0000_0000_0000;
+
+    // A string, bytes, JSON text, a boxed Guid, the text of a long decimal, or the count of trailing zeros for which a decimal has no room.
+    // All other values are stored in the numbers below, so most columns need no allocation.
     private readonly object? _object;
 
     // Int64, double bits, low 64 bits of a decimal, seconds, days since year 1, 0 or 1. An infinity is one beyond the range of its type.
@@ -90,8 +93,12 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>The type of the value; <see cref="DatumType.None"/> for null.</summary>
     public DatumType Type => _type;
 
-    /// <summary>True for a decimal that does not fit a <see cref="decimal"/>. It has up to 400 digits, which its text shows.</summary>
-    public bool IsLongDecimal => _type == DatumType.Decimal && _object is not null;
+    /// <summary>True for a decimal that does not fit a <see cref="decimal"/>. Its text has up to 400 digits, or is not finite.</summary>
+    public bool IsLongDecimal => _type == DatumType.Decimal && _object is string;
+
+    /// <summary>True for a float64 or decimal that is <c>NaN</c>, <c>Infinity</c> or <c>-Infinity</c>.</summary>
+    public bool IsNonFiniteNumber =>
+        _type == DatumType.Float64 ? !double.IsFinite(AsFloat64()) : NonFiniteText.RankOf(LongDecimalText) != 0;
 
     /// <summary>1 for the date or time <c>infinity</c>, -1 for <c>-infinity</c>, and 0 for all other values.</summary>
     public int InfinitySign => _type switch
@@ -102,9 +109,9 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     };
 
     /// <summary>
-    /// True for a long decimal or an infinity. Only a column with a declared type of SQL can hold these, because 0.1.0 cannot read them.
+    /// True for a long decimal, NaN or an infinity. Only a column with a declared type of SQL holds these, because 0.1.0 cannot read them.
     /// </summary>
-    public bool NeedsDeclaredType => IsLongDecimal || InfinitySign != 0;
+    public bool NeedsDeclaredType => IsLongDecimal || InfinitySign != 0 || IsNonFiniteNumber;
 
     /// <summary>Creates a string value. An unpaired surrogate causes an <see cref="ArgumentException"/>.</summary>
     public static Datum FromString(string value) => DatumText.IsWellFormed(value)
@@ -118,6 +125,10 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     public static Datum FromFloat64(double value) => double.IsFinite(value)
         ? new(DatumType.Float64, null, BitConverter.DoubleToInt64Bits(value == 0 ? 0.0 : value))
         : throw new ArgumentException("a float64 must be a finite number", nameof(value));
+
+    /// <summary>Creates a double value that may be NaN, infinite or minus zero. Only a column with a declared type keeps these.</summary>
+    public static Datum FromAnyFloat64(double value) =>
+        new(DatumType.Float64, null, double.IsNaN(value) ? NaNBits : BitConverter.DoubleToInt64Bits(value));
 
     /// <summary>Creates a decimal value that keeps its number of digits after the point. Minus zero becomes zero.</summary>
     public static Datum FromDecimal(decimal value)
@@ -161,6 +172,9 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>Creates a decimal from the text, without an exponent, of a number that no <see cref="decimal"/> equals.</summary>
     internal static Datum FromLongDecimal(string text) => new(DatumType.Decimal, text, 0);
 
+    /// <summary>Returns a decimal that is not long with further trailing zeros.</summary>
+    internal Datum WithExtraZeros(int count) => new(DatumType.Decimal, count > 0 ? count : null, _number, _more, _scale);
+
     /// <summary>Creates a timestamp or a datetime.</summary>
     internal static Datum FromTime(DatumType type, long unixSeconds, int nanos)
     {
@@ -178,7 +192,7 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
         return new(DatumType.Bytes, value, 0);
     }
 
-    /// <summary>Creates a JSON value from the canonical text of <see cref="DatumJson.Canonicalise"/>. It is not parsed again.</summary>
+    /// <summary>Creates a JSON value from a text of any <see cref="ValueForm"/>. It is not parsed again.</summary>
     public static Datum FromJson(string canonicalText) => canonicalText.Length > 0 && DatumText.IsWellFormed(canonicalText)
         ? new(DatumType.Json, canonicalText, 0)
         : throw new ArgumentException("a JSON text must not be empty or have an unpaired surrogate", nameof(canonicalText));
@@ -197,11 +211,27 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
         (int)Of(DatumType.Decimal)._number, (int)(_number >> 32), _more, (_scale & NegativeFlag) != 0, (byte)(_scale & ~NegativeFlag));
 
     /// <summary>True for a decimal that ends in a zero after the point.</summary>
-    public bool HasTrailingZeros => _type == DatumType.Decimal
-        && (_object is string text ? text[^1] == '0' && text.Contains('.') : (_scale & ~NegativeFlag) > 0 && Mantissa % 10 == 0);
+    public bool HasTrailingZeros => _type == DatumType.Decimal && _object switch
+    {
+        string text => text[^1] == '0' && text.Contains('.'),
+        null => (_scale & ~NegativeFlag) > 0 && Mantissa % 10 == 0,
+        _ => true,
+    };
+
+    /// <summary>The trailing zeros that the text of a decimal has beyond those of <see cref="AsDecimal"/>.</summary>
+    public int ExtraZeros => _object is int count ? count : 0;
+
+    /// <summary>True if <see cref="AsKey"/> has another spelling.</summary>
+    public bool IsChangedByKey => _type switch
+    {
+        DatumType.Decimal => HasTrailingZeros,
+        DatumType.Float64 => IsMinusZero,
+        DatumType.Json => CanonicalJson.Of(AsJson()) != AsJson(),
+        _ => false,
+    };
 
     /// <summary>The text of a long decimal; null for all other values.</summary>
-    internal string? LongDecimalText => _type == DatumType.Decimal ? (string?)_object : null;
+    internal string? LongDecimalText => _type == DatumType.Decimal ? _object as string : null;
 
     /// <summary>The value of a type that is one number, or seconds with nanoseconds.</summary>
     internal (long Number, int More) Numbers => (_number, _more);
@@ -209,9 +239,24 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     private (long Seconds, int Nanos) FiniteTime =>
         _number > UnixSecondsMax ? (UnixSecondsMax, 999_999_999) : (Math.Max(_number, UnixSecondsMin), _more);
 
+    private bool IsMinusZero => _type == DatumType.Float64 && _number == long.MinValue;
+
     private UInt128 Mantissa => new((uint)_more, (ulong)_number);
 
-    /// <summary>The value as a stored key returns it: decimals have no trailing zeros there.</summary>
+    /// <summary>The value as a stored key returns it. All equal values have the same spelling there.</summary>
+    public Datum AsKey() =>
+        _type == DatumType.Json ? new(_type, CanonicalJson.Of(AsJson()), 0) : WithoutScaledForm().WithoutTrailingZeros();
+
+    /// <summary>Converts a value from <see cref="ValueForm.Scaled"/> to <see cref="ValueForm.Canonical"/>.</summary>
+    public Datum WithoutScaledForm() => _type switch
+    {
+        DatumType.Float64 when IsMinusZero => FromFloat64(0),
+        DatumType.Decimal when ExtraZeros > 0 => WithExtraZeros(0),
+        DatumType.Json when CanonicalJson.MayBeScaled(AsJson()) => AsKey(),
+        _ => this,
+    };
+
+    /// <summary>A decimal without its trailing zeros. Other values stay as they are.</summary>
     public Datum WithoutTrailingZeros()
     {
         if (!HasTrailingZeros)
@@ -256,7 +301,7 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <summary>The bytes, which must not be changed.</summary>
     public byte[] AsBytes() => (byte[])Of(DatumType.Bytes)._object!;
 
-    /// <summary>The canonical JSON text.</summary>
+    /// <summary>The JSON text.</summary>
     public string AsJson() => (string)Of(DatumType.Json)._object!;
 
     /// <summary>
@@ -270,7 +315,7 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
     /// <inheritdoc />
     public bool Equals(Datum other)
     {
-        if (_type == DatumType.Decimal && other._type == DatumType.Decimal)
+        if (_type == other._type && _type is DatumType.Decimal or DatumType.Float64)
         {
             return CompareTo(other) == 0;
         }
@@ -282,7 +327,8 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
 
         return _type switch
         {
-            DatumType.String or DatumType.Json => string.Equals((string?)_object, (string?)other._object, StringComparison.Ordinal),
+            DatumType.String => string.Equals((string?)_object, (string?)other._object, StringComparison.Ordinal),
+            DatumType.Json => AsJson() == other.AsJson() || CanonicalJson.Of(AsJson()) == CanonicalJson.Of(other.AsJson()),
             DatumType.Bytes => ((byte[])_object!).AsSpan().SequenceEqual((byte[])other._object!),
             DatumType.Uuid => (Guid)_object! == (Guid)other._object!,
             _ => true,
@@ -302,7 +348,7 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
 
         var hash = new HashCode();
         hash.Add(_type);
-        hash.Add(_number);
+        hash.Add(IsMinusZero ? 0 : _number);
         hash.Add(_more);
         if (_object is byte[] bytes)
         {
@@ -310,7 +356,7 @@ public readonly struct Datum : IEquatable<Datum>, IComparable<Datum>
         }
         else
         {
-            hash.Add(_object);
+            hash.Add(_type == DatumType.Json ? AsKey()._object : _object);
         }
 
         return hash.ToHashCode();

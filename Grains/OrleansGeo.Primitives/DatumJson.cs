@@ -22,15 +22,23 @@ public static class DatumJson
     /// Gets the canonical text. Returns false, with the reason, for unpaired surrogates, a repeated member, more than
     /// <see cref="DepthMax"/> levels, and numbers beyond the limits of <see cref="DatumNumber"/>.
     /// </summary>
-    public static bool TryCanonicalise(JsonElement element, [NotNullWhen(true)] out string? text, out string why)
+    public static bool TryCanonicalise(JsonElement element, [NotNullWhen(true)] out string? text, out string why) =>
+        TryGetText(element, ValueForm.Canonical, out text, out why);
+
+    /// <summary>Does the same for any form. Only <see cref="ValueForm.Verbatim"/> allows a repeated member.</summary>
+    public static bool TryGetText(JsonElement element, ValueForm form, [NotNullWhen(true)] out string? text, out string why)
     {
-        var output = new StringBuilder();
-        var done = TryAppend(output, element, 0, out why);
-        text = done ? output.ToString() : null;
-        return done;
+        var writer = new CanonicalJson(keepsScale: form != ValueForm.Canonical, allowsRepeats: form == ValueForm.Verbatim);
+        if (!writer.TryWrite(element, out text, out why))
+        {
+            return false;
+        }
+
+        text = form == ValueForm.Verbatim ? element.GetRawText() : text;
+        return true;
     }
 
-    /// <summary>Writes a value or null.</summary>
+    /// <summary>Writes a value or null. It stays on one line: line breaks in a JSON value become spaces.</summary>
     public static void Write(Utf8JsonWriter writer, Datum value)
     {
         if (value.IsNull)
@@ -47,14 +55,18 @@ public static class DatumJson
     /// Reads a value of the given type. A JSON null is <see cref="Datum.Null"/> for every type, including <c>json</c>. Numbers are read
     /// from their original digits, so none is rounded in between. If the result is false, <paramref name="why"/> says what was expected.
     /// </summary>
-    public static bool TryRead(DatumType type, JsonElement element, out Datum value, out string why)
+    public static bool TryRead(DatumType type, JsonElement element, out Datum value, out string why) =>
+        TryRead(type, element, ValueForm.Canonical, out value, out why);
+
+    /// <summary>Does the same for a column of any form.</summary>
+    public static bool TryRead(DatumType type, JsonElement element, ValueForm form, out Datum value, out string why)
     {
         (value, why) = (default, "");
-        return element.ValueKind == JsonValueKind.Null || ColumnType.Of(type).TryReadJson(element, out value, out why);
+        return element.ValueKind == JsonValueKind.Null || ColumnType.Of(type).TryReadJson(element, form, out value, out why);
     }
 
     /// <summary>
-    /// Compares two canonical texts. The order is null, false, true, numbers by exact value, strings by code point, arrays element by
+    /// Compares two texts of any form. The order is null, false, true, numbers by exact value, strings by code point, arrays element by
     /// element, then objects as sorted lists of members, name before value. If one list is a prefix of the other, the shorter one is first.
     /// </summary>
     public static int Compare(string a, string b)
@@ -110,8 +122,8 @@ public static class DatumJson
 
     private static int CompareObjects(JsonElement a, JsonElement b)
     {
-        using var right = b.EnumerateObject();
-        foreach (var member in a.EnumerateObject())
+        using var right = CanonicalJson.MembersOf(b).GetEnumerator();
+        foreach (var member in CanonicalJson.MembersOf(a))
         {
             if (!right.MoveNext())
             {
@@ -158,110 +170,6 @@ public static class DatumJson
         _ => "nothing",
     };
 
-    private static bool TryAppend(StringBuilder output, JsonElement element, int depth, out string why)
-    {
-        why = "";
-        switch (element.ValueKind)
-        {
-            case JsonValueKind.Null or JsonValueKind.True or JsonValueKind.False:
-                output.Append(element.ValueKind switch { JsonValueKind.Null => "null", JsonValueKind.True => "true", _ => "false" });
-                return true;
-            case JsonValueKind.Number:
-                return TryAppendNumber(output, element.GetRawText(), out why);
-            case JsonValueKind.String when TryGetString(element, out var text):
-                AppendString(output, text);
-                return true;
-            case JsonValueKind.String:
-                why = "a JSON string has an unpaired surrogate";
-                return false;
-            case JsonValueKind.Array or JsonValueKind.Object when depth >= DepthMax:
-                why = $"a JSON value has more than {DepthMax} levels";
-                return false;
-            case JsonValueKind.Array:
-                return TryAppendArray(output, element, depth, out why);
-            case JsonValueKind.Object:
-                return TryAppendObject(output, element, depth, out why);
-            default:
-                why = "expected a JSON value, got nothing";
-                return false;
-        }
-    }
-
-    private static bool TryAppendNumber(StringBuilder output, string raw, out string why)
-    {
-        if (!DatumNumber.TryParse(raw, out var number))
-        {
-            why = $"a number in JSON may have at most {DatumNumber.DigitsMax} digits and an exponent of at most {DatumNumber.ExponentMax}; "
-                + $"got {DatumText.Quote(raw)}";
-            return false;
-        }
-
-        output.Append(number.ToString());
-        why = "";
-        return true;
-    }
-
-    private static bool TryAppendArray(StringBuilder output, JsonElement element, int depth, out string why)
-    {
-        why = "";
-        output.Append('[');
-        var first = true;
-        foreach (var item in element.EnumerateArray())
-        {
-            if (!first)
-            {
-                output.Append(',');
-            }
-
-            first = false;
-            if (!TryAppend(output, item, depth + 1, out why))
-            {
-                return false;
-            }
-        }
-
-        output.Append(']');
-        return true;
-    }
-
-    private static bool TryAppendObject(StringBuilder output, JsonElement element, int depth, out string why)
-    {
-        var members = new List<(string Name, JsonElement Value)>();
-        foreach (var member in element.EnumerateObject())
-        {
-            if (!TryGetName(member, out var name))
-            {
-                why = "the name of a JSON member has an unpaired surrogate";
-                return false;
-            }
-
-            members.Add((name, member.Value));
-        }
-
-        members.Sort(static (x, y) => DatumText.CompareCodePoints(x.Name, y.Name));
-        output.Append('{');
-        for (var i = 0; i < members.Count; i++)
-        {
-            if (i > 0 && string.Equals(members[i].Name, members[i - 1].Name, StringComparison.Ordinal))
-            {
-                why = $"the JSON member {DatumText.Quote(members[i].Name)} is given twice";
-                return false;
-            }
-
-            output.Append(i > 0 ? "," : "");
-            AppendString(output, members[i].Name);
-            output.Append(':');
-            if (!TryAppend(output, members[i].Value, depth + 1, out why))
-            {
-                return false;
-            }
-        }
-
-        output.Append('}');
-        why = "";
-        return true;
-    }
-
     /// <summary>Appends a string in quotes, with only the escapes that RFC 8259 requires.</summary>
     internal static void AppendString(StringBuilder output, string text)
     {
@@ -294,20 +202,6 @@ public static class DatumJson
         catch (InvalidOperationException)
         {
             text = null;
-            return false;
-        }
-    }
-
-    private static bool TryGetName(JsonProperty member, [NotNullWhen(true)] out string? name)
-    {
-        try
-        {
-            name = member.Name;
-            return true;
-        }
-        catch (InvalidOperationException)
-        {
-            name = null;
             return false;
         }
     }

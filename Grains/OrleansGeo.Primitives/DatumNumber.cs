@@ -41,6 +41,9 @@ public readonly struct DatumNumber : IEquatable<DatumNumber>, IComparable<DatumN
     /// <summary>True if there are no digits after the point.</summary>
     public bool IsInteger => Exponent >= Digits.Length;
 
+    /// <summary>The digits after the point, without trailing zeros.</summary>
+    internal int Scale => Math.Max(0, Digits.Length - Exponent);
+
     /// <summary>Reads a number in JSON's grammar (RFC 8259 §6). Returns false for other text and for numbers beyond the limits.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out DatumNumber number)
     {
@@ -66,6 +69,14 @@ public readonly struct DatumNumber : IEquatable<DatumNumber>, IComparable<DatumN
         }
 
         return TryTakeExponent(rest, out var power) && TryNormalise(negative, whole, fraction, power, out number);
+    }
+
+    /// <summary>Counts the digits after the point in the text of a number, with trailing zeros: 1.50e1 has 1.</summary>
+    internal static int ScaleOf(ReadOnlySpan<char> text)
+    {
+        var end = text.IndexOfAny('e', 'E') is >= 0 and var mark ? mark : text.Length;
+        var fraction = text.IndexOf('.') is >= 0 and var point ? end - point - 1 : 0;
+        return TryTakeExponent(text[end..], out var power) ? Math.Max(0, fraction - power) : 0;
     }
 
     /// <summary>The exact value of a decimal.</summary>
@@ -94,7 +105,7 @@ public readonly struct DatumNumber : IEquatable<DatumNumber>, IComparable<DatumN
     public bool TryToDecimal(out decimal value)
     {
         value = 0;
-        var scale = Math.Max(0, Digits.Length - Exponent);
+        var scale = Scale;
         if (scale > 28 || !TryToUnscaled(29, scale, out var unscaled) || unscaled >> 96 != 0)
         {
             return false;
@@ -155,6 +166,14 @@ public readonly struct DatumNumber : IEquatable<DatumNumber>, IComparable<DatumN
                     ? text.Append(Digits).Append('0', Exponent - Digits.Length).ToString()
                     : text.Append(Digits, 0, Exponent).Append('.').Append(Digits, Exponent, Digits.Length - Exponent).ToString();
         }
+    }
+
+    /// <summary>Returns the text without an exponent, with trailing zeros up to a scale that is at least <see cref="Scale"/>.</summary>
+    internal string ToPlainText(int scale)
+    {
+        var whole = Math.Max(0, Exponent);
+        var digits = (new string('0', Math.Max(0, -Exponent)) + Digits).PadRight(whole + scale, '0');
+        return $"{(IsNegative ? "-" : "")}{(whole > 0 ? digits[..whole] : "0")}{(scale > 0 ? "." : "")}{digits[whole..]}";
     }
 
     private int Sign => IsZero ? 0 : IsNegative ? -1 : 1;

@@ -3,7 +3,7 @@ namespace OrleansGeo.Primitives;
 /// <summary>
 /// Converts values to and from text, as used in path segments and query literals. Numbers are culture-invariant, UUIDs have hyphens,
 /// timestamps are RFC 3339 in UTC, dates and datetimes are the first parts of that form, bytes are base64, strings are unchanged, and JSON
-/// is canonical. Parsing returns a reason instead of throwing, for any text.
+/// is its text. Parsing returns a reason instead of throwing, for any text.
 /// </summary>
 public static class DatumText
 {
@@ -15,13 +15,17 @@ public static class DatumText
 
     /// <summary>Reads the text of a value of the given type. If it returns false, <paramref name="why"/> says what was expected.</summary>
     public static bool TryParse(DatumType type, ReadOnlySpan<char> text, out Datum value, out string why) =>
-        ColumnType.Of(type).TryParse(text, out value, out why);
+        TryParse(type, text, ValueForm.Canonical, out value, out why);
+
+    /// <summary>Does the same for a column of any form.</summary>
+    public static bool TryParse(DatumType type, ReadOnlySpan<char> text, ValueForm form, out Datum value, out string why) =>
+        ColumnType.Of(type).TryParse(text, form, out value, out why);
 
     /// <summary>Describes the expected text of a type, for error messages.</summary>
     public static string Expected(DatumType type) => ColumnType.Of(type).Expected;
 
     /// <summary>Says why a column without a declared type refuses a value that <see cref="Datum.NeedsDeclaredType"/>.</summary>
-    public static string WhyUndeclaredRefuses(Datum value) => value.IsLongDecimal
+    public static string WhyUndeclaredRefuses(Datum value) => value is { IsLongDecimal: true, IsNonFiniteNumber: false }
         ? "a decimal without a declared type has at most 28 digits; round the value, or give the column the SQL type numeric"
         : $"a {ColumnType.NameOf(value.Type)} without a declared type cannot be {value}; give the column a SQL type";
 

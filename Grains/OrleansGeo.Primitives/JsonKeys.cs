@@ -65,15 +65,11 @@ internal static class JsonKeys
     private static void EncodeMembers(CodecWriter output, JsonElement element)
     {
         output.WriteByte(TagObject);
-        string? previous = null;
-        foreach (var member in element.EnumerateObject())
+        foreach (var (name, value) in CanonicalJson.MembersOf(element))
         {
-            var name = member.Name;
-            Invariant.Holds(previous is null || DatumText.CompareCodePoints(previous, name) < 0);
-            previous = name;
             output.WriteByte(TagMember);
             EncodeText(output, name);
-            Encode(output, member.Value);
+            Encode(output, value);
         }
 
         output.WriteByte(EndOfList);

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace OrleansGeo.Primitives;
 
-/// <summary>Finds values inside the canonical text of a JSON value (see <see cref="DatumJson"/>).</summary>
+/// <summary>Finds values inside the text of a JSON value, and returns them in canonical form.</summary>
 public static class JsonPath
 {
     /// <summary>
@@ -33,7 +33,8 @@ public static class JsonPath
         }
 
         // Clients of the binary format can store text that has no canonical form. It must not reach the comparison, which requires one.
-        return DatumJson.TryRead(DatumType.Json, element, out var value, out _) ? value : Datum.Null;
+        var writer = new CanonicalJson(keepsScale: false, allowsRepeats: true);
+        return element.ValueKind != JsonValueKind.Null && writer.TryWrite(element, out var text, out _) ? Datum.FromJson(text) : Datum.Null;
     }
 
     /// <summary>True if two canonical texts are both numbers, strings, booleans, arrays or objects.</summary>

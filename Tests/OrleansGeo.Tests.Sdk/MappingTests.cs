@@ -90,7 +90,6 @@ public sealed class MappingTests
     public void Error_of_a_value_that_a_column_rejects_names_property_and_column()
     {
         RefusedValue(new("1", 1, (Colour)9, 1), 2, "9 is not a member of Colour");
-        RefusedValue(new("1", 1, Colour.Red, float.NaN), 3, "finite");
         RefusedValue(new(null!, 1, Colour.Red, 1), 0, "is null but not nullable");
         RefusedValue(new("\ud800", 1, Colour.Red, 1), 0, "surrogate");
         var local = Assert.Throws<GeoMappingException>(

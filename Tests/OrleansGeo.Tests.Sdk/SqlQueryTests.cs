@@ -106,6 +106,16 @@ public sealed class SqlQueryTests(EmbeddedFixture cluster) : IClassFixture<Embed
     }
 
     [Fact]
+    public async Task NaN_and_infinite_numbers_are_doubles_but_no_decimals()
+    {
+        Assert.Equal(
+            [double.NaN, double.NegativeInfinity],
+            await Away.QueryAsync<double>($"VALUES ({double.NaN}), ('-Infinity')", cancellation: Cancellation));
+        Assert.Equal([float.PositiveInfinity], await Away.QueryAsync<float>($"SELECT numeric 'Infinity'", cancellation: Cancellation));
+        await AssertUnfitAsync<decimal>($"SELECT numeric 'NaN'", "NaN");
+    }
+
+    [Fact]
     public async Task Times_are_computed_as_intervals()
     {
         var hour = TimeSpan.FromHours(1);

@@ -163,7 +163,7 @@ internal static class RowJson
         foreach (var element in list.EnumerateArray())
         {
             var column = table.Spec.Columns[table.IndexOf(columns[values.Count])];
-            if (!DatumJson.TryRead(column.Type, element, out var value, out var why) || value.IsNull)
+            if (!DatumJson.TryRead(column.Type, element, column.Form, out var value, out var why) || value.IsNull)
             {
                 why = why.Length == 0 ? "a key column is never null" : why;
                 return Refusal.Wrong($"{path}[{values.Count}]", "wrong-type", $"The key column {column.Name}: {why}.");

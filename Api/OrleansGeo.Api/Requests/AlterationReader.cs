@@ -25,7 +25,8 @@ internal static class AlterationReader
 
         // The store reports a column that does not exist.
         var position = table.IndexOf(column);
-        var (value, function) = SpecReader.Default(position < 0 ? DatumType.None : table.Spec.Columns[position].Type, members);
+        var known = position < 0 ? null : table.Spec.Columns[position];
+        var (value, function) = SpecReader.Default(known?.Type ?? DatumType.None, ValueForms.Of(known?.SqlType), members);
         error = members.Finish();
         if (s_changes.Count(members.IsGiven) != 1
             || !(members.IsGiven("default") || members.IsGiven("sequence") || s_changes.Any(members.Has)))

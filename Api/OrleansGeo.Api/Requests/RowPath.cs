@@ -48,7 +48,7 @@ internal static class RowPath
                 return Refusal.Malformed(column.Name, "bad-escape", $"The path segment of {column.Name} is not percent-encoded UTF-8.");
             }
 
-            if (!DatumText.TryParse(column.Type, literal, out var value, out var why))
+            if (!DatumText.TryParse(column.Type, literal, column.Form, out var value, out var why))
             {
                 return Refusal.Wrong(column.Name, "wrong-type", $"The key column {column.Name}: {why}.");
             }

@@ -34,7 +34,7 @@ internal readonly record struct SentColumn(ColumnSpec Spec, int Position, Column
     /// <summary>Reads a value of the column, which may be null.</summary>
     public bool TryRead(JsonElement element, out Datum value, out string why)
     {
-        var isRead = DatumJson.TryRead(Spec.Type, element, out value, out why);
+        var isRead = DatumJson.TryRead(Spec.Type, element, Spec.Form, out value, out why);
         value = History?.FormerType is { } former ? DatumWidening.Back(former, value) : value;
         return isRead;
     }

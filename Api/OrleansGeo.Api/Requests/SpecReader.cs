@@ -110,17 +110,18 @@ internal static partial class SpecReader
                 Refusal.Wrong(members.PathOf("nullable"), "key-not-nullable", $"{name} belongs to the primary key, which is never null."));
         }
 
-        var (value, function) = Default(type, members);
+        var sqlType = members.Text("sqlType");
+        var (value, function) = Default(type, ValueForms.Of(sqlType), members);
         return new(name, type, nullable ?? !isKey, value, function)
         {
-            SqlType = members.Text("sqlType"),
+            SqlType = sqlType,
             Sequence = members.Object("sequence", ConstraintReader.Sequence),
             Hidden = members.Flag("hidden") ?? false,
         };
     }
 
     /// <summary>Reads the default of a column: a value, or an expression. The view of a column has an expression in both members.</summary>
-    internal static (Datum? Value, string? Function) Default(DatumType type, JsonMembers members)
+    internal static (Datum? Value, string? Function) Default(DatumType type, ValueForm form, JsonMembers members)
     {
         var expression = members.Text("defaultExpression");
         if (members.Element("default") is not { } given || type == DatumType.None)
@@ -156,7 +157,7 @@ internal static partial class SpecReader
             return default;
         }
 
-        if (DatumJson.TryRead(type, given, out var value, out var why))
+        if (DatumJson.TryRead(type, given, form, out var value, out var why))
         {
             return (value, null);
         }

@@ -16,18 +16,18 @@ internal static class SqlReader
             if (value.ValueKind == JsonValueKind.Array)
             {
                 arrays.Add(values.Count);
-                values.Add(SqlText.ArrayOf(value.EnumerateArray().Select(element => ValueOf(members, element, path))));
+                values.Add(SqlText.ArrayOf(value.EnumerateArray().Select(item => ValueOf(members, item, ValueForm.Scaled, path))));
             }
             else
             {
-                values.Add(ValueOf(members, value, path));
+                values.Add(ValueOf(members, value, ValueForm.Verbatim, path));
             }
         }
 
         return new(text, [.. values]) { Arrays = [.. arrays] };
     }
 
-    private static Datum ValueOf(JsonMembers members, JsonElement element, string path)
+    private static Datum ValueOf(JsonMembers members, JsonElement element, ValueForm form, string path)
     {
         var type = element.ValueKind switch
         {
@@ -41,7 +41,7 @@ internal static class SqlReader
             return Datum.Null;
         }
 
-        if (!DatumJson.TryRead(type, element, out var value, out var why))
+        if (!DatumJson.TryRead(type, element, form, out var value, out var why))
         {
             members.Refuse(Refusal.Wrong(path, "wrong-type", $"'{path}' cannot be read: {why}. Send such a value as a string."));
         }

@@ -73,7 +73,9 @@ internal static partial class StoreCodec
     public static void Write(CodecWriter writer, Row row) => writer.WriteList(row.Values, static (writer, value) =>
     {
         writer.WriteString(value.Key);
-        writer.WriteDatum(value.Value);
+
+        // Released clients cannot read these zeros, and a decimal of C# has no room for them.
+        writer.WriteDatum(value.Value.ExtraZeros > 0 ? value.Value.WithoutScaledForm() : value.Value);
     });
 
     public static Row ReadRow(ref CodecReader reader) =>

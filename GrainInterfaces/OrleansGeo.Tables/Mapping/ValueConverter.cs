@@ -29,8 +29,8 @@ internal static class ValueConverters
         [typeof(int)] = Whole(value => value, value => checked((int)value)),
         [typeof(uint)] = Whole(value => value, value => checked((uint)value)),
         [typeof(long)] = Whole(value => value, value => value),
-        [typeof(double)] = new ValueConverter<double>(DatumType.Float64, Datum.FromFloat64, datum => datum.AsFloat64()),
-        [typeof(float)] = new ValueConverter<float>(DatumType.Float64, value => Datum.FromFloat64(value), ToSingle),
+        [typeof(double)] = new ValueConverter<double>(DatumType.Float64, Datum.FromAnyFloat64, datum => datum.AsFloat64()),
+        [typeof(float)] = new ValueConverter<float>(DatumType.Float64, value => Datum.FromAnyFloat64(value), ToSingle),
         [typeof(decimal)] = new ValueConverter<decimal>(DatumType.Decimal, Datum.FromDecimal, datum => datum.AsDecimal()),
         [typeof(Guid)] = new ValueConverter<Guid>(DatumType.Uuid, Datum.FromUuid, datum => datum.AsUuid()),
         [typeof(DateTimeOffset)] = new ValueConverter<DateTimeOffset>(DatumType.Timestamp, Instants.ToDatum, Instants.FromDatum),
@@ -86,14 +86,23 @@ internal static class ValueConverters
         value => ElementToDatum(JsonSerializer.SerializeToElement(value, options)),
         datum => JsonSerializer.Deserialize<TValue>(datum.AsJson(), options)!);
 
-    // A JSON null is stored as a null column.
-    private static Datum ElementToDatum(JsonElement element) => element.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null
-        ? Datum.Null
-        : Datum.FromJson(DatumJson.Canonicalise(element));
+    // A JSON null is stored as a null column. Members are sorted, because the column may need that, and older nodes would not do it.
+    private static Datum ElementToDatum(JsonElement element)
+    {
+        if (element.ValueKind == JsonValueKind.Undefined)
+        {
+            return Datum.Null;
+        }
 
-    private static float ToSingle(Datum datum) => (float)datum.AsFloat64() is var single && float.IsFinite(single)
-        ? single
-        : throw new OverflowException("the value is too large for a float");
+        return DatumJson.TryRead(DatumType.Json, element, ValueForm.Scaled, out var value, out var why)
+            ? value
+            : throw new ArgumentException(why, nameof(element));
+    }
+
+    private static float ToSingle(Datum datum) =>
+        (float)datum.AsFloat64() is var single && (float.IsFinite(single) || datum.IsNonFiniteNumber)
+            ? single
+            : throw new OverflowException("the value is too large for a float");
 }
 
 /// <summary>

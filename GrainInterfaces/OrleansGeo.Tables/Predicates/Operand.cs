@@ -71,6 +71,11 @@ internal sealed record Operand<TRow>(Expression Source, ColumnMap Column, Immuta
             return new ScanCondition(Column.Column, comparison, Datum.FromJson(DatumJson.Canonicalise(json))).At(Path);
         }
 
+        if (literal is double.NaN or float.NaN)
+        {
+            throw Refuse(Source, "is compared with NaN, which equals nothing in C# but equals itself in a column");
+        }
+
         if (Column.Type == DatumType.Bytes || Type == typeof(Uri) || !(isEquality || (!Type.IsEnum && TypedIds.ValueOf(Type) is null)))
         {
             throw Refuse(Source, "is compared differently in C# and in its column");
@@ -79,7 +84,7 @@ internal sealed record Operand<TRow>(Expression Source, ColumnMap Column, Immuta
         return new(Column.Column, comparison, Column.Type switch
         {
             DatumType.Int64 when isNumber => Datum.FromInt64(Convert.ToInt64(literal, CultureInfo.InvariantCulture)),
-            DatumType.Float64 when literal is double number && double.IsFinite(number) => Datum.FromFloat64(number),
+            DatumType.Float64 when literal is double number => Datum.FromAnyFloat64(number),
             _ => Column.WriteObject(literal),
         });
     }

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using OrleansGeo.Sql;
 using OrleansGeo.Tables.Mapping;
@@ -61,6 +62,8 @@ internal static class SqlInterpolation
         TimeSpan span => Datum.FromString(SqlTimes.TextOf(span)),
         TimeOnly time => Datum.FromString(SqlTimes.TextOf(time)),
         DateTime { Kind: DateTimeKind.Unspecified } local => LocalTimes.ToDatum(local),
+        JsonElement { ValueKind: JsonValueKind.Object or JsonValueKind.Array } element => Datum.FromJson(element.GetRawText()),
+        JsonNode node and (JsonObject or JsonArray) => Datum.FromJson(node.ToJsonString()),
         JsonNode node => ScalarMapOf(typeof(JsonNode))!.WriteObject(node),
         _ => ScalarMapOf(value.GetType())?.WriteObject(value) ?? throw new GeoMappingException(
             value.GetType(), null, null, $"a parameter cannot have the type {value.GetType().Name}; pass a JsonElement for a document"),

@@ -49,15 +49,16 @@ internal sealed class SqlResultValues(ColumnMap property, SqlResultColumn column
         };
     }
 
-    // A number arrives as text if a decimal has no room for its digits or its trailing zeros.
+    // A number arrives as text if it is not finite, or a decimal has no room for its digits or its trailing zeros.
     private Datum? DecimalOf(Datum text) =>
-        column.Type == "numeric" && DatumText.TryParse(DatumType.Decimal, text.AsString(), out var number, out _)
+        column.Type is "numeric" or "real" or "double precision"
+        && DatumText.TryParse(DatumType.Decimal, text.AsString(), out var number, out _)
             ? number.WithoutTrailingZeros() : default(Datum?);
 
     private Datum Convert(Datum value) => (value.Type, property.Type) switch
     {
         (DatumType.Decimal, DatumType.Int64) => DatumWidening.Back(DatumType.Int64, value.WithoutTrailingZeros()),
-        (DatumType.Decimal, DatumType.Float64) => Datum.FromFloat64(double.Parse(value.ToString(), CultureInfo.InvariantCulture)),
+        (DatumType.Decimal, DatumType.Float64) => Datum.FromAnyFloat64(double.Parse(value.ToString(), CultureInfo.InvariantCulture)),
         (DatumType.String, DatumType.Decimal or DatumType.Int64 or DatumType.Float64) when DecimalOf(value) is { } number =>
             Convert(number),
         (DatumType.Int64, DatumType.Float64) => Datum.FromFloat64(value.AsInt64()),

@@ -76,7 +76,8 @@ internal class ArrayBehavior(SqlType arrayType, TypeBehavior element) : TypeBeha
 
     public override Datum? ToStored(SqlValue value, StoredType column) => StoredJson.OfArray(value.AsArray, column.Element);
 
-    public override SqlException CannotStore() => element.CannotStore();
+    public override SqlException CannotStore(SqlValue value, StoredType column) =>
+        column.Element.RefusalOf(value.AsArray.First(item => column.Element.TryStore(item) is null));
 
     public override bool HasLimits(SqlType type) => true;
 

@@ -18,7 +18,7 @@ internal static class BinaryArray
             throw WireReader.Malformed("invalid number of dimensions or invalid flags of an array");
         }
 
-        if (WireTypes.TypeOf(oid) != WireTypes.TypeOf(elementOid))
+        if (oid != elementOid)
         {
             throw new SqlException(
                 SqlStates.DatatypeMismatch, $"binary data has array element type {oid} instead of expected {elementOid}");
@@ -36,7 +36,7 @@ internal static class BinaryArray
         }
 
         var array = length == 0 || lowerBound == type.LowerBound
-            ? ReadElements(ref reader, oid, ValueLimits.CheckArrayLength(length), context)
+            ? ReadElements(ref reader, type.Element!, ValueLimits.CheckArrayLength(length), context)
             : throw SqlException.Unsupported($"an array whose lower bound is not {type.LowerBound}");
         return type.IsVector && array.AsArray.Contains(SqlValue.Null) ? throw WireReader.Malformed($"{type.Name} cannot have nulls")
             : array;
@@ -63,15 +63,13 @@ internal static class BinaryArray
         }
     }
 
-    private static SqlValue ReadElements(ref WireReader reader, int oid, int count, EvaluationContext context)
+    private static SqlValue ReadElements(ref WireReader reader, SqlType type, int count, EvaluationContext context)
     {
-        var (values, type, work) = (new SqlValue[count], WireTypes.TypeOf(oid)!, 0L);
+        var (values, work) = (new SqlValue[count], 0L);
         foreach (ref var value in values.AsSpan())
         {
             var length = reader.Read<int>();
-            value = length == WireWriter.NullLength ? SqlValue.Null
-                : oid == WireTypes.Json ? WireTypes.ReadParameter(oid, reader.Take(length), context)
-                : type.ReadBinary(reader.Take(length), context);
+            value = length == WireWriter.NullLength ? SqlValue.Null : type.ReadBinary(reader.Take(length), context);
 
             // Ten bytes can be a number of 100,000 digits.
             if ((work += value.WorkBytes) > ValueLimits.StepsMax / 4)

@@ -3,23 +3,14 @@ namespace OrleansGeo.Expressions;
 /// <summary>Types as PostgreSQL's protocol names them: by an oid and a modifier.</summary>
 internal static class WireTypes
 {
-    public const int Json = 114;
-    public const int JsonArray = 199;
-
     /// <summary>A modifier of text or numeric includes the size of the value's header in PostgreSQL.</summary>
     private const int HeaderBytes = 4;
 
     private const int AllIntervalFields = 0x7FFF;
     private const int ScaleMask = 0x7FF;
 
-    /// <summary>Returns the type of a parameter, or null if OrleansGeo lacks it. <c>json</c> is jsonb, and 0 is unknown.</summary>
-    public static SqlType? TypeOf(int oid) => oid switch
-    {
-        0 => SqlType.Unknown,
-        Json => SqlType.Jsonb,
-        JsonArray => SqlType.Jsonb.ToArray(),
-        _ => TypeNames.FindByOid(oid),
-    };
+    /// <summary>Returns the type of a parameter, or null if OrleansGeo lacks it. 0 is unknown.</summary>
+    public static SqlType? TypeOf(int oid) => oid == 0 ? SqlType.Unknown : TypeNames.FindByOid(oid);
 
     /// <summary>Returns <c>atttypmod</c>, which is -1 for a type without modifiers. An array has that of its elements.</summary>
     public static int ModifierOf(SqlType type) => (type.Element ?? type) switch
@@ -42,9 +33,4 @@ internal static class WireTypes
         >= TypeKind.Time and <= TypeKind.Interval when modifier >= 0 => type with { Precision = modifier & ushort.MaxValue },
         _ => type,
     };
-
-    /// <summary>Reads a parameter in binary format. The value has the type that <see cref="TypeOf"/> returns.</summary>
-    public static SqlValue ReadParameter(int oid, ReadOnlySpan<byte> bytes, EvaluationContext context) => oid == Json
-        ? SqlType.Jsonb.Parse(WireReader.Text(bytes), context)
-        : (TypeOf(oid) ?? throw SqlException.Unsupported($"a parameter of the type with oid {(uint)oid}")).ReadBinary(bytes, context);
 }

@@ -47,7 +47,8 @@ internal static class WireWriter
         }
         else
         {
-            output.WriteText(type.Format(value, context));
+            // REST can store the character zero. This format forbids it, and clients in C would end the text there.
+            output.WriteText(type.Format(value, context).Replace('\0', '\uFFFD'));
         }
 
         SetLength(output, start);

@@ -39,11 +39,13 @@ internal sealed class BinaryCopyDecoder(CopyLayout layout, ReadOnlyMemory<byte> 
         return true;
     }
 
-    // A column that was declared as json has the type jsonb. Its client sends plain text, which cannot begin with a version.
-    private static SqlValue Read(SqlType type, ReadOnlySpan<byte> bytes, EvaluationContext context) =>
-        type.Kind == TypeKind.Jsonb && bytes is [>= (byte)'\t', ..]
-            ? WireTypes.ReadParameter(WireTypes.Json, bytes, context)
-            : type.ReadBinary(bytes, context);
+    // Earlier builds gave jsonb to a column that was declared as json, so clients send either format. No text begins with a version.
+    private static SqlValue Read(SqlType type, ReadOnlySpan<byte> bytes, EvaluationContext context) => (type.Kind, bytes.IsEmpty) switch
+    {
+        (TypeKind.Jsonb, false) when bytes[0] >= '\t' => type.Parse(WireReader.Text(bytes), context),
+        (TypeKind.Json, false) when bytes[0] == JsonbBehavior.BinaryVersion => type.ReadBinary(bytes[1..], context),
+        _ => type.ReadBinary(bytes, context),
+    };
 
     private void SkipHeader()
     {

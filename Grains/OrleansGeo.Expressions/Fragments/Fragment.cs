@@ -34,7 +34,7 @@ internal sealed record Fragment(ImmutableArray<SqlType> Inputs)
     public bool IsCheap => Order.IsEmpty && Grouping?.Aggregates.All(static one => one.Call.Arguments.IsEmpty) != false
         && !Expressions().Exists(static root => root.Contains(static node => node switch
         {
-            ColumnRef => node.Type.Kind is TypeKind.Jsonb or TypeKind.Array or TypeKind.Time or TypeKind.Interval,
+            ColumnRef => node.Type.Kind is TypeKind.Jsonb or TypeKind.Json or TypeKind.Array or TypeKind.Time or TypeKind.Interval,
             _ => node is not (Constant or Comparison or IsDistinct or InList or Quantified or Junction or Not or IsNull),
         }));
 

@@ -28,6 +28,7 @@ internal sealed class FunctionCatalog
         TimeFunctions.AddTo(this);
         Series.AddTo(this);
         JsonFunctions.AddTo(this);
+        VerbatimJsonFunctions.AddTo(this);
         ArrayFunctions.AddTo(this);
 
         // The system tables.

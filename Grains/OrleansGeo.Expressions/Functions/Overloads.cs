@@ -62,6 +62,12 @@ internal static class Overloads
             candidates.RemoveAll(routine => !Accepts(routine, assumed));
         }
 
+        // PostgreSQL cannot choose between json and jsonb for an unknown literal. Programs rely on jsonb here.
+        if (candidates.Count > 1 && !arguments.Contains(SqlType.Json))
+        {
+            candidates.RemoveAll(routine => routine.Parameters.Contains(SqlType.Json));
+        }
+
         return candidates is [var single] ? single : null;
     }
 

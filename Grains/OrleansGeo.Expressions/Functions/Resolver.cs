@@ -221,7 +221,7 @@ internal sealed class Resolver(EvaluationContext context)
     public Expression Subscript(Expression array, Expression index) => array.Type switch
     {
         { Element: { } element } => new Call(SpecialForms.Subscript, [array, Require(index, SqlType.Integer, "a subscript")], element),
-        { Kind: TypeKind.Jsonb } => JsonSubscript.Resolve(this, array, index),
+        { IsJson: true } => JsonSubscript.Resolve(this, array, index),
         _ => throw new SqlException(
             SqlStates.DatatypeMismatch, $"cannot subscript type {array.Type.Name} because it does not support subscripting"),
     };

@@ -20,6 +20,7 @@ internal static class JsonBuilding
     private static Jsonb From(SqlValue value, SqlType type) => value.IsNull ? Jsonb.Null : type.Kind switch
     {
         TypeKind.Jsonb => Jsonb.Of(value),
+        TypeKind.Json => JsonParser.Parse(value.AsText),
         TypeKind.Boolean => value.IsTrue ? Jsonb.True : Jsonb.False,
         TypeKind.Array => FromArray(value.AsArray, type.Element!),
         _ when type.IsInteger => Jsonb.OfNumber(new(value.AsInt64, 0)),
@@ -49,7 +50,7 @@ internal static class JsonBuilding
 
     private static string KeyOf(SqlValue value, SqlType type) =>
         value.IsNull ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must not be null")
-        : type.Kind is TypeKind.Array or TypeKind.Jsonb
+        : type.Kind == TypeKind.Array || type.IsJson
             ? throw new SqlException(SqlStates.InvalidParameterValue, "the key of a JSON object must be a scalar, not an array or JSON")
             : TextOf(value, type);
 

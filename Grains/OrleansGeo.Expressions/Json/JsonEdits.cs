@@ -80,7 +80,8 @@ internal static class JsonEdits
             : Jsonb.OfElements(index < 0 ? node.Items.Prepend(value) : node.Items.Append(value));
     }
 
-    private static int? IndexOf(string step) =>
+    /// <summary>Returns the index in an array that a step names, or null.</summary>
+    public static int? IndexOf(string step) =>
         int.TryParse(step, NumberStyles.AllowLeadingWhite | NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var index)
             ? index
             : null;

@@ -5,6 +5,10 @@ internal static class JsonFunctions
 {
     private static readonly SqlType s_texts = SqlType.Text.ToArray();
 
+    /// <summary>The types to which a JSON number can be cast.</summary>
+    public static ImmutableArray<SqlType> NumberTypes { get; } =
+        [SqlType.SmallInt, SqlType.Integer, SqlType.BigInt, SqlType.Real, SqlType.Double, SqlType.Numeric];
+
     public static void AddTo(FunctionCatalog catalog)
     {
         AddAccess(catalog, "", "", SqlType.Jsonb, value => value?.ToValue() ?? default);
@@ -73,7 +77,7 @@ internal static class JsonFunctions
     {
         catalog.AddCast(SqlType.Jsonb, SqlType.Boolean, CastContext.Explicit,
             (value, _) => SqlValue.Boolean(Expect(value, "boolean", "cast to boolean").Kind == JsonKind.True));
-        foreach (var type in new[] { SqlType.SmallInt, SqlType.Integer, SqlType.BigInt, SqlType.Real, SqlType.Double, SqlType.Numeric })
+        foreach (var type in NumberTypes)
         {
             var action = $"cast to {type.Name}";
             catalog.AddCast(SqlType.Jsonb, type, CastContext.Explicit, (value, context) =>

@@ -6,20 +6,29 @@ namespace OrleansGeo.Expressions;
 /// <summary>Reads JSON as RFC 8259 defines it. Like PostgreSQL, it refuses the character zero and halves of surrogate pairs.</summary>
 internal sealed class JsonParser
 {
+    private const int StoredScaleMax = DatumNumber.DigitsMax + DatumNumber.ExponentMax;
+
     private readonly string _text;
+    private readonly bool _isStored;
     private int _position;
     private long _bytes;
 
-    private JsonParser(string text) => _text = text;
+    private JsonParser(string text, bool isStored) => (_text, _isStored) = (text, isStored);
 
     private char Next => _position < _text.Length ? _text[_position] : '\0';
 
-    public static Jsonb Parse(string text)
+    public static Jsonb Parse(string text) => new JsonParser(text, isStored: false).ReadAll();
+
+    /// <summary>Reads a text that a column holds. It may have the character zero, which REST can write.</summary>
+    public static Jsonb ParseStored(string text) => new JsonParser(text, isStored: true).ReadAll();
+
+    public static SqlException ZeroRefusal() => new(SqlStates.UntranslatableCharacter, "\\u0000 cannot be converted to text");
+
+    private Jsonb ReadAll()
     {
-        var parser = new JsonParser(text);
-        var value = parser.ReadValue(depth: 0);
-        parser.SkipSpaces();
-        return parser._position == text.Length ? value : throw parser.Invalid();
+        var value = ReadValue(depth: 0);
+        SkipSpaces();
+        return _position == _text.Length ? value : throw Invalid();
     }
 
     private Jsonb ReadValue(int depth)
@@ -71,7 +80,8 @@ internal sealed class JsonParser
             isValid = TakeDigits();
         }
 
-        return isValid ? Jsonb.OfNumber(Numeric.Parse(_text[start.._position])) : throw Invalid();
+        var number = isValid ? Numeric.Parse(_text[start.._position]) : throw Invalid();
+        return _isStored && number.Scale is > 0 and <= StoredScaleMax ? Jsonb.OfStoredNumber(number) : Jsonb.OfNumber(number);
     }
 
     private string ReadString()
@@ -102,7 +112,7 @@ internal sealed class JsonParser
     private void AppendCodePoint(StringBuilder text)
     {
         var unit = ReadHexadecimal();
-        text.Append(unit == 0 ? throw new SqlException(SqlStates.UntranslatableCharacter, "\\u0000 cannot be converted to text") : unit);
+        text.Append(unit == 0 && !_isStored ? throw ZeroRefusal() : unit);
         if (char.IsSurrogate(unit))
         {
             text.Append(Take("\\u") && ReadHexadecimal() is var low && char.IsSurrogatePair(unit, low) ? low : throw Invalid());

@@ -61,6 +61,9 @@ internal sealed class Jsonb : ISizedValue, IEquatable<Jsonb>
     /// <summary>The elements of an array, or the values of an object in the order of its keys.</summary>
     public ImmutableArray<Jsonb> Items { get; } = [];
 
+    /// <summary>The text that a request has sent for a parameter, which a cast to json returns; null for all other values.</summary>
+    public string? SentText { get; private set; }
+
     public bool IsScalar => Kind < JsonKind.Array;
 
     public string Text => _scalar.AsText;
@@ -89,7 +92,11 @@ internal sealed class Jsonb : ISizedValue, IEquatable<Jsonb>
         number.Scale > DigitsMax || (number.Unscaled.GetBitLength() > DigitsMax && number.Exponent >= DigitsMax)
             ? throw new SqlException(SqlStates.NumericOutOfRange,
                 $"a JSON number has more than {DigitsMax} digits before or after its point")
-            : new(JsonKind.Number, number.ToValue(), (5L * number.Unscaled.GetByteCount()) + (2L * number.Scale));
+            : OfStoredNumber(number);
+
+    /// <summary>Does the same for a number within the limits of stored JSON, which allow more digits after the point.</summary>
+    public static Jsonb OfStoredNumber(Numeric number) =>
+        new(JsonKind.Number, number.ToValue(), (5L * number.Unscaled.GetByteCount()) + (2L * number.Scale));
 
     public static Jsonb OfElements(IEnumerable<Jsonb> elements) => new(JsonKind.Array, [], [.. elements]);
 
@@ -120,6 +127,13 @@ internal sealed class Jsonb : ISizedValue, IEquatable<Jsonb>
     public Jsonb? Element(long index) =>
         Kind == JsonKind.Array && index >= -Items.Length && index < Items.Length
             ? Items[(int)(index < 0 ? index + Items.Length : index)] : null;
+
+    public Jsonb WithSentText(string text)
+    {
+        var copy = (Jsonb)MemberwiseClone();
+        copy.SentText = text;
+        return copy;
+    }
 
     public Jsonb WithItem(int index, Jsonb item) => new(Kind, Keys, Items.SetItem(index, item));
 

@@ -4,7 +4,7 @@ namespace OrleansGeo.Expressions;
 
 internal sealed class JsonbBehavior : TypeBehavior
 {
-    private const byte BinaryVersion = 1;
+    public const byte BinaryVersion = 1;
 
     public override DatumType Storage => DatumType.Json;
 
@@ -32,13 +32,22 @@ internal sealed class JsonbBehavior : TypeBehavior
     public override SqlValue Decode(ref CodecReader reader)
     {
         var text = reader.ReadUtf16();
-        return ValueCodec.Checked(() => JsonParser.Parse(text).ToValue());
+        return ValueCodec.Checked(() => JsonParser.ParseStored(text).ToValue());
     }
 
-    public override SqlValue FromStored(Datum value, StoredType column, EvaluationContext context) => Parse(value.AsJson(), context);
+    public override SqlValue FromStored(Datum value, StoredType column, EvaluationContext context) =>
+        JsonParser.ParseStored(value.AsJson()).ToValue();
 
     public override Datum? ToStored(SqlValue value, StoredType column) => StoredJson.Of(JsonText.Format(Jsonb.Of(value)));
 
-    public override SqlException CannotStore() =>
+    public override SqlException CannotStore(SqlValue value, StoredType column) =>
         new(SqlStates.LimitExceeded, $"stored JSON has at most {DatumJson.DepthMax} levels, and no very long numbers");
+
+    public override void CheckNew(Datum value)
+    {
+        if (StoredJson.HasZero(value.AsJson()))
+        {
+            throw JsonParser.ZeroRefusal();
+        }
+    }
 }

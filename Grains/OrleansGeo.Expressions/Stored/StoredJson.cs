@@ -9,12 +9,13 @@ internal static class StoredJson
 {
     private static readonly JsonDocumentOptions s_options = new() { MaxDepth = DatumJson.DepthMax };
 
-    /// <summary>Returns the canonical form of a JSON text; null if it exceeds the limits of stored JSON.</summary>
+    /// <summary>Returns a JSON text in <see cref="ValueForm.Scaled"/>; null if it exceeds the limits of stored JSON.</summary>
     public static Datum? Of(string json)
     {
         try
         {
-            return DatumJson.TryCanonicalise(JsonElement.Parse(json, s_options), out var text, out _) ? Datum.FromJson(text) : null;
+            var element = JsonElement.Parse(json, s_options);
+            return DatumJson.TryGetText(element, ValueForm.Scaled, out var text, out _) ? Datum.FromJson(text) : null;
         }
         catch (JsonException)
         {
@@ -48,8 +49,27 @@ internal static class StoredJson
     /// <summary>Returns the elements of a JSON array.</summary>
     /// <exception cref="SqlException">It is not an array, or an element has another type.</exception>
     public static Datum[] ElementsOf(string json, DatumType type) => JsonElement.Parse(json) is { ValueKind: JsonValueKind.Array } array
-        ? [.. array.EnumerateArray().Select(item => DatumJson.TryRead(type, item, out var value, out var why) ? value : throw Invalid(why))]
+        ? [.. array.EnumerateArray().Select(item => ElementOf(item, type))]
         : throw Invalid("expected a JSON array");
+
+    /// <summary>True if a JSON text has the escape of the character zero.</summary>
+    public static bool HasZero(ReadOnlySpan<char> json)
+    {
+        while (json.IndexOf('\\') is >= 0 and var escape && escape + 1 < json.Length)
+        {
+            if (json[escape..].StartsWith(@"\u0000"))
+            {
+                return true;
+            }
+
+            json = json[(escape + 2)..];
+        }
+
+        return false;
+    }
+
+    private static Datum ElementOf(JsonElement item, DatumType type) =>
+        DatumJson.TryRead(type, item, ValueForm.Scaled, out var value, out var why) ? value : throw Invalid(why);
 
     private static SqlException Invalid(string why) => new(SqlStates.InvalidTextRepresentation, $"the array is invalid: {why}");
 }

@@ -17,7 +17,7 @@ internal static class StoredScalars
     });
 
     public static Numeric NumericOf(Datum number) =>
-        number.IsLongDecimal ? Numeric.Parse(number.ToString()) : Numeric.Of(number.AsDecimal());
+        number.IsLongDecimal || number.ExtraZeros > 0 ? Numeric.Parse(number.ToString()) : Numeric.Of(number.AsDecimal());
 
     /// <summary>Converts a number without an allocation; null if it has too many digits for that.</summary>
     public static SqlValue? ToSmall(decimal number)
@@ -62,7 +62,7 @@ internal static class StoredScalars
             return Datum.FromDecimal(new((int)digits, (int)(digits >> 32), 0, value.AsInt64 < 0, (byte)scale));
         }
 
-        return DatumText.TryParse(DatumType.Decimal, value.AsNumeric.ToString(), out var number, out _) ? number : null;
+        return DatumText.TryParse(DatumType.Decimal, value.AsNumeric.ToString(), ValueForm.Scaled, out var number, out _) ? number : null;
     }
 
     private static long MicrosOf((long Seconds, int Nanos) time) => (time.Seconds * Calendar.Second) + (time.Nanos / NanosPerMicro);

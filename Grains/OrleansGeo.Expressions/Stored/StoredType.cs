@@ -6,6 +6,20 @@ namespace OrleansGeo.Expressions;
 /// <param name="IsDeclared">Whether all stored values fit <paramref name="Sql"/> exactly.</param>
 internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclared)
 {
+    /// <summary>Whether nodes may run that read no NaN or infinite number, and keep only <see cref="ValueForm.Canonical"/>.</summary>
+    public bool HasOlderReaders { get; init; }
+
+    /// <summary>The form in which new values are stored.</summary>
+    public ValueForm Form => this switch
+    {
+        { Sql.Kind: TypeKind.Json } => ValueForm.Verbatim,
+        { IsDeclared: true, HasOlderReaders: false } => ValueForm.Scaled,
+        _ => ValueForm.Canonical,
+    };
+
+    /// <summary>Whether equal values can have different texts in SQL, as 1.0 and 1.00 do.</summary>
+    public bool HasSpellings => Storage is DatumType.Float64 or DatumType.Json || (Storage == DatumType.Decimal && Sql.Scale is null);
+
     /// <summary>Whether stored times can differ in nanoseconds, which SQL does not see.</summary>
     public bool HasNanoseconds => !IsDeclared && Storage is DatumType.Timestamp or DatumType.DateTime;
 
@@ -16,7 +30,7 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     public bool HasLimits => IsDeclared && Sql.Behavior.HasLimits(Sql);
 
     /// <summary>The type of the elements of an array.</summary>
-    public StoredType Element => Declared(Sql.Element!);
+    public StoredType Element => Declared(Sql.Element!) with { HasOlderReaders = HasOlderReaders };
 
     /// <summary>Returns the type of a column that has no declared type.</summary>
     public static StoredType Of(DatumType storage) => new(storage, WidestOf(storage), IsDeclared: false);
@@ -33,7 +47,7 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
     public SqlValue ToSql(Datum value, EvaluationContext context) =>
         value.IsNull ? SqlValue.Null : Sql.Behavior.FromStored(value, this, context);
 
-    /// <summary>Returns the least stored value that SQL sees as equal to this one, or null. It applies no modifiers.</summary>
+    /// <summary>Returns the stored form of a value, the least if several are equal to it, or null. It applies no modifiers.</summary>
     public Datum? TryStore(SqlValue value) => DatumOf(value) is { } stored && Allows(stored) ? stored : null;
 
     /// <summary>Returns a value of a request as a column stores it, such as 08:30:00 for 8:30. It never rounds.</summary>
@@ -53,14 +67,43 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
         }
     }
 
-    /// <summary>False for a long decimal or an infinity, unless the type is declared.</summary>
-    public bool Allows(Datum value) => IsDeclared || !value.NeedsDeclaredType;
+    /// <summary>False for a long decimal, NaN or an infinity, unless the type is declared and all nodes read the value.</summary>
+    public bool Allows(Datum value) => IsDeclared ? !HasOlderReaders || !value.IsNonFiniteNumber : !value.NeedsDeclaredType;
+
+    /// <summary>Says why <see cref="Allows"/> is false.</summary>
+    public string WhyRefuses(Datum value) =>
+        IsDeclared ? $"to store {value} needs the newest build on all nodes" : DatumText.WhyUndeclaredRefuses(value);
+
+    /// <summary>Returns a value in the <see cref="Form"/> of the column. A declared scale needs no further zeros: reads add them.</summary>
+    public Datum InForm(Datum value) => Form == ValueForm.Canonical || Sql.Scale is not null ? value.WithoutScaledForm() : value;
 
     /// <summary>Returns the stored form of a value that has the type and its modifiers.</summary>
     /// <exception cref="SqlException">PostgreSQL could store the value, but a column here cannot.</exception>
-    public Datum Store(SqlValue value) => TryStore(value) ?? throw (DatumOf(value) is { } refused
-        ? new(refused.IsLongDecimal ? SqlStates.NumericOutOfRange : SqlStates.DatetimeOverflow, DatumText.WhyUndeclaredRefuses(refused))
-        : Sql.Behavior.CannotStore());
+    public Datum Store(SqlValue value)
+    {
+        var stored = TryStore(value) ?? throw RefusalOf(value);
+        CheckNew(stored);
+        return stored;
+    }
+
+    /// <summary>Returns the error for a value that <see cref="TryStore"/> refuses.</summary>
+    public SqlException RefusalOf(SqlValue value) => DatumOf(value) switch
+    {
+        null => Sql.Behavior.CannotStore(value, this),
+        { } stored when IsDeclared => new(SqlStates.FeatureNotSupported, WhyRefuses(stored)),
+        { InfinitySign: 0 } stored => new(SqlStates.NumericOutOfRange, WhyRefuses(stored)),
+        { } stored => new(SqlStates.DatetimeOverflow, WhyRefuses(stored)),
+    };
+
+    /// <summary>Refuses a new value that the declared type does not allow, although stored rows may have it.</summary>
+    /// <exception cref="SqlException">It is refused.</exception>
+    public void CheckNew(Datum value)
+    {
+        if (IsDeclared && !value.IsNull)
+        {
+            Sql.Behavior.CheckNew(value);
+        }
+    }
 
     /// <summary>Rounds a value that does not come from SQL as an assignment of PostgreSQL does.</summary>
     /// <exception cref="SqlException">The value does not fit.</exception>
@@ -96,5 +139,9 @@ internal sealed record StoredType(DatumType Storage, SqlType Sql, bool IsDeclare
         _ => SqlType.Text,
     };
 
-    private Datum? DatumOf(SqlValue value) => value.IsNull ? Datum.Null : Sql.Behavior.ToStored(value, this);
+    private Datum? DatumOf(SqlValue value)
+    {
+        var stored = value.IsNull ? Datum.Null : Sql.Behavior.ToStored(value, this);
+        return stored is { } found ? InForm(found) : null;
+    }
 }

@@ -9,7 +9,7 @@ internal sealed record BuiltInObject(long Oid, string Name);
 internal sealed record BuiltInType(long Oid, string Name, SqlType Type, BuiltInObject Receive)
 {
     /// <summary>The name that format_type prints.</summary>
-    public string Display { get; init; } = Type.Name;
+    public string Display => Type.Name;
 
     /// <summary>The oid of the elements; 0 unless this is an array.</summary>
     public long ElementOid { get; init; }
@@ -61,11 +61,10 @@ internal static class BuiltInObjects
         (SqlType Type, long Receive)[] separated =
         [
             (SqlType.Numeric, 2460), (SqlType.Uuid, 2961), (SqlType.Date, 2468), (SqlType.Time, 2470), (SqlType.Timestamp, 2474),
-            (SqlType.TimestampTz, 2476), (SqlType.Interval, 2478), (SqlType.Jsonb, 3805), (SqlType.Void, 3120),
+            (SqlType.TimestampTz, 2476), (SqlType.Interval, 2478), (SqlType.Jsonb, 3805), (SqlType.Json, 323), (SqlType.Void, 3120),
         ];
         return joined.Select(one => Describe(one.Type, one.Receive, "recv"))
-            .Concat(separated.Select(one => Describe(one.Type, one.Receive, "_recv")))
-            .Append(new(WireTypes.Json, "json", SqlType.Jsonb, new(323, "json_recv")) { Display = "json", ArrayOid = WireTypes.JsonArray });
+            .Concat(separated.Select(one => Describe(one.Type, one.Receive, "_recv")));
     }
 
     private static BuiltInType Describe(SqlType type, long receive, string suffix) =>
@@ -78,6 +77,6 @@ internal static class BuiltInObjects
     private static BuiltInType[] WithArray(BuiltInType type) => type.ArrayOid == 0 ? [type] :
     [
         type,
-        new(type.ArrayOid, $"_{type.Name}", type.Type.ToArray(), s_receiveArray) { Display = $"{type.Display}[]", ElementOid = type.Oid },
+        new(type.ArrayOid, $"_{type.Name}", type.Type.ToArray(), s_receiveArray) { ElementOid = type.Oid },
     ];
 }

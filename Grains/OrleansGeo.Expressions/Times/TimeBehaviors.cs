@@ -110,7 +110,8 @@ internal sealed class TimestampBehavior(bool hasZone) : CountingBehavior
 
     public override Datum? ToStored(SqlValue value, StoredType column) => StoredScalars.TimeOf(value.AsInt64, Storage);
 
-    public override SqlException CannotStore() => Calendar.OutOfRange("timestamp");
+    public override SqlException CannotStore(SqlValue value, StoredType column) =>
+        Calendar.OutOfRange("timestamp");
 
     public override bool HasLimits(SqlType type) => true;
 

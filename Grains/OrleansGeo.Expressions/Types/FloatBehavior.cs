@@ -78,10 +78,7 @@ internal sealed class FloatBehavior(SqlType type) : TypeBehavior
 
     // The shortest digits of a real are not those of the same number as a double.
     public override Datum? ToStored(SqlValue value, StoredType column) =>
-        !double.IsFinite(value.AsDouble) ? null
-            : Datum.FromFloat64(_isReal ? double.Parse(column.Sql.Format(value), CultureInfo.InvariantCulture) : value.AsDouble);
-
-    public override SqlException CannotStore() => SqlException.Unsupported("NaN or an infinity in a column");
+        Datum.FromAnyFloat64(_isReal ? double.Parse(column.Sql.Format(value), CultureInfo.InvariantCulture) : value.AsDouble);
 
     public override bool HasLimits(SqlType type) => _isReal;
 
@@ -90,5 +87,5 @@ internal sealed class FloatBehavior(SqlType type) : TypeBehavior
         _isReal && value.AsFloat64() is var number && (float)number == number ? ToStored(SqlValue.Double(number), column) ?? value : value;
 
     public override Datum Assign(Datum value, StoredType column, EvaluationContext context) =>
-        column.Store(Checked(value.AsFloat64(), mayBeInfinite: false, mayBeZero: value.AsFloat64() == 0));
+        column.Store(Checked(value.AsFloat64(), mayBeInfinite: value.IsNonFiniteNumber, mayBeZero: value.AsFloat64() == 0));
 }

@@ -69,14 +69,16 @@ internal sealed class NumericBehavior : TypeBehavior
     {
         value = DatumWidening.To(DatumType.Decimal, value);
         var scale = column.Sql.Scale;
-        return !value.IsLongDecimal && value.AsDecimal() is var number && (scale ?? number.Scale) == number.Scale
-            && StoredScalars.ToSmall(number) is { } small ? small : Padded(StoredScalars.NumericOf(value), scale).ToValue();
+        return value is { IsLongDecimal: false, ExtraZeros: 0 } && value.AsDecimal() is var number
+            && (scale ?? number.Scale) == number.Scale && StoredScalars.ToSmall(number) is { } small
+            ? small
+            : Padded(StoredScalars.NumericOf(value), scale).ToValue();
     }
 
     public override Datum? ToStored(SqlValue value, StoredType column) => StoredScalars.DecimalOf(value);
 
-    public override SqlException CannotStore() =>
-        new(SqlStates.NumericOutOfRange, "a column holds only finite numbers of at most 400 digits");
+    public override SqlException CannotStore(SqlValue value, StoredType column) =>
+        new(SqlStates.NumericOutOfRange, "a column holds only numbers of at most 400 digits");
 
     public override bool HasLimits(SqlType type) => type.HasModifiers;
 

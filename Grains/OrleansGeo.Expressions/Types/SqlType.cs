@@ -23,6 +23,9 @@ internal enum TypeKind
     Interval,
     Jsonb,
 
+    /// <summary>The value is its text.</summary>
+    Json,
+
     /// <summary>The result of pg_typeof.</summary>
     RegType,
 
@@ -84,6 +87,7 @@ internal sealed record SqlType(TypeKind Kind)
     public static readonly SqlType TimestampTz = new(TypeKind.TimestampTz);
     public static readonly SqlType Interval = new(TypeKind.Interval);
     public static readonly SqlType Jsonb = new(TypeKind.Jsonb);
+    public static readonly SqlType Json = new(TypeKind.Json);
     public static readonly SqlType RegType = new(TypeKind.RegType);
     public static readonly SqlType Oid = new(TypeKind.Oid);
     public static readonly SqlType Xid = new(TypeKind.Xid);
@@ -129,6 +133,8 @@ internal sealed record SqlType(TypeKind Kind)
     public bool IsFloat => Kind is TypeKind.Real or TypeKind.Double;
 
     public bool IsString => Kind is TypeKind.Text or TypeKind.VarChar or TypeKind.Char or TypeKind.Name;
+
+    public bool IsJson => Kind is TypeKind.Jsonb or TypeKind.Json;
 
     public bool HasModifiers => Length is not null || Precision is not null || Element is { HasModifiers: true };
 

@@ -76,7 +76,8 @@ internal sealed class TextBehavior(bool isPadded) : StringBehavior
     public override Datum? ToStored(SqlValue value, StoredType column) =>
         DatumText.IsWellFormed(value.AsText) ? Datum.FromString(isPadded ? value.AsText.TrimEnd(' ') : value.AsText) : null;
 
-    public override SqlException CannotStore() => new(SqlStates.InvalidCharacter, "the text has an unpaired surrogate");
+    public override SqlException CannotStore(SqlValue value, StoredType column) =>
+        new(SqlStates.InvalidCharacter, "the text has an unpaired surrogate");
 
     public override bool HasLimits(SqlType type) => true;
 

@@ -75,7 +75,13 @@ internal abstract class TypeBehavior
     public virtual Datum? ToStored(SqlValue value, StoredType column) => Datum.FromString(column.Sql.Format(value));
 
     /// <summary>Returns the error for a value that <see cref="ToStored"/> has refused.</summary>
-    public virtual SqlException CannotStore() => new(SqlStates.LimitExceeded, "a column cannot hold the value");
+    public virtual SqlException CannotStore(SqlValue value, StoredType column) =>
+        new(SqlStates.LimitExceeded, "a column cannot hold the value");
+
+    /// <summary>See <see cref="StoredType.CheckNew"/>.</summary>
+    public virtual void CheckNew(Datum value)
+    {
+    }
 
     /// <summary>Whether <see cref="Assign"/> can change or refuse a value.</summary>
     public virtual bool HasLimits(SqlType type) => false;

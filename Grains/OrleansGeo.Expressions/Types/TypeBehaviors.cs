@@ -42,6 +42,7 @@ internal static class TypeBehaviors
         TypeKind.TimestampTz => new TimestampBehavior(hasZone: true),
         TypeKind.Interval => new IntervalBehavior(),
         TypeKind.Jsonb => new JsonbBehavior(),
+        TypeKind.Json => new JsonBehavior(),
 
         _ => null!,
     };

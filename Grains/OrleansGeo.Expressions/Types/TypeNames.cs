@@ -15,9 +15,9 @@ internal static class TypeNames
         ("character", "bpchar", 1042, 1014), ("bytea", "bytea", 17, 1001), ("uuid", "uuid", 2950, 2951), ("date", "date", 1082, 1182),
         ("time without time zone", "time", 1083, 1183), ("timestamp without time zone", "timestamp", 1114, 1115),
         ("timestamp with time zone", "timestamptz", 1184, 1185), ("interval", "interval", 1186, 1187), ("jsonb", "jsonb", 3802, 3807),
-        ("regtype", "regtype", 2206, 2211), ("oid", "oid", 26, 1028), ("xid", "xid", 28, 1011), ("regclass", "regclass", 2205, 2210),
-        ("regnamespace", "regnamespace", 4089, 4090), ("regproc", "regproc", 24, 1008), ("name", "name", 19, 1003),
-        ("\"char\"", "char", 18, 1002), ("void", "void", 2278, 0),
+        ("json", "json", 114, 199), ("regtype", "regtype", 2206, 2211), ("oid", "oid", 26, 1028), ("xid", "xid", 28, 1011),
+        ("regclass", "regclass", 2205, 2210), ("regnamespace", "regnamespace", 4089, 4090), ("regproc", "regproc", 24, 1008),
+        ("name", "name", 19, 1003), ("\"char\"", "char", 18, 1002), ("void", "void", 2278, 0),
     ];
 
     private static readonly (SqlType Type, string Name, int Oid)[] s_vectors =
@@ -81,7 +81,6 @@ internal static class TypeNames
         {
             "int" => SqlType.Integer,
             "float" => SqlType.Double,
-            "json" => SqlType.Jsonb,
             "decimal" or "dec" => SqlType.Numeric,
             "char varying" or "nchar varying" or "national character varying" or "national char varying" => SqlType.VarChar,
             "char" or "character" or "nchar" or "national character" or "national char" => SqlType.Char with { Length = 1 },

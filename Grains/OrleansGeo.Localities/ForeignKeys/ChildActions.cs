@@ -74,7 +74,8 @@ internal sealed class ChildActions(ForeignKey key, string caller)
         List<StepWrite> writes, FoundChild child, WriteKind kind, ImmutableArray<Datum> rowKey, Datum[] row, int[] positions)
     {
         var values = positions.Select(position => KeyValuePair.Create(_layout.Column(position).Name, row[position]));
-        var error = StepWrite.TryMap(key.Child, new(kind, rowKey, [.. values], Precondition.None), id: [], caller, out var write);
+        var given = new RowWrite(kind, rowKey, [.. values], Precondition.None) { HasCheckedValues = true };
+        var error = StepWrite.TryMap(key.Child, given, id: [], caller, out var write);
         if (error is null)
         {
             writes.Add(write with { Cause = child.Parent.Cause, Replaces = kind == WriteKind.Insert ? _removals[^1].Row.Name : null });

@@ -179,7 +179,7 @@ internal sealed class CatalogReader(GatewayServices core)
         // This node does not know the table's ranges yet either, so refresh its directory before continuing.
         var table = SystemRecords.DecodeTable(bytes, found.Values[1].Version);
         scope.AddTable(table.Info);
-        return await core.RefreshSystemAsync(scope) is { } late ? (null, late) : (table, null);
+        return await core.RefreshSystemAsync(scope) is { } late ? (null, late) : (table.Under(core.View.Version), null);
     }
 
     private async ValueTask<(DatabaseRecord? Database, GeoError? Error)> AskForDatabaseAsync(RequestState scope, string name)

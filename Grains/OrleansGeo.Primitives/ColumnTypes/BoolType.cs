@@ -23,7 +23,7 @@ internal sealed class BoolType() : ColumnType(DatumType.Bool)
 
     internal override void WriteJson(Utf8JsonWriter writer, Datum value) => writer.WriteBooleanValue(value.AsBool());
 
-    internal override bool TryReadJson(JsonElement element, out Datum value, out string why)
+    internal override bool TryReadJson(JsonElement element, ValueForm form, out Datum value, out string why)
     {
         var isBool = element.ValueKind is JsonValueKind.True or JsonValueKind.False;
         (value, why) = isBool ? (Datum.FromBool(element.GetBoolean()), "") : (default, Unexpected(element));

@@ -53,9 +53,10 @@ public abstract class ColumnType
 
     internal abstract bool TryParse(ReadOnlySpan<char> text, out Datum value);
 
-    internal virtual bool TryParse(ReadOnlySpan<char> text, out Datum value, out string why)
+    internal virtual bool TryParse(ReadOnlySpan<char> text, ValueForm form, out Datum value, out string why)
     {
         var isRead = TryParse(text, out value);
+        value = form == ValueForm.Canonical ? value.WithoutScaledForm() : value;
         why = isRead ? "" : $"expected {Expected}, got {DatumText.Quote(text)}";
         return isRead;
     }
@@ -63,16 +64,16 @@ public abstract class ColumnType
     internal virtual void WriteJson(Utf8JsonWriter writer, Datum value) => writer.WriteStringValue(Format(value));
 
     /// <summary>Reads an element that is not null.</summary>
-    internal virtual bool TryReadJson(JsonElement element, out Datum value, out string why)
+    internal virtual bool TryReadJson(JsonElement element, ValueForm form, out Datum value, out string why)
     {
         if (element.ValueKind == JsonValueKind.Number && IsNumber)
         {
-            return TryParse(element.GetRawText(), out value, out why);
+            return TryParse(element.GetRawText(), form, out value, out why);
         }
 
         if (element.ValueKind == JsonValueKind.String && DatumJson.TryGetString(element, out var text))
         {
-            return TryParse(text, out value, out why);
+            return TryParse(text, form, out value, out why);
         }
 
         value = default;

@@ -12,44 +12,63 @@ internal sealed class DecimalType() : ColumnType(DatumType.Decimal)
     // In a row, this takes the place of the scale, and the text of the number follows.
     private const byte LongHead = 0x7F;
 
+    // In a key, these take the place of the exponent. They are beyond the first bytes of all exponents.
+    private const byte MinusInfinityByte = 0x01;
+    private const byte InfinityByte = 0xF0;
+    private const byte NaNByte = 0xF1;
+
     public override string Expected => "a decimal, like 12.50, of at most 28 digits, or 400 in a column with a sqlType";
 
     internal override (byte First, byte Last) KeyTags => (TagZero - 1, TagZero + 1);
 
     public override bool IsNumber => true;
 
-    internal override int Compare(Datum a, Datum b) =>
-        a.IsLongDecimal || b.IsLongDecimal ? NumberOf(a).CompareTo(NumberOf(b)) : a.AsDecimal().CompareTo(b.AsDecimal());
+    internal override int Compare(Datum a, Datum b)
+    {
+        if (!a.IsLongDecimal && !b.IsLongDecimal)
+        {
+            return a.AsDecimal().CompareTo(b.AsDecimal());
+        }
 
-    internal override string Format(Datum value) => value.LongDecimalText ?? value.AsDecimal().ToString(CultureInfo.InvariantCulture);
+        var (left, right) = (NonFiniteText.RankOf(a.LongDecimalText), NonFiniteText.RankOf(b.LongDecimalText));
+        return left != 0 || right != 0 ? left.CompareTo(right) : NumberOf(a).CompareTo(NumberOf(b));
+    }
+
+    internal override string Format(Datum value)
+    {
+        var text = value.LongDecimalText ?? value.AsDecimal().ToString(CultureInfo.InvariantCulture);
+        return value.ExtraZeros == 0 ? text : text + (text.Contains('.') ? "" : ".") + new string('0', value.ExtraZeros);
+    }
 
     internal override bool TryParse(ReadOnlySpan<char> text, out Datum value)
     {
-        value = default;
         if (!DatumNumber.TryParse(text, out var exact))
         {
-            return false;
+            value = NonFiniteText.Find(text) is { } name ? Datum.FromLongDecimal(name) : default;
+            return !value.IsNull;
         }
 
+        var scale = text.ContainsAny('e', 'E') ? 0 : Math.Min(DatumNumber.ScaleOf(text), DigitsMax - Math.Max(0, exact.Exponent));
         if (!exact.TryToDecimal(out var number))
         {
-            value = LongOf(exact, scale: text.Contains('.') && !text.ContainsAny('e', 'E') ? text.Length - text.IndexOf('.') - 1 : 0);
+            value = LongOf(exact, scale);
             return !value.IsNull;
         }
 
         // decimal.Parse keeps trailing zeros but rounds numbers that do not fit. A stored amount must equal the given one.
         const NumberStyles Styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint;
         var isSame = decimal.TryParse(text, Styles, CultureInfo.InvariantCulture, out var written) && written == number;
-        value = Datum.FromDecimal(isSame ? written : number);
+        number = isSame ? written : number;
+        value = Datum.FromDecimal(number).WithExtraZeros(scale - number.Scale);
         return true;
     }
 
     internal override void WriteValue(CodecWriter output, Datum value)
     {
-        if (value.LongDecimalText is { } text)
+        if (value.IsLongDecimal || value.ExtraZeros > 0)
         {
             output.WriteByte(LongHead);
-            output.WriteString(text);
+            output.WriteString(Format(value));
             return;
         }
 
@@ -66,7 +85,7 @@ internal sealed class DecimalType() : ColumnType(DatumType.Decimal)
         if (head == LongHead)
         {
             var text = input.ReadString();
-            return TryParse(text, out var value) && value.LongDecimalText == text
+            return TryParse(text, out var value) && (value.IsLongDecimal || value.ExtraZeros > 0) && Format(value) == text
                 ? value : throw new CodecException("a long decimal of a row is not in canonical form");
         }
 
@@ -88,10 +107,40 @@ internal sealed class DecimalType() : ColumnType(DatumType.Decimal)
         input.ReadUInt64();
     }
 
-    internal override void EncodeKey(CodecWriter output, Datum value) => NumberKeys.Encode(output, TagZero, NumberOf(value));
+    internal override void EncodeKey(CodecWriter output, Datum value)
+    {
+        switch (value.LongDecimalText)
+        {
+            case NonFiniteText.MinusInfinity:
+                output.WriteRaw([TagZero - 1, MinusInfinityByte]);
+                break;
+            case NonFiniteText.Infinity:
+                output.WriteRaw([TagZero + 1, InfinityByte]);
+                break;
+            case NonFiniteText.NaN:
+                output.WriteRaw([TagZero + 1, NaNByte]);
+                break;
+            default:
+                NumberKeys.Encode(output, TagZero, NumberOf(value));
+                break;
+        }
+    }
 
     internal override Datum DecodeKey(ref ReadOnlySpan<byte> source, byte tag)
     {
+        var name = (tag - TagZero, source.IsEmpty ? 0 : source[0]) switch
+        {
+            (-1, MinusInfinityByte) => NonFiniteText.MinusInfinity,
+            (1, InfinityByte) => NonFiniteText.Infinity,
+            (1, NaNByte) => NonFiniteText.NaN,
+            _ => null,
+        };
+        if (name is not null)
+        {
+            source = source[1..];
+            return Datum.FromLongDecimal(name);
+        }
+
         var number = NumberKeys.Decode(ref source, tag - TagZero);
         return number.TryToDecimal(out var small) ? Datum.FromDecimal(small)
             : LongOf(number, scale: 0) is { IsNull: false } value ? value
@@ -101,18 +150,8 @@ internal sealed class DecimalType() : ColumnType(DatumType.Decimal)
     private static DatumNumber NumberOf(Datum value) => value.LongDecimalText is { } text && DatumNumber.TryParse(text, out var number)
         ? number : DatumNumber.FromDecimal(value.AsDecimal());
 
-    // Adds trailing zeros up to a scale, as far as there is room. Returns null if the number has too many digits without them.
-    private static Datum LongOf(DatumNumber number, int scale)
-    {
-        var (whole, fraction) = (Math.Max(0, number.Exponent), Math.Max(0, number.Digits.Length - number.Exponent));
-        if (whole + fraction > DigitsMax)
-        {
-            return Datum.Null;
-        }
-
-        scale = Math.Clamp(scale, fraction, DigitsMax - whole);
-        var digits = (new string('0', Math.Max(0, -number.Exponent)) + number.Digits).PadRight(whole + scale, '0');
-        return Datum.FromLongDecimal(
-            $"{(number.IsNegative ? "-" : "")}{(whole > 0 ? digits[..whole] : "0")}{(scale > 0 ? "." : "")}{digits[whole..]}");
-    }
+    // Adds trailing zeros up to a scale. Returns null if the number has too many digits without them.
+    private static Datum LongOf(DatumNumber number, int scale) => Math.Max(0, number.Exponent) + number.Scale > DigitsMax
+        ? Datum.Null
+        : Datum.FromLongDecimal(number.ToPlainText(Math.Max(scale, number.Scale)));
 }

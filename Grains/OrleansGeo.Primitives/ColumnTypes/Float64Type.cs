@@ -5,7 +5,7 @@ using static OrleansGeo.Primitives.KeyBytes;
 
 namespace OrleansGeo.Primitives;
 
-/// <summary>A finite double. In keys it is eight bytes with the sign bit flipped, or with all bits flipped if it is negative.</summary>
+/// <summary>A double. In keys it is eight bytes with the sign bit flipped, or with all bits flipped if it is negative.</summary>
 internal sealed class Float64Type() : ColumnType(DatumType.Float64)
 {
     private const byte Tag = 0x34;
@@ -16,33 +16,41 @@ internal sealed class Float64Type() : ColumnType(DatumType.Float64)
 
     public override bool IsNumber => true;
 
-    internal override int Compare(Datum a, Datum b) => a.AsFloat64().CompareTo(b.AsFloat64());
+    // In .NET, NaN is below all other values.
+    internal override int Compare(Datum a, Datum b) => (-b.AsFloat64()).CompareTo(-a.AsFloat64());
 
     internal override string Format(Datum value) => value.AsFloat64().ToString(CultureInfo.InvariantCulture);
 
     internal override bool TryParse(ReadOnlySpan<char> text, out Datum value)
     {
         const NumberStyles Styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
-        var read = double.TryParse(text, Styles, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number);
-        value = read ? Datum.FromFloat64(number) : default;
+        var read = double.TryParse(text, Styles, CultureInfo.InvariantCulture, out var number)
+            && (double.IsFinite(number) || NonFiniteText.Find(text) is not null);
+        value = read ? Datum.FromAnyFloat64(number) : default;
         return read;
     }
 
-    internal override void WriteJson(Utf8JsonWriter writer, Datum value) => writer.WriteNumberValue(value.AsFloat64());
+    internal override void WriteJson(Utf8JsonWriter writer, Datum value)
+    {
+        if (value.IsNonFiniteNumber)
+        {
+            writer.WriteStringValue(Format(value));
+        }
+        else
+        {
+            writer.WriteNumberValue(value.AsFloat64());
+        }
+    }
 
     internal override void WriteValue(CodecWriter output, Datum value) => output.WriteDouble(value.AsFloat64());
 
-    internal override Datum ReadValue(ref CodecReader input)
-    {
-        var value = input.ReadDouble();
-        return double.IsFinite(value) ? Datum.FromFloat64(value) : throw new CodecException("a float64 of a row is not finite");
-    }
+    internal override Datum ReadValue(ref CodecReader input) => Checked(input.ReadDouble());
 
     internal override void SkipValue(ref CodecReader input) => input.ReadFixed64();
 
     internal override void EncodeKey(CodecWriter output, Datum value)
     {
-        var bits = BitConverter.DoubleToUInt64Bits(value.AsFloat64());
+        var bits = BitConverter.DoubleToUInt64Bits(value.AsKey().AsFloat64());
         output.WriteByte(Tag);
         output.WriteFixed64((bits >> 63) != 0 ? ~bits : bits | (1UL << 63));
     }
@@ -50,9 +58,11 @@ internal sealed class Float64Type() : ColumnType(DatumType.Float64)
     internal override Datum DecodeKey(ref ReadOnlySpan<byte> source, byte tag)
     {
         var sortable = BinaryPrimitives.ReadUInt64BigEndian(Take(ref source, 8));
-        var value = BitConverter.UInt64BitsToDouble((sortable >> 63) != 0 ? sortable ^ (1UL << 63) : ~sortable);
-        return double.IsFinite(value) && !(value == 0 && double.IsNegative(value))
-            ? Datum.FromFloat64(value)
-            : throw new CodecException("a float64 in a key is minus zero or not finite");
+        var value = Checked(BitConverter.UInt64BitsToDouble((sortable >> 63) != 0 ? sortable ^ (1UL << 63) : ~sortable));
+        return value.IsChangedByKey ? throw new CodecException("a float64 in a key is minus zero") : value;
     }
+
+    private static Datum Checked(double number) =>
+        Datum.FromAnyFloat64(number) is var value && value.Numbers.Number == BitConverter.DoubleToInt64Bits(number)
+            ? value : throw new CodecException("a float64 is a NaN that is not in canonical form");
 }

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace OrleansGeo.Primitives;
 
-/// <summary>A JSON value in its canonical text. For keys, see <see cref="JsonKeys"/>.</summary>
+/// <summary>A JSON value as a text. For keys, see <see cref="JsonKeys"/>.</summary>
 internal sealed class JsonType() : ColumnType(DatumType.Json)
 {
     private static readonly UTF8Encoding s_strictUtf8 = new(false, true);
@@ -16,9 +16,9 @@ internal sealed class JsonType() : ColumnType(DatumType.Json)
 
     internal override string Format(Datum value) => value.AsJson();
 
-    internal override bool TryParse(ReadOnlySpan<char> text, out Datum value) => TryParse(text, out value, out _);
+    internal override bool TryParse(ReadOnlySpan<char> text, out Datum value) => TryParse(text, ValueForm.Canonical, out value, out _);
 
-    internal override bool TryParse(ReadOnlySpan<char> text, out Datum value, out string why)
+    internal override bool TryParse(ReadOnlySpan<char> text, ValueForm form, out Datum value, out string why)
     {
         value = default;
         if (!DatumText.IsWellFormed(text))
@@ -29,8 +29,13 @@ internal sealed class JsonType() : ColumnType(DatumType.Json)
 
         try
         {
-            using var document = JsonDocument.Parse(text.ToString());
-            return DatumJson.TryRead(DatumType.Json, document.RootElement, out value, out why);
+            var whole = text.ToString();
+            using var document = JsonDocument.Parse(whole);
+            var isRead = DatumJson.TryRead(DatumType.Json, document.RootElement, form, out value, out why);
+
+            // The element lacks the white space around it.
+            value = form == ValueForm.Verbatim && !value.IsNull ? Datum.FromJson(whole) : value;
+            return isRead;
         }
         catch (JsonException)
         {
@@ -39,11 +44,13 @@ internal sealed class JsonType() : ColumnType(DatumType.Json)
         }
     }
 
-    internal override void WriteJson(Utf8JsonWriter writer, Datum value) => writer.WriteRawValue(value.AsJson(), skipInputValidation: true);
+    // Files and feeds have one row on each line. In JSON, a line break can only be white space.
+    internal override void WriteJson(Utf8JsonWriter writer, Datum value) =>
+        writer.WriteRawValue(value.AsJson().Replace('\n', ' ').Replace('\r', ' '), skipInputValidation: true);
 
-    internal override bool TryReadJson(JsonElement element, out Datum value, out string why)
+    internal override bool TryReadJson(JsonElement element, ValueForm form, out Datum value, out string why)
     {
-        value = DatumJson.TryCanonicalise(element, out var text, out why) ? Datum.FromJson(text) : default;
+        value = DatumJson.TryGetText(element, form, out var text, out why) ? Datum.FromJson(text) : default;
         return !value.IsNull;
     }
 

@@ -22,7 +22,7 @@ internal sealed record ColumnSource(int Id, int KeyPosition, Datum Missing)
         return layout.Regions is { } regions && position == regions.Position && (index is not null || !regions.IsInKey)
             ? new(0, -1, Datum.FromString(regions.PartitionOf(stored).Region))
             : index is not null ? new(id, inKey, Datum.Null)
-            : inKey >= 0 ? new(0, inKey, Datum.Null)
+            : inKey >= 0 ? new(layout.SpelledKeyPositions.Contains(position) ? id : 0, inKey, Datum.Null)
             : new(id, -1, layout.Missing(position));
     }
 }

@@ -17,10 +17,10 @@ internal static class DeclaredComparison
         }
 
         // JSON has the equality of these values, and the order of their parts.
-        var isLikeJson = column.Sql is { Kind: TypeKind.Jsonb }
+        var isLikeJson = column.Sql is { IsJson: true }
             or { Element: { IsInteger: true } or { Kind: TypeKind.Text or TypeKind.VarChar or TypeKind.Boolean } };
         var ordersWhole = comparison is { Path.IsEmpty: true, Operator: not (ScanOperator.Equal or ScanOperator.NotEqual) };
-        var hasSqlOrder = column.Sql.Kind is TypeKind.Interval or TypeKind.Array or TypeKind.Jsonb;
+        var hasSqlOrder = column.Sql.Kind is TypeKind.Interval or TypeKind.Array or TypeKind.Jsonb or TypeKind.Json;
         return hasSqlOrder && (ordersWhole || !isLikeJson) ? column.Sql.WithoutModifiers : null;
     }
 

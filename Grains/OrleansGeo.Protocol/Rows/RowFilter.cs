@@ -136,7 +136,7 @@ internal sealed class RowFilter
             : literal.IsNull ? null
             : !DatumText.TryParse(type, literal.AsJson(), out var canonical, out var why) ? $"the value for {name}: {why}"
             : canonical.IsNull ? $"a value in {name} cannot be compared with null; test whether it is null"
-            : canonical != literal ? $"the value for {name} must be canonical JSON: {DatumText.Quote(canonical.AsJson())}"
+            : canonical.AsJson() != literal.AsJson() ? $"the value for {name} must be canonical JSON: {DatumText.Quote(canonical.AsJson())}"
             : null;
     }
 }

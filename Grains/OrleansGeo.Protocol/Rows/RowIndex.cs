@@ -1,3 +1,5 @@
+using OrleansGeo.Expressions;
+
 namespace OrleansGeo.Protocol;
 
 /// <summary>The entry of a row in an index.</summary>
@@ -35,7 +37,7 @@ internal sealed class RowIndex
     private readonly int[] _columns;
     private readonly bool[] _isFolded;
     private readonly int[] _restOfKey;
-    private readonly int[] _decimals;
+    private readonly int[] _spelled;
     private readonly int[] _values;
     private readonly int[] _valueIds;
     private readonly bool[] _contains;
@@ -49,11 +51,12 @@ internal sealed class RowIndex
         _restOfKey = [.. layout.KeyPositions.Except(exact)];
         var storing = spec.Storing.Select(layout.PositionOf);
 
-        // Keys drop the trailing zeros of decimals. So the value contains those decimals of the row that end in zeros.
-        _decimals = [.. _columns.Except(layout.KeyPositions).Where(position => layout.Column(position).Type == DatumType.Decimal)];
+        // Keys drop the spelling of values, such as trailing zeros. So the value of the entry contains those that its key changes.
+        var spelledKey = layout.SpelledKeyPositions.Where(position => !spec.Unique || exact.Contains(position));
+        _spelled = [.. _columns.Except(layout.KeyPositions).Where(position => KeepsSpelling(layout.Types[position])), .. spelledKey];
 
         // Ids ascend with positions, as the row codec requires.
-        _values = [.. (spec.Unique ? _restOfKey.Concat(storing) : storing).Union(_decimals).Order()];
+        _values = [.. (spec.Unique ? _restOfKey.Concat(storing) : storing).Union(_spelled).Order()];
         _valueIds = [.. _values.Select(position => layout.Table.ColumnIds[position])];
         _contains = new bool[layout.Table.Spec.Columns.Length];
         foreach (var position in exact.Concat(_restOfKey).Concat(_values))
@@ -101,7 +104,7 @@ internal sealed class RowIndex
         for (var i = 0; i < values.Length; i++)
         {
             var value = row[_values[i]];
-            var isInKey = !value.HasTrailingZeros && Array.IndexOf(_decimals, _values[i]) >= 0;
+            var isInKey = Array.IndexOf(_spelled, _values[i]) >= 0 && !value.IsChangedByKey;
             values[i] = new(_valueIds[i], isInKey ? Datum.Null : value);
         }
 
@@ -227,6 +230,9 @@ internal sealed class RowIndex
         prefix = TableKeys.Row(_layout.Table.Id, State.Id, [.. widened.Select(InKey)]);
         return RowMapper.CheckSize(prefix, field);
     }
+
+    private static bool KeepsSpelling(StoredType type) =>
+        type is { Storage: DatumType.Decimal } or { IsDeclared: true, HasSpellings: true };
 
     private Datum InKey(Datum value, int column) =>
         _isFolded[column] && !value.IsNull ? Datum.FromString(CaseFolding.Fold(value.AsString())) : value;

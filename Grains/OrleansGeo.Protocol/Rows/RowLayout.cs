@@ -15,6 +15,7 @@ internal sealed class RowLayout
     private readonly ColumnHistory?[] _histories;
     private readonly (string Name, int Position)[] _formerNames;
     private readonly int[] _widened;
+    private readonly int[] _spelledKeyIds;
 
     private RowLayout(TableInfo table)
     {
@@ -25,7 +26,7 @@ internal sealed class RowLayout
             _positions.Add(columns[i].Name, i);
         }
 
-        Types = [.. columns.Select(TypeOf)];
+        Types = [.. columns.Select(column => TypeOf(column) with { HasOlderReaders = table.HasOlderReaders })];
         var all = Enumerable.Range(0, columns.Length);
         _histories = [.. all.Select(table.HistoryOf)];
         _widened = [.. all.Where(position => _histories[position]?.FormerType is not null)];
@@ -45,6 +46,8 @@ internal sealed class RowLayout
         Invariant.Holds(all.All(position => position == 0 || table.ColumnIds[position] > table.ColumnIds[position - 1]));
         ValuePositions = [.. all.Where(position => Array.IndexOf(KeyPositions, position) < 0 && position != Regions?.Position)];
         ValueIds = [.. ValuePositions.Select(position => table.ColumnIds[position])];
+        SpelledKeyPositions = [.. KeyPositions.Where(position => Types[position] is { IsDeclared: true, HasSpellings: true }).Order()];
+        _spelledKeyIds = [.. SpelledKeyPositions.Select(position => table.ColumnIds[position])];
         _missing = [.. ValuePositions.Select(Missing)];
         _missing = Array.TrueForAll(_missing, static value => value.IsNull) ? [] : _missing;
         Indexes = [.. table.Spec.Indexes.Zip(table.IndexStates, (spec, state) => new RowIndex(this, spec, state))];
@@ -59,6 +62,11 @@ internal sealed class RowLayout
 
     /// <summary>Positions of the key columns in the table, in the key's order.</summary>
     public int[] KeyPositions { get; }
+
+    /// <summary>
+    /// Positions of the key columns that keep their spelling, ascending. A key has 1.5 for 1.50, so a row stores such a value again.
+    /// </summary>
+    public int[] SpelledKeyPositions { get; }
 
     /// <summary>Maps rows to partitions; null unless the table is regional by row.</summary>
     public RowRegions? Regions { get; }
@@ -100,9 +108,10 @@ internal sealed class RowLayout
     /// <summary>True when a request may give values of a type for a column: of its own type, or of that before it was widened.</summary>
     public bool Accepts(int position, DatumType type) => type == Column(position).Type || type == _histories[position]?.FormerType;
 
-    /// <summary>Returns the error for a long decimal or an infinity in a request, unless its column has a declared type.</summary>
-    public GeoError? CheckDeclared(int position, Datum value, string field) =>
-        Types[position].Allows(value) ? null : WrongValue(Column(position).Name, DatumText.WhyUndeclaredRefuses(value), field);
+    /// <summary>Returns the error for a long decimal, NaN or an infinity in a request, unless its column can hold it.</summary>
+    public GeoError? CheckDeclared(int position, Datum value, string field) => Types[position].Allows(value) ? null : new(
+        GeoErrorKind.Unprocessable, Types[position].IsDeclared ? "upgrade-needed" : "wrong-type",
+        $"the value for {Column(position).Name}: {Types[position].WhyRefuses(value)}", field);
 
     /// <summary>Does the same for a value that rows are compared with. It must be a value of the declared type.</summary>
     public GeoError? CheckBound(int position, Datum value, string field)
@@ -128,13 +137,27 @@ internal sealed class RowLayout
         for (var i = 0; i < Math.Min(key.Length, KeyPositions.Length); i++)
         {
             var stored = Types[KeyPositions[i]].AsStored(key[i]);
-            if (stored.HasTrailingZeros || stored != key[i])
+            if (stored.IsChangedByKey || stored != key[i])
             {
-                key = key.SetItem(i, stored.WithoutTrailingZeros());
+                key = key.SetItem(i, stored.AsKey());
             }
         }
 
         return key;
+    }
+
+    /// <summary>Returns the error for a new value that the declared type of its column refuses.</summary>
+    public GeoError? CheckNew(int position, Datum value)
+    {
+        try
+        {
+            Types[position].CheckNew(value);
+            return null;
+        }
+        catch (SqlException error)
+        {
+            return new RowViolation(error.State, Column(position).Name, null) { Message = error.Message }.ToError(Table);
+        }
     }
 
     /// <summary>True when a null may be written to a column.</summary>
@@ -206,6 +229,12 @@ internal sealed class RowLayout
         for (var i = 0; i < stored.Length; i++)
         {
             row[ValuePositions[i]] = stored[i];
+        }
+
+        var spelled = _spelledKeyIds.Length == 0 ? [] : RowCodec.DecodeColumns(value, _spelledKeyIds);
+        for (var i = 0; i < spelled.Length; i++)
+        {
+            row[SpelledKeyPositions[i]] = spelled[i].IsNull ? row[SpelledKeyPositions[i]] : spelled[i];
         }
 
         foreach (var position in _widened)

@@ -56,7 +56,7 @@ internal static class RowMapper
                 error = TrySum(layout, values, given, out bytes);
                 break;
             case WriteKind.Put or WriteKind.Insert:
-                error = TryValue(layout, values, given, requestId, out bytes);
+                error = TryValue(layout, write, values, given, requestId, out bytes);
                 break;
             default:
                 return new(GeoErrorKind.Invalid, "unknown-write", "a write must be a put, insert, merge, delete or increment", "kind");
@@ -73,7 +73,7 @@ internal static class RowMapper
         ConstraintFacts.NullIn(table, column, NullNotAllowed, $"the column {column} must not be null");
 
     /// <summary>True if a merge combines this value with the stored one, instead of replacing it.</summary>
-    public static bool IsJsonPatch(Datum value) => value.Type == DatumType.Json && value.AsJson().StartsWith('{');
+    public static bool IsJsonPatch(Datum value) => value.Type == DatumType.Json && value.AsJson().AsSpan().TrimStart().StartsWith('{');
 
     /// <summary>Converts a key to its stored form. Returns null when the key is valid.</summary>
     public static GeoError? TryKey(TableInfo table, ImmutableArray<Datum> key, out Key rowKey)
@@ -246,7 +246,7 @@ internal static class RowMapper
             }
 
             given[position] = true;
-            values[position] = widened;
+            values[position] = layout.Types[position].InForm(widened);
             var inKey = Array.IndexOf(layout.KeyPositions, position);
             if (inKey >= 0 && layout.Types[position].AsStored(value) != key[inKey])
             {
@@ -258,9 +258,9 @@ internal static class RowMapper
                 return value.IsNull ? NullError(layout.Table, name) : WrongType(column, value);
             }
 
-            if (layout.CheckDeclared(position, value, name) is { } undeclared)
+            if ((layout.CheckDeclared(position, value, name) ?? CheckNew(layout, write, position, value)) is { } refused)
             {
-                return undeclared;
+                return refused;
             }
 
             if (write.Kind == WriteKind.Delete && inKey < 0)
@@ -272,12 +272,28 @@ internal static class RowMapper
         for (var i = 0; i < key.Length; i++)
         {
             values[layout.KeyPositions[i]] = key[i];
+            if (write.Kind is WriteKind.Put or WriteKind.Insert && CheckNew(layout, write, layout.KeyPositions[i], key[i]) is { } refused)
+            {
+                return refused;
+            }
         }
 
         return null;
     }
 
-    private static GeoError? TryValue(RowLayout layout, Datum[] values, bool[] given, ReadOnlySpan<byte> requestId, out byte[] bytes)
+    private static GeoError? CheckNew(RowLayout layout, RowWrite write, int position, Datum value) =>
+        write.HasCheckedValues ? null : layout.CheckNew(position, value);
+
+    private static ColumnValue[] WithSpelledKey(RowLayout layout, ImmutableArray<Datum> key, ColumnValue[] stored)
+    {
+        var spelled = layout.SpelledKeyPositions
+            .Select(position => new ColumnValue(layout.Table.ColumnIds[position], key[Array.IndexOf(layout.KeyPositions, position)]))
+            .Where(static column => column.Value.IsChangedByKey);
+        return [.. stored.Concat(spelled).OrderBy(static column => column.ColumnId)];
+    }
+
+    private static GeoError? TryValue(
+        RowLayout layout, RowWrite write, Datum[] values, bool[] given, ReadOnlySpan<byte> requestId, out byte[] bytes)
     {
         bytes = [];
         foreach (var position in layout.ValuePositions)
@@ -304,7 +320,8 @@ internal static class RowMapper
             stored[i] = new(layout.ValueIds[i], value, KeepsNull: value.IsNull && !layout.Missing(position).IsNull);
         }
 
-        bytes = RowCodec.Encode(stored);
+        var keepsKey = layout.SpelledKeyPositions.Length > 0 && !layout.Table.HasOlderReaders;
+        bytes = RowCodec.Encode(keepsKey ? WithSpelledKey(layout, write.Key, stored) : stored);
         return null;
     }
 
@@ -330,7 +347,10 @@ internal static class RowMapper
             var action = isMerge ? PatchAction.MergeJson
                 : !value.IsNull ? PatchAction.Set
                 : missing.IsNull ? PatchAction.Clear : PatchAction.StoreNull;
-            patches.Add(new(layout.ValueIds[i], action, value, isMerge ? missing : Datum.Null));
+            patches.Add(new(layout.ValueIds[i], action, value, isMerge ? missing : Datum.Null)
+            {
+                Form = isMerge ? layout.Types[position].Form : ValueForm.Canonical,
+            });
         }
 
         bytes = RowPatch.Encode(CollectionsMarshal.AsSpan(patches));

@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
-using System.Text.Json;
 using OrleansGeo.Expressions;
 
 namespace OrleansGeo.Protocol;
@@ -39,6 +37,9 @@ internal readonly record struct ColumnPatch(int ColumnId, PatchAction Action, Da
 
     /// <summary>Whether the sum of <see cref="PatchAction.Add"/> may be a long decimal, because its column has a declared type.</summary>
     public bool AllowsLongSum { get; init; }
+
+    /// <summary>The form of the result of <see cref="PatchAction.MergeJson"/>.</summary>
+    public ValueForm Form { get; init; }
 }
 
 /// <summary>
@@ -58,15 +59,16 @@ internal static class RowPatch
     // Adds whether a sum may be a long decimal. It needs a declared type too.
     private const byte WithLongSums = 4;
 
+    // Adds the form of merged JSON. Only from cluster version 3 does a column have another form than the canonical one.
+    private const byte WithForms = 5;
+
     /// <summary>Encodes a patch. The column ids must be strictly ascending.</summary>
     public static byte[] Encode(ReadOnlySpan<ColumnPatch> columns)
     {
         var version = Version;
         foreach (var column in columns)
         {
-            var isNew = column.Action == PatchAction.StoreNull || (column.Action == PatchAction.MergeJson && !column.Missing.IsNull);
-            version = Math.Max(
-                version, column.AllowsLongSum ? WithLongSums : !column.SumMax.IsNull ? WithBounds : isNew ? WithAddedDefaults : Version);
+            version = Math.Max(version, VersionOf(column));
         }
 
         var output = new CodecWriter(64);
@@ -102,6 +104,10 @@ internal static class RowPatch
             else if (action == PatchAction.MergeJson && version >= WithAddedDefaults)
             {
                 output.WriteDatum(missing);
+                if (version >= WithForms)
+                {
+                    output.WriteByte((byte)column.Form);
+                }
             }
         }
 
@@ -112,7 +118,7 @@ internal static class RowPatch
     public static ColumnPatch[] Decode(ReadOnlySpan<byte> patch)
     {
         var input = new CodecReader(patch);
-        var version = input.ReadVersion("a row patch", WithLongSums);
+        var version = input.ReadVersion("a row patch", WithForms);
         var columns = new ColumnPatch[input.ReadCount()];
         var previous = -1;
         for (var i = 0; i < columns.Length; i++)
@@ -142,6 +148,7 @@ internal static class RowPatch
             {
                 SumMax = hasBound ? RowCodec.ReadValue(ref input) : Datum.Null,
                 AllowsLongSum = action == PatchAction.Add && version >= WithLongSums && input.ReadBool(),
+                Form = action == PatchAction.MergeJson && version >= WithForms ? input.ReadEnum<ValueForm>("form") : ValueForm.Canonical,
             };
             previous = id;
         }
@@ -201,12 +208,21 @@ internal static class RowPatch
         sum = a.Type switch
         {
             DatumType.Int64 => (Int128)a.AsInt64() + b.AsInt64() is var all && all == (long)all ? Datum.FromInt64((long)all) : default,
-            DatumType.Float64 => a.AsFloat64() + b.AsFloat64() is var real && double.IsFinite(real) ? Datum.FromFloat64(real) : default,
+            DatumType.Float64 => Datum.FromAnyFloat64(a.AsFloat64() + b.AsFloat64()),
             _ => StoredScalars.DecimalOf(NumericArithmetic.Add(StoredScalars.NumericOf(a), StoredScalars.NumericOf(b)).ToValue())
-                ?? default,
+                ?.WithoutScaledForm() ?? default,
         };
-        return !sum.IsNull && (allowsLong || !sum.IsLongDecimal);
+        return sum.IsNonFiniteNumber ? a.IsNonFiniteNumber || b.IsNonFiniteNumber : !sum.IsNull && (allowsLong || !sum.IsLongDecimal);
     }
+
+    private static byte VersionOf(ColumnPatch column) => column switch
+    {
+        { Form: not ValueForm.Canonical } => WithForms,
+        { AllowsLongSum: true } => WithLongSums,
+        { SumMax.IsNull: false } => WithBounds,
+        { Action: PatchAction.StoreNull } or { Action: PatchAction.MergeJson, Missing.IsNull: false } => WithAddedDefaults,
+        _ => Version,
+    };
 
     private static bool TryChange(ColumnPatch change, Datum before, out Datum after)
     {
@@ -219,7 +235,8 @@ internal static class RowPatch
                 after = Datum.Null;
                 return true;
             case PatchAction.MergeJson:
-                after = Datum.FromJson(MergeJson(before.Type == DatumType.Json ? before.AsJson() : "null", change.Value.AsJson()));
+                var target = before.Type == DatumType.Json ? before.AsJson() : "null";
+                after = Datum.FromJson(JsonMerge.Apply(target, change.Value.AsJson(), change.Form));
                 return true;
             default:
                 var number = DatumWidening.To(change.Value.Type, OrZero(before, change.Value.Type));
@@ -228,59 +245,5 @@ internal static class RowPatch
                     ? TryAdd(number, summand, out after, change.AllowsLongSum) && SumBounds.Holds(after, change.SumMax)
                     : throw new CodecException("a row patch adds to a column of another type");
         }
-    }
-
-    /// <summary>Merges a patch into a target by RFC 7396. Both, and the result, are canonical text.</summary>
-    public static string MergeJson(string target, string patch)
-    {
-        using var targetDocument = JsonDocument.Parse(target);
-        using var patchDocument = JsonDocument.Parse(patch);
-        var output = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(output, new JsonWriterOptions { MaxDepth = DatumJson.DepthMax, SkipValidation = true }))
-        {
-            Merge(writer, targetDocument.RootElement, patchDocument.RootElement);
-        }
-
-        using var merged = JsonDocument.Parse(output.WrittenMemory);
-        return DatumJson.Canonicalise(merged.RootElement);
-    }
-
-    private static void Merge(Utf8JsonWriter writer, JsonElement? target, JsonElement patch)
-    {
-        if (patch.ValueKind != JsonValueKind.Object)
-        {
-            patch.WriteTo(writer);
-            return;
-        }
-
-        // Members of canonical text are sorted by name, so one pass over both finds the pairs.
-        writer.WriteStartObject();
-        using var old = target is { ValueKind: JsonValueKind.Object } value ? value.EnumerateObject() : default;
-        var hasOld = old.MoveNext();
-        foreach (var change in patch.EnumerateObject())
-        {
-            var order = -1;
-            while (hasOld && (order = DatumText.CompareCodePoints(old.Current.Name, change.Name)) < 0)
-            {
-                old.Current.WriteTo(writer);
-                hasOld = old.MoveNext();
-            }
-
-            JsonElement? before = hasOld && order == 0 ? old.Current.Value : null;
-            hasOld = before is null ? hasOld : old.MoveNext();
-            if (change.Value.ValueKind != JsonValueKind.Null)
-            {
-                writer.WritePropertyName(change.Name);
-                Merge(writer, before, change.Value);
-            }
-        }
-
-        while (hasOld)
-        {
-            old.Current.WriteTo(writer);
-            hasOld = old.MoveNext();
-        }
-
-        writer.WriteEndObject();
     }
 }

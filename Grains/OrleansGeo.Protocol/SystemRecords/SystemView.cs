@@ -26,7 +26,13 @@ internal sealed record NodeLifecycleRecord(NodeLifecycleAction Action, Incarnati
 internal sealed record DatabaseRecord(long Id, DatabaseSpec Spec, HlcTimestamp Version);
 
 /// <summary>A table with the version of its record, for conditional changes.</summary>
-internal sealed record TableRecord(TableInfo Info, HlcTimestamp Version);
+internal sealed record TableRecord(TableInfo Info, HlcTimestamp Version)
+{
+    /// <summary>Returns the table with the limits that a cluster version sets for its values.</summary>
+    public TableRecord Under(ClusterVersion cluster) => (cluster < ClusterVersion.Third) is var isOld && isOld != Info.HasOlderReaders
+        ? this with { Info = Info with { HasOlderReaders = isOld } }
+        : this;
+}
 
 /// <summary>
 /// The decoded system range, as this node's own replica has applied it: the nodes, databases, tables and ranges. Immutable: every applied

@@ -95,7 +95,7 @@ internal sealed class SystemViewBuilder
                 Cluster = SystemRecords.DecodeCluster(change.Value);
                 return view with { ClusterId = Cluster.ClusterId };
             case 'e' when rest.IsEmpty:
-                return view with { Version = SystemRecords.DecodeVersion(change.Value), VersionSince = change.Version };
+                return ApplyVersion(view, change);
             case 'u' when rest.IsEmpty && change.Value is not null:
                 return view with { InstanceId = SystemRecords.DecodeInstanceId(change.Value) };
             case 'n' when rest.Length == 8:
@@ -141,6 +141,18 @@ internal sealed class SystemViewBuilder
         }
     }
 
+    private static SystemView ApplyVersion(SystemView view, SystemChange change)
+    {
+        view = view with { Version = SystemRecords.DecodeVersion(change.Value), VersionSince = change.Version };
+        foreach (var (name, known) in view.Tables)
+        {
+            var table = known.Under(view.Version);
+            view = view with { Tables = view.Tables.SetItem(name, table), TablesByPartition = With(view.TablesByPartition, table) };
+        }
+
+        return view;
+    }
+
     private static SystemView ApplyTable(SystemView view, string name, SystemChange change)
     {
         var separator = name.IndexOf('\0');
@@ -156,7 +168,7 @@ internal sealed class SystemViewBuilder
             return view with { Tables = view.Tables.Remove(key), TablesByPartition = byPartition };
         }
 
-        var table = SystemRecords.DecodeTable(change.Value, change.Version);
+        var table = SystemRecords.DecodeTable(change.Value, change.Version).Under(view.Version);
         return view with { Tables = view.Tables.SetItem(key, table), TablesByPartition = With(byPartition, table) };
     }
 

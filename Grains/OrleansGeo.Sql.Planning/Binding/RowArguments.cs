@@ -43,7 +43,7 @@ internal static class RowArguments
     {
         var fields = ExpressionBinder.BindAll(row.Fields, scope);
         return call.IsDistinct && fields.Any(field =>
-            field.Type is { Kind: TypeKind.Interval or TypeKind.Jsonb or TypeKind.Array } or { Kind: TypeKind.Char, Length: null })
+            field.Type is { IsJson: true } or { Kind: TypeKind.Interval or TypeKind.Array } or { Kind: TypeKind.Char, Length: null })
             ? throw SqlException.Unsupported("DISTINCT of rows with these types", row.Offset)
             : scope.Resolver.Function("jsonb_build_array", fields);
     }

@@ -17,6 +17,9 @@ internal sealed record SqlColumn(string Name, SqlType Type, bool IsNullable)
 
     /// <summary>Whether <c>*</c> and an INSERT without a list of columns leave it out. It can be named.</summary>
     public bool IsHidden { get; init; }
+
+    /// <summary>Gives a written value the spelling with which it is stored; null if the column keeps every value as it is.</summary>
+    public ScalarFunction? AsStored { get; init; }
 }
 
 /// <summary>The source of the values of a column that a statement does not give.</summary>

@@ -81,7 +81,7 @@ internal sealed class AccessChoice
         var (path, next, sorted) = (access.Path, access.Path.Prefix.Length, 0);
         foreach (var wanted in order)
         {
-            if (_finder.PositionOf(wanted.Value) is not { } position || wanted.Value.Type.Kind is TypeKind.Jsonb or TypeKind.Array)
+            if (_finder.PositionOf(wanted.Value) is not { } position || wanted.Value.Type is { IsJson: true } or { Kind: TypeKind.Array })
             {
                 break;
             }

@@ -92,8 +92,8 @@ internal static class FilterPushdown
 
     // 1.0 and 1.00 are one group, but their texts differ. A condition that sees the difference could remove a part of a group.
     private static bool TellsEqualValuesApart(Expression condition) => condition.Contains(node => node is Call or Cast or Subquery)
-        && condition.FindColumns().Exists(column => column.Type.IsFloat
-            || column.Type.Kind is TypeKind.Numeric or TypeKind.Char or TypeKind.Interval or TypeKind.Jsonb or TypeKind.Array);
+        && condition.FindColumns().Exists(column => column.Type.IsFloat || column.Type.IsJson
+            || column.Type.Kind is TypeKind.Numeric or TypeKind.Char or TypeKind.Interval or TypeKind.Array);
 
     private static PlanNode SinkIntoBoth(SetOperationNode set, List<Expression> conjuncts)
     {

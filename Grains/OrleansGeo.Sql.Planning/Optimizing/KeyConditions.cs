@@ -65,7 +65,7 @@ internal sealed class KeyConditions(ScanNode scan)
     {
         var lowered = comparison == KeyComparison.Equal && operand is Call { Function.Name: "lower", Arguments: [var text] } ? text : null;
         var column = Uncast(lowered ?? operand);
-        return PositionOf(column) is { } position && column.Type.Kind is not (TypeKind.Jsonb or TypeKind.Array)
+        return PositionOf(column) is { } position && column.Type.Kind is not (TypeKind.Jsonb or TypeKind.Json or TypeKind.Array)
             && !values.Any(value => value.IsVolatile || value.Reads(_own) || value.Contains(node => node is Subquery { Test: not null }))
             ? [new(new(position, lowered is not null), comparison, form, values)] : [];
     }

@@ -45,5 +45,5 @@ internal static class PlanWeight
     };
 
     // These are parsed when they are read.
-    private static bool IsPlain(SqlType type) => type.Kind is not (TypeKind.Jsonb or TypeKind.Array);
+    private static bool IsPlain(SqlType type) => type.Kind is not (TypeKind.Jsonb or TypeKind.Json or TypeKind.Array);
 }

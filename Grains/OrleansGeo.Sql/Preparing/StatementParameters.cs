@@ -15,7 +15,7 @@ internal static class StatementParameters
     [
         .. sql.Parameters.Select((value, i) => sql.Connection is { } connection
             ? Read(value, types[i], connection.ParameterTypes[i], context)
-            : StoredType.Of(value.Type).ToSql(value, context)),
+            : Read(value, context)),
     ];
 
     /// <summary>True if <see cref="ValuesOf"/> is little work for small values.</summary>
@@ -33,12 +33,16 @@ internal static class StatementParameters
     private static SqlType TypeOf(int oid) =>
         oid == 0 ? SqlType.Unknown : WireTypes.TypeOf(oid) ?? throw SqlException.Unsupported($"a parameter of the type with the oid {oid}");
 
+    private static SqlValue Read(Datum value, EvaluationContext context) => value.Type == DatumType.Json
+        ? JsonParser.ParseStored(value.AsJson()).WithSentText(value.AsJson()).ToValue()
+        : StoredType.Of(value.Type).ToSql(value, context);
+
     private static SqlValue Read(Datum value, SqlType type, int oid, EvaluationContext context) => value.Type switch
     {
         DatumType.None => SqlValue.Null,
         DatumType.String when type.Kind == TypeKind.Unknown => SqlValue.Text(value.AsString()),
         DatumType.String => context.EvaluateBounded((_, _) => type.Parse(value.AsString(), context), []),
-        DatumType.Bytes when oid != 0 => WireTypes.ReadParameter(oid, value.AsBytes(), context),
+        DatumType.Bytes when oid != 0 => type.ReadBinary(value.AsBytes(), context),
         _ => throw new SqlException(SqlStates.IndeterminateDatatype, "a parameter in the binary format needs a type"),
     };
 }

@@ -58,6 +58,7 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
         return new(column.Name, type.Sql, column.Nullable && !layout.Table.IsKey(column.Name) && !isRegion)
         {
             IsHidden = column.Hidden,
+            AsStored = type is { Form: ValueForm.Canonical, HasSpellings: true } ? AsStored(type, layout.Table.IsKey(column.Name)) : null,
             Default = isRegion ? RegionOf(layout.Table, column)
                 : column.Sequence is { } sequence ?
                     new ColumnDefault.Sequence(sequence.Kind == SequenceKind.Always) { IsSerial = sequence.Kind == SequenceKind.Serial }
@@ -66,6 +67,10 @@ internal sealed class StoreCatalog(SystemView view, string database, HlcTimestam
                 : null,
         };
     }
+
+    private static ScalarFunction AsStored(StoredType type, bool isKey) => new(
+        "stored", [type.Sql], type.Sql, FunctionTraits.None,
+        _ => call => type.TryStore(call[0]) is { } stored ? type.ToSql(isKey ? stored.AsKey() : stored, call.Context) : call[0]);
 
     // RETURNING needs the region before the row is written, so it is chosen here, as the store would choose it.
     private ColumnDefault RegionOf(TableInfo table, ColumnSpec column) =>

@@ -8,6 +8,12 @@ internal static class ResultValues
     /// <summary>Returns the conversion for the values of a type that are not null.</summary>
     public static Func<SqlValue, Datum> ConverterOf(SqlType type, EvaluationContext context)
     {
+        // The numbers of jsonb have no minus zero.
+        if (type.Element is { IsFloat: true })
+        {
+            return value => StoredType.Declared(type).Store(value);
+        }
+
         if (type is { Kind: TypeKind.Array, IsVector: false })
         {
             var toJson = ExpressionCompiler.Compile(new Resolver(context).Function("to_jsonb", new ColumnRef(0, type)), static _ => 0);
@@ -19,33 +25,55 @@ internal static class ResultValues
             return value => JsonOf(value) ?? Datum.FromString(type.Format(value, context));
         }
 
+        if (type.Kind == TypeKind.Json)
+        {
+            return value => IsTooDeep(value.AsText) ? Datum.FromString(value.AsText) : Datum.FromJson(value.AsText);
+        }
+
         // A result keeps the padding of a char(n).
         var stored = type.Kind is TypeKind.Oid or TypeKind.Xid ? StoredType.Of(DatumType.Int64)
-            : type.IsString || type.Kind is TypeKind.Unknown or >= TypeKind.RegType ? null : StoredType.Declared(type);
+            : type.IsString || type.Kind is TypeKind.Unknown or >= TypeKind.RegType ? null : StoredType.Declared(type.WithoutModifiers);
         return value =>
-            stored?.TryStore(value) is { } datum && HasAllDigits(datum, value) ? datum : Datum.FromString(type.Format(value, context));
+            stored?.TryStore(value) is { } datum && IsReadByAllClients(datum) ? datum : Datum.FromString(type.Format(value, context));
     }
 
-    // A decimal drops the trailing zeros for which it has no room. A long one is returned as text, which a string property can take.
-    private static bool HasAllDigits(Datum datum, SqlValue value) => datum.Type != DatumType.Decimal || Numeric.ScaleIfSmall(value) >= 0
-        || (!datum.IsLongDecimal && datum.AsDecimal().Scale == value.AsNumeric.Scale);
+    // Other numbers are returned as text, which a string property can take.
+    private static bool IsReadByAllClients(Datum value) => value is { IsLongDecimal: false, IsNonFiniteNumber: false, ExtraZeros: 0 };
 
-    // PostgreSQL's text without its spaces; null if it is too deep for clients. The stored form would drop the last zero of 1.50.
+    // PostgreSQL's text without its spaces; null if it is too deep for clients.
     private static Datum? JsonOf(SqlValue value)
     {
-        var (json, isQuoted, isEscaped, depth) = (new StringBuilder(), false, false, 0);
-        foreach (var next in SqlType.Jsonb.Format(value))
+        var json = new StringBuilder();
+        foreach (var (next, isQuoted) in Scan(SqlType.Jsonb.Format(value)))
+        {
+            json.Append(next, isQuoted || next != ' ' ? 1 : 0);
+        }
+
+        return json.ToString() is var text && DatumText.IsWellFormed(text) && !IsTooDeep(text) ? Datum.FromJson(text) : null;
+    }
+
+    private static bool IsTooDeep(string json)
+    {
+        var depth = 0;
+        foreach (var (next, isQuoted) in Scan(json))
         {
             depth += isQuoted ? 0 : next switch { '[' or '{' => 1, ']' or '}' => -1, _ => 0 };
             if (depth > DatumJson.DepthMax)
             {
-                return null;
+                return true;
             }
-
-            json.Append(next, isQuoted || next != ' ' ? 1 : 0);
-            (isQuoted, isEscaped) = (isQuoted ^ (next == '"' && !isEscaped), next == '\\' && !isEscaped);
         }
 
-        return json.ToString() is var text && DatumText.IsWellFormed(text) ? Datum.FromJson(text) : null;
+        return false;
+    }
+
+    private static IEnumerable<(char Next, bool IsQuoted)> Scan(string json)
+    {
+        var (isQuoted, isEscaped) = (false, false);
+        foreach (var next in json)
+        {
+            yield return (next, isQuoted);
+            (isQuoted, isEscaped) = (isQuoted ^ (next == '"' && !isEscaped), next == '\\' && !isEscaped);
+        }
     }
 }

@@ -62,6 +62,7 @@ internal static class DefinitionTexts
     private static string OfFixedDefault(SqlValue value, SqlType type) => ExpressionTexts.Print(type.Kind switch
     {
         TypeKind.Char => new(SqlValue.Text(value.AsText.TrimEnd(' ')), SqlType.Char),
+        TypeKind.Real or TypeKind.Double when !double.IsFinite(value.AsDouble) || value == SqlValue.Double(-0.0) => new(value, type),
         TypeKind.Numeric when type.HasModifiers => Constant.Number(value.AsNumeric.WithoutTrailingZeros().ToString()),
         >= TypeKind.SmallInt and <= TypeKind.Numeric => Constant.Number(type.Format(value)),
         _ => new Constant(value, type.WithoutModifiers),

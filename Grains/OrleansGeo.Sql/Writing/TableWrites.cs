@@ -103,7 +103,7 @@ internal sealed class TableWrites(SqlTable described, string caller, bool isDivi
 
     private StepWrite Map(RowWrite given)
     {
-        var error = StepWrite.TryMap(Table, given, id: [], caller, out var write);
+        var error = StepWrite.TryMap(Table, given with { HasCheckedValues = true }, id: [], caller, out var write);
         if (error is null && (_bytes += write.Write.Value.Length) > TransactionLimits.OfStatements.BytesMax)
         {
             error = TransactionRefusals.TooLarge(_bytes, TransactionLimits.OfStatements.BytesMax);

@@ -19,7 +19,8 @@ public sealed class SqlBackupTests
             ok CREATE TABLE parts (id serial, day date REFERENCES spans ON DELETE CASCADE)
             ok INSERT INTO spans VALUES ('-infinity', 'infinity', 1e300 + 0.50), ('2024-01-01', '-infinity', 1)
             ok INSERT INTO parts (day) VALUES ('-infinity'), ('2024-01-01')
-            ok ALTER TABLE parts ADD PRIMARY KEY (id)
+            ok ALTER TABLE parts ADD PRIMARY KEY (id), ADD note json, ADD weight real
+            ok UPDATE parts SET note = '{"b": 1.0, "a": 2}', weight = 'NaN'; INSERT INTO spans VALUES ('2024-01-02', NULL, 'NaN')
             """);
         _story.BackUp(Spec("full"));
         _story.Host.Expect("ok INSERT INTO spans VALUES ('infinity', NULL, -1e-90); INSERT INTO parts (day) VALUES ('infinity')");

@@ -87,7 +87,7 @@ public sealed class BinaryFormatTests
     {
         var type = WireTypes.TypeOf(oid)!;
         Assert.Equal(hex, Convert.ToHexStringLower(Write(type, type.Parse(text, new()))));
-        Assert.Equal(text, type.Format(WireTypes.ReadParameter(oid, Convert.FromHexString(hex), new())));
+        Assert.Equal(text, type.Format(type.ReadBinary(Convert.FromHexString(hex), new())));
     }
 
     [Theory]
@@ -132,11 +132,18 @@ public sealed class BinaryFormatTests
     }
 
     [Fact]
-    public void A_parameter_of_the_type_json_is_read_as_jsonb()
+    public void A_parameter_of_the_type_json_keeps_its_text()
     {
-        Assert.Equal("[1]", SqlType.Jsonb.Format(WireTypes.ReadParameter(WireTypes.Json, "[ 1]"u8, new())));
+        Assert.Equal("[ 1]", SqlType.Json.Format(WireTypes.TypeOf(114)!.ReadBinary("[ 1]"u8, new())));
         var array = Convert.FromHexString("0000000100000000000000720000000100000001000000025b5d");
-        Assert.Equal("{[]}", WireTypes.TypeOf(WireTypes.JsonArray)!.Format(WireTypes.ReadParameter(WireTypes.JsonArray, array, new())));
+        Assert.Equal("{[]}", SqlType.Json.ToArray().Format(WireTypes.TypeOf(199)!.ReadBinary(array, new())));
+    }
+
+    [Fact]
+    public void Only_the_binary_format_has_the_character_zero()
+    {
+        var row = new RowEncoder([SqlType.Text, SqlType.Text], [false, true], new()).Encode([SqlValue.Text("a\0"), SqlValue.Text("a\0")]);
+        Assert.Equal("0002" + "0000000461EFBFBD" + "000000026100", Convert.ToHexString(row.AsSpan()));
     }
 
     [Fact]

@@ -126,7 +126,7 @@ public sealed class RowTests
     [InlineData("""{"a":1,"c":3,"e":5}""", """{"b":2,"c":null,"d":{"x":null},"e":6,"f":7}""", """{"a":1,"b":2,"d":{},"e":6,"f":7}""")]
     [InlineData("""{"b":{"x":1,"y":2}}""", """{"a":null,"b":{"x":null,"z":3}}""", """{"b":{"y":2,"z":3}}""")]
     public void Json_is_merged_as_in_RFC_7396(string target, string patch, string expected) =>
-        Assert.Equal(expected, RowPatch.MergeJson(target, patch));
+        Assert.Equal(expected, JsonMerge.Apply(target, patch, ValueForm.Canonical));
 
     [Fact]
     public void Invalid_patch_bytes_are_rejected()

@@ -71,7 +71,7 @@ public sealed class DatumJsonTests
     [InlineData(DatumType.String, "1", "a string of Unicode text, got a number")]
     [InlineData(DatumType.String, "\"\\udc00\"", "unpaired surrogate")]
     [InlineData(DatumType.Float64, "1e309", "a float64")]
-    [InlineData(DatumType.Float64, "\"NaN\"", "a float64")]
+    [InlineData(DatumType.Float64, "\"-NaN\"", "a float64")]
     [InlineData(DatumType.Float64, "false", "got a bool")]
     [InlineData(DatumType.Decimal, "\"1.x\"", "a decimal")]
     [InlineData(DatumType.Decimal, "[]", "got an array")]

@@ -85,7 +85,7 @@ public sealed class RowCodecTests
     [InlineData("01010000", "type 0")]
     [InlineData("0101", "a count of 1")]
     [InlineData("01010063", "type 99")]
-    [InlineData("01010003fff0000000000000", "not finite")]
+    [InlineData("01010003fff8000000000000", "not in canonical form")]
     [InlineData("010100040000", "bytes are needed")]
     [InlineData("0101000423010100", "28 digits")]
     [InlineData("010100040001ffffffff1f", "96 bits")]

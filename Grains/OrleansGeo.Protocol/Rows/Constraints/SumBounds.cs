@@ -43,7 +43,8 @@ internal static class SumBounds
     public static bool Holds(Datum sum, Datum max) => sum.Type != max.Type || sum.Type switch
     {
         DatumType.Int64 => sum.AsInt64() <= max.AsInt64() && sum.AsInt64() >= ~max.AsInt64(),
-        DatumType.Decimal => !sum.IsLongDecimal && Math.Abs(sum.AsDecimal()) <= max.AsDecimal(),
+        // A type with a bound holds no infinity, so such a sum is NaN, which it holds.
+        DatumType.Decimal => sum.IsNonFiniteNumber || (!sum.IsLongDecimal && Math.Abs(sum.AsDecimal()) <= max.AsDecimal()),
         _ => true,
     };
 }

@@ -14,7 +14,9 @@ internal static class ManifestRules
     /// <exception cref="CodecException">It is not valid.</exception>
     public static BackupHeader Checked(BackupHeader header, string folder)
     {
-        Require(header.Format == BackupHeader.CurrentFormat, $"this version does not know the format {header.Format}");
+        Require(
+            header.Format is BackupHeader.FirstFormat or BackupHeader.WithNewerValues,
+            $"this version does not know the format {header.Format}");
         Require(header.Folder == folder, $"they belong in the folder {header.Folder}");
         Require(header is { Cluster: not null, Database: not null }, "the cluster or the database is missing");
         Require(header.At > HlcTimestamp.Zero && header.At.WallMillis <= s_millisMax, $"the moment {header.At} is invalid");

@@ -24,6 +24,12 @@ internal sealed class RestorePlanner(GatewayServices core, BackupCatalog catalog
             return (null, error);
         }
 
+        if (manifest.Backup.Format >= BackupHeader.WithNewerValues
+            && await core.RequireVersionAsync(scope, ClusterVersion.Third, "the backup has the format 2", null) is { } early)
+        {
+            return (null, early);
+        }
+
         var (regions, before) = (new RegionMapping(spec.Regions), manifest.DecodeDatabase().Spec);
         var existing = core.View.Databases.GetValueOrDefault(spec.Database);
         var database = existing ?? new(nextId, regions.Map(before) with { Name = spec.Database }, HlcTimestamp.Zero);

@@ -6,8 +6,8 @@ namespace OrleansGeo.Schema;
 /// <summary>Checks the type, the default and the sequence of one column. Pure.</summary>
 internal static class ColumnDefinitions
 {
-    // Any moment serves to find out whether a default can be computed and stored.
-    private static readonly DefaultInputs s_example = new(HlcTimestamp.FromMillis(1_700_000_000_000), "", 0);
+    /// <summary>Any moment serves to find out whether a default can be computed and stored.</summary>
+    public static DefaultInputs ExampleInputs { get; } = new(HlcTimestamp.FromMillis(1_700_000_000_000), "", 0);
 
     /// <summary>Returns null when a column is valid.</summary>
     /// <param name="column">The column as the client specified it.</param>
@@ -124,7 +124,10 @@ internal static class ColumnDefinitions
 
         try
         {
-            column = column with { Default = type.Assign(value, new()) };
+            // Released clients could not read a table whose default has more zeros than a decimal.
+            type.CheckNew(value);
+            value = type.InForm(type.Assign(value, new()));
+            column = column with { Default = value.ExtraZeros > 0 ? value.WithoutScaledForm() : value };
             return null;
         }
         catch (SqlException error)
@@ -140,7 +143,7 @@ internal static class ColumnDefinitions
             var expression = column.DefaultFunction!.Length <= GeoLimits.ExpressionBytesMax
                 ? RowDefaults.Bind(column) : throw new SqlException(SqlStates.LimitExceeded, "the expression is too long");
             var isUuid = expression is Call { Function.Name: "gen_random_uuid" };
-            RowDefaults.Evaluate(expression, type, s_example);
+            RowDefaults.Evaluate(expression, type, ExampleInputs);
             column = column with { DefaultFunction = isUuid ? ColumnSpec.RandomUuid : column.DefaultFunction.Trim() };
             return null;
         }

@@ -17,6 +17,11 @@ internal static class DefinitionErrors
         var error = NewerDefinitions.FindIn(table) is { } need
             ? await core.RequireVersionAsync(scope, ClusterVersion.TaggedFields, need, null)
             : null;
+        if (error is null && core.View.Version < ClusterVersion.Third && NewerValues.FindIn(table) is { } value)
+        {
+            error = await core.RequireVersionAsync(scope, ClusterVersion.Third, value, null);
+        }
+
         return error is { Kind: GeoErrorKind.Unprocessable } ? error.WithState(SqlStates.WrongObjectState) : error;
     }
 }

@@ -20,7 +20,10 @@ internal static class WriteBinder
             UpdateSyntax update => BindUpdate(update, target),
             _ => BindDelete((DeleteSyntax)write, target),
         };
-        return BindReturning(write.Returning, rows.Plan, scope with { Relations = rows.Relations, Clause = Clause.Returning });
+        var relations = write is DeleteSyntax || write.Returning.IsEmpty
+            ? rows.Relations
+            : rows.Relations.SetItem(0, target.AsStored(rows.Relations[0]));
+        return BindReturning(write.Returning, rows.Plan, scope with { Relations = relations, Clause = Clause.Returning });
     }
 
     private static BoundFrom BindUpdate(UpdateSyntax syntax, WriteTarget target)

@@ -65,6 +65,13 @@ internal sealed class WriteTarget(TableSyntax syntax, Scope scope)
     public Relation Expose(ImmutableArray<Expression> row, string name) =>
         new(name, [.. Table.Columns.Zip(row, (column, value) => new NamedValue(column.Name, value) { IsHidden = column.IsHidden })]);
 
+    /// <summary>Returns a written row as a later read sees it.</summary>
+    public Relation AsStored(Relation written) => Table.Columns.All(column => column.AsStored is null) ? written : Expose(
+    [
+        .. Table.Columns.Zip(
+            written.Columns, (column, given) => column.AsStored is { } stored ? new Call(stored, [given.Value], column.Type) : given.Value),
+    ]);
+
     /// <summary>Converts a value to the type of a column.</summary>
     public Expression Assign(Expression value, int column, int offset)
     {

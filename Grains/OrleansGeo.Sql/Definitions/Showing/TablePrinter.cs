@@ -118,7 +118,7 @@ internal static class TablePrinter
         var type = RowLayout.TypeOf(column);
         var text = type.Sql.Format(type.ToSql(value, new()));
         return type.Sql.Kind == TypeKind.Boolean ? value.AsBool() ? "true" : "false"
-            : type.Sql.IsInteger || type.Sql.Kind == TypeKind.Numeric ? text : Quoted(text);
+            : type.Sql.IsInteger || (type.Sql.Kind == TypeKind.Numeric && !value.IsNonFiniteNumber) ? text : Quoted(text);
     }
 
     private static string NameOf(string? constraint) => constraint is null ? "" : $"CONSTRAINT {Name(constraint)} ";

@@ -141,7 +141,8 @@ public sealed partial class ModelGeoStore
 
             var isPatch = write.Kind == WriteKind.Merge && value.Type == DatumType.Json && value.AsJson().StartsWith('{');
             given[name] = isPatch
-                ? Datum.FromJson(RowPatch.MergeJson(before![name].IsNull ? "null" : before[name].AsJson(), value.AsJson()))
+                ? Datum.FromJson(JsonMerge.Apply(
+                    before![name].IsNull ? "null" : before[name].AsJson(), value.AsJson(), ValueForm.Canonical))
                 : value;
             if (write.Kind == WriteKind.Increment)
             {

@@ -52,7 +52,7 @@ internal sealed record ScriptAnswer(List<StatementResult> Results)
         // The elements have the form that to_jsonb gives them.
         var elements = JsonElement.Parse(value.AsJson()).EnumerateArray().Select(element =>
             element.ValueKind == JsonValueKind.Null ? SqlValue.Null
-            : type.Parse(type == SqlType.Jsonb ? element.GetRawText() : element.ToString(), context));
+            : type.Parse(type.IsJson ? element.GetRawText() : element.ToString(), context));
         return type.ToArray().Format(SqlValue.Array([.. elements]));
     }
 }

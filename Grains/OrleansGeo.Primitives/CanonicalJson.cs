@@ -1,0 +1,177 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using System.Text.Json;
+
+namespace OrleansGeo.Primitives;
+
+/// <summary>Writes the canonical text of one JSON value. See <see cref="DatumJson"/>.</summary>
+/// <param name="keepsScale">Numbers are written as <see cref="ValueForm.Scaled"/>.</param>
+/// <param name="allowsRepeats">Of members with the same name the last one counts. Otherwise they are refused.</param>
+internal sealed class CanonicalJson(bool keepsScale, bool allowsRepeats)
+{
+    // The most digits after the point that a number without trailing zeros can have.
+    private const int ScaleMax = DatumNumber.DigitsMax + DatumNumber.ExponentMax;
+
+    private readonly StringBuilder _output = new();
+    private string _why = "";
+
+    /// <summary>Returns the canonical text for any form. A text that has none stays: clients of the binary format can send one.</summary>
+    public static string Of(string json)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(json);
+            var writer = new CanonicalJson(keepsScale: false, allowsRepeats: true);
+            return writer.TryWrite(document.RootElement, out var text, out _) ? text : json;
+        }
+        catch (JsonException)
+        {
+            return json;
+        }
+    }
+
+    /// <summary>False if a text of <see cref="ValueForm.Scaled"/> is certainly canonical. It does not parse the text.</summary>
+    public static bool MayBeScaled(ReadOnlySpan<char> json)
+    {
+        while (json.IndexOfAny('.', '-') is >= 0 and var mark)
+        {
+            var rest = json[(mark + 1)..];
+            var digits = rest.IndexOfAnyExceptInRange('0', '9') is >= 0 and var end ? rest[..end] : rest;
+            var endsNumber = rest[digits.Length..] is [] or [',' or ']' or '}', ..];
+            if (endsNumber && (json[mark] == '.' ? digits is [.., '0'] : digits is ['0']))
+            {
+                return true;
+            }
+
+            json = rest;
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the members of an object, sorted by name. Of members with the same name only the last remains.</summary>
+    public static List<(string Name, JsonElement Value)> MembersOf(JsonElement element)
+    {
+        var (members, isSorted) = (new List<(string Name, JsonElement Value)>(), true);
+        foreach (var member in element.EnumerateObject())
+        {
+            var name = member.Name;
+            isSorted &= members.Count == 0 || DatumText.CompareCodePoints(members[^1].Name, name) < 0;
+            members.Add((name, member.Value));
+        }
+
+        if (!isSorted)
+        {
+            members = [.. Enumerable.Reverse(members).DistinctBy(static member => member.Name, StringComparer.Ordinal)];
+            members.Sort(static (x, y) => DatumText.CompareCodePoints(x.Name, y.Name));
+        }
+
+        return members;
+    }
+
+    public bool TryWrite(JsonElement element, [NotNullWhen(true)] out string? text, out string why)
+    {
+        text = TryAppend(element, depth: 0) ? _output.ToString() : null;
+        why = _why;
+        return text is not null;
+    }
+
+    private bool TryAppend(JsonElement element, int depth)
+    {
+        switch (element.ValueKind)
+        {
+            case JsonValueKind.Null or JsonValueKind.True or JsonValueKind.False:
+                _output.Append(element.ValueKind switch { JsonValueKind.Null => "null", JsonValueKind.True => "true", _ => "false" });
+                return true;
+            case JsonValueKind.Number:
+                return TryAppendNumber(element.GetRawText());
+            case JsonValueKind.String when DatumJson.TryGetString(element, out var text):
+                DatumJson.AppendString(_output, text);
+                return true;
+            case JsonValueKind.String:
+                return Refuse("a JSON string has an unpaired surrogate");
+            case JsonValueKind.Array or JsonValueKind.Object when depth >= DatumJson.DepthMax:
+                return Refuse($"a JSON value has more than {DatumJson.DepthMax} levels");
+            case JsonValueKind.Array:
+                return TryAppendArray(element, depth);
+            case JsonValueKind.Object:
+                return TryAppendObject(element, depth);
+            default:
+                return Refuse("expected a JSON value, got nothing");
+        }
+    }
+
+    private bool TryAppendNumber(string raw)
+    {
+        if (!DatumNumber.TryParse(raw, out var number) || (keepsScale ? DatumNumber.ScaleOf(raw) : 0) is not (<= ScaleMax and var scale))
+        {
+            return Refuse(
+                $"a number in JSON may have at most {DatumNumber.DigitsMax} digits and an exponent of at most {DatumNumber.ExponentMax}; "
+                + $"got {DatumText.Quote(raw)}");
+        }
+
+        _output.Append(keepsScale && number.IsZero && raw[0] == '-' ? "-" : "");
+        _output.Append(scale > number.Scale ? number.ToPlainText(scale) : number.ToString());
+        return true;
+    }
+
+    private bool TryAppendArray(JsonElement element, int depth)
+    {
+        _output.Append('[');
+        var separator = "";
+        foreach (var item in element.EnumerateArray())
+        {
+            _output.Append(separator);
+            separator = ",";
+            if (!TryAppend(item, depth + 1))
+            {
+                return false;
+            }
+        }
+
+        _output.Append(']');
+        return true;
+    }
+
+    private bool TryAppendObject(JsonElement element, int depth)
+    {
+        List<(string Name, JsonElement Value)> members;
+        try
+        {
+            members = MembersOf(element);
+        }
+        catch (InvalidOperationException)
+        {
+            return Refuse("the name of a JSON member has an unpaired surrogate");
+        }
+
+        if (!allowsRepeats && members.Count < element.GetPropertyCount())
+        {
+            var repeated = element.EnumerateObject().CountBy(static member => member.Name, StringComparer.Ordinal).First(IsRepeated);
+            return Refuse($"the JSON member {DatumText.Quote(repeated.Key)} is given twice");
+        }
+
+        _output.Append('{');
+        for (var i = 0; i < members.Count; i++)
+        {
+            _output.Append(i > 0 ? "," : "");
+            DatumJson.AppendString(_output, members[i].Name);
+            _output.Append(':');
+            if (!TryAppend(members[i].Value, depth + 1))
+            {
+                return false;
+            }
+        }
+
+        _output.Append('}');
+        return true;
+
+        static bool IsRepeated(KeyValuePair<string, int> name) => name.Value > 1;
+    }
+
+    private bool Refuse(string why)
+    {
+        _why = why;
+        return false;
+    }
+}

@@ -1,0 +1,62 @@
+using OrleansGeo.Expressions;
+
+namespace OrleansGeo.Schema;
+
+/// <summary>Finds the types and values in a definition that need <see cref="ClusterVersion.Third"/>. Pure.</summary>
+internal static class NewerValues
+{
+    /// <summary>Describes the first such part of a valid table; null if there is none.</summary>
+    public static string? FindIn(TableSpec table)
+    {
+        foreach (var column in table.Columns)
+        {
+            if (column.Form == ValueForm.Verbatim)
+            {
+                return $"the column {column.Name} has the type json";
+            }
+
+            if (!HasOlderDefault(column))
+            {
+                return $"the column {column.Name} has the default {column.DefaultFunction ?? column.Default.ToString()}";
+            }
+        }
+
+        if (table.Checks.FirstOrDefault(check => UsesJson(CompiledCheck.Bind(check, table).Bound)) is { } found)
+        {
+            return $"the check {found.Name} uses the type json";
+        }
+
+        return table.Locality is TableLocality.RegionalByRow { As: { } rule } && !ValuesOf(rule).All(IsOlder)
+            ? "the rule for the region of a row has NaN, an infinite number or minus zero"
+            : null;
+    }
+
+    private static IEnumerable<Datum> ValuesOf(RegionRule rule) =>
+        rule.Cases.SelectMany(static one => one.When).SelectMany(static test => test.Among);
+
+    private static bool UsesJson(Expression root) => root.Contains(static node => (node.Type.Element ?? node.Type).Kind == TypeKind.Json);
+
+    // Older nodes read JSON in any form.
+    private static bool IsOlder(Datum value) =>
+        value.Type == DatumType.Json || (!value.IsNonFiniteNumber && value.WithoutScaledForm().ToString() == value.ToString());
+
+    private static bool HasOlderDefault(ColumnSpec column)
+    {
+        var type = RowLayout.TypeOf(column);
+        var value = column.Default ?? Datum.Null;
+        if (column.DefaultFunction is not null)
+        {
+            var expression = RowDefaults.Bind(column);
+            if (UsesJson(expression))
+            {
+                return false;
+            }
+
+            value = RowDefaults.Evaluate(expression, type, ColumnDefinitions.ExampleInputs);
+        }
+
+        return type.Sql.Element is null || value.IsNull
+            ? IsOlder(value)
+            : Array.TrueForAll(StoredJson.ElementsOf(value.AsJson(), type.Element.Storage), IsOlder);
+    }
+}

@@ -1,0 +1,40 @@
+using OrleansGeo.Simulation.Scenarios;
+using OrleansGeo.Tests.Simulation.Scenarios;
+
+namespace OrleansGeo.Tests.Simulation.Sql;
+
+/// <summary>The values that released nodes cannot read wait for the upgrade of all nodes.</summary>
+public sealed class NewerValueTests
+{
+    private const string Insert = "INSERT INTO t VALUES (1.50, '-0', '[1.50]') RETURNING *";
+
+    private readonly ScenarioHost _host = new(880_301, syncMicros: 200);
+
+    [Fact]
+    public void Values_keep_their_older_forms_until_all_nodes_are_upgraded()
+    {
+        _host.Expect("ok CREATE TABLE t (k numeric PRIMARY KEY, f float8, j jsonb, a real[])");
+        OlderBuild.Keep(_host, ClusterVersion.TaggedFields);
+        _host.Expect("""
+            0A000 INSERT INTO t VALUES ('NaN')
+            0A000 INSERT INTO t (k, f) VALUES (1, 'Infinity')
+            0A000 INSERT INTO t (k, a) VALUES (1, '{NaN}')
+            55000 CREATE TABLE u (j json)
+            55000 ALTER TABLE t ALTER j TYPE json
+            55000 ALTER TABLE t ALTER f SET DEFAULT 'NaN'
+            55000 ALTER TABLE t ADD b float8[] DEFAULT '{-0}'
+            55000 ALTER TABLE t ADD CHECK (json_typeof(j::json) = 'array')
+            ok SELECT '[1]'::json, * FROM t WHERE k < 'Infinity' AND f <> 'NaN'
+            """);
+        var write = new RowWrite(WriteKind.Put, [Datum.FromDecimal(1)], [new("f", Datum.FromAnyFloat64(double.NaN))], Precondition.None);
+        var answer = _host.Ask(1, store => store.WriteRowAsync(new(SqlHost.Database, "t"), write, SqlHost.Patient, default));
+        Assert.Equal("upgrade-needed", answer.Error?.Code);
+        Assert.Equal("1.5 0 [1.5] null; 1.5 0 [1.5] null", _host.Define($"{Insert}; DELETE FROM t RETURNING *").Text());
+
+        _host.Cluster.Net.Loses = null;
+        _host.RunFor(6_000);
+        Assert.Equal("1.50 -0 [1.50] null; 1.50 -0 [1.50] null", _host.Define($"{Insert}; DELETE FROM t RETURNING *").Text());
+        _host.Expect("ok CREATE TABLE u (j json, n numeric DEFAULT 'NaN'); INSERT INTO t VALUES ('NaN')");
+        Assert.Contains("DEFAULT 'NaN'", _host.ShowCreate("u"), StringComparison.Ordinal);
+    }
+}
